@@ -1,28 +1,29 @@
 /**
- * Appends on their way to the log and back: handed over at once, strictly in order, and none is reported before all earlier ones are durable.
- * Whoever drives raft with asynchronous storage writes goes through it: the server, the simulator, and `quorate/replicate`. It owns that order;
- * the log owns durability.
+ * Orders the log writes of a raft node with asynchronous storage writes. Appends go to the log at once and in order,
+ * and each is reported only after it and all earlier ones are durable. The server, the simulator and
+ * `quorate/replicate` all write through this class. It owns the order; the log owns durability.
  */
 import { assert, RingQueue } from "@quorate/base";
 import type { Entry, HardState, Message, Snapshot } from "@quorate/proto";
 
-/** Appends that may be under way; raft has a few. */
+/** Bound on appends in flight. Raft normally has only a few. */
 const MAX_APPENDS = 16_384;
 
-/** One write of raft's: a MsgStorageAppend taken apart. */
+/** One write to the log: the contents of a MsgStorageAppend. */
 export type Append = {
   readonly hardState: HardState | undefined;
   readonly entries: readonly Entry[];
   /** To be saved before the entries, if present. */
   readonly snapshot: Snapshot | undefined;
   readonly mustSync: boolean;
-  /** What may be said once it is durable. */
+  /** Messages to deliver once the write is durable. */
   readonly responses: readonly Message[];
 };
 
 /**
- * Where a member keeps its log. It does what it is asked in the order in which it is asked, and calls `done` once that is saved, on stable storage
- * where it must be. A call that fails is never done, nor is any after it: who owns the log ends the member.
+ * A member's persistent log. It performs writes in the order of the calls, and calls `done` when a write is complete:
+ * synced if `mustSync` is set, otherwise just written. After a failed write it calls `done` for neither that write nor
+ * any later one, and its owner must stop the member.
  */
 export type DurableLog = {
   readonly save: (
@@ -31,82 +32,83 @@ export type DurableLog = {
     mustSync: boolean,
     done: () => void,
   ) => void;
-  /** On stable storage. A snapshot that this member made may be overtaken by later saves. */
+  /** Always syncs. A snapshot that this member created itself may complete after later writes. */
   readonly saveSnapshot: (snapshot: Snapshot, done: () => void) => void;
 };
 
-/** A place in the line. What stands behind it waits. */
-type Place = { isDone: boolean; readonly then: () => void };
+/** A queued callback. It runs once it and all earlier slots are done. */
+type Slot = { isDone: boolean; readonly then: () => void };
 
 export class AppendLine {
   readonly #log: DurableLog;
   readonly #onAppended: (append: Append) => void;
-  readonly #line = new RingQueue<Place>(MAX_APPENDS);
-  /** What came while a received snapshot was being saved: it may lie behind it. */
+  readonly #slots = new RingQueue<Slot>(MAX_APPENDS);
+  /** Appends that arrived while a received snapshot was being saved. They wait, because they may depend on it. */
   readonly #held = new RingQueue<Append>(MAX_APPENDS);
   #isSavingSnapshot = false;
 
-  /** @param onAppended told of each append that has something to say, once it is durable. */
+  /** @param onAppended Called for each append once it is durable, unless it only carries a commit index. */
   constructor(log: DurableLog, onAppended: (append: Append) => void) {
     this.#log = log;
     this.#onAppended = onAppended;
   }
 
   add(append: Append): void {
-    if (!this.#isSavingSnapshot) return this.#hand(append);
-    assert(this.#held.push(append), "raft has a few appends under way");
+    if (!this.#isSavingSnapshot) return this.#submit(append);
+    assert(this.#held.push(append), "the number of appends in flight is bounded");
   }
 
-  /** Calls `then` once everything that was handed over so far is durable, which may be now. */
+  /** Calls `then` once all writes submitted to the log so far are durable; synchronously if they already are. */
   whenDurable(then: () => void): void {
-    this.#stand(then).isDone = true;
+    this.#enqueue(then).isDone = true;
     this.#advance();
   }
 
-  #hand(append: Append): void {
+  #submit(append: Append): void {
     const { snapshot, hardState, entries, mustSync, responses } = append;
     if (snapshot !== undefined) return this.#saveReceived(append, snapshot);
     if (mustSync || entries.length > 0) {
-      const place = this.#stand(() => this.#onAppended(append));
-      return this.#log.save(hardState, entries, mustSync, () => this.#finish(place));
+      const slot = this.#enqueue(() => this.#onAppended(append));
+      return this.#log.save(hardState, entries, mustSync, () => this.#finish(slot));
     }
-    // A commit index may be saved at leisure, but what is said with it counts on everything before it.
+    // A commit index needs no sync, but the responses that come with it depend on all earlier writes.
     if (hardState !== undefined) this.#log.save(hardState, [], false, () => {});
     if (responses.length > 0) this.whenDurable(() => this.#onAppended(append));
   }
 
-  /** The snapshot first; what is saved next may lie behind it. */
+  /** Saves a snapshot from the leader, then the HardState, then the entries. Later appends are held until then. */
   #saveReceived(append: Append, snapshot: Snapshot): void {
     const { hardState, entries } = append;
     this.#isSavingSnapshot = true;
-    const finish = (): void => this.#finish(place);
+    const finish = (): void => this.#finish(slot);
     const saveEntries = (): void => {
       if (entries.length === 0) finish();
       else this.#log.save(undefined, entries, true, finish);
     };
-    // The commit index before the entries: a crash that keeps them without it would leave them behind a snapshot that does not count.
+    // Commit index before entries: a restart ignores a snapshot that the commit index does not cover, so entries saved
+    // first could be left after a gap.
     const saveState = (): void => this.#log.save(hardState, [], true, saveEntries);
-    const start = this.#stand(() => this.#log.saveSnapshot(snapshot, saveState));
-    const place = this.#stand(() => {
+    const start = this.#enqueue(() => this.#log.saveSnapshot(snapshot, saveState));
+    const slot = this.#enqueue(() => {
       this.#isSavingSnapshot = false;
       this.#onAppended(append);
-      while (!this.#isSavingSnapshot && this.#held.length > 0) this.#hand(this.#held.shift()!);
+      while (!this.#isSavingSnapshot && this.#held.length > 0) this.#submit(this.#held.shift()!);
     });
     this.#finish(start);
   }
 
-  #stand(then: () => void): Place {
-    const place = { isDone: false, then };
-    assert(this.#line.push(place), "raft has a few appends under way");
-    return place;
+  #enqueue(then: () => void): Slot {
+    const slot = { isDone: false, then };
+    assert(this.#slots.push(slot), "the number of appends in flight is bounded");
+    return slot;
   }
 
-  #finish(place: Place): void {
-    place.isDone = true;
+  #finish(slot: Slot): void {
+    slot.isDone = true;
     this.#advance();
   }
 
   #advance(): void {
-    while (this.#line.peek()?.isDone) this.#line.shift()!.then();
+    while (this.#slots.peek()?.isDone) this.#slots.shift()!.then();
   }
 }

@@ -1,6 +1,6 @@
 /**
- * What follows from the application having applied entries or a snapshot: the applied cursor, and leaving a joint
- * configuration that is to be left automatically.
+ * Reacts to the application having applied entries or a snapshot: advances the applied index, and leaves a joint
+ * configuration that has `autoLeave` set.
  */
 import { hasCode, messageOf } from "@quorate/base";
 import { EntryType, MessageType, newEntry, newMessage, type Snapshot } from "@quorate/proto";
@@ -9,14 +9,14 @@ import { stepLeader } from "./step-leader.ts";
 import { describeConfig } from "./tracker/tracker.ts";
 import type { Index } from "./types.ts";
 
-/** Entries up to `index` holding `size` encoded bytes were applied. */
+/** Records that the entries up to `index` were applied. `size` is their encoded size. */
 export function appliedTo(r: Raft, index: Index, size: number): void {
   const applied = Math.max(index, r.log.applied);
   r.log.appliedTo(applied, size);
   if (r.tracker.config.autoLeave && applied >= r.pendingConfIndex && isLeader(r)) leaveJointAutomatically(r);
 }
 
-/** A received snapshot is durable and applied. */
+/** Records that a received snapshot is durable and applied. */
 export function appliedSnapshot(r: Raft, snapshot: Snapshot): void {
   const { index } = snapshot.metadata;
   r.log.stableSnapshotTo(index);
@@ -25,8 +25,8 @@ export function appliedSnapshot(r: Raft, snapshot: Snapshot): void {
 }
 
 /**
- * Proposes the empty change that leaves the joint configuration. It has no payload, so no size limit drops it; should a
- * leadership transfer do, the next applied entry, or the next leader, tries again.
+ * Proposes the empty change that leaves the joint configuration. It has no payload, so the size limit cannot drop it.
+ * If a leadership transfer drops it, it is proposed again when the next entry is applied, or by the next leader.
  */
 function leaveJointAutomatically(r: Raft): void {
   const entry = newEntry({ type: EntryType.EntryConfChangeV2 });

@@ -1,6 +1,7 @@
 /**
- * What callers pass, checked at the door. Plain JavaScript has no compiler that would refuse a text for bytes or 1 for 1n, and once it
- * is in the log every member has it. A caller who gets a TypeError is wrong: trying again does not help.
+ * Run-time type checks of the public API's arguments. Plain JavaScript can pass a string for bytes or 1 for 1n, and
+ * once such a value is in the log it is replicated to every member. A TypeError means a bug in the caller; retrying
+ * does not help.
  */
 import type { ConfChangeSingle, ConfChangeV2, Message } from "@quorate/proto";
 import type { ConfChangeAny } from "./conf-change.ts";
@@ -34,13 +35,13 @@ function checkSingle(change: Pick<ConfChangeSingle, "type" | "nodeId">): void {
     throw new TypeError(`type of a change must be a ConfChangeType, not ${describeGiven(change.type)}`);
 }
 
-/** What a message holds that no decoder returns, or undefined. It is asked of every message: a comparison for each field. */
+/** Describes a field of the wrong type, or returns undefined. It runs for every message, so it must stay cheap. */
 export function messageFieldProblem(m: Message): string | undefined {
   if (typeof m !== "object" || m === null) return `${describeGiven(m)} is no message`;
   if (typeof m.from !== "bigint") return `from must be a bigint, not ${describeGiven(m.from)}`;
   if (typeof m.to !== "bigint") return `to must be a bigint, not ${describeGiven(m.to)}`;
   const { term, index, logTerm, commit, rejectHint } = m;
-  // NaN and undefined make the sum NaN, a text makes it a text.
+  // NaN or undefined makes the sum NaN, and a string makes it a string.
   const sum = term + index + logTerm + commit + rejectHint;
   if (typeof sum !== "number" || Number.isNaN(sum))
     return "term, index, logTerm, commit and rejectHint must be numbers";
@@ -52,7 +53,7 @@ export function messageFieldProblem(m: Message): string | undefined {
   return undefined;
 }
 
-/** A value as an error message shows it: what it is, and enough of it to be found in the caller's code. */
+/** Formats a value for an error message: its type, and enough of it to find it in the caller's code. */
 export function describeGiven(value: unknown): string {
   if (value === undefined || value === null) return String(value);
   if (typeof value === "string") return `the string ${JSON.stringify(value.slice(0, 40))}`;
@@ -61,6 +62,6 @@ export function describeGiven(value: unknown): string {
 }
 
 function isBytes(value: unknown): value is Uint8Array {
-  // Bytes of another realm, a test runner's for one, are no instance of this realm's class.
+  // A Uint8Array from another realm, such as a test runner's sandbox, fails `instanceof`.
   return value instanceof Uint8Array || Object.prototype.toString.call(value) === "[object Uint8Array]";
 }

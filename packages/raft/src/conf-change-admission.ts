@@ -1,4 +1,4 @@
-/** Which configuration changes a leader takes into its log: one at a time, and only those that can be applied. */
+/** Decides which configuration changes a leader appends to its log: one at a time, and only valid ones. */
 import { type Entry, EntryType, EntryZeros, newEntry } from "@quorate/proto";
 import { type ConfChangeAny, confChangeAsV2, confChangeOfEntry, describeConfChange } from "./conf-change.ts";
 import { proposalDropped, RaftError } from "./errors.ts";
@@ -9,8 +9,8 @@ import { describeConfig } from "./tracker/tracker.ts";
 import type { Index } from "./types.ts";
 
 /**
- * Lets normal entries through, and one configuration change at a time: a refused change goes into the log as an empty
- * normal entry, so that the proposal takes its place in order without effect.
+ * Returns the entry to append at `index` for a proposed one. Normal entries and valid configuration changes are
+ * returned as they are. A rejected change is replaced by an empty normal entry, which has no effect.
  */
 export function admitConfChange(r: Raft, entry: Entry, index: Index): Entry {
   const change = confChangeOfEntry(entry);
@@ -29,8 +29,9 @@ export function admitConfChange(r: Raft, entry: Entry, index: Index): Entry {
 }
 
 /**
- * Tells who proposes on the leader itself that a change would be refused. Followers cannot know: what they forward may become an
- * empty entry. @throws RaftError `ProposalDropped` while another change is under way, `InvalidConfChange` for one that does not fit.
+ * On a leader, throws if the change would be rejected. A follower cannot know that, so a change that it forwards may
+ * become an empty entry.
+ * @throws RaftError `ProposalDropped` while another change is pending, `InvalidConfChange` for an invalid change.
  */
 export function checkProposedConfChange(r: Raft, change: ConfChangeAny): void {
   const problem = isLeader(r) ? confChangeProblem(r, change) : undefined;

@@ -1,6 +1,6 @@
 /**
- * Configuration changes as values: the older one-change form (V1) and the general form (V2), how they travel in entries, how
- * they are written in text, and what a V2 change asks for.
+ * Encodes, parses and classifies configuration changes. There are two forms: V1 holds a single change, and V2 holds any
+ * number and supports joint consensus.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 import {
@@ -29,14 +29,14 @@ export type ConfChangeAny =
   | { readonly kind: "v1"; readonly change: ConfChange }
   | { readonly kind: "v2"; readonly change: ConfChangeV2 };
 
-/** The general form of a change. etcd's AsV2. */
+/** Converts a change to the V2 form. etcd's AsV2. */
 export function confChangeAsV2(any: ConfChangeAny): ConfChangeV2 {
   if (any.kind === "v2") return any.change;
   const { type, nodeId, context } = any.change;
   return newConfChangeV2({ changes: [newConfChangeSingle({ type, nodeId })], context });
 }
 
-/** The one-change form, where a change has one. etcd's AsV1. */
+/** Converts a change to the V1 form, or returns undefined if V1 cannot express it. etcd's AsV1. */
 export function confChangeAsV1(any: ConfChangeAny): ConfChange | undefined {
   if (any.kind === "v1") return any.change;
   const { changes, transition, context } = any.change;
@@ -47,14 +47,14 @@ export function confChangeAsV1(any: ConfChangeAny): ConfChange | undefined {
   return newConfChange({ type: only.type, nodeId: only.nodeId, context });
 }
 
-/** The entry type and payload under which a change is proposed. etcd's MarshalConfChange. */
+/** Returns the type and payload of the entry that carries a change. etcd's MarshalConfChange. */
 export function encodeConfChange(any: ConfChangeAny): { readonly type: EntryType; readonly data: Uint8Array } {
   return any.kind === "v1"
     ? { type: EntryType.EntryConfChange, data: encodeV1(any.change) }
     : { type: EntryType.EntryConfChangeV2, data: encodeV2(any.change) };
 }
 
-/** The change inside an entry, or undefined for a normal entry. Throws ProtoError where the payload is none. */
+/** Decodes the change in an entry; undefined for a normal entry. @throws ProtoError for a malformed payload. */
 export function confChangeOfEntry(entry: Entry): ConfChangeAny | undefined {
   const data = entry.data ?? EMPTY_BYTES;
   if (entry.type === EntryType.EntryConfChange) return { kind: "v1", change: decodeConfChange(data) };
@@ -63,8 +63,8 @@ export function confChangeOfEntry(entry: Entry): ConfChangeAny | undefined {
 }
 
 /**
- * What a V2 change asks for: `leave` when it is empty; a joint configuration when it has a transition or several changes;
- * otherwise a simple change. etcd's EnterJoint and LeaveJoint.
+ * Classifies a V2 change. With the automatic transition, an empty change leaves the joint configuration and a single
+ * change is simple. Everything else enters a joint configuration. etcd's EnterJoint and LeaveJoint.
  */
 export function confChangeIntent(change: ConfChangeV2): "leave" | "simple" | "enterAutoLeave" | "enterExplicit" {
   const { ConfChangeTransitionAuto, ConfChangeTransitionJointExplicit } = ConfChangeTransition;
@@ -107,7 +107,7 @@ export function confChangesToString(changes: readonly ConfChangeSingle[]): strin
   return changes.map((change) => `${letterOf(change.type)}${change.nodeId}`).join(" ");
 }
 
-/** The text of a change in a log line; V1 changes are shown in V2 form. */
+/** Formats a change for a log line. V1 changes are shown in V2 form. */
 export function describeConfChange(any: ConfChangeAny): string {
   const { transition, changes, context } = confChangeAsV2(any);
   let text = `transition:${confChangeTransitionName(transition)}`;

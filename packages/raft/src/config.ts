@@ -1,4 +1,4 @@
-/** The options of one raft member: their meaning, their defaults, and what makes a set of them invalid. */
+/** The options of a raft node, with their defaults and validation. */
 import {
   type Logger,
   Prng,
@@ -21,70 +21,87 @@ import {
   type ReadOnlyOption,
 } from "./types.ts";
 
-/** What a caller sets. Names are etcd's; sizes are in bytes, Infinity means no limit. */
+/** The names are those of etcd's Config. Sizes are in bytes, and Infinity means no limit. */
 export type Config = {
-  /** Identity of this member; not 0 and not one of the two largest values. */
+  /** This member's id. 0 and the two largest 64-bit values are reserved. */
   readonly id: NodeId;
-  /** Ticks without news from a leader before a follower campaigns (randomized up to twice that). Must exceed heartbeatTick. */
+  /**
+   * The election timeout: a follower campaigns after this many ticks without a message from the leader. Each timeout is
+   * randomized between this value and twice this value. Must be greater than `heartbeatTick`.
+   */
   readonly electionTick: number;
   /** Ticks between a leader's heartbeats. */
   readonly heartbeatTick: number;
   readonly storage: Storage;
-  /** Highest index the application applied before this start; 0 lets raft hand out everything since the snapshot again. */
+  /** The last index applied before this start. With 0, raft returns all committed entries after the snapshot again. */
   readonly applied?: Index;
-  /** Storage work is handed out as messages to local threads, answered by messages; there is no `advance`. */
+  /**
+   * Lets raft continue during disk writes. Storage work is then sent as messages to local threads, which respond with
+   * messages, and `advance` is not called.
+   */
   readonly asyncStorageWrites?: boolean;
   /**
-   * With async storage writes, requests for votes leave before the candidate's own vote is saved, as etcd-io/raft has it. Members may
-   * then apply different entries after a crash. It is there to replay etcd's transcripts and to prove that tests notice; never set it.
+   * With async storage writes, sends vote requests before the candidate's own vote is durable, as etcd-io/raft does.
+   * After a crash, members may then apply different entries. It exists to replay etcd's transcripts and to show that
+   * tests detect the bug. Never set it.
    */
   readonly unsafeEarlyVoteRequests?: boolean;
-  /** Budget of encoded entry bytes in one append; default 1 MiB, 0 sends one entry a message. */
+  /** Limit on the encoded size of the entries in one MsgApp. Default: 1 MiB. 0 means one entry per message. */
   readonly maxSizePerMsg?: number;
-  /** Budget of encoded entry bytes handed out to be applied and not yet applied; 0 takes maxSizePerMsg, both 0 one entry. */
+  /**
+   * Limit on the encoded size of committed entries that were returned in a Ready and are not yet applied. 0 means
+   * `maxSizePerMsg`; if that is 0 too, one entry at a time.
+   */
   readonly maxCommittedSizePerReady?: number;
-  /** Budget of proposed payload bytes not yet applied, beyond which proposals are dropped; 0 means no limit. */
+  /** Limit on the payload bytes proposed and not yet applied. Further proposals are dropped. 0 means no limit. */
   readonly maxUncommittedEntriesSize?: number;
-  /** Appends in flight to one peer. */
+  /** Limit on unacknowledged MsgApp messages to one peer. */
   readonly maxInflightMsgs: number;
-  /** Payload bytes in flight to one peer; 0 means no limit, else at least maxSizePerMsg. */
+  /** Limit on unacknowledged payload bytes to one peer: 0 for no limit, otherwise at least `maxSizePerMsg`. */
   readonly maxInflightBytes?: number;
-  /** A leader that a quorum did not answer for an election timeout steps down; voters keep a leader lease (thesis 6.2, 4.2.3). */
+  /**
+   * A leader steps down if no quorum responded within an election timeout (thesis 6.2). Also enables the leader lease:
+   * a member in recent contact with a leader ignores vote requests (thesis 4.2.3).
+   */
   readonly checkQuorum?: boolean;
-  /** Ask before campaigning, so that a member that comes back does not disturb a healthy leader (thesis 9.6). */
+  /**
+   * A member first checks that it could win an election, and only then increments its term. So a member that returns
+   * from a partition does not disrupt a healthy leader (thesis 9.6).
+   */
   readonly preVote?: boolean;
-  /** `leaseBased` needs checkQuorum and trusts the clocks. */
+  /** How reads are confirmed. Default: `safe`. `leaseBased` needs `checkQuorum` and assumes bounded clock drift. */
   readonly readOnlyOption?: ReadOnlyOption;
   readonly logger?: Logger;
   /** Randomizes election timeouts. Default: a generator seeded with the id. */
   readonly random?: Random;
   /**
-   * Vote requests carry the commit index, which etcd ignores. Without it, a learner that has missed its promotion and has a longer log than
-   * the candidates neither votes for them nor campaigns, and a group that needs its vote never elects a leader.
+   * Adds the commit index to vote requests; etcd ignores it there. Without it, a learner that missed its promotion and
+   * has a longer log than the candidates neither votes for them nor campaigns, so a cluster that needs its vote never
+   * elects a leader.
    */
   readonly commitInVoteRequests?: boolean;
   /** Followers drop proposals instead of forwarding them. */
   readonly disableProposalForwarding?: boolean;
-  /** The leader takes configuration changes unchecked; for applications that check them themselves. */
+  /** The leader appends configuration changes without validating them. For applications that do so themselves. */
   readonly disableConfChangeValidation?: boolean;
   /** A leader steps down when its own removal or demotion is applied. */
   readonly stepDownOnRemoval?: boolean;
-  /** Raft's events, for validation against the TLA+ model. */
+  /** Receives raft's events, in the schema of the TLA+ trace specification of etcd-io/raft. */
   readonly traceLogger?: TraceLogger;
-  /** Observation points on the path of a write. */
+  /** Trace points on the write path. */
   readonly trace?: TracePoints;
 };
 
 const DEFAULT_SIZE_PER_MESSAGE = 1 << 20;
 
-/** A checked configuration with every default filled in. */
+/** A validated configuration with all defaults filled in. */
 export type ResolvedConfig = Required<Omit<Config, "traceLogger">> & { readonly traceLogger: TraceLogger | undefined };
 
-/** Checks `config` and fills in defaults. @throws RaftError `InvalidConfig` with etcd's text for the first problem. */
+/** Validates `config` and fills in defaults. @throws RaftError `InvalidConfig`, with etcd's text if it has one. */
 export function resolveConfig(config: Config): ResolvedConfig {
   const wrong = typeProblemOf(config);
   if (wrong !== undefined) throw new RaftError("InvalidConfig", wrong);
-  // A smaller limit on what is in flight has to hold a message.
+  // The default message size must not exceed the limit on bytes in flight.
   const maxSizePerMsg =
     config.maxSizePerMsg ?? Math.min(DEFAULT_SIZE_PER_MESSAGE, config.maxInflightBytes || Number.POSITIVE_INFINITY);
   const resolved: ResolvedConfig = {
@@ -96,7 +113,7 @@ export function resolveConfig(config: Config): ResolvedConfig {
     asyncStorageWrites: config.asyncStorageWrites ?? false,
     unsafeEarlyVoteRequests: config.unsafeEarlyVoteRequests ?? false,
     maxSizePerMsg,
-    // The log hands out at least one entry while there is any budget, and none where there never is.
+    // With a budget of 0 the log would never return an entry; with 1 it returns one entry at a time.
     maxCommittedSizePerReady: config.maxCommittedSizePerReady || maxSizePerMsg || 1,
     maxUncommittedEntriesSize: config.maxUncommittedEntriesSize || Number.POSITIVE_INFINITY,
     maxInflightMsgs: config.maxInflightMsgs,
@@ -129,7 +146,7 @@ const OPTIONAL_NUMBERS = [
 ] as const;
 const STORAGE_METHODS = ["initialState", "entries", "term", "lastIndex", "firstIndex", "snapshot"] as const;
 
-/** What a compiler would have found: a missing option compares as false with any bound, and would pass. */
+/** Type checks for JavaScript callers. A missing number would pass the range checks: every comparison is false. */
 function typeProblemOf(config: Config): string | undefined {
   if (typeof config.id !== "bigint") return `id must be a bigint, not ${describeGiven(config.id)}`;
   const given = OPTIONAL_NUMBERS.filter((name) => (config[name] ?? undefined) !== undefined);

@@ -1,8 +1,8 @@
-/** etcd's text for the small state records. Golden formats: transcripts are compared byte for byte. */
+/** Formats raft's state records as etcd does. Transcripts compare these formats byte for byte. */
 import type { ConfState, HardState, Snapshot } from "@quorate/proto";
 import { type SoftState, stateTypeName } from "./types.ts";
 
-/** `Term:1 Vote:2 Commit:3`; a vote of nobody is left out. */
+/** `Term:1 Vote:2 Commit:3`; the vote is omitted if there is none. */
 export function describeHardState(state: HardState): string {
   const vote = state.vote === 0n ? "" : ` Vote:${state.vote}`;
   return `Term:${state.term}${vote} Commit:${state.commit}`;

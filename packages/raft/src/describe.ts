@@ -1,4 +1,4 @@
-/** etcd's text for entries, messages and Ready. Golden formats: transcripts are compared byte for byte. */
+/** Formats entries, messages and Readys as etcd does. Transcripts compare these formats byte for byte. */
 import { EMPTY_BYTES, messageOf } from "@quorate/base";
 import { type Entry, EntryType, entryTypeName, type Message, messageTypeName } from "@quorate/proto";
 import { confChangeAsV2, confChangeOfEntry, confChangesToString } from "./conf-change.ts";
@@ -19,17 +19,17 @@ export function describeEntry(entry: Entry, formatter: EntryFormatter = quoteByt
   return `${entry.term}/${entry.index} ${entryTypeName(entry.type)}${payload === "" ? "" : ` ${payload}`}`;
 }
 
-/** One line an entry, each ended by a newline. */
+/** One line per entry, each ending in a newline. */
 export function describeEntries(entries: readonly Entry[], formatter: EntryFormatter = quoteBytes): string {
   return entries.map((entry) => `${describeEntry(entry, formatter)}\n`).join("");
 }
 
-/** `1->2 MsgApp Term:1 Log:1/2 Commit:2 Entries:[...]`; what is unset is left out. */
+/** `1->2 MsgApp Term:1 Log:1/2 Commit:2 Entries:[...]`; unset fields are omitted. */
 export function describeMessage(m: Message, formatter: EntryFormatter = quoteBytes): string {
   return describeMessageIndented("", m, formatter);
 }
 
-/** The sections of a Ready, empty ones left out; `<empty Ready>` (without a newline) when all are. */
+/** The non-empty sections of a Ready, or `<empty Ready>` (without a newline) if there are none. */
 export function describeReady(ready: Ready, formatter: EntryFormatter = quoteBytes): string {
   let text = "";
   if (ready.softState !== undefined) text += `${describeSoftState(ready.softState)}\n`;
@@ -48,12 +48,12 @@ export function describeReady(ready: Ready, formatter: EntryFormatter = quoteByt
   return text === "" ? "<empty Ready>" : `Ready MustSync=${ready.mustSync}:\n${text}`;
 }
 
-/** `StateReplicate match=1 next=2` and what else is worth telling. */
+/** `StateReplicate match=1 next=2`, followed by flags such as `paused`. */
 export function describeProgress(progress: Progress): string {
   return progress.toString();
 }
 
-/** One line a peer, ascending: `<id>: <progress>`. */
+/** One line per peer, in order of id: `<id>: <progress>`. */
 export function describeProgressMap(progress: ProgressMap): string {
   return sortedIds(progress.keys())
     .map((id) => `${id}: ${progress.get(id)}\n`)

@@ -1,4 +1,4 @@
-/** Elections: starting a campaign, asking for votes, granting and counting them, and handing leadership over. */
+/** Leader election (thesis 3.4): starts campaigns, and requests, grants and counts votes. */
 import { EntryType, type Message, MessageType, messageTypeName, newMessage } from "@quorate/proto";
 import { send } from "./outbox.ts";
 import { isLeader, promotable, type Raft, x } from "./raft.ts";
@@ -6,10 +6,10 @@ import { becomeCandidate, becomePreCandidate } from "./roles.ts";
 import type { Tally } from "./tracker/tracker.ts";
 import { type CampaignType, type EntryId, type NodeId, StateType } from "./types.ts";
 
-/** Marks the vote requests of a leadership transfer, which ignore the leader lease. ASCII `CampaignTransfer`. */
+/** Marks the vote requests of a leadership transfer, for which voters ignore the leader lease. */
 const CAMPAIGN_TRANSFER_CONTEXT: Uint8Array = Uint8Array.from("CampaignTransfer", (c) => c.charCodeAt(0));
 
-/** Starts a campaign if this member may: not a leader already, promotable, no committed change of membership unapplied. */
+/** Starts a campaign, unless this member is the leader, is not promotable, or has unapplied configuration changes. */
 export function hup(r: Raft, type: CampaignType): void {
   if (isLeader(r)) {
     r.logger.debug(`${x(r.id)} ignoring MsgHup because already leader`);
@@ -29,20 +29,20 @@ export function hup(r: Raft, type: CampaignType): void {
   campaign(r, type);
 }
 
-/** Becomes (pre-)candidate and asks every voter, itself included. */
+/** Becomes candidate or pre-candidate, and requests a vote from every voter. */
 export function campaign(r: Raft, type: CampaignType): void {
   if (!promotable(r)) r.logger.warn(`${x(r.id)} is unpromotable; campaign() should have been called`);
   const isPreVote = type === "preElection";
   if (isPreVote) becomePreCandidate(r);
   else becomeCandidate(r);
-  // A pre-vote asks for the term that the campaign would have.
+  // A pre-vote request carries the term that the real election would have.
   const term = isPreVote ? r.term + 1 : r.term;
   const request = isPreVote ? MessageType.MsgPreVote : MessageType.MsgVote;
   const last = r.log.lastEntryId();
   const commit = r.config.commitInVoteRequests ? r.log.committed : 0;
   for (const id of r.tracker.config.voters.ids()) {
     if (id === r.id) {
-      // The vote for itself counts once it is durable, like everybody's.
+      // The candidate's own vote goes through the outbox too, so that it counts only once it is durable.
       send(r, newMessage({ type: responseTo(request), to: id, term }));
       continue;
     }
@@ -54,7 +54,7 @@ export function campaign(r: Raft, type: CampaignType): void {
   }
 }
 
-/** Records a vote and counts. */
+/** Records a vote and returns the tally. */
 export function poll(r: Raft, from: NodeId, type: MessageType, granted: boolean): Tally {
   const what = granted ? messageTypeName(type) : `${messageTypeName(type)} rejection`;
   r.logger.info(`${x(r.id)} received ${what} from ${x(from)} at term ${r.term}`);
@@ -63,17 +63,18 @@ export function poll(r: Raft, from: NodeId, type: MessageType, granted: boolean)
 }
 
 /**
- * Grants or rejects a vote or pre-vote (thesis 3.4, 3.6.1, 9.6). Learners vote too: one that was promoted and does not know
- * yet may be needed for a quorum.
+ * Grants or rejects a vote or pre-vote (thesis 3.4, 3.6.1, 9.6). A member votes for at most one candidate per term, and
+ * only for one whose log is at least as up to date as its own. Learners vote too: a quorum may need a learner that does
+ * not know yet that it was promoted.
  */
 export function handleVoteRequest(r: Raft, m: Message): void {
   const canVote =
     r.vote === m.from || (r.vote === 0n && r.lead === 0n) || (m.type === MessageType.MsgPreVote && m.term > r.term);
   const last = r.log.lastEntryId();
-  const asked = describeVoteRequest(r, m, last);
+  const logLine = describeVoteRequest(r, m, last);
   if (canVote && r.log.isUpToDate({ term: m.logTerm, index: m.index })) {
-    r.logger.info(asked("cast", "for"));
-    // A pre-vote is granted at the term it asks about, which may be beyond ours: the candidate would ignore an older one.
+    r.logger.info(logLine("cast", "for"));
+    // Respond with the request's term. For a pre-vote ours may be lower, and the candidate would ignore that.
     send(r, newMessage({ type: responseTo(m.type), to: m.from, term: m.term }));
     if (m.type === MessageType.MsgVote) {
       r.electionElapsed = 0;
@@ -85,33 +86,40 @@ export function handleVoteRequest(r: Raft, m: Message): void {
   rejectVote(r, m);
 }
 
-/** A member that may not campaign learns from a candidate what is committed, which may be its promotion. The logs agree up to a matching entry. */
+/**
+ * Lets an unpromotable follower take the commit index from a vote request; the committed entries may include its
+ * promotion. This is safe because two logs are identical up to any entry that they share.
+ */
 function learnCommit(r: Raft, { index, logTerm, commit }: Message): void {
   if (r.state !== StateType.Follower || promotable(r)) return;
   if (r.log.matchTerm({ index, term: logTerm })) r.log.commitTo(Math.min(commit, index));
 }
 
-/** Rejects at this member's own term, so that the candidate learns of it. */
+/** Rejects with this member's own term, so that a stale candidate learns the current one. */
 export function rejectVote(r: Raft, m: Message): void {
   const last = r.log.lastEntryId();
   r.logger.info(describeVoteRequest(r, m, last)("rejected", "from"));
-  // A member set up from a snapshot without a HardState is at term 0, which no answer can carry; its log tells of a later one.
+  // A member started from a snapshot without a HardState is at term 0, which is invalid in a response. It uses the term
+  // of its last entry instead.
   const term = Math.max(r.term, last.term);
   send(r, newMessage({ type: responseTo(m.type), to: m.from, term, reject: true }));
 }
 
-/** True if a vote request must be ignored because a leader is known and was heard of within an election timeout. */
+/**
+ * True if a vote request must be ignored because of the leader lease: with check-quorum, a member that had contact with
+ * a leader within the election timeout does not help to replace it (thesis 4.2.3).
+ */
 export function inLease(r: Raft, m: Message): boolean {
   if (isTransferCampaign(m)) return false;
   const { checkQuorum, electionTick } = r.config;
   if (!checkQuorum || r.lead === 0n || r.electionElapsed >= electionTick) return false;
   const remaining = electionTick - r.electionElapsed;
-  const asked = describeVoteRequest(r, m, r.log.lastEntryId())("ignored", "from");
-  r.logger.info(`${asked}: lease is not expired (remaining ticks: ${remaining})`);
+  const logLine = describeVoteRequest(r, m, r.log.lastEntryId())("ignored", "from");
+  r.logger.info(`${logLine}: lease is not expired (remaining ticks: ${remaining})`);
   return true;
 }
 
-/** Tells the member that leadership is handed to that it should campaign now (thesis 3.10). */
+/** Tells the target of a leadership transfer to campaign now (thesis 3.10). */
 export function sendTimeoutNow(r: Raft, to: NodeId): void {
   send(r, newMessage({ type: MessageType.MsgTimeoutNow, to }));
 }
@@ -135,7 +143,7 @@ function describeVoteRequest(r: Raft, m: Message, last: EntryId): VoteLine {
     `${preposition} ${x(m.from)} [logterm: ${m.logTerm}, index: ${m.index}] at term ${r.term}`;
 }
 
-/** A member that campaigned without having applied its own removal could win an election it has no part in. */
+/** A member must not campaign with an outdated configuration: a committed change may even have removed it. */
 function hasUnappliedConfChanges(r: Raft): boolean {
   const { applied, committed } = r.log;
   if (applied >= committed) return false;

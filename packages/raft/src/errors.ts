@@ -1,6 +1,6 @@
 /**
- * What a caller of the library may get wrong, or must expect: one error class with a closed set of codes and etcd's texts.
- * Broken invariants are not here: they are assertions, and end the node.
+ * The errors that callers must expect: one class with a closed set of codes, and etcd's texts. A broken invariant is
+ * not a RaftError but a failed assertion, after which the node must stop.
  */
 import { CodedError } from "@quorate/base";
 
@@ -31,7 +31,7 @@ export class RaftError extends CodedError<{ readonly code: RaftErrorCode }> {
   }
 }
 
-/** etcd's ErrProposalDropped, with the reason: retry later, perhaps elsewhere; nothing was appended. */
+/** etcd's ErrProposalDropped, with the reason. Nothing was appended, so the caller can retry. */
 export function proposalDropped(reason: string): RaftError {
   return new RaftError("ProposalDropped", `raft proposal dropped: ${reason}`);
 }
@@ -46,7 +46,7 @@ export function unavailable(): RaftError {
   return new RaftError("Unavailable", "requested entry at index is unavailable");
 }
 
-/** A message that no correct peer sends. It is refused whole, before it changes anything. */
+/** For a message that no correct peer sends. The whole message is rejected. */
 export function invalidMessage(problem: string): RaftError {
   return new RaftError("InvalidMessage", `raft: invalid message: ${problem}`);
 }

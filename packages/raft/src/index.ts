@@ -1,6 +1,6 @@
-/** Public surface of raft: consensus without I/O. Start at raw-node.ts; the heart is step.ts. */
+/** The public API of raft: consensus without I/O. Start reading at raw-node.ts; the algorithm starts in step.ts. */
 
-/** What goes in and comes out, so that who uses the library needs nothing else. */
+/** The message types and their codecs, so that users need no other package. */
 export {
   type ConfChange,
   type ConfChangeSingle,

@@ -1,13 +1,13 @@
 /**
- * How far a log on disk is behind what raft has handed out. A member whose disk has hung should say nothing more, not even as a leader that it is
- * there: then another leads, whose disk works.
+ * Tracks how far the disk is behind raft. A member whose disk hangs should stop sending, heartbeats included, so that a
+ * member with a working disk becomes leader.
  */
 import type { Append } from "./append-line.ts";
 
-/** With more appends under way the log does better with fewer that are larger. */
+/** Above this many appends in flight, it is faster to wait and write fewer, larger ones. */
 const MAX_APPENDS = 64;
-/** Election timeouts. The others can commit without this disk for a while, and an election would stop them. */
-const PATIENCE = 3;
+/** Election timeouts until a disk counts as stuck. The others can commit without it; an election would stall them. */
+const STUCK_AFTER_TIMEOUTS = 3;
 
 export class LogBacklog {
   readonly #maxIdleTicks: number;
@@ -15,15 +15,15 @@ export class LogBacklog {
   #idleTicks = 0;
 
   constructor(electionTicks: number) {
-    this.#maxIdleTicks = PATIENCE * electionTicks;
+    this.#maxIdleTicks = STUCK_AFTER_TIMEOUTS * electionTicks;
   }
 
-  /** To be called with each append that goes to the log. One that nobody hears of again does not count. */
+  /** Call this for each append that goes to the log. Appends whose completion is not reported are not counted. */
   add(append: Append): void {
     if (isReported(append)) this.#appends++;
   }
 
-  /** An append is durable. */
+  /** Call this when an append is durable. */
   remove(append: Append): void {
     if (isReported(append)) this.#appends--;
     this.#idleTicks = 0;
@@ -33,7 +33,7 @@ export class LogBacklog {
     if (this.#appends > 0) this.#idleTicks++;
   }
 
-  /** The ticks for which appends have waited while none became durable. */
+  /** The number of ticks for which appends have been pending without any becoming durable. */
   get idleTicks(): number {
     return this.#appends > 0 ? this.#idleTicks : 0;
   }
@@ -42,13 +42,13 @@ export class LogBacklog {
     return this.#appends >= MAX_APPENDS;
   }
 
-  /** The disk has hung: nothing became durable for long, though something waits. */
+  /** True if the disk hangs: appends are pending, and none became durable for several election timeouts. */
   get isStuck(): boolean {
     return this.#appends > 0 && this.#idleTicks >= this.#maxIdleTicks;
   }
 }
 
-/** A commit index alone is not. */
+/** Whether `AppendLine` reports the append. It does not if there is only a commit index. */
 function isReported({ entries, mustSync, responses }: Append): boolean {
   return mustSync || entries.length > 0 || responses.length > 0;
 }

@@ -1,10 +1,10 @@
 /**
- * The tail of the log that is not known to be durable, and a received snapshot on its way to disk.
+ * The unstable part of the log: entries, and a received snapshot, that are not yet known to be durable.
  *
  *      storage            entries (unstable)
  *   ... 5 | 6 | 7  ||  8 | 9 | 10 | 11 | 12
  *                      ^           ^
- *                      offset      offsetInProgress: 8..10 are being written, 11 and 12 were not handed out yet
+ *                      offset      offsetInProgress: 8..10 are being written, 11 and 12 wait for a Ready
  */
 import { assert, type Logger } from "@quorate/base";
 import type { Entry, Snapshot } from "@quorate/proto";
@@ -17,7 +17,7 @@ export class Unstable {
   /** entries[i] has index offset + i. */
   entries: Entry[] = [];
   offset: Index;
-  /** The snapshot was handed out to be written. */
+  /** The snapshot was returned in a Ready and is being written. */
   snapshotInProgress = false;
   /** Invariant: offset <= offsetInProgress <= offset + entries.length. */
   offsetInProgress: Index;
@@ -47,7 +47,7 @@ export class Unstable {
     return this.entries[index - this.offset]?.term;
   }
 
-  /** Entries that were not handed out to be written yet. */
+  /** The entries that are not being written yet. */
   nextEntries(): Entry[] {
     const inProgress = this.offsetInProgress - this.offset;
     return inProgress === 0 ? this.entries.slice() : this.entries.slice(inProgress);
@@ -57,20 +57,20 @@ export class Unstable {
     return this.offsetInProgress - this.offset < this.entries.length;
   }
 
-  /** The snapshot, if it was not handed out to be written yet. */
+  /** The snapshot, unless it is already being written. */
   nextSnapshot(): Snapshot | undefined {
     return this.snapshotInProgress ? undefined : this.snapshot;
   }
 
-  /** Marks everything as handed out. */
+  /** Marks all entries and the snapshot as being written. */
   acceptInProgress(): void {
     if (this.entries.length > 0) this.offsetInProgress = this.offset + this.entries.length;
     if (this.snapshot !== undefined) this.snapshotInProgress = true;
   }
 
   /**
-   * Drops entries up to `id` from memory: they are durable. An acknowledgement of an entry that was overwritten meanwhile (an
-   * ABA of index with another term) is ignored.
+   * Drops the entries up to `id`, which are now durable. Does nothing if that entry was overwritten during the write by
+   * one with the same index and another term (the ABA problem).
    */
   stableTo(id: EntryId): void {
     const term = this.maybeTerm(id.index);
@@ -100,7 +100,7 @@ export class Unstable {
     this.snapshotInProgress = false;
   }
 
-  /** Starts over behind a received snapshot. */
+  /** Replaces the contents with a received snapshot. */
   restore(snapshot: Snapshot): void {
     this.offset = snapshot.metadata.index + 1;
     this.offsetInProgress = this.offset;
@@ -109,7 +109,7 @@ export class Unstable {
     this.snapshotInProgress = false;
   }
 
-  /** Appends a run of entries, replacing what it overlaps. */
+  /** Appends entries. Existing entries from the first new index on are discarded. */
   truncateAndAppend(entries: readonly Entry[]): void {
     const from = entries[0]!.index;
     const end = this.offset + this.entries.length;

@@ -1,8 +1,8 @@
 /**
- * The raft log of one member: stable storage and the unstable tail seen as one sequence, with the three cursors that move
- * over it. It decides nothing about terms or peers.
+ * A member's raft log: stable storage and the unstable entries as one sequence, with the committed, applying and
+ * applied indexes. It knows nothing about roles or peers.
  *
- * Invariants: applied <= applying <= committed <= lastIndex; committed never falls.
+ * Invariants: applied <= applying <= committed <= lastIndex; committed never decreases.
  */
 import { assert, fail, hasCode, type Logger } from "@quorate/base";
 import type { Entry, Snapshot } from "@quorate/proto";
@@ -17,15 +17,15 @@ export class RaftLog {
   readonly unstable: Unstable;
   /** Highest index known to be durable on a quorum. */
   committed: Index;
-  /** Highest index handed out to be applied. */
+  /** Highest index returned to the application to be applied. */
   applying: Index;
   /** Highest index that the application applied. */
   applied: Index;
   readonly #logger: Logger;
-  /** Budget for entries handed out and not yet applied, in encoded bytes. */
+  /** Limit on the encoded size of the entries that are being applied. */
   readonly #maxApplyingEntriesSize: number;
   #applyingEntriesSize = 0;
-  /** No more entries are handed out until some are applied. */
+  /** No more committed entries are returned until some are applied. */
   applyingEntriesPaused = false;
 
   constructor(storage: Storage, logger: Logger, maxApplyingEntriesSize: number = Number.POSITIVE_INFINITY) {
@@ -74,7 +74,7 @@ export class RaftLog {
     return this.storage.term(index);
   }
 
-  /** The term at `index`, or undefined where the log does not know it (any more). Never throws the typed errors. */
+  /** Like `term`, but returns undefined for an index that is compacted or past the end. */
   termOrUndefined(index: Index): Term | undefined {
     const unstable = this.unstable.maybeTerm(index);
     if (unstable !== undefined) return unstable;
@@ -91,15 +91,19 @@ export class RaftLog {
     return this.termOrUndefined(id.index) === id.term;
   }
 
-  /** True if a log that ends with `other` holds at least what this one does (thesis section 3.6.1). */
+  /**
+   * True if a log that ends with `other` is at least as up to date as this one: a higher last term wins, and with equal
+   * terms the longer log. Voting only for such logs ensures that a leader has all committed entries (thesis 3.6.1).
+   */
   isUpToDate(other: EntryId): boolean {
     const last = this.lastEntryId();
     return other.term > last.term || (other.term === last.term && other.index >= last.index);
   }
 
   /**
-   * Appends a leader's slice if it connects, and moves the commit index.
-   * @returns the last index of the slice, or undefined if the log has no entry `slice.prev`.
+   * The follower's consistency check (thesis 3.5): if the log contains `slice.prev`, appends the leader's entries in
+   * place of any conflicting ones, and advances the commit index.
+   * @returns The last index of the slice, or undefined if the check fails.
    */
   maybeAppend(slice: LogSlice, leaderCommit: Index): Index | undefined {
     if (!this.matchTerm(slice.prev)) return undefined;
@@ -118,7 +122,7 @@ export class RaftLog {
     return lastNew;
   }
 
-  /** Appends entries, dropping what conflicts from the unstable part. Committed entries are never replaced. */
+  /** Appends entries to the unstable part, replacing any from the first new index on, but never committed ones. */
   append(entries: readonly Entry[]): Index {
     const first = entries[0];
     if (first !== undefined) {
@@ -129,7 +133,7 @@ export class RaftLog {
     return this.lastIndex();
   }
 
-  /** Index of the first entry that is new or conflicts with what is held; 0 if all are held already. */
+  /** The index of the first entry that is new or conflicts with the log; 0 if the log already has them all. */
   findConflict(entries: readonly Entry[]): Index {
     for (const { term, index } of entries) {
       const held = this.termOrUndefined(index);
@@ -143,8 +147,8 @@ export class RaftLog {
   }
 
   /**
-   * The largest index up to `index` whose term is at most `term`, and its term: where a log that disagrees at `index` may
-   * still agree. Term 0 where this log cannot tell (compacted, or past the end).
+   * Finds the last entry up to `index` whose term is at most `term`: the last point where this log can match one that
+   * has `term` at `index`. The returned term is 0 if it is unknown (compacted, or past the end).
    */
   findConflictByTerm(index: Index, term: Term): EntryId {
     for (let i = index; i > 0; i--) {
@@ -155,14 +159,17 @@ export class RaftLog {
     return { index: 0, term: 0 };
   }
 
-  /** Commits up to `id` if this log holds it and that is news. Entries of other terms never commit by counting. */
+  /**
+   * Advances the commit index to `id` if the log has that entry. The leader passes its own term, because an entry of an
+   * earlier term must not be committed by counting replicas (thesis 3.6.2).
+   */
   maybeCommit(id: EntryId): boolean {
     if (id.term === 0 || id.index <= this.committed || !this.matchTerm(id)) return false;
     this.commitTo(id.index);
     return true;
   }
 
-  /** Moves the commit index forward; never back, never past the end. */
+  /** Advances the commit index; a lower index is ignored. @throws RaftError `CommitOutOfRange` past the end. */
   commitTo(index: Index): void {
     if (index <= this.committed) return;
     const last = this.lastIndex();
@@ -181,7 +188,7 @@ export class RaftLog {
     return lo > last ? [] : this.slice(lo, last + 1, maxSize);
   }
 
-  /** Entries in [lo, hi), a prefix of at most `maxSize` encoded bytes and at least one. @throws RaftError `Compacted`. */
+  /** Entries in [lo, hi), limited as by `limitSize`. @throws RaftError `Compacted`. */
   slice(lo: Index, hi: Index, maxSize: number): Entry[] {
     this.#checkOutOfBounds(lo, hi);
     if (lo === hi) return [];
@@ -193,12 +200,12 @@ export class RaftLog {
     const size = maxSize === Number.POSITIVE_INFINITY ? 0 : entriesSize(stable);
     if (size >= maxSize) return stable;
     const rest = this.unstable.slice(offset, hi, maxSize - size);
-    // A slice has at least one entry; here, behind others, that one must fit.
+    // `slice` returns at least one entry, even an oversized one. After the stable entries it has to fit.
     if (rest.length === 1 && size + entriesSize(rest) > maxSize) return stable;
     return stable.concat(rest);
   }
 
-  /** Visits [lo, hi) in pages of at most `pageSize` encoded bytes until `visit` says stop (returns false). */
+  /** Visits [lo, hi) in pages of at most `pageSize` encoded bytes, until `visit` returns false. */
   scan(lo: Index, hi: Index, pageSize: number, visit: (page: readonly Entry[]) => boolean): void {
     for (let at = lo; at < hi; ) {
       const page = this.slice(at, hi, pageSize);
@@ -208,7 +215,7 @@ export class RaftLog {
     }
   }
 
-  // ---- handing out entries to be made durable ----
+  // ---- entries to save ----
 
   nextUnstableEntries(): Entry[] {
     return this.unstable.nextEntries();
@@ -249,9 +256,9 @@ export class RaftLog {
     this.unstable.stableSnapshotTo(index);
   }
 
-  // ---- handing out committed entries to be applied ----
+  // ---- entries to apply ----
 
-  /** Committed entries to apply next, within the size budget. With `allowUnstable` also those not yet durable here. */
+  /** The next committed entries, within the size limit. `allowUnstable` includes those not yet durable locally. */
   nextCommittedEntries(allowUnstable: boolean): Entry[] {
     if (!this.hasNextCommittedEntries(allowUnstable)) return [];
     const budget = this.#maxApplyingEntriesSize - this.#applyingEntriesSize;
@@ -265,8 +272,8 @@ export class RaftLog {
   }
 
   /**
-   * Entries up to `index` of `size` encoded bytes were handed out. Pauses when the budget is used up, or when the next entry
-   * would not have fitted (which shows in `index` being short of what could have been handed out).
+   * Records that the entries up to `index`, of `size` encoded bytes, are being applied. Pauses if the size limit is
+   * reached, or if the next entry did not fit, in which case `index` is below the last appliable index.
    */
   acceptApplying(index: Index, size: number, allowUnstable: boolean): void {
     if (this.committed < index) {
@@ -278,7 +285,7 @@ export class RaftLog {
       this.#applyingEntriesSize >= this.#maxApplyingEntriesSize || index < this.#maxAppliableIndex(allowUnstable);
   }
 
-  /** Entries up to `index` of `size` encoded bytes were applied. */
+  /** Records that the entries up to `index`, of `size` encoded bytes, were applied. */
   appliedTo(index: Index, size: number): void {
     if (this.committed < index || index < this.applied) {
       fail(`applied(${index}) is out of range [prevApplied(${this.applied}), committed(${this.committed})]`);
@@ -293,7 +300,7 @@ export class RaftLog {
     return this.unstable.snapshot ?? this.storage.snapshot();
   }
 
-  /** Replaces the log by a received snapshot. */
+  /** Replaces the log with a received snapshot. */
   restore(snapshot: Snapshot): void {
     const { index, term } = snapshot.metadata;
     this.#logger.info(`log [${this}] starts to restore snapshot [index: ${index}, term: ${term}]`);

@@ -1,4 +1,4 @@
-/** Putting configurations in force: after an applied change, after a snapshot, at start. */
+/** Switches raft to a new configuration: after a change is applied, after a snapshot is restored, and at startup. */
 import { assert, hasCode, messageOf } from "@quorate/base";
 import type { ConfChangeV2, ConfState } from "@quorate/proto";
 import { confChangeIntent } from "./conf-change.ts";
@@ -12,10 +12,10 @@ import { describeConfig } from "./tracker/tracker.ts";
 import { NONE } from "./types.ts";
 
 /**
- * Applies a committed change. Every member does so at the same point of its log, when the entry is applied.
+ * Applies a committed change. It takes effect when its entry is applied, so at the same index on every member.
  *
- * Divergence: a change that does not fit changes nothing, on all members alike, and a warning tells it. etcd panics, and again after
- * each restart, because the log still holds the change. Leaders let none into the log, unless they are told not to check.
+ * Divergence: every member ignores an invalid change and logs a warning. etcd panics, and does so again after each
+ * restart, because the change is still in the log. A leader appends such a change only if validation is disabled.
  */
 export function applyConfChange(r: Raft, change: ConfChangeV2): ConfState {
   const { replaced } = r;
@@ -25,29 +25,30 @@ export function applyConfChange(r: Raft, change: ConfChangeV2): ConfState {
     return (replaced ?? r.tracker).confState();
   }
   if (replaced === undefined) return switchToConfig(r, next);
-  // Divergence: the entry was handed out before a snapshot arrived that stands for it, and for changes after it. Its change
-  // belongs to the configuration of that time; etcd puts it on top of the snapshot's, which no other member does.
+  // Divergence: this entry was already being applied when a snapshot arrived that covers it and possibly later changes.
+  // So it is applied to the configuration from before the snapshot. etcd applies it to the snapshot's configuration,
+  // which can give a result that no other member has.
   replaced.install(next.config, next.progress);
   return replaced.confState();
 }
 
-/** Why a change does not fit the configuration that it would be applied to, or undefined if it does. */
+/** Returns why a change cannot be applied to the current configuration, or undefined if it can. */
 export function problemOfApplying(r: Raft, change: ConfChangeV2): string | undefined {
   const next = tryChange(r, change);
   return typeof next === "string" ? next : undefined;
 }
 
-/** What a change leads to, or why it does not fit. */
+/** Returns the resulting configuration, or why the change is invalid. */
 function tryChange(r: Raft, change: ConfChangeV2): Change | string {
   try {
-    return changed(new Changer(r.replaced ?? r.tracker, r.log.lastIndex()), change);
+    return computeChange(new Changer(r.replaced ?? r.tracker, r.log.lastIndex()), change);
   } catch (error) {
     if (!hasCode(error, "InvalidConfChange")) throw error;
     return messageOf(error);
   }
 }
 
-function changed(changer: Changer, change: ConfChangeV2): Change {
+function computeChange(changer: Changer, change: ConfChangeV2): Change {
   switch (confChangeIntent(change)) {
     case "leave":
       return changer.leaveJoint();
@@ -60,14 +61,14 @@ function changed(changer: Changer, change: ConfChangeV2): Change {
   }
 }
 
-/** Puts the configuration of a ConfState in force, all progress starting afresh. @throws RaftError `InvalidConfChange`. */
+/** Switches to the configuration in a ConfState, and resets all progress. @throws RaftError `InvalidConfChange`. */
 export function switchToConfState(r: Raft, confState: ConfState): void {
   const change = restoreConfState(r.tracker, r.log.lastIndex(), confState);
   const installed = switchToConfig(r, change);
   assert(equivalentConfStates(confState, installed), "the restored configuration is the one described");
 }
 
-/** Installs a configuration and reacts to it: step down, commit what a smaller quorum now holds, probe newcomers. */
+/** Installs a configuration. A leader may then step down, commit with a smaller quorum, or probe new members. */
 export function switchToConfig(r: Raft, change: Change): ConfState {
   traceApplyConfChange(r, change.config);
   r.tracker.install(change.config, change.progress);
@@ -76,7 +77,7 @@ export function switchToConfig(r: Raft, change: Change): ConfState {
   const self = r.tracker.progress.get(r.id);
   r.isLearner = self?.isLearner ?? false;
   if ((self === undefined || r.isLearner) && isLeader(r)) {
-    // A removed leader goes on leading, so that the entry that removed it commits everywhere, unless told to step down.
+    // Unless configured to step down, a removed leader keeps leading, so that all members learn of the commit.
     if (r.config.stepDownOnRemoval) becomeFollower(r, r.term, NONE);
     return confState;
   }
@@ -84,7 +85,7 @@ export function switchToConfig(r: Raft, change: Change): ConfState {
   if (maybeCommit(r)) {
     bcastAppend(r);
   } else {
-    // Newcomers need not wait for the next heartbeat or proposal.
+    // Probe new members now rather than at the next heartbeat or proposal.
     for (const peer of r.tracker.peers) if (peer.id !== r.id) maybeSendAppend(r, peer, false);
   }
   if (r.leadTransferee !== NONE && !change.config.voters.has(r.leadTransferee)) abortLeaderTransfer(r);

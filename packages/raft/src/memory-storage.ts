@@ -1,6 +1,6 @@
 /**
- * `Storage` in memory: what tests use, and what a real application keeps beside its WAL so that raft reads from memory. The
- * application writes to it, in the order that Ready prescribes.
+ * An in-memory `Storage`. Tests use it alone; a real application keeps one next to its WAL, so that raft reads from
+ * memory. The application writes to it in the order that `Ready` describes.
  */
 import { assert } from "@quorate/base";
 import {
@@ -21,7 +21,7 @@ import type { Index, Term } from "./types.ts";
 export class MemoryStorage implements Storage {
   #hardState: HardState = newHardState();
   #snapshot: Snapshot = newSnapshot();
-  /** Invariant: never empty; [0] stands for the snapshot (its index and term, no payload). */
+  /** Invariant: never empty. [0] is a dummy entry with the index and term of the last compacted entry. */
   #entries: Entry[] = [newEntry()];
 
   initialState(): { readonly hardState: HardState; readonly confState: ConfState } {
@@ -32,7 +32,7 @@ export class MemoryStorage implements Storage {
     this.#hardState = hardState;
   }
 
-  /** Takes over what a Ready or an append has made durable. @throws RaftError `SnapOutOfDate`, as `applySnapshot` does. */
+  /** Stores a Ready or an append that is durable. @throws RaftError `SnapOutOfDate`, as `applySnapshot` does. */
   save({ hardState, snapshot, entries }: Pick<Ready, "hardState" | "snapshot" | "entries">): void {
     if (hardState !== undefined) this.setHardState(hardState);
     if (snapshot !== undefined) this.applySnapshot(snapshot);
@@ -43,7 +43,7 @@ export class MemoryStorage implements Storage {
     const offset = this.#offset();
     if (lo <= offset) throw compacted();
     if (hi > this.lastIndex() + 1) throw unavailable();
-    // Only the entry that stands for the snapshot is left.
+    // Only the dummy entry is left.
     if (this.#entries.length === 1) throw unavailable();
     return sliceLimited(this.#entries, lo - offset, hi - offset, maxSize);
   }
@@ -69,9 +69,9 @@ export class MemoryStorage implements Storage {
   }
 
   /**
-   * Replaces everything by `snapshot`.
-   * @throws RaftError `SnapOutOfDate` when a snapshot at least as new is held. One with nothing but a ConfState is taken by an
-   * empty storage: that is how a cluster is set up without bootstrap entries.
+   * Replaces the log with `snapshot`. An empty storage accepts a snapshot that has only a ConfState, which sets up a
+   * cluster without bootstrap entries.
+   * @throws RaftError `SnapOutOfDate` if the current snapshot is at least as new.
    */
   applySnapshot(snapshot: Snapshot): void {
     const { index, term } = snapshot.metadata;
@@ -82,8 +82,8 @@ export class MemoryStorage implements Storage {
   }
 
   /**
-   * Makes the snapshot that `snapshot()` hands out from now on; the log stays until `compact`.
-   * @param confState the configuration at `index`; undefined keeps the one of the previous snapshot.
+   * Creates the snapshot that `snapshot()` returns from now on. The entries stay until `compact` is called.
+   * @param confState The configuration at `index`; undefined keeps that of the previous snapshot.
    */
   createSnapshot(index: Index, confState: ConfState | undefined, data: Uint8Array): Snapshot {
     if (index <= this.#snapshot.metadata.index) throw snapOutOfDate();
@@ -96,8 +96,8 @@ export class MemoryStorage implements Storage {
   }
 
   /**
-   * Drops all entries before `index`, which stays as the entry that stands for the compacted part.
-   * @throws RaftError `Compacted` when that was done before.
+   * Discards the entries up to and including `index`; only the term of `index` is kept.
+   * @throws RaftError `Compacted` if they are already discarded.
    */
   compact(index: Index): void {
     const offset = this.#offset();
@@ -109,7 +109,7 @@ export class MemoryStorage implements Storage {
     this.#entries = kept;
   }
 
-  /** Appends entries; those that overlap what is held replace it and everything behind. Compacted ones are skipped. */
+  /** Appends entries, replacing existing ones from the first new index on. Compacted indexes are skipped. */
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;

@@ -1,4 +1,4 @@
-/** Which messages stay inside a member, which answer another, and what a message from outside must be like. */
+/** Classifies message types, and validates incoming messages. */
 import { EntryType, type Message, MessageType, messageTypeName } from "@quorate/proto";
 import { confChangeOfEntry } from "./conf-change.ts";
 import { invalidMessage } from "./errors.ts";
@@ -27,7 +27,7 @@ const RESPONSES: ReadonlySet<MessageType> = new Set<MessageType>([
   MessageType.MsgStorageApplyResp,
 ]);
 
-/** Messages whose sender speaks for a term; without one they would slip past the check for stale terms. */
+/** These must carry a term: with term 0 they would bypass the check for stale terms. */
 const NEED_TERM: ReadonlySet<MessageType> = new Set<MessageType>([
   MessageType.MsgApp,
   MessageType.MsgHeartbeat,
@@ -38,12 +38,12 @@ const NEED_TERM: ReadonlySet<MessageType> = new Set<MessageType>([
   MessageType.MsgPreVoteResp,
 ]);
 
-/** True for messages that a member sends to itself. etcd's IsLocalMsg. */
+/** True for messages that never cross the network. etcd's IsLocalMsg. */
 export function isLocalMessage(type: MessageType): boolean {
   return LOCAL.has(type);
 }
 
-/** True for messages that answer a peer. etcd's IsResponseMsg. */
+/** True for responses. etcd's IsResponseMsg. */
 export function isResponseMessage(type: MessageType): boolean {
   return RESPONSES.has(type);
 }
@@ -54,12 +54,12 @@ export function isLocalMessageTarget(id: NodeId): boolean {
 }
 
 /**
- * Refuses what no correct peer sends, before it reaches raft: there such a message would break an invariant.
+ * Rejects a message that no correct peer sends, before it can break one of raft's invariants.
  * @throws RaftError `InvalidMessage`.
  */
 export function checkMessage(m: Message, self: NodeId): void {
   const name = messageTypeName(m.type);
-  // An answer to it would be taken for work of the storage thread.
+  // The response would be addressed to the storage thread, and mistaken for storage work.
   if (isLocalMessageTarget(m.from) && !isLocalMessage(m.type)) throw invalidMessage(`${name} from a storage thread`);
   if (m.term > MAX_TERM_OR_INDEX) throw invalidMessage(`${name} of term ${m.term} is out of range`);
   if (Math.max(m.index, m.commit, m.rejectHint) > MAX_TERM_OR_INDEX)
@@ -75,7 +75,7 @@ export function checkMessage(m: Message, self: NodeId): void {
       return;
     case MessageType.MsgHeartbeatResp:
     case MessageType.MsgAppResp:
-      // A member acknowledges its own log, which never disagrees with itself; nothing is ever sent to it in return.
+      // A leader acknowledges its own appends, but never rejects them and never sends itself a heartbeat.
       if (m.from === self && (m.reject || m.type === MessageType.MsgHeartbeatResp)) {
         throw invalidMessage(`${name} of this member to itself`);
       }

@@ -1,4 +1,4 @@
-/** Makes the record of a member from its options and from what its storage holds. */
+/** Creates a member's raft state from its options and the contents of its storage. */
 import { assert } from "@quorate/base";
 import type { HardState } from "@quorate/proto";
 import { type Config, resolveConfig } from "./config.ts";
@@ -64,7 +64,7 @@ function loadState(r: Raft, { term, vote, commit }: HardState): void {
   r.vote = vote;
 }
 
-/** What was applied is in the storage: as a snapshot or as committed entries, and with the configuration that it led to. */
+/** Restores the applied index. The storage must cover it, and must have the configuration at that index. */
 function loadApplied(r: Raft, applied: Index): void {
   const { committed, applied: first } = r.log;
   if (applied < first || applied > committed) {

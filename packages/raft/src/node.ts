@@ -1,13 +1,13 @@
 /**
- * Node: queues in front of a RawNode, so that many callers can share one member. etcd's channel-driven Node without threads: a
- * call queues its event, and one scheduled turn (`run`) takes all that is queued, steps it, and builds one Ready. Everything that
- * arrives in one turn of the host's event loop therefore shares one append, one sync and one message a follower.
+ * Node puts queues in front of a RawNode, so that many callers can share it. It is etcd's Node without goroutines: a
+ * call queues its input and schedules a turn (`run`), which steps everything that is queued and builds one Ready. So
+ * all proposals from one turn of the event loop share one append, one sync and one message per follower.
  *
  *   propose --> propc --+
  *   step -----> recvc --+--> run: step ... --> Ready --> onReady (the application) --> advance --> next Ready
  *   tick -----> ticks --+
  *
- * It owns the queues and the RawNode. It never does I/O and never waits: the host says when a turn runs.
+ * It owns the queues and the RawNode. It never does I/O and never blocks; the host decides when a turn runs.
  */
 import { messageOf, RingQueue } from "@quorate/base";
 import {
@@ -36,21 +36,24 @@ export const MAX_QUEUED_TICKS = 128;
 export const MAX_QUEUED_PROPOSALS = 16_384;
 /** Messages that may wait for a turn. */
 export const MAX_QUEUED_MESSAGES = 16_384;
-/** Proposals that are stepped as one MsgProp. */
+/** The most proposals that are combined into one MsgProp. */
 const MAX_BATCHED_PROPOSALS = 1_024;
 
-/** Learns what became of a proposal: undefined once it is in the leader's log or on its way there. It may still be lost. */
+/** Called with undefined once a proposal is appended or forwarded to the leader; it may still be lost after that. */
 export type ProposalDone = (error: RaftError | undefined) => void;
 
 /** What the host provides. */
 export type NodeDeps = {
   /** Calls `turn` once, soon, and never from within this call. */
   readonly schedule: (turn: () => void) => void;
-  /** Takes the next Ready: etcd's Ready channel. Called from a turn; `advance` may be called at once or later. */
+  /** Receives each Ready, like etcd's Ready channel. `advance` may be called from within it or later. */
   readonly onReady: (ready: Ready) => void;
-  /** With async storage writes: false while the application has too much to do. It is asked again in the next turn, a tick's at the latest. */
+  /**
+   * Backpressure for async storage writes: return false to postpone the next Ready. It is called again in the next
+   * turn, at the latest after the next tick.
+   */
   readonly takesReady?: () => boolean;
-  /** A message was refused. CommitOutOfRange means that this member has lost log entries it had acknowledged: stop it. */
+  /** Called for a rejected message. On `CommitOutOfRange` stop the member: it has lost acknowledged entries. */
   readonly onRefused?: (error: RaftError, m: Message) => void;
 };
 
@@ -58,7 +61,7 @@ export type NodeDeps = {
 export type Proposal = {
   readonly message: Message;
   readonly done: ProposalDone | undefined;
-  /** Set if a change of membership is proposed: it is stepped alone, so that its refusal meets nobody else. */
+  /** Set for a configuration change. It is never batched, so that its rejection affects no other proposal. */
   readonly change?: ConfChangeAny;
   cancelled: boolean;
 };
@@ -73,7 +76,7 @@ export class Node {
   #lead: NodeId = NONE;
   #scheduled = false;
   #stopped = false;
-  /** A Ready is with the application and not yet advanced. Always false with async storage writes. */
+  /** The application has a Ready and has not called `advance` yet. Always false with async storage writes. */
   #advancePending = false;
   readonly #turn = (): void => {
     this.#scheduled = false;
@@ -98,28 +101,28 @@ export class Node {
     this.#wake();
   }
 
-  /** Proposes a payload (steps 5 and 6 of the path of a write). It waits in the queue while no leader is known. */
+  /** Proposes a payload (steps 5 and 6 of the write path). It waits in the queue while no leader is known. */
   propose(data: Uint8Array, done?: ProposalDone): Proposal {
     if (this.#config.trace?.active) this.#config.trace.emit("Node.propose", this.#config.id, {});
     checkBytes("data", data);
     return this.#enqueueProposal({ message: proposalOf(newEntry({ data })), done, cancelled: false });
   }
 
-  /** Proposes a change of membership. On the leader `done` hears of a change that is refused. */
+  /** Proposes a configuration change. On the leader, `done` receives an error if the change is rejected. */
   proposeConfChange(change: ConfChangeAny, done?: ProposalDone): Proposal {
     checkConfChange(change);
     const message = proposalOf(newEntry(encodeConfChange(change)));
     return this.#enqueueProposal({ message, done, change, cancelled: false });
   }
 
-  /** Gives up on a proposal that is still queued: it will not be stepped. One that was stepped may still commit. */
+  /** Cancels a proposal that is still queued. One that was already stepped may still commit. */
   cancel(proposal: Proposal): void {
     proposal.cancelled = true;
   }
 
   /**
-   * Takes a message from the transport, or one of the `responses` of a storage thread.
-   * @throws RaftError `StepLocalMsg` for a local message from outside, `QueueFull`, `Stopped`.
+   * Accepts a message from the transport, or one of the `responses` of a storage thread.
+   * @throws RaftError `StepLocalMsg` for a local message, `QueueFull`, `Stopped`.
    */
   step(m: Message): void {
     if (isLocalMessage(m.type) && !isResponseMessage(m.type)) {
@@ -130,12 +133,12 @@ export class Node {
     if (problem !== undefined) throw problem;
   }
 
-  /** Campaigns now. */
+  /** Starts an election without waiting for the timeout. */
   campaign(): void {
     this.#control(() => this.#raw.campaign());
   }
 
-  /** Hands leadership over. */
+  /** Asks the leader to transfer leadership to `transferee`. */
   transferLeadership(transferee: NodeId): void {
     this.#control(() => this.#raw.transferLeader(transferee));
   }
@@ -144,7 +147,7 @@ export class Node {
     this.#control(() => this.#raw.forgetLeader());
   }
 
-  /** Asks for a read state with this context. @throws RaftError `TooManyReads`. */
+  /** Requests a read index; see `RawNode.readIndex`. @throws RaftError `TooManyReads`. */
   readIndex(requestCtx: Uint8Array): void {
     this.#control(() => this.#raw.readIndex(requestCtx));
   }
@@ -157,14 +160,14 @@ export class Node {
     this.#control(() => this.#raw.reportSnapshot(id, outcome));
   }
 
-  /** Puts a committed change in force, when its entry is applied; returns what to keep with the next snapshot. */
+  /** Call this when a committed configuration change is applied. Returns the ConfState for the next snapshot. */
   applyConfChange(change: ConfChangeV2): ConfState {
     const confState = this.#raw.applyConfChange(change);
     this.#wake();
     return confState;
   }
 
-  /** The last Ready is saved, sent and applied; the next one may come. */
+  /** Reports that the last Ready is saved, sent and applied, which allows the next one. */
   advance(): void {
     if (this.#stopped) return;
     if (this.#config.trace?.active) this.#config.trace.emit("Node.advance", this.#config.id, {});
@@ -178,7 +181,7 @@ export class Node {
     return this.#stopped ? undefined : this.#raw.status();
   }
 
-  /** Ends the node; proposals that still wait learn it. Idempotent. */
+  /** Stops the node. Queued proposals fail with `Stopped`. Idempotent. */
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -186,20 +189,23 @@ export class Node {
     this.#recvc.drain();
   }
 
-  /** One turn: step what is queued, then hand out a Ready (steps 7 and 16). Scheduled by the calls above; hosts need not call it. */
+  /**
+   * Runs one turn: steps all queued input, then passes a Ready to the application (steps 7 and 16 of the write path).
+   * The methods above schedule it, so hosts need not call it.
+   */
   run(): void {
     if (this.#stopped) return;
     for (; this.#ticks > 0; this.#ticks--) this.#raw.tick();
     for (let n = this.#recvc.length; n > 0; n--) this.#stepReceived(this.#recvc.shift() as Message);
-    this.#noteLeader();
-    // Without a leader proposals wait: an election is usually over soon.
+    this.#updateLeader();
+    // Proposals stay queued while there is no leader, because an election is usually short.
     while (this.#lead !== NONE && this.#propc.length > 0) this.#stepProposals();
     if (this.#advancePending || !this.#raw.hasReady() || this.#deps.takesReady?.() === false) return;
     const ready = this.#raw.ready();
     this.#advancePending = !this.#config.asyncStorageWrites;
     if (this.#config.trace?.active) this.#traceReady(ready);
     this.#deps.onReady(ready);
-    // What the application queued meanwhile woke us already; what raft itself still has (a paused page of entries) did not.
+    // Input queued during `onReady` has scheduled a turn. Work left in raft, such as more entries to apply, has not.
     if (!this.#advancePending && this.#raw.hasReady()) this.#wake();
   }
 
@@ -209,7 +215,7 @@ export class Node {
     return proposal;
   }
 
-  /** @returns why the proposal was not queued. */
+  /** Returns an error if the proposal could not be queued. */
   #queueProposal(proposal: Proposal): RaftError | undefined {
     if (this.#stopped) return stopped();
     if (!this.#propc.push(proposal)) return queueFull("proposals");
@@ -220,7 +226,7 @@ export class Node {
 
   #receive(m: Message): void {
     if (this.#stopped) throw stopped();
-    // This member's own disk and store are always heard, and at once: they say each thing once.
+    // Responses of the local storage threads bypass the queue: they are never resent, so they must not be dropped.
     if (m.from === this.#config.id || isLocalMessageTarget(m.from)) this.#stepReceived(m);
     else if (!this.#recvc.push(m)) throw queueFull("messages");
     this.#wake();
@@ -235,8 +241,8 @@ export class Node {
   }
 
   /**
-   * Steps waiting proposals as one message, so that they become one append to every follower. If the batch is dropped, for
-   * instance by the uncommitted-size limit, each gets its own try.
+   * Steps queued proposals as one message, so that each follower gets one MsgApp. If the batch is dropped, for example
+   * by the limit on uncommitted size, each proposal is retried alone.
    */
   #stepProposals(): void {
     const batch: Proposal[] = [];
@@ -286,13 +292,13 @@ export class Node {
 
   #refused(error: unknown, m: Message): void {
     if (!(error instanceof RaftError)) throw error;
-    // A peer that was removed meanwhile still answers for a while: that is no news.
+    // Responses from a recently removed peer are expected.
     if (error.code === "StepPeerNotFound") return;
     this.#config.logger?.debug(`${x(this.#config.id)} refused a message from ${x(m.from)}: ${messageOf(error)}`);
     this.#deps.onRefused?.(error, m);
   }
 
-  #noteLeader(): void {
+  #updateLeader(): void {
     const { lead, hardState } = this.#raw.basicStatus();
     if (lead === this.#lead) return;
     const self = x(this.#config.id);
@@ -318,7 +324,7 @@ export class Node {
   }
 }
 
-/** Starts the member of a new cluster: its log begins with one configuration entry a peer. @throws RaftError `Bootstrap`. */
+/** Starts a member of a new cluster, with one configuration entry per peer. @throws RaftError `Bootstrap`. */
 export function startNode(config: Config, peers: readonly Peer[], deps: NodeDeps): Node {
   if (peers.length === 0) throw new RaftError("Bootstrap", "no peers given; use RestartNode instead");
   const raw = new RawNode(config);
@@ -326,7 +332,7 @@ export function startNode(config: Config, peers: readonly Peer[], deps: NodeDeps
   return new Node(raw, config, deps);
 }
 
-/** Starts a member whose configuration is in its storage, or that joins a running cluster with an empty one. */
+/** Starts a member from its storage. A member that joins a running cluster starts with an empty storage. */
 export function restartNode(config: Config, deps: NodeDeps): Node {
   return new Node(new RawNode(config), config, deps);
 }

@@ -1,6 +1,6 @@
 /**
- * Puts messages into one of the two outboxes, after the last checks on what may leave this member. Step 15 of the path of a
- * write ends here.
+ * Queues outgoing messages for the next Ready (step 15 of the write path). There are two outboxes: one for messages
+ * that can be sent at once, and one for those that must wait until the Ready's state is durable.
  */
 import { assert, fail } from "@quorate/base";
 import { type Message, MessageType, messageTypeName } from "@quorate/proto";
@@ -8,15 +8,15 @@ import type { Raft } from "./raft.ts";
 import { traceSend } from "./state-trace.ts";
 import { NONE } from "./types.ts";
 
-/** Completes `m` (sender, term) and queues it. The outbox owns it from here on. */
+/** Fills in the sender and term of `m` and queues it. The outbox takes ownership of `m`. */
 export function send(r: Raft, m: Message): void {
   if (m.from === NONE) m.from = r.id;
   if (carriesOwnTerm(m.type)) {
-    // The term of a vote is the campaign's, which for a pre-vote is not this member's.
+    // The caller sets the term of a vote message, because a pre-vote carries a future term.
     if (m.term === 0) fail(`term should be set when sending ${messageTypeName(m.type)}`);
   } else {
     if (m.term !== 0) fail(`term should not be set when sending ${messageTypeName(m.type)} (was ${m.term})`);
-    // Forwarded requests travel without a term: whoever leads by then takes them.
+    // Forwarded requests carry no term, so that the leader of any term accepts them.
     if (m.type !== MessageType.MsgProp && m.type !== MessageType.MsgReadIndex) m.term = r.term;
   }
   if (leavesAfterAppend(r, m.type)) {
@@ -45,12 +45,12 @@ function carriesOwnTerm(type: MessageType): boolean {
 }
 
 /**
- * Messages that make a promise: "I hold these entries", "I vote for you". They must not leave before what they promise is
- * durable. Rejections promise nothing, but go the same way so that a peer never sees answers overtake each other.
+ * True for messages that must wait until this member's state is durable. An acknowledgement or a vote that a crash
+ * could undo would break safety. Rejections need not wait, but do, so that responses to a peer stay in order.
  *
- * Divergence: who asks for votes promises too, namely its own vote and the log that it speaks for. etcd lets the request leave
- * while both are being written: taken back by a crash, the candidate could lead twice in one term. Without asynchronous writes
- * all messages of a Ready leave after it is saved, so that there the order is of no matter and stays etcd's.
+ * Divergence: a vote request waits too, because it depends on the candidate's own vote and on its log. etcd sends it
+ * while both are being written; if a crash loses them, the candidate can become leader twice in one term. With
+ * synchronous writes every message is sent after its Ready is saved, so etcd's order is kept there.
  */
 function leavesAfterAppend({ config }: Raft, type: MessageType): boolean {
   switch (type) {

@@ -1,6 +1,6 @@
 /**
- * Go's `%q` for bytes, the form in which etcd prints payloads: printable UTF-8 as it is, the rest escaped. A golden format, so
- * it follows strconv.Quote exactly.
+ * Quotes bytes like Go's `%q`, which etcd uses for payloads: printable UTF-8 is kept and the rest is escaped.
+ * Transcripts compare the output, so it must match strconv.Quote exactly.
  */
 
 const SHORT_ESCAPES: Readonly<Record<number, string>> = {
@@ -41,7 +41,7 @@ function quoteRune(rune: number): string {
   return rune < 0x10000 ? `\\u${hex(rune, 4)}` : `\\U${hex(rune, 8)}`;
 }
 
-/** The code point whose well-formed UTF-8 starts at `at`, or undefined (RFC 3629: no overlong forms, no surrogates). */
+/** Decodes the code point at `at`; undefined for invalid UTF-8, including overlong forms and surrogates (RFC 3629). */
 function decodeRune(bytes: Uint8Array, at: number): number | undefined {
   const first = bytes[at]!;
   if (first < 0x80) return first;

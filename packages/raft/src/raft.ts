@@ -1,9 +1,13 @@
 /**
- * The state of one raft member: the record that all of this package works on. One owner (RawNode), mutated in place by the
- * functions of the subject files; nothing outside the package sees it.
+ * The state of one raft member. RawNode owns it, the functions of this package modify it in place, and it is not
+ * visible outside the package.
  *
- * Where to read on: step.ts takes a message, step-leader.ts / step-follower.ts / step-candidate.ts decide by role,
- * roles.ts changes roles, replication.ts moves entries, election.ts votes, membership.ts changes the configuration.
+ * What to read next: step.ts receives every message, and passes it to step-leader.ts, step-follower.ts or
+ * step-candidate.ts. roles.ts changes the role, election.ts elects leaders, replication.ts replicates the log, and
+ * membership.ts changes the configuration.
+ *
+ * In this package, "thesis" is Diego Ongaro's dissertation on Raft, and "Divergence" marks a deliberate difference from
+ * etcd-io/raft.
  */
 import type { Logger } from "@quorate/base";
 import { type HardState, type Message, newHardState } from "@quorate/proto";
@@ -20,32 +24,32 @@ export type Raft = {
   readonly log: RaftLog;
   readonly tracker: ProgressTracker;
   /**
-   * The configuration before a snapshot replaced it, while that snapshot is on its way to the disk: entries that were handed out
-   * before are still being applied on top of it.
+   * The configuration from before a received snapshot, kept until that snapshot is saved and applied. Configuration
+   * changes that were already being applied go to this one.
    */
   replaced: ProgressTracker | undefined;
 
-  /** Invariant: never falls. Persisted with `vote` before any message that depends on them leaves. */
+  /** The current term. It never decreases, and is saved with `vote` before any message that depends on them is sent. */
   term: Term;
-  /** Whom this member voted for in `term`. */
+  /** The candidate that this member voted for in `term`, or NONE. */
   vote: NodeId;
   state: StateType;
-  /** The leader of `term` as far as known. */
+  /** The leader of `term`, or NONE if it is unknown. */
   lead: NodeId;
-  /** Whom leadership is being handed to; proposals are dropped meanwhile. */
+  /** The target of a leadership transfer in progress, or NONE. Proposals are dropped during a transfer. */
   leadTransferee: NodeId;
   isLearner: boolean;
 
-  /** Ticks since the last sign of a leader; on a leader, since the last check-quorum round. */
+  /** Ticks since the election timer was reset; on a leader, since the last check-quorum round. */
   electionElapsed: number;
   /** Ticks since the last heartbeat; leaders only. */
   heartbeatElapsed: number;
-  /** Redrawn from [electionTick, 2 * electionTick) at every reset. */
+  /** Chosen anew from [electionTick, 2 * electionTick) at every reset, which makes split votes unlikely. */
   randomizedElectionTimeout: number;
 
-  /** No configuration change is proposed until the one at this index is applied. A bound, not always exact. */
+  /** No new configuration change is accepted until this index is applied. An upper bound on the last one's index. */
   pendingConfIndex: Index;
-  /** Payload bytes appended by this leader and not yet applied: an estimate that limits the log's growth. */
+  /** An estimate of the payload bytes that this leader appended and has not applied. It limits the log's growth. */
   uncommittedSize: number;
 
   readOnly: ReadOnly;
@@ -53,12 +57,12 @@ export type Raft = {
   pendingReadIndexMessages: Message[];
   readStates: ReadState[];
 
-  /** What the log was told of and need not be told again. */
+  /** Warnings that were already logged; each is logged once. */
   readonly warned: Set<"noVoters" | "refusedSnapshot">;
 
-  /** Messages that may leave at once. */
+  /** Messages that can be sent at once. */
   messages: Message[];
-  /** Messages that promise something: they leave after the entries and the HardState of their Ready are durable. */
+  /** Votes and acknowledgements. They are sent only after the entries and the HardState of their Ready are durable. */
   messagesAfterAppend: Message[];
 };
 
@@ -70,13 +74,13 @@ export function hardState(r: Raft): HardState {
   return newHardState({ term: r.term, vote: r.vote, commit: r.log.committed });
 }
 
-/** True if this member may campaign: it is a voter, and no snapshot is on its way to its disk. */
+/** True if this member may campaign: it is a voter and has no pending snapshot. */
 export function promotable(r: Raft): boolean {
   const self = r.tracker.progress.get(r.id);
   return self !== undefined && !self.isLearner && !r.log.hasNextOrInProgressSnapshot();
 }
 
-/** True once the leader has committed an entry of its own term: only then is its commit index current (thesis 6.4). */
+/** True once the leader has committed an entry of its term. Only then is its commit index current (thesis 6.4). */
 export function committedEntryInCurrentTerm(r: Raft): boolean {
   return r.log.termOrUndefined(r.log.committed) === r.term;
 }
@@ -89,7 +93,7 @@ export function abortLeaderTransfer(r: Raft): void {
   r.leadTransferee = NONE;
 }
 
-/** An id as log lines show it: lower-case hex. */
+/** Formats an id for a log line, like Go's `%x`. */
 export function x(id: NodeId): string {
   return id.toString(16);
 }

@@ -1,10 +1,11 @@
 /**
- * RawNode: one raft member for a single owner who calls it, takes its Readys, and answers them. It is the whole public face of
- * raft's state; Node (node.ts) is a queue in front of it.
+ * RawNode is the public interface of one raft member. A single owner passes it input and handles its Readys. Node
+ * (node.ts) adds queues for many callers.
  *
  *     loop: tick / step / propose ...  ->  if hasReady(): ready()  ->  save, send, apply  ->  advance()
  *
- * Errors: methods throw RaftError where their comment says so. Anything else that is thrown is a broken invariant: the member must stop.
+ * Methods throw RaftError where their comment says so, and TypeError for an argument of the wrong type. Any other
+ * exception is a broken invariant, and the member must stop.
  */
 import { assert, fail } from "@quorate/base";
 import {
@@ -28,7 +29,7 @@ import { applyConfChange } from "./membership.ts";
 import { checkMessage, isLocalMessage, isLocalMessageTarget, isResponseMessage } from "./message-type.ts";
 import { newRaft } from "./new-raft.ts";
 import { hardState, isLeader, type Raft, softState } from "./raft.ts";
-import { buildReady, hasReady, type Ready, storageAppendResponse, storageApplyResponse, type Told } from "./ready.ts";
+import { buildReady, hasReady, type Ready, storageAppendResponse, storageApplyResponse, type PreviousState } from "./ready.ts";
 import { bcastMissingEntries } from "./replication.ts";
 import { becomeFollower } from "./roles.ts";
 import { traceState } from "./state-trace.ts";
@@ -38,31 +39,31 @@ import { tick } from "./tick.ts";
 import type { Progress } from "./tracker/progress.ts";
 import { NONE, type NodeId, type SnapshotStatus } from "./types.ts";
 
-/** A first member of a new cluster; `context` goes into its configuration entry. */
+/** An initial member of a new cluster. `context` is stored in its configuration entry. */
 export type Peer = { readonly id: NodeId; readonly context?: Uint8Array };
 
 export class RawNode {
   readonly #raft: Raft;
   readonly #asyncStorageWrites: boolean;
-  #told: Told;
-  /** Answers of the local storage that `advance` delivers; only without async storage writes. */
+  #prev: PreviousState;
+  /** The storage responses that `advance` will step. Unused with async storage writes. */
   #stepsOnAdvance: Message[] = [];
 
   /** @throws RaftError `InvalidConfig`. */
   constructor(config: Config) {
     this.#raft = newRaft(config);
     this.#asyncStorageWrites = this.#raft.config.asyncStorageWrites;
-    this.#told = { softState: softState(this.#raft), hardState: hardState(this.#raft) };
+    this.#prev = { softState: softState(this.#raft), hardState: hardState(this.#raft) };
   }
 
-  /** Writes the first entries of a new cluster's log, one configuration change a peer. @throws RaftError `Bootstrap`. */
+  /** Starts the log of a new cluster with one configuration change per peer. @throws RaftError `Bootstrap`. */
   bootstrap(peers: readonly Peer[]): void {
     if (peers.length === 0) throw new RaftError("Bootstrap", "must provide at least one peer to Bootstrap");
     for (const { id } of peers) checkId("id of a peer", id);
     const r = this.#raft;
     if (r.log.storage.lastIndex() !== 0) throw new RaftError("Bootstrap", "can't bootstrap a nonempty Storage");
-    // Everything that follows is news for the application.
-    this.#told = { ...this.#told, hardState: newHardState() };
+    // Makes the first Ready include the HardState.
+    this.#prev = { ...this.#prev, hardState: newHardState() };
     becomeFollower(r, 1, NONE);
     const changes = peers.map(({ id, context }) =>
       newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: id, context }),
@@ -71,8 +72,8 @@ export class RawNode {
       newEntry({ ...encodeConfChange({ kind: "v1", change }), term: 1, index: i + 1 }),
     );
     r.log.append(entries);
-    // They count as committed: every first member writes the same ones. They are applied twice, now (so that this member can
-    // campaign at once) and through Ready, which does no harm.
+    // The entries count as committed, because every initial member writes the same ones. They are applied now, so that
+    // this member can campaign at once, and again through a Ready, which is harmless.
     r.log.committed = entries.length;
     for (const change of changes) applyConfChange(r, confChangeAsV2({ kind: "v1", change }));
   }
@@ -82,25 +83,26 @@ export class RawNode {
     tick(this.#raft);
   }
 
-  /** Advances the election clock without acting on it, for a group at rest. Deprecated in etcd; kept for its users. */
+  /** Advances the election timer without checking it, for an idle group. Deprecated in etcd; kept for compatibility. */
   tickQuiesced(): void {
     this.#raft.electionElapsed++;
   }
 
-  /** Campaigns now. */
+  /** Starts an election without waiting for the timeout. */
   campaign(): void {
     step(this.#raft, newMessage({ type: MessageType.MsgHup }));
   }
 
-  /** Proposes a payload; the log takes it over. @throws RaftError `ProposalDropped`, with the reason. */
+  /** Proposes a payload. The log takes ownership of `data`. @throws RaftError `ProposalDropped`, with the reason. */
   propose(data: Uint8Array): void {
     checkBytes("data", data);
     this.#propose(newEntry({ data }));
   }
 
   /**
-   * Proposes a change of membership. On the leader a change that is refused throws; one that a follower forwards may be refused by the
-   * leader, and then comes back as an empty entry. @throws RaftError `ProposalDropped`, `InvalidConfChange`.
+   * Proposes a configuration change. A leader throws if it rejects the change. A follower forwards it, and if the
+   * leader rejects it, it is committed as an empty entry.
+   * @throws RaftError `ProposalDropped`, `InvalidConfChange`.
    */
   proposeConfChange(change: ConfChangeAny): void {
     checkConfChange(change);
@@ -109,8 +111,8 @@ export class RawNode {
   }
 
   /**
-   * Puts a committed change in force, when its entry is applied; returns what to keep with the next snapshot. For a change that
-   * the application refuses, pass one whose node ids are 0. One that does not fit changes nothing.
+   * Call this when a committed configuration change is applied. Returns the ConfState for the next snapshot. To reject
+   * a change, pass it with its node ids set to 0. An invalid change is ignored.
    */
   applyConfChange(change: ConfChangeV2): ConfState {
     checkConfChangeV2(change);
@@ -118,8 +120,9 @@ export class RawNode {
   }
 
   /**
-   * Takes a message from a peer, or an answer of a storage thread. The message is taken over.
-   * @throws RaftError `StepLocalMsg`, `StepPeerNotFound`, `InvalidMessage`, `CommitOutOfRange`, `ProposalDropped`, `TooManyReads`.
+   * Processes a message from a peer or a response from a storage thread, and takes ownership of it.
+   * @throws RaftError `StepLocalMsg`, `StepPeerNotFound`, `InvalidMessage`, `CommitOutOfRange`, `ProposalDropped`,
+   * `TooManyReads`.
    */
   step(m: Message): void {
     const problem = messageFieldProblem(m);
@@ -135,23 +138,23 @@ export class RawNode {
     step(this.#raft, m);
   }
 
-  /** Takes what there is to do. Only without a Ready that is still to be advanced, unless storage writes are async. */
+  /** Returns the pending work. Unless storage writes are async, call `advance` before calling this again. */
   ready(): Ready {
     const ready = this.readyWithoutAccept();
     this.#accept(ready);
     return ready;
   }
 
-  /** Looks at what `ready` would give, and changes nothing. */
+  /** Returns what `ready` would return, without changing any state. */
   readyWithoutAccept(): Ready {
-    return buildReady(this.#raft, this.#told, this.#asyncStorageWrites);
+    return buildReady(this.#raft, this.#prev, this.#asyncStorageWrites);
   }
 
   hasReady(): boolean {
-    return hasReady(this.#raft, this.#told, this.#asyncStorageWrites);
+    return hasReady(this.#raft, this.#prev, this.#asyncStorageWrites);
   }
 
-  /** The last Ready is saved, sent and applied. Not with async storage writes. */
+  /** Reports that the last Ready is saved, sent and applied. Must not be called with async storage writes. */
   advance(): void {
     assert(!this.#asyncStorageWrites, "Advance must not be called when using AsyncStorageWrites");
     const steps = this.#stepsOnAdvance;
@@ -167,47 +170,49 @@ export class RawNode {
     return basicStatus(this.#raft);
   }
 
-  /** Reads the whole log from the storage, so it is for debugging and for small logs. Changes nothing. */
+  /** A detailed view of the state, for debugging. It reads the whole log from the storage, and changes nothing. */
   inspect(): Inspection {
     return inspect(this.#raft);
   }
 
-  /** Visits every peer's progress, ascending; the records are live and must not be kept or changed. */
+  /** Visits each peer's progress in order of id. The records are not copies: do not keep or modify them. */
   withProgress(visit: (id: NodeId, progress: Readonly<Progress>) => void): void {
     for (const peer of this.#raft.tracker.peers) visit(peer.id, peer);
   }
 
-  /** A message to `id` could not be delivered. */
+  /** Reports that a message to `id` could not be delivered. */
   reportUnreachable(id: NodeId): void {
     checkId("id", id);
     step(this.#raft, newMessage({ type: MessageType.MsgUnreachable, from: id }));
   }
 
-  /** The storage has read entries for which it threw `LogTemporarilyUnavailable`. A leader sends them now. */
+  /** Reports that entries for which the storage threw `LogTemporarilyUnavailable` are loaded. A leader sends them. */
   entriesAvailable(): void {
     if (isLeader(this.#raft)) bcastMissingEntries(this.#raft);
   }
 
-  /** What became of a snapshot sent to `id`: until told, the leader waits and sends it nothing. */
+  /** Reports the outcome of sending a snapshot to `id`. The leader pauses appends to that peer while it waits. */
   reportSnapshot(id: NodeId, outcome: SnapshotStatus): void {
     checkId("id", id);
     step(this.#raft, newMessage({ type: MessageType.MsgSnapStatus, from: id, reject: outcome === "failure" }));
   }
 
-  /** Hands leadership to `transferee`. */
+  /** Asks the leader to transfer leadership to `transferee`. */
   transferLeader(transferee: NodeId): void {
     checkId("transferee", transferee);
     step(this.#raft, newMessage({ type: MessageType.MsgTransferLeader, from: transferee }));
   }
 
-  /** Forgets a follower's leader, so that it may vote for another at once. */
+  /** Makes a follower forget its leader, so that it can vote for another member at once. */
   forgetLeader(): void {
     step(this.#raft, newMessage({ type: MessageType.MsgForgetLeader }));
   }
 
   /**
-   * Asks for a read state; it comes in a later Ready, or never (no leader, lost message): ask again with a new context.
-   * @param requestCtx unique among this member's requests. @throws RaftError `TooManyReads`.
+   * Requests a read index for a linearizable read. The result is a ReadState in a later Ready. It never arrives if
+   * there is no leader or a message is lost; retry with a new context after a timeout.
+   * @param requestCtx Must be unique among this member's requests.
+   * @throws RaftError `TooManyReads`.
    */
   readIndex(requestCtx: Uint8Array): void {
     checkBytes("requestCtx", requestCtx);
@@ -225,9 +230,9 @@ export class RawNode {
 
   #accept(ready: Ready): void {
     const r = this.#raft;
-    this.#told = {
-      softState: ready.softState ?? this.#told.softState,
-      hardState: ready.hardState ?? this.#told.hardState,
+    this.#prev = {
+      softState: ready.softState ?? this.#prev.softState,
+      hardState: ready.hardState ?? this.#prev.hardState,
     };
     if (ready.readStates.length > 0) r.readStates = [];
     if (!this.#asyncStorageWrites) this.#planAdvance(ready);
@@ -241,7 +246,7 @@ export class RawNode {
     traceState(r, "Ready");
   }
 
-  /** What the storage threads would answer, in the order in which they would: own acknowledgements, storage, apply. */
+  /** Prepares the responses that the storage threads would send, in their order: own votes and acks, append, apply. */
   #planAdvance(ready: Ready): void {
     if (this.#stepsOnAdvance.length !== 0) fail("two accepted Ready structs without call to Advance");
     const r = this.#raft;
@@ -252,7 +257,7 @@ export class RawNode {
     this.#stepsOnAdvance = steps;
   }
 
-  /** This member's own promise may be out of date by now, which is no error: a leader's log may have moved on. */
+  /** A member's message to itself can be stale by the time it is stepped, so a rejection is not an error. */
   #stepOwn(m: Message): void {
     try {
       step(this.#raft, m);
@@ -261,14 +266,14 @@ export class RawNode {
     }
   }
 
-  /** A forged answer must not count as durable or as applied what was never handed out. */
+  /** Rejects a storage response that reports entries as durable or applied which no Ready has contained. */
   #checkStorageResponse(m: Message): void {
     const { applied, applying, committed, unstable } = this.#raft.log;
     const last = m.entries[m.entries.length - 1];
     if (m.type === MessageType.MsgStorageApplyResp && last !== undefined && last.index > Math.max(applied, applying)) {
       throw new RaftError("InvalidMessage", `raft: invalid message: applied index ${last.index} was not handed out`);
     }
-    // An answer of an older term is out of date by itself: what it names may be in the log again, not yet handed out.
+    // A response from an older term is ignored later. Its entry may have been appended again, so skip this check.
     const isCurrent = m.term === 0 || m.term >= this.#raft.term;
     const isUnwritten = m.index >= unstable.offsetInProgress && unstable.maybeTerm(m.index) === m.logTerm;
     if (m.type === MessageType.MsgStorageAppendResp && isCurrent && isUnwritten) {
@@ -283,7 +288,7 @@ export class RawNode {
   }
 }
 
-/** Sets a member's randomized election timeout until its next reset. For deterministic tests and simulators. */
+/** Overrides the randomized election timeout until its next reset. For deterministic tests and simulators. */
 export function setRandomizedElectionTimeout(node: RawNode, ticks: number): void {
   node.overrideElectionTimeout(ticks);
 }

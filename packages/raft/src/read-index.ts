@@ -1,4 +1,7 @@
-/** Linearizable reads (thesis section 6.4): taking requests, confirming leadership, answering. */
+/**
+ * Linearizable reads by read index (thesis 6.4). The leader records its commit index and confirms with a quorum that it
+ * is still the leader. The read can be served once that index is applied.
+ */
 import { EMPTY_BYTES } from "@quorate/base";
 import { type Message, MessageType, newMessage } from "@quorate/proto";
 import { send } from "./outbox.ts";
@@ -7,11 +10,11 @@ import { MAX_PENDING_READS, tooManyReads } from "./read-only.ts";
 import { bcastHeartbeat } from "./replication.ts";
 import { type Index, NONE } from "./types.ts";
 
-/** Leader: takes a read request, its own or a forwarded one. @throws RaftError `TooManyReads`. */
+/** Leader: handles a local or forwarded read request. @throws RaftError `TooManyReads`. */
 export function handleReadIndex(r: Raft, m: Message): void {
-  // Before its first commit in its term a leader does not know the commit index of its predecessors. Divergence: etcd lets a
-  // single voter answer at once; after a crash that lost the commit index (it is not synced), or after a term led by another
-  // member, it would answer with an index below what was already acknowledged.
+  // Until it commits an entry of its own term, a leader does not know how far earlier leaders committed. Divergence:
+  // etcd lets a single voter respond at once. After a crash that lost the commit index (it is not synced), or after
+  // another member's term, that index can be below an acknowledged write.
   if (!committedEntryInCurrentTerm(r)) {
     if (r.pendingReadIndexMessages.length >= MAX_PENDING_READS) throw tooManyReads();
     r.pendingReadIndexMessages.push(m);
@@ -20,7 +23,7 @@ export function handleReadIndex(r: Raft, m: Message): void {
   confirm(r, m);
 }
 
-/** Leader: an entry of its term has committed; the reads that waited for it may go on. */
+/** Leader: resumes the reads that waited for the first commit in its term. */
 export function releasePendingReadIndexMessages(r: Raft): void {
   if (r.pendingReadIndexMessages.length === 0) return;
   if (!committedEntryInCurrentTerm(r)) {
@@ -32,13 +35,13 @@ export function releasePendingReadIndexMessages(r: Raft): void {
   for (const m of waiting) confirm(r, m);
 }
 
-/** Leader: a follower answered a heartbeat; answers the reads that a quorum has confirmed with it. */
+/** Leader: records a heartbeat response, and responds to the reads that a quorum has now confirmed. */
 export function handleReadIndexAck(r: Raft, m: Message): void {
   r.readOnly.receiveAck(m.from, m.context);
   for (const { request, index } of r.readOnly.maybeAdvance(r.tracker.config.voters)) respond(r, request, index);
 }
 
-/** Follower: the leader's answer to a request that was forwarded. */
+/** Follower: handles the leader's response to a forwarded read request. */
 export function handleReadIndexResp(r: Raft, m: Message): void {
   const only = m.entries[0];
   if (only === undefined || m.entries.length !== 1) {
@@ -56,14 +59,14 @@ function confirm(r: Raft, m: Message): void {
     return;
   }
   r.readOnly.add(m, r.log.committed);
-  // The leader vouches for itself; the followers do so in their heartbeat responses.
+  // The leader counts itself; the followers acknowledge in their heartbeat responses.
   r.readOnly.receiveAck(r.id, r.readOnly.heartbeatContext());
   bcastHeartbeat(r);
 }
 
 /**
- * True if nobody else can lead. Divergence: etcd does not ask whether the single voter is this leader. One that was removed, or
- * demoted, leads on, and cannot know whether the only voter has meanwhile elected itself.
+ * True if no other member can be leader. Divergence: etcd does not check that the single voter is this member. A
+ * removed or demoted leader keeps leading, and cannot know whether the remaining voter has elected itself.
  */
 function isOnlyVoter(r: Raft): boolean {
   return r.tracker.isSingleton() && r.tracker.config.voters.has(r.id);

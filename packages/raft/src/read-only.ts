@@ -1,19 +1,19 @@
 /**
- * Linearizable reads that wait for a heartbeat quorum (thesis section 6.4). Reads are numbered in order of arrival; a
- * heartbeat carries the number of the newest one (8 bytes, little endian), a response echoes it, and the number that a quorum
- * has echoed confirms every read up to it. Numbers start over with each term, with the record.
+ * Tracks the reads that wait for a heartbeat quorum (thesis 6.4). Reads are numbered in order of arrival. A heartbeat
+ * carries the number of the newest read (8 bytes, little endian), and the response echoes it. A number that a quorum
+ * has echoed confirms all reads up to it. Each term gets a new instance, so the numbers restart.
  */
 import type { Message } from "@quorate/proto";
 import { RaftError } from "./errors.ts";
 import type { JointConfig } from "./quorum/joint.ts";
 import type { Index, NodeId } from "./types.ts";
 
-/** Bound on reads that wait for a quorum or for the first commit in the term; callers retry on refusal. */
+/** Bound on reads that wait for a quorum or for the first commit in the term. Callers retry a rejected read. */
 export const MAX_PENDING_READS: number = 65_536;
 
 const CONTEXT_BYTES = 8;
 
-/** A read request and the commit index at which it arrived: the index it may be answered at. */
+/** A read request and its read index: the commit index when it arrived. */
 export type ReadRequest = { readonly request: Message; readonly index: Index };
 
 export class ReadOnly {
@@ -28,7 +28,7 @@ export class ReadOnly {
     this.#unconfirmed.push({ request, index: commit });
   }
 
-  /** The context of the next heartbeat; undefined while no read waits. */
+  /** The context for the next heartbeat; undefined if no read is pending. */
   heartbeatContext(): Uint8Array | undefined {
     if (this.#unconfirmed.length === 0) return undefined;
     const context = new Uint8Array(CONTEXT_BYTES);
@@ -40,7 +40,7 @@ export class ReadOnly {
     return context;
   }
 
-  /** Takes a peer's echo. Anything that this leader cannot have sent is ignored. */
+  /** Records the context that a peer echoed. A context that this leader cannot have sent is ignored. */
   receiveAck(from: NodeId, context: Uint8Array | undefined): void {
     if (context?.length !== CONTEXT_BYTES) return;
     let number = 0;
@@ -49,7 +49,7 @@ export class ReadOnly {
     this.#acks.set(from, Math.max(this.#acks.get(from) ?? 0, number));
   }
 
-  /** Takes out the reads that a quorum of `voters` has confirmed by now, oldest first. */
+  /** Removes and returns the reads that a quorum of `voters` has confirmed, oldest first. */
   maybeAdvance(voters: JointConfig): ReadRequest[] {
     const number = voters.committedIndex((id) => this.#acks.get(id));
     const count = Math.min(number - this.#confirmed, this.#unconfirmed.length);
@@ -59,7 +59,6 @@ export class ReadOnly {
   }
 }
 
-/** Too many reads wait already. */
 export function tooManyReads(): RaftError {
   return new RaftError("TooManyReads", `raft: more than ${MAX_PENDING_READS} reads are waiting`);
 }

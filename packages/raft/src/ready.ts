@@ -1,58 +1,54 @@
-/**
- * Ready: everything that must be saved, sent and applied before the next one. This file owns its shape and how it is read off
- * the raft record, without changing it.
- */
+/** Defines Ready, the output of raft, and builds one from raft's state without modifying that state. */
 import type { Entry, HardState, Message, Snapshot } from "@quorate/proto";
 import { MessageType, newHardState, newMessage } from "@quorate/proto";
 import { hardState, type Raft, softState } from "./raft.ts";
 import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD, type ReadState, type SoftState } from "./types.ts";
 
 /**
- * What the application has to do, in this order: make `hardState`, `entries` and `snapshot` durable; send `messages`; apply
- * `snapshot` and `committedEntries`; call `advance`.
+ * A batch of work for the application; do not modify it. Handle it in this order: make `hardState`, `entries` and
+ * `snapshot` durable; send `messages`; apply `snapshot` and `committedEntries`; call `advance`.
  *
- * With async storage writes it only hands each message to its addressee, the storage threads included, and never calls `advance`.
- * Each thread does its messages one after another: the append thread makes `entries`, `snapshot` and the HardState
- * (`storedHardState`) durable, the apply thread applies `entries`; then it delivers the message's `responses`, to this member and to
- * others. Whatever must wait for the disk is among those responses, so that all other messages may leave at once. `splitReady` tells the same
- * without threads. Read only.
+ * With async storage writes, only deliver each message to its recipient, which may be a local storage thread, and never
+ * call `advance`. Each thread processes its messages in order. The append thread makes `entries`, `snapshot` and the
+ * HardState (`storedHardState`) durable, and the apply thread applies `entries`. The thread then delivers the message's
+ * `responses`, to this member and to peers. Every message that must wait for the disk is among those responses, so all
+ * others can be sent at once. `splitReady` presents the same work without thread addresses.
  */
 export type Ready = {
-  /** Present if lead or role changed. Need not be saved. */
+  /** Present if the leader or the role changed. It need not be saved. */
   readonly softState: SoftState | undefined;
   /** Present if term, vote or commit changed. */
   readonly hardState: HardState | undefined;
-  /** Reads that may be served once the applied index reaches theirs. */
+  /** Each of these reads can be served once the applied index reaches its index. */
   readonly readStates: readonly ReadState[];
-  /** Entries to make durable before any of `messages` leaves. */
+  /** Entries to make durable before any of `messages` is sent. */
   readonly entries: readonly Entry[];
-  /** A snapshot to make durable; empty of data or not, it replaces the log. */
+  /** A snapshot to make durable. It replaces the log, even if it has no data. */
   readonly snapshot: Snapshot | undefined;
-  /** Entries to apply; each comes once. */
+  /** Entries to apply. Each is returned once. */
   readonly committedEntries: readonly Entry[];
   readonly messages: readonly Message[];
-  /** False if nothing here needs a sync: a commit index alone, or messages alone. */
+  /** False if nothing needs a sync: there is only a new commit index, or only messages. */
   readonly mustSync: boolean;
 };
 
-/** What the application was told last: a Ready tells only what differs from it. */
-export type Told = { readonly softState: SoftState; readonly hardState: HardState };
+/** The states that the application last received. A Ready includes a state only if it differs from these. */
+export type PreviousState = { readonly softState: SoftState; readonly hardState: HardState };
 
-/** The Ready that the member has for its application now. */
-export function buildReady(r: Raft, told: Told, asyncStorageWrites: boolean): Ready {
+export function buildReady(r: Raft, prev: PreviousState, asyncStorageWrites: boolean): Ready {
   const hard = hardState(r);
   const soft = softState(r);
   const entries = r.log.nextUnstableEntries();
   const snapshot = r.log.nextUnstableSnapshot();
   const ready = {
-    softState: sameSoftState(soft, told.softState) ? undefined : soft,
-    hardState: sameHardState(hard, told.hardState) ? undefined : hard,
+    softState: sameSoftState(soft, prev.softState) ? undefined : soft,
+    hardState: sameHardState(hard, prev.hardState) ? undefined : hard,
     readStates: r.readStates.slice(),
     entries,
     snapshot,
     committedEntries: r.log.nextCommittedEntries(!asyncStorageWrites),
     messages: r.messages.slice(),
-    mustSync: snapshot !== undefined || mustSync(hard, told.hardState, entries.length),
+    mustSync: snapshot !== undefined || mustSync(hard, prev.hardState, entries.length),
   };
   if (asyncStorageWrites) {
     if (needsStorageAppend(r, ready)) ready.messages.push(storageAppend(r, ready));
@@ -63,8 +59,8 @@ export function buildReady(r: Raft, told: Told, asyncStorageWrites: boolean): Re
   return ready;
 }
 
-/** True if `buildReady` would have anything to tell. */
-export function hasReady(r: Raft, told: Told, asyncStorageWrites: boolean): boolean {
+/** True if `buildReady` would return a non-empty Ready. */
+export function hasReady(r: Raft, prev: PreviousState, asyncStorageWrites: boolean): boolean {
   return (
     r.messages.length > 0 ||
     r.messagesAfterAppend.length > 0 ||
@@ -72,15 +68,15 @@ export function hasReady(r: Raft, told: Told, asyncStorageWrites: boolean): bool
     r.log.hasNextCommittedEntries(!asyncStorageWrites) ||
     r.log.nextUnstableSnapshot() !== undefined ||
     r.readStates.length > 0 ||
-    r.lead !== told.softState.lead ||
-    r.state !== told.softState.raftState ||
-    r.term !== told.hardState.term ||
-    r.vote !== told.hardState.vote ||
-    r.log.committed !== told.hardState.commit
+    r.lead !== prev.softState.lead ||
+    r.state !== prev.softState.raftState ||
+    r.term !== prev.hardState.term ||
+    r.vote !== prev.hardState.vote ||
+    r.log.committed !== prev.hardState.commit
   );
 }
 
-/** True if saving this needs a sync: entries, a vote or a term are promises; a commit index can be learnt again. */
+/** Entries, term and vote must be synced (thesis 3.8). The commit index need not be: raft can recover it. */
 export function mustSync(state: HardState, previous: HardState, entryCount: number): boolean {
   return entryCount !== 0 || state.vote !== previous.vote || state.term !== previous.term;
 }
@@ -112,16 +108,14 @@ function needsStorageAppend(r: Raft, work: AppendWork): boolean {
   );
 }
 
-/**
- * The HardState that a MsgStorageAppend has to be saved with: all of it, or undefined if none of it changed.
- */
+/** The complete HardState to save for a MsgStorageAppend, or undefined if it has not changed. */
 export function storedHardState({ term, vote, commit }: Message): HardState | undefined {
   return term === 0 ? undefined : newHardState({ term, vote, commit });
 }
 
 /**
- * The append thread saves this like a Ready and then delivers the responses: to this member, and to others, whom it answers or asks
- * for their votes.
+ * Builds the message for the append thread, which saves its contents and then delivers its responses: the
+ * acknowledgements, votes and vote requests that depend on them.
  */
 function storageAppend(r: Raft, work: AppendWork): Message {
   const m = newMessage({
@@ -143,11 +137,12 @@ function storageAppend(r: Raft, work: AppendWork): Message {
 }
 
 /**
- * Tells raft that its log is durable up to the entry that is last now, or undefined if there is nothing to acknowledge.
+ * Builds the response that tells raft that its log is durable up to the current last entry. Returns undefined if there
+ * is nothing to acknowledge.
  *
- * It names the last entry of the log, not of one Ready, and carries the current term: entries of an older term that are
- * written again under a newer one (an ABA at one index) must not be acknowledged by the write of the first copy. While the term
- * stays the same, a log is only ever appended to, so the last entry of the term stands for all before it.
+ * The response names the last entry of the log, not of one Ready, and carries the current term. That prevents an ABA
+ * problem: if an entry is overwritten and then appended again in a later term, the first write must not acknowledge the
+ * second. Within one term the log only grows, so acknowledging the last entry covers all earlier ones.
  */
 export function storageAppendResponse(r: Raft, snapshot: Snapshot | undefined): Message | undefined {
   const hasEntries = r.log.hasNextOrInProgressUnstableEntries();
@@ -174,7 +169,7 @@ function storageApply(r: Raft, entries: readonly Entry[]): Message {
   });
 }
 
-/** Tells raft that entries were applied. It has no term: applied entries stay applied. */
+/** Builds the response that tells raft that entries were applied. It has no term, because it is valid in any term. */
 export function storageApplyResponse(r: Raft, entries: readonly Entry[]): Message {
   return newMessage({
     type: MessageType.MsgStorageApplyResp,

@@ -1,6 +1,6 @@
 /**
- * Moving entries from the leader to its followers: appending proposals, sending appends, snapshots and heartbeats, advancing
- * the commit index; and the follower's side of appends and heartbeats. Progress decides how much may be sent to whom.
+ * Log replication (thesis 3.5). The leader appends proposals, sends appends, snapshots and heartbeats, and advances the
+ * commit index. The follower handles appends and heartbeats. Flow control is in tracker/progress.ts.
  */
 import { assert, hasCode } from "@quorate/base";
 import { type Entry, type Message, MessageType, newMessage } from "@quorate/proto";
@@ -13,8 +13,9 @@ import { type Progress, ProgressState } from "./tracker/progress.ts";
 import { type LogSlice, logSliceProblem, type NodeId } from "./types.ts";
 
 /**
- * Appends entries to the leader's own log under its term and acknowledges them to itself; that acknowledgement counts once
- * they are durable. False, and nothing appended, if they would exceed the uncommitted-size limit.
+ * Appends entries to the leader's log in its term. The leader acknowledges them to itself as a follower would, and that
+ * acknowledgement is delivered once they are durable. Returns false, and appends nothing, if they would exceed the
+ * limit on uncommitted size.
  */
 export function appendEntry(r: Raft, entries: readonly Entry[]): boolean {
   if (!increaseUncommittedSize(r, entries)) {
@@ -35,7 +36,7 @@ export function appendEntry(r: Raft, entries: readonly Entry[]): boolean {
   return true;
 }
 
-/** Empty entries always pass, and so does anything while nothing is uncommitted: otherwise one large entry could never. */
+/** Always admits empty entries. Admits any size if nothing is uncommitted, so that a large entry can be proposed. */
 function increaseUncommittedSize(r: Raft, entries: readonly Entry[]): boolean {
   const size = payloadsSize(entries);
   const sum = r.uncommittedSize + size;
@@ -44,12 +45,12 @@ function increaseUncommittedSize(r: Raft, entries: readonly Entry[]): boolean {
   return true;
 }
 
-/** Entries were applied. The estimate may fall below what it was raised by: entries of former leaders count too. */
+/** Called when entries are applied. Clamped at 0, because entries of earlier leaders were never added. */
 export function reduceUncommittedSize(r: Raft, size: number): void {
   r.uncommittedSize = Math.max(0, r.uncommittedSize - size);
 }
 
-/** Sends every peer what it lacks, or an empty append that tells the commit index. */
+/** Sends each peer its next entries, or an empty append that carries the commit index. */
 export function bcastAppend(r: Raft): void {
   if (r.config.trace.active) {
     r.config.trace.emit("raft.bcastAppend", r.id, { term: r.term, index: r.log.lastIndex() });
@@ -57,19 +58,19 @@ export function bcastAppend(r: Raft): void {
   for (const peer of r.tracker.peers) if (peer.id !== r.id) maybeSendAppend(r, peer, true);
 }
 
-/** Sends every peer as many of the entries that it lacks as its window allows. */
+/** Sends each peer as many of its missing entries as flow control allows. */
 export function bcastMissingEntries(r: Raft): void {
   for (const peer of r.tracker.peers) if (peer.id !== r.id) while (maybeSendAppend(r, peer, false));
 }
 
-/** Sends one append to `peer`, empty if need be. */
+/** Sends one append to `peer`, even an empty one. */
 export function sendAppend(r: Raft, peer: Progress): void {
   maybeSendAppend(r, peer, true);
 }
 
 /**
- * Sends one append to `peer` unless it is paused; a snapshot if the log no longer holds what the peer lacks. With
- * `sendIfEmpty` false, only an append that carries entries. Says whether something was sent.
+ * Sends one append to `peer` unless it is paused, or a snapshot if the entries that it needs are compacted. An append
+ * without entries is sent only if `sendIfEmpty` is set. Returns whether a message was sent.
  */
 export function maybeSendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean): boolean {
   if (peer.isPaused()) return false;
@@ -101,7 +102,7 @@ export function maybeSendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean): 
   return true;
 }
 
-/** What to append next: nothing while the window is full (an empty append still probes); or why the log has nothing. */
+/** The next entries for `peer`, or why they cannot be read. None if its window is full: an empty append probes. */
 function entriesFor(r: Raft, peer: Progress): Entry[] | "Compacted" | "LogTemporarilyUnavailable" {
   if (peer.state === ProgressState.Replicate && peer.inflights.full()) return [];
   try {
@@ -142,20 +143,20 @@ function availableSnapshot(r: Raft, to: NodeId): ReturnType<Raft["log"]["snapsho
   }
 }
 
-/** Tells every peer that this leader lives, with the context that confirms the reads that wait. */
+/** Sends every peer a heartbeat, with the context that confirms the pending reads. */
 export function bcastHeartbeat(r: Raft): void {
   const context = r.readOnly.heartbeatContext();
   for (const peer of r.tracker.peers) if (peer.id !== r.id) sendHeartbeat(r, peer, context);
 }
 
-/** The commit index of a heartbeat never exceeds what the peer acknowledged: it may not hold more. */
+/** The commit index is capped at `match`: after that index, the peer's log may be missing or conflicting. */
 function sendHeartbeat(r: Raft, peer: Progress, context: Uint8Array | undefined): void {
   const commit = Math.min(peer.match, r.log.committed);
   send(r, newMessage({ type: MessageType.MsgHeartbeat, to: peer.id, commit, context }));
   peer.sentCommit = commit;
 }
 
-/** Advances the commit index to the largest index of this term that a quorum holds durably (thesis 3.6.2). */
+/** Advances the commit index to the highest entry of this term that a quorum has stored (thesis 3.6.2). */
 export function maybeCommit(r: Raft): boolean {
   const advanced = r.log.maybeCommit({ term: r.term, index: r.tracker.committed() });
   traceState(r, "Commit");
@@ -165,7 +166,7 @@ export function maybeCommit(r: Raft): boolean {
   return advanced;
 }
 
-/** Follower: appends what the leader sent, or says where the logs may still agree. */
+/** Follower: appends the leader's entries and acknowledges them, or rejects them if the logs do not match. */
 export function handleAppendEntries(r: Raft, m: Message): void {
   const slice: LogSlice = { term: m.term, prev: { term: m.logTerm, index: m.index }, entries: m.entries };
   const problem = logSliceProblem(slice);
@@ -186,8 +187,8 @@ export function handleAppendEntries(r: Raft, m: Message): void {
 }
 
 /**
- * The hint spares the leader from walking back one entry at a time: the largest index at which this log could agree with a
- * leader whose entry at m.index has term m.logTerm (thesis 5.3 and etcd's findConflictByTerm).
+ * Rejects an append with a hint: the last index at which this log can match a leader whose entry at m.index has term
+ * m.logTerm. The leader then need not back up one entry at a time (paper 5.3, and etcd's findConflictByTerm).
  */
 function rejectAppend(r: Raft, m: Message): void {
   r.logger.debug(
@@ -208,7 +209,7 @@ function rejectAppend(r: Raft, m: Message): void {
   );
 }
 
-/** Follower: takes the commit index and echoes the context byte for byte. */
+/** Follower: advances the commit index, and echoes the context unchanged. */
 export function handleHeartbeat(r: Raft, m: Message): void {
   r.log.commitTo(m.commit);
   send(r, newMessage({ type: MessageType.MsgHeartbeatResp, to: m.from, context: m.context }));

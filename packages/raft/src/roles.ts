@@ -1,6 +1,5 @@
 /**
- * Changes of role. Every transition between follower, pre-candidate, candidate and leader is in this file, with the reset that
- * each new term brings.
+ * All transitions between follower, pre-candidate, candidate and leader, and the state that they reset.
  *
  *   Follower --timeout--> PreCandidate --quorum would vote--> Candidate --quorum voted--> Leader
  *      ^                       |                                 |                          |
@@ -53,7 +52,7 @@ export function becomeCandidate(r: Raft): void {
   traceState(r, "BecomeCandidate");
 }
 
-/** Asks without risking anything: neither the term nor the vote changes. */
+/** Changes neither the term nor the vote, so that a lost pre-vote has no effect. */
 export function becomePreCandidate(r: Raft): void {
   assert(r.state !== StateType.Leader, "invalid transition [leader -> pre-candidate]");
   r.tracker.resetVotes();
@@ -62,7 +61,7 @@ export function becomePreCandidate(r: Raft): void {
   r.logger.info(`${x(r.id)} became pre-candidate at term ${r.term}`);
 }
 
-/** Takes over, and appends the empty entry whose commit will commit everything before it (thesis 3.6.2). */
+/** Becomes leader and appends an empty entry. Committing it also commits all earlier entries (thesis 3.6.2). */
 export function becomeLeader(r: Raft): void {
   assert(r.state !== StateType.Follower, "invalid transition [follower -> leader]");
   reset(r, r.term);
@@ -70,10 +69,10 @@ export function becomeLeader(r: Raft): void {
   r.state = StateType.Leader;
   const self = r.tracker.progress.get(r.id);
   assert(self !== undefined, "a leader is part of its own configuration");
-  // The leader's own log is replicated by definition, and it hears itself.
+  // The leader never probes itself, and always counts as active.
   self.becomeReplicate();
   self.recentActive = true;
-  // There may be a configuration change among the entries inherited: a new one must wait until all of them are applied.
+  // The log may contain an unapplied configuration change, so a new one must wait until the whole log is applied.
   r.pendingConfIndex = r.log.lastIndex();
   traceState(r, "BecomeLeader");
   const appended = appendEntry(r, [newEntry()]);

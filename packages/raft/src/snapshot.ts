@@ -1,4 +1,4 @@
-/** The follower's side of snapshots: taking one from the leader, and taking note that it is on disk and applied. */
+/** Handles a snapshot that a follower receives from the leader (thesis chapter 5). */
 import { type ConfState, type Message, MessageType, newMessage, type Snapshot } from "@quorate/proto";
 import { restoreConfState } from "./confchange/restore.ts";
 import { describeConfState } from "./describe-state.ts";
@@ -9,7 +9,7 @@ import { type Raft, x } from "./raft.ts";
 import { becomeFollower } from "./roles.ts";
 import { MAX_TERM_OR_INDEX, NONE, type NodeId, StateType } from "./types.ts";
 
-/** Restores the snapshot or says how far this log is. @throws RaftError `InvalidMessage` for one that cannot be restored. */
+/** Restores or ignores a snapshot, and acknowledges. @throws RaftError `InvalidMessage` for an invalid one. */
 export function handleSnapshot(r: Raft, m: Message): void {
   const snapshot = m.snapshot;
   if (snapshot === undefined) throw invalidMessage("MsgSnap without a snapshot");
@@ -23,21 +23,21 @@ export function handleSnapshot(r: Raft, m: Message): void {
   send(r, newMessage({ type: MessageType.MsgAppResp, to: m.from, index: ack }));
 }
 
-/** Replaces log and configuration by the snapshot's; false if there was nothing to gain from it. */
+/** Replaces the log and the configuration with the snapshot's. Returns false if it is not needed or not usable. */
 export function restore(r: Raft, snapshot: Snapshot): boolean {
   const { index, term, confState } = snapshot.metadata;
   if (index <= r.log.committed) return false;
   if (r.state !== StateType.Follower) {
-    // Defence in depth: this cannot happen, but if it did, a leader must not lose its log.
+    // Unreachable, since only followers get here. The check ensures that a leader can never lose its log.
     r.logger.warn(`${x(r.id)} attempted to restore snapshot as leader; should never happen`);
     becomeFollower(r, r.term + 1, NONE);
     return false;
   }
   if (!isMember(confState, r.id)) {
-    warnWithoutSelf(r, confState);
+    warnNotInConfState(r, confState);
     return false;
   }
-  // Checked before anything moves: an impossible configuration refuses the message, not the member.
+  // Validate before changing any state, so that an invalid ConfState rejects the message and does not stop the member.
   restoreConfState(r.tracker, index, confState);
   if (r.log.matchTerm({ term, index })) {
     const last = r.log.lastEntryId();
@@ -59,8 +59,8 @@ export function restore(r: Raft, snapshot: Snapshot): boolean {
   return true;
 }
 
-/** The leader sends the same snapshot again and again, until its application makes a newer one: said once, it is said. */
-function warnWithoutSelf(r: Raft, confState: ConfState): void {
+/** Warns only once: the leader resends the same snapshot until its application creates a newer one. */
+function warnNotInConfState(r: Raft, confState: ConfState): void {
   if (r.warned.has("refusedSnapshot")) return;
   r.warned.add("refusedSnapshot");
   r.logger.warn(
@@ -69,7 +69,7 @@ function warnWithoutSelf(r: Raft, confState: ConfState): void {
   );
 }
 
-/** A voter of either half or a learner; one that becomes a learner next is an outgoing voter. */
+/** `learnersNext` needs no check, because its members are also outgoing voters. */
 function isMember(confState: ConfState, id: NodeId): boolean {
   return confState.voters.includes(id) || confState.learners.includes(id) || confState.votersOutgoing.includes(id);
 }

@@ -1,15 +1,15 @@
 /**
- * A Ready with asynchronous storage writes, by who has to do what: the log, the state machine, the peers. Raft addresses the first two as storage
- * threads; who takes the work from here needs neither their addresses nor the rules of what to sync.
+ * Splits a Ready of asynchronous storage writes into work for the log, the state machine and the network. Callers then
+ * need to know neither the addresses of the storage threads nor the rules for syncing.
  */
 import { type Entry, type Message, MessageType } from "@quorate/proto";
 import type { Append } from "./append-line.ts";
 import type { Ready } from "./ready.ts";
 import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD } from "./types.ts";
 
-/** The parts of a Ready. Each may begin at once: what has to wait for another is among its responses. */
+/** All parts can start at once: a message that must wait for a part is in that part's `responses`. */
 export type ReadyParts = {
-  /** For the log: the next in its `AppendLine`. */
+  /** For the log: pass it to `AppendLine.add`. */
   readonly append: Append | undefined;
   /** For the state machine, in order; the responses are delivered when all are applied. */
   readonly apply: { readonly entries: readonly Entry[]; readonly responses: readonly Message[] } | undefined;
@@ -30,13 +30,13 @@ export function splitReady(ready: Ready): ReadyParts {
 }
 
 function appendOf({ hardState, snapshot, mustSync }: Ready, { entries, responses }: Message): Append {
-  return { hardState, entries, snapshot, mustSync, responses: mustSync ? responses : responses.filter(isNews) };
+  return { hardState, entries, snapshot, mustSync, responses: mustSync ? responses : responses.filter(isNeeded) };
 }
 
 /**
- * Raft has every append acknowledge all entries that are under way, those of earlier appends too. Without a new entry, term or vote that was said
- * before: a commit index that is saved while entries are need not be reported at all.
+ * Raft adds a MsgStorageAppendResp to every append while any entries are unstable. Without new entries, term or vote,
+ * an earlier append already carries the same one. Dropping it lets a write of only the commit index go unreported.
  */
-function isNews(response: Message): boolean {
+function isNeeded(response: Message): boolean {
   return response.type !== MessageType.MsgStorageAppendResp;
 }

@@ -1,4 +1,4 @@
-/** Reports what raft does at fixed points, as events for the TLA+ model (trace-event.ts), to whoever configured a trace logger. */
+/** Reports raft's state transitions to the configured trace logger, as the events of trace-event.ts. */
 import { ConfChangeType, type Entry, EntryType, type Message, MessageType, messageTypeName } from "@quorate/proto";
 import { type ConfChangeAny, confChangeAsV2 } from "./conf-change.ts";
 import type { Raft } from "./raft.ts";
@@ -19,7 +19,7 @@ export function traceReplicate(r: Raft, entries: readonly Entry[]): void {
   for (const entry of entries) if (entry.type === EntryType.EntryNormal) traceState(r, "Replicate");
 }
 
-/** The leader takes a configuration change. */
+/** The leader accepted a configuration change. */
 export function traceChangeConf(r: Raft, change: ConfChangeAny): void {
   if (r.config.traceLogger === undefined) return;
   const actions: Record<number, string> = {
@@ -34,7 +34,7 @@ export function traceChangeConf(r: Raft, change: ConfChangeAny): void {
   traceState(r, "ChangeConf", { cc: { changes } });
 }
 
-/** A configuration is about to be put in force; `conf` of the event is still the old one. */
+/** A configuration is about to take effect; the event's `conf` is still the old one. */
 export function traceApplyConfChange(r: Raft, next: TrackerConfig): void {
   if (r.config.traceLogger === undefined) return;
   const newconf = next.voters.incoming.ids().map(String);

@@ -1,11 +1,11 @@
-/** What a member says about itself when asked. Copies: a status never changes after it was taken. */
+/** Reports a member's state. A status is a copy, so it does not change later. */
 import type { Entry, HardState, Message } from "@quorate/proto";
 import { hardState, isLeader, type Raft } from "./raft.ts";
 import { type Progress, progressStateName } from "./tracker/progress.ts";
 import type { TrackerConfig } from "./tracker/tracker.ts";
 import { type Index, type NodeId, type StateType, stateTypeName } from "./types.ts";
 
-/** Without the per-peer part, which costs a copy of every progress record. */
+/** The status without per-peer progress, which is expensive to copy. */
 export type BasicStatus = {
   readonly id: NodeId;
   readonly hardState: HardState;
@@ -13,20 +13,20 @@ export type BasicStatus = {
   readonly raftState: StateType;
   readonly applied: Index;
   readonly leadTransferee: NodeId;
-  /** Of Status alone in etcd, which copies it; here a configuration is never changed in place. */
+  /** etcd has this only in Status, because it must copy it. Here a configuration is immutable. */
   readonly config: TrackerConfig;
 };
 
 export type Status = BasicStatus & {
-  /** Empty unless this member leads. */
+  /** Empty unless this member is the leader. */
   readonly progress: ReadonlyMap<NodeId, Progress>;
 };
 
-/** The state that `Status` leaves out, for tools that show raft at work. Entries and messages must not be changed. */
+/** The state that `Status` omits, for tools that visualize raft. Do not modify the entries or messages. */
 export type Inspection = {
-  /** Ticks since the election timer was reset. On a leader, since the last check of the quorum. */
+  /** Ticks since the election timer was reset; on a leader, since the last check-quorum round. */
   readonly electionElapsed: number;
-  /** The randomized number of ticks after which a member that does not lead campaigns. */
+  /** The randomized number of ticks after which a follower or candidate campaigns. */
   readonly electionTimeout: number;
   /** Entries before this index are in a snapshot. */
   readonly firstIndex: Index;

@@ -1,4 +1,4 @@
-/** What a candidate or pre-candidate does with each message: count votes, or yield to a leader of its term. */
+/** Handles messages on a candidate or pre-candidate: counts votes, or becomes follower if another member won. */
 import { type Message, MessageType } from "@quorate/proto";
 import { campaign, poll } from "./election.ts";
 import { proposalDropped } from "./errors.ts";
@@ -18,7 +18,7 @@ export function stepCandidate(r: Raft, m: Message): void {
     case MessageType.MsgApp:
     case MessageType.MsgHeartbeat:
     case MessageType.MsgSnap:
-      // Its term is ours (step.ts): someone else won this election.
+      // step.ts has ensured that the message is of our term, so another member won this election.
       becomeFollower(r, m.term, m.from);
       stepFollowerFromLeader(r, m);
       return;
@@ -35,7 +35,7 @@ export function stepCandidate(r: Raft, m: Message): void {
   }
 }
 
-/** A candidate counts only votes, a pre-candidate only pre-votes: late answers to the other question mean nothing. */
+/** A candidate counts only votes and a pre-candidate only pre-votes. A response of the other type is stale. */
 function handleVoteResponse(r: Raft, m: Message): void {
   const isPreCandidate = r.state === StateType.PreCandidate;
   if (m.type !== (isPreCandidate ? MessageType.MsgPreVoteResp : MessageType.MsgVoteResp)) return;
@@ -43,7 +43,7 @@ function handleVoteResponse(r: Raft, m: Message): void {
   const what = isPreCandidate ? "MsgPreVoteResp" : "MsgVoteResp";
   r.logger.info(`${x(r.id)} has received ${granted} ${what} votes and ${rejected} vote rejections`);
   if (result === VoteResult.VoteLost) {
-    // A lost pre-vote leaves the term as it was: nobody's term has to catch up with ours.
+    // Keep our own term: a pre-vote response may carry a future one.
     becomeFollower(r, r.term, NONE);
   } else if (result === VoteResult.VoteWon) {
     if (isPreCandidate) {

@@ -1,4 +1,4 @@
-/** What a follower does with each message: follow the leader, forward requests to it. Step 28 of the path of a write. */
+/** Handles messages on a follower: accepts the leader's, and forwards requests to it. Step 28 of the write path. */
 import { type Message, MessageType } from "@quorate/proto";
 import { hup } from "./election.ts";
 import { proposalDropped } from "./errors.ts";
@@ -33,7 +33,7 @@ export function stepFollower(r: Raft, m: Message): void {
       r.logger.info(
         `${x(r.id)} [term ${r.term}] received MsgTimeoutNow from ${x(m.from)} and starts an election to get leadership.`,
       );
-      // A transfer never asks for pre-votes: the old leader is known to agree.
+      // A transfer skips the pre-vote, because the current leader asked for this election.
       hup(r, "transfer");
       return;
     case MessageType.MsgReadIndex:
@@ -47,7 +47,7 @@ export function stepFollower(r: Raft, m: Message): void {
   }
 }
 
-/** Entries, commit index or snapshot from the leader of this term. */
+/** Handles an append, a heartbeat or a snapshot from the leader of this term. */
 export function stepFollowerFromLeader(r: Raft, m: Message): void {
   switch (m.type) {
     case MessageType.MsgApp:
@@ -73,14 +73,14 @@ function forwardProposal(r: Raft, m: Message): void {
   forward(r, m);
 }
 
-/** Passes a request on to the leader. It goes without the term it may have come with: any leader may take it. */
+/** Forwards a request to the leader. The term is cleared, so that the leader of any term accepts it. */
 function forward(r: Raft, m: Message): void {
   m.to = r.lead;
   m.term = 0;
   send(r, m);
 }
 
-/** Lets go of the leader, so that this member may vote for another before its lease runs out. */
+/** Forgets the leader, so that this member can vote for another before the leader lease expires. */
 function forgetLeader(r: Raft): void {
   if (r.config.readOnlyOption === "leaseBased") {
     r.logger.error("ignoring MsgForgetLeader due to ReadOnlyLeaseBased");

@@ -1,4 +1,4 @@
-/** What a leader does with each message. Steps 10 to 13 of the path of a write. */
+/** Handles messages on a leader. Steps 10 to 13 of the write path. */
 import { assert } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
 import { admitConfChange } from "./conf-change-admission.ts";
@@ -33,7 +33,7 @@ export function stepLeader(r: Raft, m: Message): void {
   }
 }
 
-/** Messages that mean something only from a member whose progress is tracked. */
+/** Handles the messages that concern one peer. They are ignored if it is not in the configuration. */
 function stepLeaderFromPeer(r: Raft, m: Message): void {
   const peer = r.tracker.progress.get(m.from);
   if (peer === undefined) {
@@ -53,7 +53,7 @@ function stepLeaderFromPeer(r: Raft, m: Message): void {
       handleSnapStatus(r, peer, m);
       return;
     case MessageType.MsgUnreachable:
-      // While replicating optimistically a lost message would only be noticed at the next rejection; probe instead.
+      // A pipelined append was probably lost, so later ones would be rejected. Go back to probing.
       if (peer.state === ProgressState.Replicate) peer.becomeProbe();
       r.logger.debug(`${x(r.id)} failed to send message to ${x(m.from)} because it is unreachable [${peer}]`);
       return;
@@ -64,7 +64,7 @@ function stepLeaderFromPeer(r: Raft, m: Message): void {
   }
 }
 
-/** Steps down if a quorum was silent for an election timeout; otherwise starts the next round (thesis 6.2). */
+/** Steps down unless a quorum responded within the last election timeout, and starts a new round (thesis 6.2). */
 function checkQuorumActive(r: Raft): void {
   if (!r.tracker.quorumActive()) {
     r.logger.warn(`${x(r.id)} stepped down to follower since quorum is not active`);
@@ -76,7 +76,7 @@ function checkQuorumActive(r: Raft): void {
 function handlePropose(r: Raft, m: Message): void {
   assert(m.entries.length > 0, "stepped empty MsgProp");
   if (r.config.trace.active) r.config.trace.emit("raft.stepLeader", r.id, { term: r.term });
-  // Removed from the configuration while leading: no new entries, only those under way are finished.
+  // A leader that was removed from the configuration finishes its pending entries, but accepts no new ones.
   if (!r.tracker.progress.has(r.id)) throw proposalDropped("this leader was removed");
   if (r.leadTransferee !== NONE) {
     r.logger.debug(
@@ -87,7 +87,7 @@ function handlePropose(r: Raft, m: Message): void {
   const { pendingConfIndex } = r;
   const entries = m.entries.map((entry, i) => admitConfChange(r, entry, r.log.lastIndex() + i + 1));
   if (!appendEntry(r, entries)) {
-    // What is not in the log must not stand in the way of the next change, which may be this one, proposed again.
+    // A dropped change must not block the next one, which may be its own retry.
     r.pendingConfIndex = pendingConfIndex;
     throw proposalDropped("too much is waiting to be applied (maxUncommittedEntriesSize)");
   }
@@ -95,8 +95,9 @@ function handlePropose(r: Raft, m: Message): void {
 }
 
 /**
- * Finds where to probe next. The follower's hint is its largest index whose term is at most that of the rejected entry;
- * this leader's own log may rule out more of it, so that a whole divergent term costs one round (thesis 5.3, extended).
+ * Chooses the next index to probe. The follower's hint is its last entry whose term is at most that of the rejected
+ * one. The leader skips its own entries of higher terms than the hint's, so a whole conflicting term costs one round
+ * trip (an extension of paper 5.3).
  */
 function handleAppendRejected(r: Raft, peer: Progress, m: Message): void {
   r.logger.debug(
@@ -113,19 +114,19 @@ function handleAppendRejected(r: Raft, peer: Progress, m: Message): void {
 function handleAppendAccepted(r: Raft, peer: Progress, m: Message): void {
   const last = r.log.lastIndex();
   if (m.index > last) throw invalidMessage(`MsgAppResp acknowledges index ${m.index} beyond the last index ${last}`);
-  // A repeated acknowledgement is news only to a probing peer: its log is known to match, replication may start.
-  const isNews = peer.maybeUpdate(m.index) || (peer.match === m.index && peer.state === ProgressState.Probe);
-  if (!isNews) return;
-  acknowledged(r, peer, m.index);
+  // A repeated acknowledgement matters only while probing: it shows that the logs match, so replication can start.
+  const isProgress = peer.maybeUpdate(m.index) || (peer.match === m.index && peer.state === ProgressState.Probe);
+  if (!isProgress) return;
+  updateProgressState(r, peer, m.index);
   if (maybeCommit(r)) {
-    // The commit index is current from here on: reads that waited for that may go on.
+    // An entry of this term is now committed, so the reads that waited for that can continue.
     releasePendingReadIndexMessages(r);
     bcastAppend(r);
   } else if (peer.id !== r.id && peer.canBumpCommit(r.log.committed)) {
     sendAppend(r, peer);
   }
   if (peer.id === r.id) return;
-  // The acknowledgement may have freed room for more than one append.
+  // The acknowledgement may have freed several slots of the in-flight window.
   while (maybeSendAppend(r, peer, false));
   if (peer.id === r.leadTransferee && peer.match === r.log.lastIndex()) {
     r.logger.info(`${x(r.id)} sent MsgTimeoutNow to ${x(peer.id)} after received MsgAppResp`);
@@ -133,13 +134,13 @@ function handleAppendAccepted(r: Raft, peer: Progress, m: Message): void {
   }
 }
 
-function acknowledged(r: Raft, peer: Progress, index: Index): void {
+function updateProgressState(r: Raft, peer: Progress, index: Index): void {
   if (peer.state === ProgressState.Probe) {
     peer.becomeReplicate();
   } else if (peer.state === ProgressState.Replicate) {
     peer.inflights.freeLE(index);
   } else if (peer.match + 1 >= r.log.firstIndex()) {
-    // Whatever snapshot the peer got, ours or another, this log can serve it from here on.
+    // The peer has caught up to the start of our log, by whichever snapshot, so appends can resume.
     r.logger.debug(
       `${x(r.id)} recovered from needing snapshot, resumed sending replication messages to ${x(peer.id)} [${peer}]`,
     );
@@ -155,7 +156,7 @@ function handleHeartbeatResp(r: Raft, peer: Progress, m: Message): void {
   if (r.config.readOnlyOption === "safe") handleReadIndexAck(r, m);
 }
 
-/** Either way the peer is probed next, once its own answer (or a heartbeat response) says that it is ready. */
+/** After success or failure the peer is probed, but only once it acknowledges or responds to a heartbeat. */
 function handleSnapStatus(r: Raft, peer: Progress, m: Message): void {
   if (peer.state !== ProgressState.Snapshot) return;
   if (m.reject) peer.pendingSnapshot = 0;

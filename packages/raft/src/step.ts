@@ -1,6 +1,6 @@
 /**
- * The one entrance for messages: settle the term first, then do what every role does alike, then what the role does. Steps 8
- * and 9 of the path of a write.
+ * The entry point for all messages. `step` compares terms, handles the messages that all roles treat alike, and passes
+ * the rest to the function of the current role. Steps 8 and 9 of the write path.
  */
 import { unreachable } from "@quorate/base";
 import { type Message, MessageType, messageTypeName, newMessage } from "@quorate/proto";
@@ -18,13 +18,13 @@ import { stepLeader } from "./step-leader.ts";
 import { NONE, StateType } from "./types.ts";
 
 /**
- * Advances raft by one message. It runs to completion; what follows from it is in the outboxes and in the log.
- * @throws RaftError for a message that is refused; then nothing but the term may have changed.
+ * Processes one message synchronously. Its effects are left in the log and the outboxes, for the next Ready.
+ * @throws RaftError if the message is rejected. A higher term in it may still have made this member a follower.
  */
 export function step(r: Raft, m: Message): void {
   traceReceive(r, m);
   if (r.config.trace.active) traceStep(r, m, "raft.step");
-  if (!settleTerm(r, m)) return;
+  if (!checkTerm(r, m)) return;
   switch (m.type) {
     case MessageType.MsgHup:
       hup(r, r.config.preVote ? "preElection" : "election");
@@ -62,9 +62,12 @@ function stepByRole(r: Raft, m: Message): void {
   }
 }
 
-/** False if the message is dealt with: it is from the past, or a vote request inside a leader's lease. */
-function settleTerm(r: Raft, m: Message): boolean {
-  // Term 0: a local message, or a request that travels without a term.
+/**
+ * Compares the message's term with ours, and becomes follower if it is higher (thesis 3.3). Returns false if the
+ * message needs no further handling: it is stale, or a vote request during the leader lease.
+ */
+function checkTerm(r: Raft, m: Message): boolean {
+  // Local messages and forwarded requests have term 0.
   if (m.term === 0 || m.term === r.term) return true;
   if (m.term < r.term) {
     handleLowerTerm(r, m);
@@ -80,7 +83,7 @@ function settleTerm(r: Raft, m: Message): boolean {
   return true;
 }
 
-/** A pre-vote asks about a term that nobody is in; granting it means nothing yet. A rejected one tells the real term. */
+/** Pre-vote requests and grants carry a future term, which must not raise ours. A rejection carries a real term. */
 function keepsTerm(m: Message): boolean {
   return m.type === MessageType.MsgPreVote || (m.type === MessageType.MsgPreVoteResp && !m.reject);
 }
@@ -93,13 +96,13 @@ function isFromLeader(m: Message): boolean {
 function handleLowerTerm(r: Raft, m: Message): void {
   const { checkQuorum, preVote } = r.config;
   if ((checkQuorum || preVote) && (m.type === MessageType.MsgApp || m.type === MessageType.MsgHeartbeat)) {
-    // With a lease in force our higher term alone would never depose this leader, nor would it let us rejoin: our answer tells
-    // it that its term is over (thesis 4.2.3; etcd's "free stuck candidate").
+    // The leader lease or pre-vote keeps our campaigns from deposing this leader, and our higher term keeps us from
+    // following it. Our response carries that term and makes it step down, so that we can rejoin (thesis 4.2.3).
     send(r, newMessage({ type: MessageType.MsgAppResp, to: m.from }));
   } else if (m.type === MessageType.MsgPreVote) {
     rejectVote(r, m);
   } else if (m.type === MessageType.MsgStorageAppendResp) {
-    // Entries of an older term may have been overwritten since they were written; a snapshot cannot have been.
+    // Entries written in an older term may have been overwritten since. A snapshot is committed, so it is still valid.
     if (m.index !== 0) {
       r.logger.info(
         `${x(r.id)} [term: ${r.term}] ignored entry appends from a ${messageTypeName(m.type)} message with lower term [term: ${m.term}]`,
@@ -130,7 +133,7 @@ function handleStorageApplyResp(r: Raft, m: Message): void {
 function traceStep(r: Raft, m: Message, point: string): void {
   const last = m.entries[m.entries.length - 1];
   if (last === undefined || (m.type !== MessageType.MsgProp && m.type !== MessageType.MsgApp)) return;
-  // A proposal has no place in the log yet.
-  const place = m.type === MessageType.MsgApp ? { index: last.index } : {};
-  r.config.trace.emit(point, r.id, { term: r.term, ...place, note: messageTypeName(m.type) });
+  // A proposal has no index yet.
+  const position = m.type === MessageType.MsgApp ? { index: last.index } : {};
+  r.config.trace.emit(point, r.id, { term: r.term, ...position, note: messageTypeName(m.type) });
 }

@@ -1,20 +1,20 @@
-/** The port through which raft reads what the application has made durable. Raft never writes through it. */
+/** The interface through which raft reads what the application has saved. Raft never writes to it. */
 import type { ConfState, Entry, HardState, Snapshot } from "@quorate/proto";
 import type { Index, Term } from "./types.ts";
 
 /**
- * Stable storage of one member's log. Calls are synchronous and are expected to be answered from memory or a cache. A failure
- * other than the typed ones named here means that the member can no longer take part and must stop.
+ * Stable storage of one member's log. Calls are synchronous, so they should be served from memory or a cache. After any
+ * error other than those named here, the member must stop.
  */
 export interface Storage {
-  /** What was saved before the last stop; empty records on a first start. */
+  /** The saved HardState and configuration; both are empty on the first start. */
   initialState(): { readonly hardState: HardState; readonly confState: ConfState };
 
   /**
-   * Entries in [lo, hi), cut to a prefix of at most `maxSize` encoded bytes but holding at least one entry.
-   * @throws RaftError `Compacted` if lo is compacted away, `Unavailable` if hi - 1 is past the end.
-   * @throws RaftError `LogTemporarilyUnavailable` while applied entries are read from disk. Only a leader asks for those,
-   * to send them; it asks again after the follower's next heartbeat, or `RawNode.entriesAvailable`.
+   * Entries in [lo, hi), limited to `maxSize` encoded bytes, but at least one entry.
+   * @throws RaftError `Compacted` if lo is compacted, `Unavailable` if hi - 1 is past the end.
+   * @throws RaftError `LogTemporarilyUnavailable` while applied entries are being loaded from disk. Only a leader reads
+   * those, to send them. It retries after the follower's next heartbeat response, or on `RawNode.entriesAvailable`.
    */
   entries(lo: Index, hi: Index, maxSize: number): Entry[];
 
@@ -32,7 +32,7 @@ export interface Storage {
 
   /**
    * The most recent snapshot.
-   * @throws RaftError `SnapshotTemporarilyUnavailable` while one is being made; raft asks again later.
+   * @throws RaftError `SnapshotTemporarilyUnavailable` while one is being created; raft retries later.
    */
   snapshot(): Snapshot;
 }

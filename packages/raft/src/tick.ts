@@ -1,29 +1,29 @@
-/** Logical time. The application calls `tick` at a steady pace; nothing here reads a clock. */
+/** Raft's timers. They count ticks: the application calls `tick` at a fixed interval, and raft reads no clock. */
 import { hasCode, messageOf } from "@quorate/base";
 import { type Message, MessageType, newMessage } from "@quorate/proto";
 import { abortLeaderTransfer, isLeader, promotable, type Raft, x } from "./raft.ts";
 import { step } from "./step.ts";
 import { NONE } from "./types.ts";
 
-/** Election timeouts without a leader after which a member without voters says so. */
-const PATIENCE = 3;
+/** Election timeouts without a leader after which a member that knows no voters logs a warning. */
+const WARN_AFTER_TIMEOUTS = 3;
 
 export function tick(r: Raft): void {
   if (isLeader(r)) tickHeartbeat(r);
   else tickElection(r);
 }
 
-/** Followers and candidates: campaign once nothing was heard of a leader for the randomized timeout. */
+/** Follower or candidate: campaigns when the randomized election timeout expires. */
 function tickElection(r: Raft): void {
   r.electionElapsed++;
-  if (r.electionElapsed === PATIENCE * r.config.electionTick) warnWithoutVoters(r);
+  if (r.electionElapsed === WARN_AFTER_TIMEOUTS * r.config.electionTick) warnIfNoVoters(r);
   if (!promotable(r) || r.electionElapsed < r.randomizedElectionTimeout) return;
   r.electionElapsed = 0;
   stepLocal(r, newMessage({ type: MessageType.MsgHup, from: r.id }), "election");
 }
 
-/** A member that is to be added hears of a leader sooner or later. One that was set up without voters waits for ever. */
-function warnWithoutVoters(r: Raft): void {
+/** A joining member is eventually contacted by a leader, but one set up without voters by mistake waits forever. */
+function warnIfNoVoters(r: Raft): void {
   if (r.tracker.voterNodes().length > 0 || r.warned.has("noVoters")) return;
   r.warned.add("noVoters");
   r.logger.warn(
@@ -31,7 +31,7 @@ function warnWithoutVoters(r: Raft): void {
   );
 }
 
-/** Leaders: heartbeats, and once per election timeout check-quorum and the end of an unfinished transfer. */
+/** Leader: sends heartbeats. Once per election timeout it checks the quorum and aborts an unfinished transfer. */
 function tickHeartbeat(r: Raft): void {
   r.heartbeatElapsed++;
   r.electionElapsed++;

@@ -1,9 +1,9 @@
 /**
- * Events for checking a run against the TLA+ model of etcd's raft: their schema. The application writes each event as one line
- * `{"tag":"trace","event":{...}}`; state-trace.ts says when there is one.
+ * The event schema of the TLA+ trace specification of etcd-io/raft. The application writes each event as one line,
+ * `{"tag":"trace","event":{...}}`. state-trace.ts emits the events.
  */
 
-/** One observation, in the schema that the trace specification reads. Ids are decimal strings. */
+/** One event. Ids are decimal strings. */
 export type TraceEvent = {
   readonly name: string;
   readonly nid: string;
@@ -36,7 +36,7 @@ export type TraceProposal = {
   };
 };
 
-/** Where trace events go. */
+/** Receives trace events. */
 export interface TraceLogger {
   traceEvent(event: TraceEvent): void;
 }

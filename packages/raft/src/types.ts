@@ -1,24 +1,21 @@
-/**
- * The words of the raft library: indexes, terms, ids, roles, and the two records that keep (term, index) pairs together. It
- * holds no behaviour beyond checking those records.
- */
+/** The basic types of the raft library: indexes, terms, ids, roles, entry ids and log slices. */
 import type { Entry } from "@quorate/proto";
 
 /** Position of an entry in the log; 0 is before the first entry. */
 export type Index = number;
-/** Logical time: one leader at most in each term (thesis section 3.3). */
+/** A numbered period that starts with an election and has at most one leader (thesis 3.3). */
 export type Term = number;
-/** Identity of a member; unsigned 64 bits. */
+/** A member's id, an unsigned 64-bit integer. */
 export type NodeId = bigint;
 
-/** No member: nobody leads, nobody was voted for. etcd's `None`. */
+/** The id that means no leader or no vote. etcd's `None`. */
 export const NONE: NodeId = 0n;
 /** Address of the local thread that appends to stable storage. etcd's `LocalAppendThread`. */
 export const LOCAL_APPEND_THREAD: NodeId = 0xffff_ffff_ffff_ffffn;
 /** Address of the local thread that applies committed entries. etcd's `LocalApplyThread`. */
 export const LOCAL_APPLY_THREAD: NodeId = 0xffff_ffff_ffff_fffen;
 
-/** Largest term or index taken from outside; far below 2^53, so that arithmetic on accepted values stays exact. */
+/** The largest term or index accepted in a message. It is far below 2^53, so that arithmetic stays exact. */
 export const MAX_TERM_OR_INDEX: number = 2 ** 51;
 
 /** The role of a member. */
@@ -32,27 +29,27 @@ export function stateTypeName(state: StateType): string {
   return STATE_NAMES[state];
 }
 
-/** Why a campaign starts; a transfer tells voters to ignore their leader lease. */
+/** The kind of a campaign. In a transfer, voters ignore the leader lease. */
 export type CampaignType = "preElection" | "election" | "transfer";
 
-/** How linearizable reads are confirmed: by a heartbeat quorum, or by trusting the leader lease and the clocks. */
+/** How linearizable reads are confirmed: by a heartbeat quorum, or by the leader lease, which relies on clocks. */
 export type ReadOnlyOption = "safe" | "leaseBased";
 
-/** What became of a snapshot that was handed to the transport. */
+/** The outcome of sending a snapshot. */
 export type SnapshotStatus = "finish" | "failure";
 
-/** Identity of an entry: two logs that hold the same (term, index) are equal up to it (log matching, thesis 3.5). */
+/** Identifies an entry. Two logs with the same (term, index) are identical up to it (log matching, thesis 3.5). */
 export type EntryId = { readonly term: Term; readonly index: Index };
 
 /**
- * A run of entries as a leader of `term` sends it.
+ * Consecutive entries, as the leader of `term` sends them.
  *
  * 1. Entries follow `prev` without gaps: entries[i].index == prev.index + 1 + i.
- * 2. Terms never fall: prev.term <= entries[0].term <= ... <= entries[last].term <= term.
+ * 2. Terms never decrease: prev.term <= entries[0].term <= ... <= entries[last].term <= term.
  */
 export type LogSlice = { readonly term: Term; readonly prev: EntryId; readonly entries: readonly Entry[] };
 
-/** The broken rule of a `LogSlice`, or undefined where it is well formed. */
+/** Describes the first rule of `LogSlice` that `slice` violates; undefined if it is valid. */
 export function logSliceProblem(slice: LogSlice): string | undefined {
   let { term, index } = slice.prev;
   for (const entry of slice.entries) {
@@ -64,8 +61,8 @@ export function logSliceProblem(slice: LogSlice): string | undefined {
   return slice.term < term ? `leader term ${slice.term} is below entry term ${term}` : undefined;
 }
 
-/** Volatile state worth telling the application about; equal values mean no change. */
+/** The leader and this member's role. They are reported to the application, but never saved. */
 export type SoftState = { readonly lead: NodeId; readonly raftState: StateType };
 
-/** A linearizable read may be served once the applied index reaches `index`. `requestCtx` is the caller's own tag. */
+/** A linearizable read can be served once the applied index reaches `index`. `requestCtx` identifies the request. */
 export type ReadState = { readonly index: Index; readonly requestCtx: Uint8Array };

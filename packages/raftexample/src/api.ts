@@ -1,6 +1,6 @@
 /**
- * The key-value API as a function from request to response: which request means what, and what is wrong with the rest. Sockets
- * are in node-http-api.ts.
+ * The key-value API as a function from request to response: routing, validation and status codes. The sockets are in
+ * node-http-api.ts.
  *
  *   GET    /key                             200 value | 404                the local store
  *   GET    /key?consistent=linearizable     200 value | 404 | 503          through read index
@@ -12,12 +12,12 @@
 import { messageOf } from "@quorate/base";
 import { parseMemberId, peerUrlProblem } from "./options.ts";
 
-/** Largest body: a value, or a peer URL. etcd's example has no limit; ours is etcd's default request limit. */
+/** Limit on a request body (a value or a peer URL). etcd's example has none; this is etcd's default request limit. */
 export const MAX_BODY_BYTES: number = 1.5 * 1024 * 1024;
 /** Longest key, in UTF-16 units. */
 export const MAX_KEY_LENGTH = 4_096;
 
-/** What the API needs of a member. Failures carry a code: Busy, Dropped, TimedOut, Stopped, Refused. */
+/** The operations that the API calls on a member. Errors have a code: Busy, Dropped, TimedOut, Stopped or Refused. */
 export type Service = {
   readonly lookup: (key: string) => Uint8Array | undefined;
   readonly confirmRead: () => Promise<void>;
@@ -33,7 +33,7 @@ export type ApiResponse = {
   readonly body?: Uint8Array | string;
 };
 
-/** Answers one request; `body` is complete. Never rejects. */
+/** Handles one request whose body is fully read. Rejects only for an unexpected error. */
 export async function handleRequest(
   service: Service,
   method: string,
@@ -41,7 +41,7 @@ export async function handleRequest(
   body: Uint8Array,
 ): Promise<ApiResponse> {
   const route = parseTarget(target);
-  if ("problem" in route) return sentence(400, route.problem);
+  if ("problem" in route) return textResponse(400, route.problem);
   try {
     switch (method) {
       case "GET":
@@ -53,7 +53,7 @@ export async function handleRequest(
       case "DELETE":
         return await removeMember(service, route);
       default:
-        return sentence(405, `method ${method} is not allowed`, { Allow: "GET, PUT, POST, DELETE" });
+        return textResponse(405, `method ${method} is not allowed`, { Allow: "GET, PUT, POST, DELETE" });
     }
   } catch (error) {
     return failure(error);
@@ -85,54 +85,54 @@ async function get(service: Service, { key, query }: Route): Promise<ApiResponse
   if (key === "status") return { status: 200, headers: { "Content-Type": "application/json" }, body: service.status() };
   const consistent = new URLSearchParams(query).get("consistent");
   if (consistent !== null && consistent !== "linearizable" && consistent !== "serializable") {
-    return sentence(400, `consistent must be "linearizable" or "serializable", not "${consistent}"`);
+    return textResponse(400, `consistent must be "linearizable" or "serializable", not "${consistent}"`);
   }
   if (consistent === "linearizable") await service.confirmRead();
   const value = service.lookup(key);
-  if (value === undefined) return sentence(404, `no value for key "${key}"`);
+  if (value === undefined) return textResponse(404, `no value for key "${key}"`);
   return { status: 200, headers: { "Content-Type": "application/octet-stream" }, body: value };
 }
 
 async function put(service: Service, { key }: Route, body: Uint8Array): Promise<ApiResponse> {
-  if (key === "status") return sentence(400, 'the key "status" is taken by GET /status');
+  if (key === "status") return textResponse(400, 'the key "status" is taken by GET /status');
   await service.propose(key, body);
   return { status: 204 };
 }
 
 async function addMember(service: Service, { key }: Route, body: Uint8Array): Promise<ApiResponse> {
   const id = parseMemberId(key);
-  if (id === undefined) return sentence(400, `"${key}" is not a member id`);
+  if (id === undefined) return textResponse(400, `"${key}" is not a member id`);
   const url = new TextDecoder().decode(body).trim();
   const problem = peerUrlProblem(url);
-  if (problem !== undefined) return sentence(400, problem);
+  if (problem !== undefined) return textResponse(400, problem);
   await service.addMember(id, url);
   return { status: 204 };
 }
 
 async function removeMember(service: Service, { key }: Route): Promise<ApiResponse> {
   const id = parseMemberId(key);
-  if (id === undefined) return sentence(400, `"${key}" is not a member id`);
+  if (id === undefined) return textResponse(400, `"${key}" is not a member id`);
   await service.removeMember(id);
   return { status: 204 };
 }
 
-/** A refusal is the request's fault; everything else here is a cluster that cannot answer now. */
+/** Maps an error to a response: 409 if the request itself is at fault, 503 if the cluster cannot serve it now. */
 function failure(error: unknown): ApiResponse {
   const { code } = error as { code?: unknown };
   switch (code) {
     case "Refused":
-      return sentence(409, messageOf(error));
+      return textResponse(409, messageOf(error));
     case "Busy":
     case "Dropped":
     case "TimedOut":
     case "Stopped":
-      return sentence(503, messageOf(error), { "Retry-After": "1" });
+      return textResponse(503, messageOf(error), { "Retry-After": "1" });
     default:
       throw error;
   }
 }
 
-/** An answer that is one sentence for a person. */
-export function sentence(status: number, text: string, headers: Readonly<Record<string, string>> = {}): ApiResponse {
+/** A plain-text response of one line. */
+export function textResponse(status: number, text: string, headers: Readonly<Record<string, string>> = {}): ApiResponse {
   return { status, headers: { "Content-Type": "text/plain; charset=utf-8", ...headers }, body: `${text}\n` };
 }

@@ -1,6 +1,6 @@
 /**
- * An unbuffered channel between two parts of this service: sending is handing over to the one receiver, at once. In one thread
- * that is a call; the class keeps the two sides from knowing each other, as Go's channels do in etcd's example.
+ * An unbuffered channel with one receiver. In a single thread, sending is just a synchronous call. The class decouples
+ * sender and receiver, as Go's channels do in etcd's example.
  */
 import { assert } from "@quorate/base";
 
@@ -19,7 +19,7 @@ export class Channel<T> {
     this.#receiver = receiver;
   }
 
-  /** Hands `item` over; false once the channel is closed. */
+  /** Calls the receiver with `item`. Returns false if the channel is closed. */
   send(item: T): boolean {
     if (this.#closed) return false;
     assert(this.#receiver !== undefined, `${this.#name} has a receiver before it is used`);

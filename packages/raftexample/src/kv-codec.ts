@@ -1,10 +1,11 @@
 /**
- * The bytes that the store puts into the log and into snapshots: proposals and dumps. It knows nothing of raft.
+ * Encodes the store's proposals (for the log) and dumps (for snapshots). It does not depend on raft.
  *
  *   proposal  | origin 8 bytes | sequence u32 | key length u32 | key | value |
  *   dump      | count u32 | (key length u32 | key | value length u32 | value)* |
  *
- * All numbers are big endian. `origin` names one run of one process, so that a replayed entry never answers a new request.
+ * All numbers are big endian. `origin` identifies one run of one process, so that an entry replayed after a restart
+ * never completes a new request.
  */
 import { assert, CodedError, type Slab, viewOf } from "@quorate/base";
 
@@ -25,7 +26,7 @@ export type CommittedPut = Put & {
 /** All pairs, as read from a dump. */
 export type Dump = { readonly pairs: Map<string, Uint8Array>; readonly sizeBytes: number };
 
-/** Bytes that are no proposal or no dump. */
+/** A malformed proposal or dump. */
 export class KvCodecError extends CodedError<{ readonly code: "Malformed" }> {
   override readonly name = "KvCodecError";
 }
@@ -35,12 +36,12 @@ export const ORIGIN_BYTES = 8;
 const PUT_HEADER_BYTES = ORIGIN_BYTES + 8;
 
 const utf8Encoder = new TextEncoder();
-/** A leading byte order mark is part of the key: dropping it would make two keys one, and a dump longer than its pairs say. */
+/** Keeps a leading byte order mark. Dropping it would merge two keys, and make the computed dump size wrong. */
 const utf8Decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** The proposal as entry data, in memory taken from `slab`. */
+/** Encodes a proposal as entry data, in memory allocated from `slab`. */
 export function encodePut({ origin, sequence, key, value }: Put, slab: Slab): Uint8Array {
-  // A key of ASCII takes a byte a character; any other is measured by encoding it once.
+  // An ASCII key has one byte per character; any other key is encoded once to measure it.
   const keyBytes = isAscii(key) ? key.length : utf8Encoder.encode(key).length;
   const out = slab.allocate(PUT_HEADER_BYTES + keyBytes + value.length);
   out.set(origin, 0);
@@ -51,7 +52,7 @@ export function encodePut({ origin, sequence, key, value }: Put, slab: Slab): Ui
   return out;
 }
 
-/** The proposal in an entry; its value shares the entry's memory. @throws KvCodecError. */
+/** Decodes the proposal in an entry. Its value shares the entry's memory. @throws KvCodecError. */
 export function decodePut(data: Uint8Array): CommittedPut {
   const view = viewOf(data);
   if (data.length < PUT_HEADER_BYTES) throw malformed("a proposal is too short");
@@ -67,11 +68,11 @@ export function decodePut(data: Uint8Array): CommittedPut {
   };
 }
 
-/** Bytes of one pair in a dump beyond its key and value. */
+/** The two length fields of a pair in a dump. */
 const PAIR_HEADER_BYTES = 8;
 const COUNT_BYTES = 4;
 
-/** What a pair takes in a dump. @param keyBytes length of the key in UTF-8. */
+/** The size of a pair in a dump. @param keyBytes Length of the key in UTF-8. */
 export function pairSize(keyBytes: number, valueBytes: number): number {
   return PAIR_HEADER_BYTES + keyBytes + valueBytes;
 }
@@ -82,7 +83,7 @@ export class DumpWriter {
   readonly #view: DataView;
   #at: number;
 
-  /** @param init.sizeBytes sum of `pairSize` over all pairs. @param init.headroom bytes left free in front. */
+  /** @param init.sizeBytes The sum of `pairSize` over all pairs. @param init.headroom Bytes to reserve in front. */
   constructor(init: { readonly count: number; readonly sizeBytes: number; readonly headroom: number }) {
     this.#bytes = new Uint8Array(init.headroom + COUNT_BYTES + init.sizeBytes);
     this.#view = new DataView(this.#bytes.buffer);

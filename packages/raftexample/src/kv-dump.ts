@@ -1,6 +1,6 @@
 /**
- * A dump of the store as it was at one moment, written in slices while later commits go on. Nothing is copied up front: whoever
- * changes a pair tells the dump its former value first (copy on write), and the dump prefers what it was told.
+ * A point-in-time dump of the store, written in slices while commits continue. It is copy-on-write: before the store
+ * changes a pair, it passes the old value to the dump, which writes that value instead of the live one.
  */
 import { assert } from "@quorate/base";
 import { DumpWriter } from "./kv-codec.ts";
@@ -8,22 +8,24 @@ import { DumpWriter } from "./kv-codec.ts";
 export class StoreDump {
   readonly #pairs: Iterator<[string, Uint8Array]>;
   readonly #writer: DumpWriter;
-  /** Values at the moment of the dump of pairs that changed since; undefined for those that did not exist. */
-  readonly #former = new Map<string, Uint8Array | undefined>();
+  /** The original values of the pairs that changed since the dump started; undefined for keys added since. */
+  readonly #original = new Map<string, Uint8Array | undefined>();
   #done = false;
 
   /**
-   * @param pairs the live pairs. @param sizeBytes what they take in a dump now. @param headroom bytes left free before the dump.
+   * @param pairs The live pairs.
+   * @param sizeBytes Their current size in a dump.
+   * @param headroom Bytes to reserve in front of the dump.
    */
   constructor(pairs: ReadonlyMap<string, Uint8Array>, sizeBytes: number, headroom: number) {
-    // A live iterator also visits pairs added later; `former` says that they did not exist.
+    // The iterator also visits pairs that are added later; `#original` marks those to be skipped.
     this.#pairs = pairs[Symbol.iterator]();
     this.#writer = new DumpWriter({ count: pairs.size, sizeBytes, headroom });
   }
 
-  /** A pair is about to change: `value` is what it holds now. */
+  /** Call this before a pair changes, with its current value. */
   beforeChange(key: string, value: Uint8Array | undefined): void {
-    if (!this.#former.has(key)) this.#former.set(key, value);
+    if (!this.#original.has(key)) this.#original.set(key, value);
   }
 
   /** Writes up to `count` more pairs; true once all are written. */
@@ -35,7 +37,7 @@ export class StoreDump {
         return true;
       }
       const [key, live] = next.value;
-      const value = this.#former.has(key) ? this.#former.get(key) : live;
+      const value = this.#original.has(key) ? this.#original.get(key) : live;
       if (value !== undefined) this.#writer.add(key, value);
     }
     return false;

@@ -63,9 +63,9 @@ describe("raftexample/kv-store", () => {
     const commit = (n: number) => store.readCommits([{ term: 2, index: n + 1, data: requests[n]?.data as Uint8Array }]);
     store.leaderChanged(2n, () => Promise.resolve());
     const [committed, lost, queued] = ["a", "b", "c"].map((key) => store.propose(key, new Uint8Array(1)));
-    for (const { taken } of requests.slice(0, 2)) taken?.();
+    for (const { accepted } of requests.slice(0, 2)) accepted?.();
     store.leaderChanged(0n, () => Promise.resolve());
-    requests[2]?.taken?.();
+    requests[2]?.accepted?.();
     store.leaderChanged(3n, async () => commit(0));
     await assert.rejects(lost as Promise<void>, { message: "the leader changed; the write may still take effect" });
     commit(2);

@@ -1,6 +1,6 @@
 /**
- * The replicated key-value store: what proposals mean. It owns the pairs and the writes that wait for their commit; it
- * never talks to a peer or to a disk.
+ * The key-value store, which is the replicated state machine. It owns the pairs and the writes that wait to be
+ * committed. It does no network or disk I/O.
  */
 import { CodedError, equalBytes, Slab, type TracePoints } from "@quorate/base";
 import type { CommittedEntry } from "@quorate/replicate";
@@ -8,26 +8,26 @@ import type { Channel } from "./channel.ts";
 import { type CommittedPut, type Dump, decodePut, encodePut, pairSize } from "./kv-codec.ts";
 import { StoreDump } from "./kv-dump.ts";
 
-/** A proposal on its way to raft. */
+/** A proposal that the store sends to the raft node. */
 export type ProposeRequest = {
   readonly data: Uint8Array;
-  /** Raft has appended it, or forwarded it to the leader. */
-  readonly taken?: () => void;
+  /** Called when raft has appended the proposal or forwarded it to the leader. */
+  readonly accepted?: () => void;
   readonly dropped: (reason: string) => void;
 };
 
 export type { CommittedEntry };
 
-/** What the raft node publishes: entries to apply, in order. */
+/** Committed entries to apply, in order. */
 export type Commit = readonly CommittedEntry[];
 
-/** Writes that may wait for their commit at once; one more is refused. */
+/** Bound on writes that wait to be committed. Further writes fail with `Busy`. */
 export const MAX_PENDING_WRITES = 16_384;
 
 const VALUE_BLOCK_BYTES = 4 * 1024;
 const PROPOSAL_BLOCK_BYTES = 64 * 1024;
 
-/** Why a write was not acknowledged. `Unknown` outcomes may still take effect. */
+/** A write was not acknowledged. After `TimedOut` or `Stopped` it may still take effect. */
 export class WriteError extends CodedError<{ readonly code: "Busy" | "Dropped" | "TimedOut" | "Stopped" }> {
   override readonly name = "WriteError";
 }
@@ -36,11 +36,11 @@ type Waiter = {
   readonly resolve: () => void;
   readonly reject: (error: WriteError) => void;
   readonly deadline: number;
-  isTaken: boolean;
+  isAccepted: boolean;
 };
 
 export type KvStoreOptions = {
-  /** 8 random bytes that name this run of this process. */
+  /** 8 random bytes that identify this run of the process. */
   readonly origin: Uint8Array;
   readonly memberId: bigint;
   readonly trace: TracePoints;
@@ -54,17 +54,17 @@ export class KvStore {
   readonly #options: KvStoreOptions;
   readonly #proposeC: Channel<ProposeRequest>;
   #pairs = new Map<string, Uint8Array>();
-  /** Proposals of one time share blocks: the log lets go of them together. */
+  /** Consecutive proposals share large blocks, because log compaction frees them together. */
   readonly #proposals = new Slab(PROPOSAL_BLOCK_BYTES);
-  /** Values live for different times: small blocks, so that one that stays holds on to little. */
+  /** Values have different lifetimes. Small blocks limit the memory that one long-lived value retains. */
   readonly #values = new Slab(VALUE_BLOCK_BYTES);
-  /** What the pairs take in a dump. Invariant: the sum of their `pairSize`. */
+  /** The size of the pairs in a dump. Invariant: the sum of their `pairSize`. */
   #sizeBytes = 0;
-  /** Dumps in the making, which must hear of every change. */
+  /** Dumps in progress. They must be notified of every change. */
   readonly #dumps = new Set<StoreDump>();
   #sequence = 0;
   #leader = 0n;
-  /** Writes that went to a leader which was lost since. */
+  /** Sequence numbers of the writes that were submitted to a previous leader. */
   #orphans: readonly number[] = [];
   /** Writes by sequence number, which is also the order of their deadlines. */
   readonly #waiting = new Map<number, Waiter>();
@@ -84,7 +84,7 @@ export class KvStore {
     return this.#pairs.size;
   }
 
-  /** Proposes a write (step 2); settles once it is applied here, or fails with WriteError. */
+  /** Proposes a write (step 2). Resolves once it is applied on this member, or rejects with a WriteError. */
   propose(key: string, value: Uint8Array): Promise<void> {
     if (this.#waiting.size >= MAX_PENDING_WRITES)
       return Promise.reject(writeError("Busy", "too many writes are waiting"));
@@ -92,21 +92,21 @@ export class KvStore {
     const sequence = this.#sequence;
     const { origin, memberId, trace, now, timeoutMs } = this.#options;
     return new Promise((resolve, reject) => {
-      const waiter = { resolve, reject, deadline: now() + timeoutMs, isTaken: false };
+      const waiter = { resolve, reject, deadline: now() + timeoutMs, isAccepted: false };
       this.#waiting.set(sequence, waiter);
       if (trace.active) trace.emit("kvstore.propose", memberId, { note: key });
       const dropped = (reason: string): void => this.#settle(sequence, writeError("Dropped", reason));
-      const taken = (): void => {
-        waiter.isTaken = true;
+      const accepted = (): void => {
+        waiter.isAccepted = true;
       };
       const data = encodePut({ origin, sequence, key, value }, this.#proposals);
-      if (!this.#proposeC.send({ data, taken, dropped })) {
+      if (!this.#proposeC.send({ data, accepted, dropped })) {
         this.#settle(sequence, writeError("Stopped", "this member is stopping"));
       }
     });
   }
 
-  /** Applies what was committed (step 22) and answers the writes that were proposed here. */
+  /** Applies committed entries (step 22), and completes the writes that this process proposed. */
   readCommits(commit: Commit): void {
     const { trace, memberId } = this.#options;
     for (const { term, index, data } of commit) {
@@ -118,13 +118,13 @@ export class KvStore {
   }
 
   /**
-   * Fails the writes that were lost with a leader, so that their clients can retry at once. It does not propose them
-   * again, because they might then be applied twice. @param caughtUp Resolves when all that is committed has been
-   * applied.
+   * Fails the writes that were lost in a leader change, so that their clients can retry at once. It does not propose
+   * them again, because they might then be applied twice.
+   * @param caughtUp Resolves once all committed entries are applied.
    */
   leaderChanged(leader: bigint, caughtUp: () => Promise<void>): void {
     if (this.#leader !== 0n && this.#leader !== leader)
-      this.#orphans = [...this.#waiting].filter(([, { isTaken }]) => isTaken).map(([sequence]) => sequence);
+      this.#orphans = [...this.#waiting].filter(([, { isAccepted }]) => isAccepted).map(([sequence]) => sequence);
     this.#leader = leader;
     const orphans = this.#orphans;
     if (leader === 0n || orphans.length === 0) return;
@@ -133,7 +133,7 @@ export class KvStore {
       const error = writeError("TimedOut", "the leader changed; the write may still take effect");
       for (const sequence of orphans) this.#settle(sequence, error);
     };
-    // Without a quorum they time out.
+    // Without a quorum `caughtUp` rejects, and the writes are left to time out.
     caughtUp().then(fail, () => undefined);
   }
 
@@ -147,8 +147,8 @@ export class KvStore {
   }
 
   /**
-   * Starts a dump of all pairs as they are now; give it to `endDump` when it is written or given up.
-   * @param headroom bytes to leave free in front.
+   * Starts a dump of the current pairs. Call `endDump` when it is finished or abandoned.
+   * @param headroom Bytes to reserve in front.
    */
   startDump(headroom: number): StoreDump {
     const dump = new StoreDump(this.#pairs, this.#sizeBytes, headroom);
@@ -160,24 +160,24 @@ export class KvStore {
     this.#dumps.delete(dump);
   }
 
-  /** Takes over the pairs of a snapshot. Dumps in the making go on over the former pairs, which change no more. */
+  /** Replaces the pairs with those of a snapshot. Dumps in progress continue on the old map, which is now frozen. */
   replace({ pairs, sizeBytes }: Dump): void {
     this.#dumps.clear();
     this.#pairs = pairs;
     this.#sizeBytes = sizeBytes;
   }
 
-  /** Fails everything that waits: the member is stopping. */
+  /** Fails all pending writes, because the member is stopping. */
   stop(): void {
     for (const sequence of [...this.#waiting.keys()])
       this.#settle(sequence, writeError("Stopped", "this member is stopping"));
   }
 
   #set({ key, keyBytes, value }: CommittedPut): void {
-    const former = this.#pairs.get(key);
-    for (const dump of this.#dumps) dump.beforeChange(key, former);
-    this.#sizeBytes += former === undefined ? pairSize(keyBytes, value.length) : value.length - former.length;
-    // The entry's bytes belong to the log: keep a copy.
+    const previous = this.#pairs.get(key);
+    for (const dump of this.#dumps) dump.beforeChange(key, previous);
+    this.#sizeBytes += previous === undefined ? pairSize(keyBytes, value.length) : value.length - previous.length;
+    // Copy the value, because the log owns the entry's bytes.
     this.#pairs.set(key, this.#values.copy(value));
   }
 

@@ -1,4 +1,4 @@
-/** One member of the example service, as a process: read the flags, run, stop on a signal, say why in one line. */
+/** The example's entry point: parses the flags, runs one member until a signal or a failure, and reports errors. */
 import { messageOf } from "@quorate/base";
 import { createStderrLogger } from "./node-logger.ts";
 import { type Member, startMember } from "./node-member.ts";
@@ -43,11 +43,11 @@ async function main(args: readonly string[]): Promise<number> {
 
 /** The first signal stops gracefully, the second at once. */
 function stopOnSignals(member: Member): void {
-  let asked = false;
+  let isStopping = false;
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.on(signal, () => {
-      if (asked) process.exit(EXIT_FAILED);
-      asked = true;
+      if (isStopping) process.exit(EXIT_FAILED);
+      isStopping = true;
       member.stop();
     });
   }

@@ -1,11 +1,11 @@
 /**
- * The key-value API on an HTTP port (steps 1 and 2 of the path of a write). It owns the sockets, bounds what a client may
- * send, and hands complete requests to api.ts.
+ * Serves the key-value API over HTTP (step 1 of the write path). It owns the sockets, enforces the limits on requests,
+ * and passes complete requests to api.ts.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Logger, TracePoints } from "@quorate/base";
 import { messageOf } from "@quorate/base";
-import { type ApiResponse, handleRequest, MAX_BODY_BYTES, type Service, sentence } from "./api.ts";
+import { type ApiResponse, handleRequest, MAX_BODY_BYTES, type Service, textResponse } from "./api.ts";
 
 const MAX_CONNECTIONS = 10_000;
 const HEADERS_TIMEOUT_MS = 10_000;
@@ -19,7 +19,7 @@ export type HttpApiDeps = {
   readonly logger: Logger;
 };
 
-/** A server for the API, not listening yet. */
+/** Creates the HTTP server. The caller starts listening. */
 export function createHttpApi(deps: HttpApiDeps): Server {
   const server = createServer((request, response) => {
     serveHTTP(deps, request, response);
@@ -31,7 +31,7 @@ export function createHttpApi(deps: HttpApiDeps): Server {
   return server;
 }
 
-/** One request: collect the body, decide, answer. etcd's example calls it ServeHTTP. */
+/** Reads the body, handles the request and writes the response. ServeHTTP in etcd's example. */
 function serveHTTP(deps: HttpApiDeps, request: IncomingMessage, response: ServerResponse): void {
   const method = request.method ?? "";
   if (deps.trace.active && method === "PUT")
@@ -39,20 +39,20 @@ function serveHTTP(deps: HttpApiDeps, request: IncomingMessage, response: Server
   collectBody(request, (body) => {
     if (body === undefined) {
       response.shouldKeepAlive = false;
-      answer(response, sentence(413, `the body is larger than ${MAX_BODY_BYTES} bytes`));
+      writeResponse(response, textResponse(413, `the body is larger than ${MAX_BODY_BYTES} bytes`));
       return;
     }
     handleRequest(deps.service, method, request.url ?? "/", body).then(
-      (result) => answer(response, result),
+      (result) => writeResponse(response, result),
       (error: unknown) => {
         deps.logger.error(`${method} ${request.url} failed: ${messageOf(error)}`);
-        answer(response, sentence(500, "internal error"));
+        writeResponse(response, textResponse(500, "internal error"));
       },
     );
   });
 }
 
-/** Calls `done` once: with the body, or with undefined as soon as it exceeds the limit. Not at all if the client goes away. */
+/** Calls `done` with the body, or with undefined once it exceeds the limit. Never calls it if the client aborts. */
 function collectBody(request: IncomingMessage, done: (body: Uint8Array | undefined) => void): void {
   const chunks: Uint8Array[] = [];
   let size = 0;
@@ -74,7 +74,7 @@ function collectBody(request: IncomingMessage, done: (body: Uint8Array | undefin
   });
 }
 
-function answer(response: ServerResponse, { status, headers, body }: ApiResponse): void {
+function writeResponse(response: ServerResponse, { status, headers, body }: ApiResponse): void {
   response.on("error", () => response.destroy());
   if (body === undefined) {
     response.writeHead(status, headers);

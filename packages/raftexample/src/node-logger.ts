@@ -1,7 +1,7 @@
-/** Log lines on standard error, one a line, with time, level and member. Debug lines only with QUORATE_DEBUG set. */
+/** Logs to standard error, with time, level and member on each line. Debug lines need QUORATE_DEBUG to be set. */
 import type { Logger } from "@quorate/base";
 
-/** A logger whose lines carry `who`. */
+/** Creates a logger that prefixes each message with `who`. */
 export function createStderrLogger(who: string, debug: boolean = process.env["QUORATE_DEBUG"] !== undefined): Logger {
   const write = (level: string, line: string): void => {
     process.stderr.write(`${new Date().toISOString()} ${level} ${who}: ${line}\n`);

@@ -1,6 +1,6 @@
 /**
- * One member put together: storage, raft, transport, store and HTTP API, in the order in which they depend on each other. The one place
- * where everything meets; every decision is made elsewhere.
+ * Assembles one member: storage, transport, store, raft and HTTP API. This file only connects the parts; their logic is
+ * elsewhere.
  */
 import type { Server } from "node:http";
 import { createServer, type Server as SocketServer } from "node:net";
@@ -28,14 +28,14 @@ import { RaftNode } from "./raft-node.ts";
 import { ReplicatedState } from "./replicated-state.ts";
 import { describeStatus } from "./status.ts";
 
-/** All clusters of this example share one id, as those of etcd's do. */
+/** All clusters of this example have the same id, as in etcd's example. */
 const CLUSTER_ID = 0x1000n;
 const API_HOST = "127.0.0.1";
 const TICK_MS = 100;
-/** A request that was not answered by then is told so; as etcd: five seconds and two election timeouts. */
+/** The request timeout. As in etcd, it is five seconds plus two election timeouts. */
 const REQUEST_TIMEOUT_MS = 7_000;
 
-/** How a member ended. */
+/** Why a member stopped. */
 export type End =
   | { readonly kind: "stopped" }
   | { readonly kind: "removed" }
@@ -44,7 +44,7 @@ export type End =
 /** A running member. */
 export type Member = {
   readonly ended: Promise<End>;
-  /** Stops gracefully: hands leadership over, finishes what is being saved. */
+  /** Stops gracefully: transfers leadership and finishes pending writes to disk. */
   readonly stop: () => void;
   readonly apiPort: number;
   readonly status: () => string;
@@ -54,12 +54,12 @@ export type Member = {
 
 export type MemberDeps = { readonly logger: Logger; readonly trace: TracePoints };
 
-/** A start that cannot succeed; its message is for the person at the command line. */
+/** The member cannot start. The message is meant for the user. */
 export class StartError extends CodedError<{ readonly code: "ListenFailed" }> {
   override readonly name = "StartError";
 }
 
-/** Starts a member: resolves once both ports listen. Throws what is wrong, with nothing left running. */
+/** Starts a member, and resolves once both ports listen. On failure it closes everything that it opened. */
 export async function startMember(options: Options, deps: MemberDeps): Promise<Member> {
   await checkPorts(options);
   const self: Identity = { id: options.id, clusterId: CLUSTER_ID, url: ownUrl(options), logger: deps.logger };
@@ -84,7 +84,7 @@ export async function startMember(options: Options, deps: MemberDeps): Promise<M
   return running;
 }
 
-/** Finds a port that is taken before anything is written. It may still be lost to somebody else: `listen` says so then. */
+/** Detects a port in use before anything is written to disk. If a port is taken after this check, `listen` fails. */
 async function checkPorts(options: Options): Promise<void> {
   for (const { port, host } of [peerAddress(options), { port: options.port, host: API_HOST }]) {
     const probe = createServer((socket) => socket.destroy());
@@ -151,7 +151,7 @@ class RunningMember implements Member {
           stop: async () => {
             this.#api.close();
             store.stop();
-            // Those who waited are answered in this turn; their connections must last until then.
+            // Pending requests get their error responses in this turn, so keep their connections open until the next.
             await nextTurn();
             this.#api.closeAllConnections();
           },
@@ -188,7 +188,7 @@ class RunningMember implements Member {
     return this.raft.isLeader;
   }
 
-  /** No new requests from now on; then the member ends in good order. */
+  /** Stops accepting connections, then shuts down gracefully. */
   stop(): void {
     this.#api.close();
     this.raft.end({ reason: "stopped" });

@@ -1,11 +1,10 @@
 /**
- * Trace points over `node:diagnostics_channel`: whoever subscribes to the channel sees every step of a write; while nobody
- * does, a trace point costs one property read. The steps and their numbers are in write-path.ts.
+ * Publishes trace points on a `node:diagnostics_channel`, where a subscriber sees every step of a write. Without a
+ * subscriber, a trace point costs one property read. write-path.ts lists the steps.
  */
 import { channel } from "node:diagnostics_channel";
 import type { TraceFields, TracePoints } from "@quorate/base";
 
-/** The channel's name. */
 export const WRITE_PATH_CHANNEL = "quorate:write-path";
 
 /** What a subscriber receives. */

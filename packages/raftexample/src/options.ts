@@ -1,8 +1,8 @@
-/** The command line of one member: the flags of etcd's own raft example, and what is wrong with a set of them. */
+/** Parses and validates a member's command line. The flags follow those of etcd's raftexample. */
 
 import { addressOf } from "@quorate/replicate";
 
-/** A checked command line. */
+/** A validated command line. */
 export type Options = {
   readonly id: bigint;
   /** Peer URLs; member i of a new cluster is the i-th, counted from 1. */
@@ -28,7 +28,7 @@ export const USAGE = `usage: raftexample --id N --cluster URL,URL,URL --port P [
 const DEFAULT_SNAPSHOT_COUNT = 10_000;
 const MAX_SNAPSHOT_COUNT = 10_000_000;
 
-/** The options, or the sentence that says what is wrong with them. */
+/** Returns the options, or a message that describes the first problem. */
 export function parseOptions(args: readonly string[]): Options | { readonly problem: string } {
   const flags = parseFlags(args);
   if ("problem" in flags) return flags;
@@ -60,14 +60,14 @@ export function parseOptions(args: readonly string[]): Options | { readonly prob
   return { id, cluster, port, join: flags.join, dataDir, snapshotCount };
 }
 
-/** A member id in decimal or 0x hex; undefined for 0, the two addresses that raft reserves, and anything else. */
+/** Parses a decimal or 0x hex member id. Returns undefined if it is malformed, 0, or one of raft's reserved ids. */
 export function parseMemberId(text: string): bigint | undefined {
   if (!/^(0x[0-9a-fA-F]{1,16}|\d{1,20})$/.test(text)) return undefined;
   const id = BigInt(text);
   return id === 0n || id > 0xffff_ffff_ffff_fffdn ? undefined : id;
 }
 
-/** Why `url` is no peer URL (scheme, host and port, nothing else), or undefined. */
+/** Returns an error message unless `url` is a valid peer URL, which has only a scheme, a host and a port. */
 export function peerUrlProblem(url: string): string | undefined {
   if (!/^https?:\/\/[^/?#@\s]+:[1-9]\d{0,4}$/.test(url) || !URL.canParse(url) || addressOf(url) === undefined) {
     return `"${url}" is not a peer URL like http://127.0.0.1:9021`;
@@ -82,7 +82,7 @@ function parseFlags(args: readonly string[]): Flags | { readonly problem: string
   const values = new Map<string, string>();
   let join = false;
   for (let i = 0; i < args.length; i++) {
-    // One dash or two, value behind "=" or as the next word: as Go's flag package reads them.
+    // Like Go's flag package: one or two dashes, and the value after "=" or in the next argument.
     const match = /^--?([a-z][a-z-]*)(?:=(.*))?$/s.exec(args[i] ?? "");
     const name = match?.[1];
     if (name === undefined) return { problem: `unexpected argument "${args[i]}"` };

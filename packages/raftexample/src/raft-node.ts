@@ -1,9 +1,9 @@
 /**
- * The raft node of this service. It gives the proposals from proposeC to raft's Node (steps 3 and 4 of the path of a
- * write), and handles one Ready at a time: save, send, publish on commitC, advance (steps 17 to 21). It never sends or
- * publishes anything of a Ready that is not saved.
+ * The example's Ready loop. It passes proposals from proposeC to raft's Node (steps 3 and 4 of the write path), and
+ * handles one Ready at a time: save, send, publish on commitC, advance (steps 17 to 21). It never sends or publishes
+ * anything from a Ready before that Ready is saved.
  *
- * This is the plain way to drive `quorate/raft`. The server and `quorate/replicate` overlap these steps for speed.
+ * This is the simplest way to drive `quorate/raft`. The server and `quorate/replicate` overlap these steps for speed.
  */
 import { messageOf } from "@quorate/base";
 import {
@@ -29,7 +29,7 @@ export type RaftNodeDeps = Omit<ReadyLoopDeps, "publish"> & {
 
 export class RaftNode {
   readonly #deps: RaftNodeDeps;
-  /** Sends committed writes to commitC, and applies committed changes of membership to raft and the transport. */
+  /** Sends committed writes to commitC, and applies committed configuration changes to raft and the transport. */
   readonly #publisher: Publisher;
   /** Takes a snapshot of the store from time to time, and compacts the log. */
   readonly #snapshots: Snapshots;
@@ -50,47 +50,47 @@ export class RaftNode {
   serveChannels(): void {
     const { node, proposeC, trace, memberId } = this.#deps;
     // Step 3: take a proposal from the store.
-    proposeC.receive(({ data, taken, dropped }) => {
+    proposeC.receive(({ data, accepted, dropped }) => {
       if (trace.active) trace.emit("raftNode.serveChannels", memberId, {});
       // Step 4: give it to raft.
       if (trace.active) trace.emit("raftNode.propose", memberId, {});
       node.propose(data, (error) => {
-        if (error === undefined) taken?.();
+        if (error === undefined) accepted?.();
         else dropped(error.message);
       });
     });
   }
 
-  /** Node's `onReady`. After a failure it does not advance, so no further Ready comes. */
+  /** Node's `onReady` callback. After a failure it does not call `advance`, so raft produces no further Ready. */
   serveReady(ready: Ready): void {
     if (!this.#isStopped) this.#handleReady(ready).catch((error: unknown) => this.#fail(error));
   }
 
   async #handleReady(ready: Ready): Promise<void> {
-    // Step 17: take the Ready. Raft hands out no other one until `advance`.
+    // Step 17: receive the Ready. Raft produces no other one until `advance`.
     const { softState, hardState, snapshot, entries, messages, committedEntries } = ready;
     const { node, log: wal, storage, onReadState } = this.#deps;
     this.#trace("raftNode.ready", entries);
     if (softState !== undefined) this.#leaderChanged(softState);
 
-    // Step 18: save, first to the disk and then to the memory from which raft reads.
+    // Step 18: save, first to disk and then to the in-memory storage that raft reads.
     if (snapshot !== undefined) await this.#saveSnapshot(snapshot, ready);
     if (hardState !== undefined || entries.length > 0) await wal.save(hardState, entries, ready.mustSync);
     if (this.#isStopped) return;
     storage.save({ hardState, entries, snapshot: snapshot && { ...snapshot, data: undefined } });
     this.#trace("wal.save", entries);
 
-    // Step 19: send. Votes and acknowledgements promise what has just been saved.
+    // Step 19: send. Votes and acknowledgements must not be sent before the save.
     this.#trace("raftNode.send", entries);
     this.#send(messages);
 
-    // Step 20: publish what is committed. These entries are usually from earlier Readys.
+    // Step 20: publish the committed entries. Most were saved with an earlier Ready.
     if (snapshot !== undefined) await this.#publisher.publishSnapshot(snapshot);
     if (committedEntries.length > 0) this.#publisher.publishEntries(committedEntries);
     for (const { requestCtx, index } of ready.readStates) onReadState(requestCtx, index);
     this.#snapshots.maybeSave();
 
-    // Step 21: advance. Raft now counts the entries as stable, and may hand out the next Ready.
+    // Step 21: advance. Raft now treats the entries as stable, and can produce the next Ready.
     this.#trace("raftNode.advance", entries);
     node.advance();
   }
@@ -107,7 +107,7 @@ export class RaftNode {
     return this.#deps.node.status();
   }
 
-  /** Stops taking Readys. Resolves once no snapshot of the store is being saved. */
+  /** Stops handling Readys. Resolves once no snapshot of the store is being saved. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#deps.node.stop();
@@ -124,7 +124,7 @@ export class RaftNode {
     const { log: wal } = this.#deps;
     const { index } = snapshot.metadata;
     this.#snapshots.received(index);
-    // The WAL takes over the memory that it is given, and the store needs the data too.
+    // Copy the data: the WAL takes ownership of what it is given, and the store needs the data too.
     await wal.saveSnapshot({ ...snapshot, data: snapshot.data && new Uint8Array(snapshot.data) });
     // The Ready's own commit index may cover entries that are not saved yet.
     await wal.save(hardState && { ...hardState, commit: index }, [], true);
@@ -137,7 +137,7 @@ export class RaftNode {
     for (const message of messages) if (message.type === MessageType.MsgSnap) this.#sendSnapshot(message);
   }
 
-  /** Raft's MsgSnap has no data yet. */
+  /** Raft's MsgSnap has only metadata, so the saved snapshot's data is added here. */
   #sendSnapshot(message: Message): void {
     const withData = this.#snapshots.withSaved(message);
     if (withData === undefined) this.#deps.node.reportSnapshot(message.to, "failure");

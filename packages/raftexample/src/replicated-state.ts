@@ -1,5 +1,5 @@
 /**
- * What every member agrees on, as one: the members and the pairs. It makes snapshot data of them, and takes it back.
+ * The whole replicated state: the membership and the key-value pairs. Encodes it as snapshot data, and restores it.
  *
  *   | length u32 | members, JSON | dump of the store |
  */
@@ -8,13 +8,13 @@ import { type Members, replaceMembers, snapshotHead, splitSnapshot } from "@quor
 import { decodeDump } from "./kv-codec.ts";
 import type { KvStore } from "./kv-store.ts";
 
-/** Pairs written into a dump before other work gets its turn: a millisecond or two. */
+/** Pairs written to a dump before yielding to the event loop; they take a millisecond or two. */
 const PAIRS_PER_SLICE = 1_000;
 
 export class ReplicatedState {
   readonly members: Members;
   readonly #store: KvStore;
-  /** Resolves after other events of the host had their turn. */
+  /** Yields to the event loop. */
   readonly #pause: () => Promise<void>;
 
   constructor(members: Members, store: KvStore, pause: () => Promise<void>) {
@@ -23,7 +23,7 @@ export class ReplicatedState {
     this.#pause = pause;
   }
 
-  /** The state of the moment of the call as snapshot data; the bytes are made in slices beside later commits. */
+  /** Encodes the state at the time of the call. It works in slices, so commits continue meanwhile. */
   async snapshot(): Promise<Uint8Array> {
     const head = snapshotHead(this.members);
     const dump = this.#store.startDump(head.length);
@@ -37,7 +37,7 @@ export class ReplicatedState {
     return data;
   }
 
-  /** Replaces everything by a snapshot's data. Throws for bytes that are none: such a member must stop. */
+  /** Replaces the state with a snapshot's. Throws for malformed data, in which case the member must stop. */
   recover(data: Uint8Array): void {
     const { members, state } = splitSnapshot(data);
     const dump = decodeDump(state);

@@ -1,6 +1,6 @@
 /**
- * Computes the next configuration from the current one and a list of changes (thesis chapter 4). It never touches the raft
- * record: it works on a draft, checks the invariants of `TrackerConfig` before and after, and hands the result back.
+ * Computes the next configuration from the current one and a list of changes (thesis chapter 4). It never modifies
+ * raft's state: it works on a copy, checks the invariants of `TrackerConfig` before and after, and returns the result.
  */
 import { assert } from "@quorate/base";
 import { type ConfChangeSingle, ConfChangeType } from "@quorate/proto";
@@ -14,7 +14,7 @@ import { type Index, NONE, type NodeId } from "../types.ts";
 /** A configuration with its progress records, ready for `ProgressTracker.install`. */
 export type Change = { readonly config: TrackerConfig; readonly progress: ProgressMap };
 
-/** The configuration while it is being changed. */
+/** A mutable copy of the configuration. */
 type Draft = {
   incoming: Set<NodeId>;
   outgoing: Set<NodeId>;
@@ -28,13 +28,13 @@ export class Changer {
   readonly #tracker: ProgressTracker;
   readonly #lastIndex: Index;
 
-  /** @param lastIndex last index of the log: where replication to a new peer starts probing. */
+  /** @param lastIndex The last index of the log, where probing of a new peer starts. */
   constructor(tracker: ProgressTracker, lastIndex: Index) {
     this.#tracker = tracker;
     this.#lastIndex = lastIndex;
   }
 
-  /** Moves to the joint configuration (changed)&&(current). etcd's EnterJoint. */
+  /** Enters joint consensus: the current voters become the outgoing half, the changed ones the incoming half. */
   enterJoint(autoLeave: boolean, changes: readonly ConfChangeSingle[]): Change {
     const draft = this.#draft();
     if (draft.outgoing.size > 0) throw refused("config is already joint");
@@ -45,7 +45,7 @@ export class Changer {
     return finish(draft);
   }
 
-  /** Drops the outgoing half; voters that were to become learners do so now. etcd's LeaveJoint. */
+  /** Leaves joint consensus: drops the outgoing half, and turns `learnersNext` into learners. */
   leaveJoint(): Change {
     const draft = this.#draft();
     if (draft.outgoing.size === 0) throw refused("can't leave a non-joint config");
@@ -62,7 +62,7 @@ export class Changer {
     return finish(draft);
   }
 
-  /** Changes at most one voter, without a joint configuration. etcd's Simple. */
+  /** Changes at most one voter. That needs no joint consensus, because old and new majorities always overlap. */
   simple(changes: readonly ConfChangeSingle[]): Change {
     const draft = this.#draft();
     if (draft.outgoing.size > 0) throw refused("can't apply simple config change in joint config");
@@ -76,7 +76,7 @@ export class Changer {
 
   #apply(draft: Draft, changes: readonly ConfChangeSingle[]): void {
     for (const change of changes) {
-      // A change that was refused at apply time is replayed with id 0, so that it counts as done and does nothing.
+      // An application that rejects a committed change applies it with node id 0, which makes it a no-op.
       if (change.nodeId === NONE) continue;
       switch (change.type) {
         case ConfChangeType.ConfChangeAddNode:
@@ -109,7 +109,7 @@ export class Changer {
     draft.incoming.add(id);
   }
 
-  /** An outgoing voter stays a voter until the joint configuration is left: two roles at once would break invariant 1. */
+  /** Voters and learners are disjoint, so an outgoing voter waits in `learnersNext` until the joint config ends. */
   #makeLearner(draft: Draft, id: NodeId): void {
     const progress = draft.progress.get(id);
     if (progress === undefined) {
@@ -130,8 +130,8 @@ export class Changer {
   #initProgress(draft: Draft, id: NodeId, isLearner: boolean): void {
     (isLearner ? draft.learners : draft.incoming).add(id);
     const { maxInflight, maxInflightBytes } = this.#tracker;
-    // A new peer is probed from the end of the log: if it is empty it says so, and a snapshot follows. It counts as active, so
-    // that check-quorum gives it one round to show up.
+    // A new peer is probed from the end of the log; if its log is empty, it rejects the probe and gets earlier entries
+    // or a snapshot. It starts as active, so that check-quorum gives it one round to respond.
     const next = Math.max(this.#lastIndex, 1);
     draft.progress.set(
       id,
@@ -160,7 +160,7 @@ function remove(draft: Draft, id: NodeId): void {
   draft.incoming.delete(id);
   draft.learners.delete(id);
   draft.learnersNext.delete(id);
-  // Still a voter of the outgoing half: it is needed for quorums until the joint configuration is left.
+  // An outgoing voter keeps its progress: it counts towards quorums until the joint configuration is left.
   if (!draft.outgoing.has(id)) draft.progress.delete(id);
 }
 

@@ -1,6 +1,6 @@
 /**
- * Rebuilds a configuration from a ConfState (from a snapshot or the application's storage) by replaying the changes that lead
- * to it: first the outgoing voters one by one, then, when joint, one step into the joint configuration.
+ * Rebuilds a configuration from the ConfState of a snapshot or of the storage, by replaying changes that produce it.
+ * For a joint configuration these add the outgoing voters one by one, and then enter joint consensus in one step.
  */
 import { type ConfChangeSingle, ConfChangeType, type ConfState, newConfChangeSingle } from "@quorate/proto";
 import { RaftError } from "../errors.ts";
@@ -11,8 +11,8 @@ import { type Change, Changer } from "./changer.ts";
 type Limits = { readonly maxInflight: number; readonly maxInflightBytes: number };
 
 /**
- * The configuration that `confState` describes, with fresh progress records.
- * @throws RaftError `InvalidConfChange` when no sequence of changes leads to it.
+ * Returns the configuration that `confState` describes, with new progress records.
+ * @throws RaftError `InvalidConfChange` if no sequence of changes produces it.
  */
 export function restoreConfState(limits: Limits, lastIndex: Index, confState: ConfState): Change {
   const tracker = new ProgressTracker(limits);
@@ -33,8 +33,8 @@ export function restoreConfState(limits: Limits, lastIndex: Index, confState: Co
 
 /**
  * Example: voters=(1 2 3) learners=(5) outgoing=(1 2 4 6) learnersNext=(4).
- * Outgoing: add 1, 2, 4, 6. Then into the joint configuration: remove 1, 2, 4, 6; add voters 1, 2, 3; add learners 5 and 4. The
- * removals leave 4 and 6 in the outgoing half, and 4, still a voter there, becomes a learner next.
+ * Outgoing: add 1, 2, 4, 6. Incoming: remove 1, 2, 4, 6; add voters 1, 2, 3; add learners 5 and 4. The removals leave 4
+ * and 6 in the outgoing half only. Since 4 is still a voter there, it goes into `learnersNext`.
  */
 function toChanges(confState: ConfState): { outgoing: ConfChangeSingle[]; incoming: ConfChangeSingle[] } {
   const { ConfChangeAddNode, ConfChangeRemoveNode, ConfChangeAddLearnerNode } = ConfChangeType;
@@ -51,7 +51,7 @@ function toChanges(confState: ConfState): { outgoing: ConfChangeSingle[]; incomi
   };
 }
 
-/** True when both describe the same configuration, in whatever order. etcd's ConfState.Equivalent. */
+/** True if both describe the same configuration, ignoring the order of ids. etcd's ConfState.Equivalent. */
 export function equivalentConfStates(a: ConfState, b: ConfState): boolean {
   return (
     sameIds(a.voters, b.voters) &&

@@ -1,6 +1,6 @@
 /**
- * Two majorities that must both agree: the configuration while membership moves from `outgoing` to `incoming` (thesis
- * section 4.3). Outside such a transition `outgoing` is empty and restrains nothing.
+ * The quorum of joint consensus (thesis 4.3): while membership changes from `outgoing` to `incoming`, each decision
+ * needs a majority of both. At other times `outgoing` is empty and has no effect.
  */
 import { compareIds } from "@quorate/base";
 import type { Index, NodeId } from "../types.ts";
@@ -19,7 +19,7 @@ export class JointConfig {
       outgoing.size === 0 ? incoming.ids() : [...new Set([...incoming.ids(), ...outgoing.ids()])].sort(compareIds);
   }
 
-  /** True while two majorities are in force. */
+  /** True during joint consensus. */
   isJoint(): boolean {
     return this.outgoing.size > 0;
   }
@@ -39,7 +39,7 @@ export class JointConfig {
     return this.outgoing.size === 0 ? incoming : Math.min(incoming, this.outgoing.committedIndex(acked));
   }
 
-  /** Won only when both halves won; lost as soon as one is. */
+  /** The vote is won if both halves are won, and lost as soon as either is lost. */
   voteResult(votes: (id: NodeId) => boolean | undefined): VoteResult {
     const incoming = this.incoming.voteResult(votes);
     const outgoing = this.outgoing.voteResult(votes);
@@ -53,7 +53,7 @@ export class JointConfig {
     return this.isJoint() ? `${this.incoming}&&${this.outgoing}` : `${this.incoming}`;
   }
 
-  /** The picture of `MajorityConfig.describe` over the voters of both halves. */
+  /** The chart of `MajorityConfig.describe`, for the voters of both halves. */
   describe(acked: AckedIndexer): string {
     return new MajorityConfig(this.#ids).describe(acked);
   }

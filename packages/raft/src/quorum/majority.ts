@@ -1,13 +1,14 @@
 /**
- * A set of voters that decides by majority. Immutable; knows nothing of logs or messages.
+ * A set of voters that decides by majority. It is immutable, and knows nothing about logs or messages.
  *
- * Example: voters 1, 2, 3 acknowledged 10, 20, 30. Two of three, a majority, hold everything up to 20: the committed index.
+ * Example: voters 1, 2 and 3 have acknowledged indexes 10, 20 and 30. Two of the three have all entries up to 20, so
+ * the committed index is 20.
  */
 import { compareIds } from "@quorate/base";
 import type { Index, NodeId } from "../types.ts";
 import { VoteResult } from "./vote-result.ts";
 
-/** The highest index that a voter is known to hold durably; undefined where nothing was heard. etcd's AckedIndexer. */
+/** Returns the highest index that a voter has acknowledged, or undefined if it is unknown. etcd's AckedIndexer. */
 export type AckedIndexer = (id: NodeId) => Index | undefined;
 
 /** Voters up to this count are evaluated without an allocation. */
@@ -18,7 +19,7 @@ export class MajorityConfig {
   readonly #ids: readonly NodeId[];
   readonly #members: ReadonlySet<NodeId>;
 
-  /** @param ids voters in any order; duplicates collapse. */
+  /** @param ids The voters, in any order. Duplicates are ignored. */
   constructor(ids: Iterable<NodeId> = []) {
     this.#members = new Set(ids);
     this.#ids = [...this.#members].sort(compareIds);
@@ -43,8 +44,8 @@ export class MajorityConfig {
   }
 
   /**
-   * The largest index that a majority acknowledged. Infinity for no voters, so that an empty half of a joint
-   * configuration restrains nothing.
+   * The largest index that a majority has acknowledged. Infinity if there are no voters, so that the empty half of a
+   * joint configuration has no effect.
    */
   committedIndex(acked: AckedIndexer): Index {
     const n = this.#ids.length;
@@ -59,7 +60,7 @@ export class MajorityConfig {
     return sorted[n - this.quorum()]!;
   }
 
-  /** The outcome so far; `votes` is undefined for voters that have not answered. No voters: won. */
+  /** The outcome so far. `votes` returns undefined for a voter that has not responded. An empty set always wins. */
   voteResult(votes: (id: NodeId) => boolean | undefined): VoteResult {
     if (this.#ids.length === 0) return VoteResult.VoteWon;
     let yes = 0;
@@ -78,7 +79,7 @@ export class MajorityConfig {
     return `(${this.#ids.map((id) => id.toString(16)).join(" ")})`;
   }
 
-  /** A picture of who acknowledged what: one line a voter, its bar as long as its rank. etcd's Describe. */
+  /** A bar chart of the acknowledged indexes: one line per voter, with a bar as long as its rank. etcd's Describe. */
   describe(acked: AckedIndexer): string {
     const n = this.#ids.length;
     if (n === 0) return "<empty majority quorum>";

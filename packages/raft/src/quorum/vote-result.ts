@@ -1,6 +1,6 @@
-/** Outcome of a vote. It owns only the three words. */
+/** The outcome of a vote. */
 
-/** VotePending: more votes decide; VoteLost: a quorum can no longer say yes; VoteWon: a quorum said yes. etcd's numbers. */
+/** VoteWon: a quorum granted it. VoteLost: that is no longer possible. VotePending: undecided. etcd's numbers. */
 export const VoteResult = { VotePending: 1, VoteLost: 2, VoteWon: 3 } as const;
 export type VoteResult = (typeof VoteResult)[keyof typeof VoteResult];
 

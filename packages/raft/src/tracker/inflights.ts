@@ -1,6 +1,6 @@
 /**
- * The sliding window of appends that were sent to a peer and not yet acknowledged: bounded by message count, and softly by
- * payload bytes (the message that crosses the limit still goes).
+ * The sliding window of appends that were sent to a peer and not yet acknowledged. It has a hard limit on messages and
+ * a soft limit on payload bytes: the message that crosses that limit is still sent.
  *
  *   start                start + count
  *     v                    v
@@ -18,7 +18,7 @@ export class Inflights {
   #indexes: Index[] = [];
   #sizes: number[] = [];
 
-  /** @param maxMessages window in messages; @param maxBytes window in payload bytes, 0 for no limit. */
+  /** @param maxMessages Limit on messages. @param maxBytes Limit on payload bytes, or 0 for none. */
   constructor(maxMessages: number, maxBytes: number) {
     this.#maxMessages = maxMessages;
     this.#maxBytes = maxBytes;
@@ -34,7 +34,7 @@ export class Inflights {
     return this.#count === this.#maxMessages || (this.#maxBytes !== 0 && this.#bytes >= this.#maxBytes);
   }
 
-  /** Records a message that ends at `index`. The window must not be full; indexes must rise. */
+  /** Records a message whose last entry is `index`. The window must not be full, and indexes must increase. */
   add(index: Index, bytes: number): void {
     assert(!this.full(), "cannot add into a Full inflights");
     if (this.#count === this.#indexes.length) this.#grow();
@@ -73,7 +73,7 @@ export class Inflights {
     return copy;
   }
 
-  /** Doubles the ring, never beyond the window: most peers never fill theirs. */
+  /** Doubles the ring buffer, up to the limit. It grows on demand because most peers never fill their window. */
   #grow(): void {
     const length = this.#indexes.length;
     const size = Math.min(Math.max(1, length * 2), this.#maxMessages);

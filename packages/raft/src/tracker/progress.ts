@@ -1,15 +1,15 @@
 /**
- * What the leader knows of one peer's log, and how it sends to it. Every transition of this state machine is in this file.
+ * The leader's view of one peer's log, and the flow control of appends to it. This file has all state transitions.
  *
  *              rejection, unreachable              log compacted below `next`
  *   Replicate ------------------------> Probe  ------------------------------> Snapshot
  *       ^                                | ^                                      |
  *       +--------------------------------+ +--------------------------------------+
- *            first acknowledgement             reported, or acknowledged far enough
+ *            first acknowledgement             reportSnapshot, or peer caught up
  *
- * Probe: one append at a time, until the point where both logs agree is known.
- * Replicate: optimistic; `next` runs ahead, limited by the in-flight window.
- * Snapshot: nothing is sent until the snapshot's fate is known.
+ * Probe: one append at a time, until the last index at which the logs match is known.
+ * Replicate: appends are pipelined. `next` advances without waiting for acknowledgements, up to the in-flight limit.
+ * Snapshot: no appends are sent until the outcome of the snapshot is known.
  */
 import { assert, unreachable } from "@quorate/base";
 import type { Index, NodeId } from "../types.ts";
@@ -25,7 +25,7 @@ export function progressStateName(state: ProgressState): string {
   return STATE_NAMES[state];
 }
 
-/** What a fresh record starts from. */
+/** The initial values of a `Progress`. */
 export type ProgressInit = {
   readonly id: NodeId;
   readonly match: Index;
@@ -43,15 +43,15 @@ export class Progress {
   /** Index of the next entry to send. In Snapshot state: pendingSnapshot + 1. */
   next: Index;
   state: ProgressState = ProgressState.Probe;
-  /** Index of the snapshot on its way; 0 outside Snapshot state. */
+  /** Index of the snapshot being sent; 0 outside Snapshot state. */
   pendingSnapshot: Index = 0;
   /** A message arrived from the peer since the last check-quorum round. */
   recentActive: boolean;
-  /** No append with entries until an acknowledgement or a heartbeat response. Meaningful in Probe and Replicate. */
+  /** Pauses appends until an acknowledgement or a heartbeat response arrives. Used in Probe and Replicate state. */
   msgAppFlowPaused = false;
   readonly inflights: Inflights;
   isLearner: boolean;
-  /** Highest commit index sent since the peer's log was last in doubt; spares appends that would tell it nothing. */
+  /** Highest commit index sent to the peer; lowered when `next` goes back. It avoids redundant empty appends. */
   sentCommit: Index = 0;
 
   constructor(init: ProgressInit, inflights: Inflights = new Inflights(init.maxInflight, init.maxInflightBytes)) {
@@ -63,7 +63,7 @@ export class Progress {
     this.inflights = inflights;
   }
 
-  /** A copy for a configuration change in the making, or for a status report. */
+  /** An independent copy, for a configuration change or a status report. */
   clone(): Progress {
     const copy = new Progress({ ...this, maxInflight: 0, maxInflightBytes: 0 }, this.inflights.clone());
     copy.state = this.state;
@@ -73,7 +73,7 @@ export class Progress {
     return copy;
   }
 
-  /** After a snapshot the probe starts behind it, whether or not the peer acknowledged that already. */
+  /** After a snapshot, probing starts at the index after it, even if the peer has not acknowledged it yet. */
   becomeProbe(): void {
     const afterSnapshot = this.state === ProgressState.Snapshot ? this.pendingSnapshot + 1 : 0;
     this.#enter(ProgressState.Probe);
@@ -93,7 +93,7 @@ export class Progress {
     this.sentCommit = snapshotIndex;
   }
 
-  /** Accounts for an append of `entries` entries holding `bytes` of payload that was just handed to the outbox. */
+  /** Records that an append was sent with `entries` entries and `bytes` of payload. */
   sentEntries(entries: number, bytes: number): void {
     if (this.state === ProgressState.Replicate) {
       if (entries > 0) {
@@ -107,12 +107,12 @@ export class Progress {
     if (entries > 0) this.msgAppFlowPaused = true;
   }
 
-  /** True if telling the peer commit index `index` may still move its commit index. */
+  /** True if sending the commit index `index` could advance the peer's commit index. */
   canBumpCommit(index: Index): boolean {
     return index > this.sentCommit && this.sentCommit < this.next - 1;
   }
 
-  /** Takes an acknowledgement up to `index`; says whether it told anything new. */
+  /** Records an acknowledgement up to `index`. Returns false if it does not advance `match`. */
   maybeUpdate(index: Index): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -122,8 +122,8 @@ export class Progress {
   }
 
   /**
-   * Takes the rejection of an append that followed `rejected`; `matchHint` is where the logs may agree. False if the
-   * rejection is stale: sent before something the leader has learned since.
+   * Lowers `next` after a rejected append. `rejected` is the index before that append's entries, and `matchHint` is the
+   * last index at which the logs can match. Returns false for a stale rejection, which changes nothing.
    */
   maybeDecrTo(rejected: Index, matchHint: Index): boolean {
     if (this.state === ProgressState.Replicate) {

@@ -1,6 +1,6 @@
 /**
- * The configuration in force and, on a leader, the progress of each of its peers; plus the votes of the running election.
- * One owner: the raft record. It never sends anything.
+ * Tracks the current configuration, each peer's progress (used by a leader), and the votes of the current election. It
+ * is part of raft's state, and never sends messages.
  */
 import { compareIds } from "@quorate/base";
 import { type ConfState, newConfState } from "@quorate/proto";
@@ -10,7 +10,7 @@ import type { Index, NodeId } from "../types.ts";
 import { Progress } from "./progress.ts";
 
 /**
- * Who takes part and how. Invariants (checked by confchange/changer.ts):
+ * The voters and learners of the cluster. Invariants (checked by confchange/changer.ts):
  * 1. learners and voters are disjoint;
  * 2. learnersNext are outgoing voters that become learners when the joint configuration is left;
  * 3. outside a joint configuration learnersNext is empty and autoLeave is false.
@@ -42,7 +42,7 @@ export function describeConfig(config: TrackerConfig): string {
 /** Progress records by id. */
 export type ProgressMap = ReadonlyMap<NodeId, Progress>;
 
-/** How many votes of each kind are in, and what they mean. */
+/** The counts of an election so far, and its outcome. */
 export type Tally = { readonly granted: number; readonly rejected: number; readonly result: VoteResult };
 
 export class ProgressTracker {
@@ -68,12 +68,12 @@ export class ProgressTracker {
     return this.#progress;
   }
 
-  /** Peers, this member included, ascending by id: the order in which messages leave. */
+  /** All peers, including this member, in order of id. Messages are sent in this order. */
   get peers(): readonly Progress[] {
     return this.#sorted;
   }
 
-  /** Puts a configuration and its progress records in force. */
+  /** Replaces the configuration and the progress records. */
   install(config: TrackerConfig, progress: ProgressMap): void {
     this.#config = config;
     this.#progress = progress;
@@ -87,7 +87,7 @@ export class ProgressTracker {
     return copy;
   }
 
-  /** Starts every record afresh for a new term; learner flags stay. */
+  /** Resets all progress for a new term or role. Learner flags are kept. */
   resetProgress(self: NodeId, lastIndex: Index): void {
     const fresh = new Map<NodeId, Progress>();
     for (const peer of this.#sorted) {
@@ -117,7 +117,7 @@ export class ProgressTracker {
     return this.#config.voters.committedIndex(this.#matchOf);
   }
 
-  /** True if a quorum of voters was heard of since the last round. */
+  /** True if a quorum of voters has responded since the last check-quorum round. */
   quorumActive(): boolean {
     const active = (id: NodeId): boolean | undefined => {
       const peer = this.#progress.get(id);
@@ -130,7 +130,7 @@ export class ProgressTracker {
     this.#votes.clear();
   }
 
-  /** Records a vote; the first of each peer counts. */
+  /** Records a vote. Only a peer's first vote counts. */
   recordVote(id: NodeId, granted: boolean): void {
     if (!this.#votes.has(id)) this.#votes.set(id, granted);
   }
@@ -155,7 +155,7 @@ export class ProgressTracker {
     return sortedIds(this.#config.learners);
   }
 
-  /** The configuration as snapshots and the WAL keep it. */
+  /** The configuration in the form that snapshots and the WAL store. */
   confState(): ConfState {
     const { voters, learners, learnersNext, autoLeave } = this.#config;
     return newConfState({

@@ -1,6 +1,6 @@
 /**
- * Follows one write through three members in this process: starts them in a folder of their own, sends one PUT to the leader, and sorts
- * what the trace points report into the 28 steps. What `npm run trace` prints and what the test of the order checks.
+ * Traces one write for `npm run trace` and its test: starts three members in this process, sends one PUT to the leader,
+ * and matches the trace records to the 28 steps.
  */
 
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
@@ -14,7 +14,7 @@ import { type Member, startMember } from "../node-member.ts";
 import { createTracePoints, type TraceRecord, WRITE_PATH_CHANNEL } from "../node-trace-channel.ts";
 import { ORDER_OF_TIME, type Step, WRITE_PATH } from "../write-path.ts";
 
-/** One step as it happened. `atMs` counts from step 1. */
+/** One observed step. `atMs` is the time since step 1. */
 export type SeenStep = {
   readonly step: Step;
   readonly member: bigint;
@@ -24,11 +24,11 @@ export type SeenStep = {
 };
 
 const MEMBERS = 3;
-const WITHIN_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 const POLL_MS = 10;
 const KEY = "traced";
 
-/** Runs the whole thing; members and folder are gone when it returns. Throws if a step was not seen. */
+/** Traces a write, then stops the members and removes their data. Throws if a step was not observed. */
 export async function traceOneWrite(): Promise<SeenStep[]> {
   const root = mkdtempSync(join(tmpdir(), "quorate-trace-"));
   const members: Member[] = [];
@@ -63,9 +63,9 @@ async function startMembers(root: string): Promise<Member[]> {
   );
 }
 
-/** The leader, once all members hold everything: nothing but the traced write moves from then on. */
+/** Waits for a leader and for all members to catch up, so that only the traced write is replicated afterwards. */
 async function leaderOf(members: readonly Member[]): Promise<{ readonly member: Member; readonly id: bigint }> {
-  for (const deadline = performance.now() + WITHIN_MS; performance.now() < deadline; await pause(POLL_MS)) {
+  for (const deadline = performance.now() + TIMEOUT_MS; performance.now() < deadline; await pause(POLL_MS)) {
     const statuses = members.map(
       (member) => JSON.parse(member.status()) as { id: string; commit: number; applied: number; leader: string },
     );
@@ -76,7 +76,7 @@ async function leaderOf(members: readonly Member[]): Promise<{ readonly member: 
     const at = members.findIndex((member) => member.isLeader());
     if (isSettled && at >= 0) return { member: members[at] as Member, id: BigInt(at + 1) };
   }
-  throw new Error(`no leader within ${WITHIN_MS / 1000} s`);
+  throw new Error(`no leader within ${TIMEOUT_MS / 1000} s`);
 }
 
 async function record({ member, id }: { readonly member: Member; readonly id: bigint }): Promise<SeenStep[]> {
@@ -86,8 +86,8 @@ async function record({ member, id }: { readonly member: Member; readonly id: bi
   try {
     const response = await fetch(`http://127.0.0.1:${member.apiPort}/${KEY}`, { method: "PUT", body: "28 steps" });
     if (response.status !== 204) throw new Error(`the PUT was answered ${response.status}`);
-    // The answer leaves before the last trace points of its turn.
-    for (const deadline = performance.now() + WITHIN_MS; performance.now() < deadline; await pause(POLL_MS)) {
+    // The response is sent before the last trace points of its turn are emitted.
+    for (const deadline = performance.now() + TIMEOUT_MS; performance.now() < deadline; await pause(POLL_MS)) {
       const steps = sortIntoSteps(records, id);
       if (steps.length === WRITE_PATH.length) return steps;
     }
@@ -102,31 +102,32 @@ async function record({ member, id }: { readonly member: Member; readonly id: bi
 }
 
 /**
- * For each step the first record of its point, on its side, after the record of the step before it in time: heartbeats and their Readys come
- * in between. Where a point tells the index of an entry, it is the entry of this write. Steps of followers are all on the follower that appended it first.
+ * Matches each step, in order of time, to the first record of its trace point and member after the previous step's
+ * record. That skips the records of heartbeats and their Readys. If the trace point reports an index, it must be that
+ * of the traced entry. All follower steps are taken from the follower that appended the entry first.
  */
 function sortIntoSteps(records: readonly TraceRecord[], leader: bigint): SeenStep[] {
   const entry = records.find((r) => r.name === "raft.appendEntry" && r.member === leader);
   const follower = records.find(
     (r) => r.member !== leader && r.name === "raft.handleAppendEntries" && r.index === entry?.index,
   )?.member;
-  const places = new Map<number, number>();
+  const positions = new Map<number, number>();
   let from = 0;
   for (const number of ORDER_OF_TIME) {
     const { point, side } = WRITE_PATH[number - 1] as Step;
     const member = side === "leader" ? leader : follower;
     const isOfEntry = (r: TraceRecord): boolean => r.name === point && r.member === member && r.index === entry?.index;
-    const tellsIndex = records.some(isOfEntry);
-    const place = records.findIndex(
-      (r, i) => i >= from && (tellsIndex ? isOfEntry(r) : r.name === point && r.member === member),
+    const reportsIndex = records.some(isOfEntry);
+    const position = records.findIndex(
+      (r, i) => i >= from && (reportsIndex ? isOfEntry(r) : r.name === point && r.member === member),
     );
-    if (place < 0) break;
-    places.set(number, place);
-    from = place;
+    if (position < 0) break;
+    positions.set(number, position);
+    from = position;
   }
-  const start = records[places.get(1) ?? 0]?.atMs ?? 0;
+  const start = records[positions.get(1) ?? 0]?.atMs ?? 0;
   return WRITE_PATH.flatMap((step) => {
-    const found = records[places.get(step.number) ?? records.length];
+    const found = records[positions.get(step.number) ?? records.length];
     if (found === undefined) return [];
     return [{ step, member: found.member, atMs: found.atMs - start, term: found.term, index: found.index }];
   });
