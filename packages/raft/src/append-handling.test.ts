@@ -21,22 +21,22 @@ describe("raft/append handling", () => {
   }[] = [
     { name: "rejects another term at the previous index", prev: [3, 2], commit: 3, after: [2, 0], rejected: true },
     { name: "rejects a previous index beyond its log", prev: [3, 3], commit: 3, after: [2, 0], rejected: true },
-    { name: "takes an empty append", prev: [1, 1], commit: 1, after: [2, 1] },
+    { name: "accepts an empty append", prev: [1, 1], commit: 1, after: [2, 1] },
     { name: "replaces everything", prev: [0, 0], entries: entries([2, 1]), commit: 1, after: [1, 1] },
-    { name: "appends behind its last entry", prev: [2, 2], entries: entries([2, 3], [2, 4]), commit: 3, after: [4, 3] },
+    { name: "appends after its last entry", prev: [2, 2], entries: entries([2, 3], [2, 4]), commit: 3, after: [4, 3] },
     { name: "commits up to the last new entry only", prev: [2, 2], entries: entries([2, 3]), commit: 4, after: [3, 3] },
-    { name: "keeps an entry that it holds", prev: [1, 1], entries: entries([2, 2]), commit: 4, after: [2, 2] },
+    { name: "keeps an entry that it already has", prev: [1, 1], entries: entries([2, 2]), commit: 4, after: [2, 2] },
     { name: "commits no further than the append reaches", prev: [1, 1], commit: 3, after: [2, 1] },
     {
-      name: "commits what it holds as far as both know",
+      name: "commits only entries that are known to match",
       prev: [1, 1],
       entries: entries([2, 2]),
       commit: 3,
       after: [2, 2],
     },
-    { name: "takes a commit index below its end", prev: [2, 2], commit: 3, after: [2, 2] },
+    { name: "caps the commit index at its last entry", prev: [2, 2], commit: 3, after: [2, 2] },
     {
-      name: "stays with what the append reaches although the leader committed more",
+      name: "caps the commit index at the end of the append although the leader committed more",
       prev: [2, 2],
       commit: 4,
       after: [2, 2],
@@ -55,13 +55,13 @@ describe("raft/append handling", () => {
     });
   }
 
-  it("answers an append below its commit index with the commit index", () => {
+  it("responds to an append below its commit index with the commit index", () => {
     const peer = new RaftPeer({ log: [1, 1, 1], hardState: { commit: 3 } });
     peer.receive(MsgApp, 2n, { index: 1, logTerm: 1, entries: entries([1, 2]) });
     assert.deepEqual(describeMessages(peer.work()), ["1->2 MsgAppResp Term:1 Log:0/3"]);
   });
 
-  it("replaces what is not committed, and refuses whole what no leader sends", () => {
+  it("replaces uncommitted entries, and rejects a malformed append as a whole", () => {
     const peer = new RaftPeer({ log: [1, 1, 1], hardState: { commit: 2 } });
     const conflict = { term: 2, index: 2, logTerm: 1, entries: entries([2, 3]), commit: 3 };
     peer.receive(MsgApp, 2n, conflict);
@@ -75,12 +75,12 @@ describe("raft/append handling", () => {
     assert.throws(
       () => peer.receive(MsgApp, 2n, { term: 3, index: 3, logTerm: 2, entries: entries([4, 4]) }),
       { code: "InvalidMessage" },
-      "an entry of a term that has not come",
+      "an entry of a future term",
     );
     assert.deepEqual(peer.logTerms, [1, 1, 2]);
   });
 
-  // The leader's log, the follower's, and the ids (term/index) that the leader probes until the follower's log fits.
+  // The leader's log, the follower's log, and the entries (term/index) that the leader probes until they match.
   const shapes: [leader: Term[], follower: Term[], probes: string[]][] = [
     [[1, 2, 2, 4, 4, 4, 4], [1, 2, 2, 4, 4, 4, 4, 5, 5, 5], ["4/7"]],
     [[1, 1, 1], [1], ["1/3", "1/1"]],
@@ -142,7 +142,7 @@ describe("raft/append handling", () => {
     });
   }
 
-  it("tells in its rejection where the logs may agree", () => {
+  it("hints in its rejection at where the logs can match", () => {
     const follower = new RaftPeer({ id: 2n, log: [1, 1, 3, 3], hardState: { term: 4 } });
     const hints: [index: number, logTerm: number, answer: string][] = [
       [9, 4, "Log:3/9 Rejected (Hint: 4)"],
@@ -160,7 +160,7 @@ describe("raft/append handling", () => {
     }
   });
 
-  it("never moves next below match for a rejection that comes late", () => {
+  it("never moves next below match for a delayed rejection", () => {
     const net = RaftNetwork.ofSize(3);
     net.campaign(1n);
     net.isolate(3n);

@@ -4,17 +4,17 @@ import { type Message, newEntry, newHardState, newMessage, newSnapshot, newSnaps
 import { type Append, AppendLine } from "./append-line.ts";
 
 describe("raft/append-line", () => {
-  it("hands over at once, and reports each when it is durable, in order", () => {
+  it("submits appends at once, and reports them in order once they are durable", () => {
     const log = new HeldLog();
     const [a, b] = [append({ index: 1 }), append({ index: 2 })];
     log.line.add(a);
     log.line.add(b);
-    assert.deepEqual(log.asked, ["save 1 sync", "save 2 sync"]);
+    assert.deepEqual(log.writes, ["save 1 sync", "save 2 sync"]);
     assert.deepEqual(log.finish(0), [a]);
     assert.deepEqual(log.finish(1), [a, b]);
   });
 
-  it("says with a commit index alone nothing before what came earlier is durable", () => {
+  it("delays the responses of a commit-only append until earlier appends are durable", () => {
     const log = new HeldLog();
     const [entry, commit] = [append({ index: 1 }), append({ commit: 1, responses: [newMessage()] })];
     log.line.add(entry);
@@ -23,51 +23,51 @@ describe("raft/append-line", () => {
     assert.deepEqual(log.finish(0), [entry, commit]);
   });
 
-  it("reports no commit index that nobody waits for", () => {
+  it("does not report a commit-only append without responses", () => {
     const log = new HeldLog();
     log.line.add(append({ commit: 1 }));
     assert.deepEqual(log.finish(0), []);
-    assert.deepEqual(log.asked, ["save - lazy"]);
+    assert.deepEqual(log.writes, ["save - lazy"]);
   });
 
-  it("holds everything behind a received snapshot until that is saved", () => {
+  it("holds later appends until a received snapshot is saved", () => {
     const log = new HeldLog();
     const [snapshot, entry, second] = [append({ snapshot: 10 }), append({ index: 11 }), append({ snapshot: 20 })];
     for (const one of [snapshot, entry, second]) log.line.add(one);
-    assert.deepEqual(log.asked, ["snapshot 10"]);
+    assert.deepEqual(log.writes, ["snapshot 10"]);
     assert.deepEqual(log.finish(0), []);
-    assert.deepEqual(log.asked, ["snapshot 10", "save - sync"]);
+    assert.deepEqual(log.writes, ["snapshot 10", "save - sync"]);
     assert.deepEqual(log.finish(1), [snapshot]);
-    assert.deepEqual(log.asked.slice(2), ["save 11 sync"]);
+    assert.deepEqual(log.writes.slice(2), ["save 11 sync"]);
     log.finish(2);
-    assert.deepEqual(log.asked.slice(3), ["snapshot 20"]);
+    assert.deepEqual(log.writes.slice(3), ["snapshot 20"]);
     log.finish(3);
     assert.deepEqual(log.finish(4), [snapshot, entry, second]);
   });
 
-  it("saves the commit index of a received snapshot before the entries behind it", () => {
+  it("saves the commit index of a received snapshot before the entries after it", () => {
     const log = new HeldLog();
     log.line.add(append({ snapshot: 10, commit: 10, index: 11 }));
     assert.deepEqual(log.finish(0), []);
-    assert.deepEqual(log.asked.slice(1), ["save - sync"]);
+    assert.deepEqual(log.writes.slice(1), ["save - sync"]);
     assert.deepEqual(log.finish(1), []);
-    assert.deepEqual(log.asked.slice(2), ["save 11 sync"]);
+    assert.deepEqual(log.writes.slice(2), ["save 11 sync"]);
     assert.equal(log.finish(2).length, 1);
   });
 
-  it("tells who asks when everything so far is durable, and not what comes later", () => {
+  it("calls whenDurable once earlier appends are durable, without waiting for later ones", () => {
     const log = new HeldLog();
-    const told: string[] = [];
-    log.line.whenDurable(() => told.push("nothing yet"));
+    const calls: string[] = [];
+    log.line.whenDurable(() => calls.push("nothing yet"));
     log.line.add(append({ index: 1 }));
-    log.line.whenDurable(() => told.push("one"));
+    log.line.whenDurable(() => calls.push("one"));
     log.line.add(append({ index: 2 }));
-    assert.deepEqual(told, ["nothing yet"]);
+    assert.deepEqual(calls, ["nothing yet"]);
     log.finish(0);
-    assert.deepEqual(told, ["nothing yet", "one"]);
+    assert.deepEqual(calls, ["nothing yet", "one"]);
   });
 
-  it("goes on with a log that is done at once", () => {
+  it("works with a log that completes synchronously", () => {
     const reported: Append[] = [];
     const log = {
       save: (_1: unknown, _2: unknown, _3: boolean, done: () => void) => done(),
@@ -80,9 +80,9 @@ describe("raft/append-line", () => {
   });
 });
 
-/** A log in the test's hand: it says what it is asked for, and is done with it when the test says so. */
+/** A fake log that records each write, and completes it when the test calls `finish`. */
 class HeldLog {
-  readonly asked: string[] = [];
+  readonly writes: string[] = [];
   readonly reported: Append[] = [];
   readonly line: AppendLine;
   readonly #done: (() => void)[] = [];
@@ -104,7 +104,7 @@ class HeldLog {
   }
 
   #hold(what: string, done: () => void): void {
-    this.asked.push(what);
+    this.writes.push(what);
     this.#done.push(done);
   }
 }

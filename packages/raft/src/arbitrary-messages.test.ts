@@ -19,10 +19,10 @@ import { RaftError } from "./errors.ts";
 import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD, MAX_TERM_OR_INDEX, StateType, stateTypeName } from "./types.ts";
 
 const T = MessageType;
-/** Members and storages are taken through this many lives of this many messages each. */
-const LIVES = 800;
-/** The rarest pair of role and message comes about once in 250 lives. */
-const LIVES_AT_MOST = 20 * LIVES;
+/** The test creates this many members, and sends MESSAGES messages to each. */
+const ROUNDS = 800;
+/** The rarest combination of role and message occurs about once in 250 rounds. */
+const MAX_ROUNDS = 20 * ROUNDS;
 const MESSAGES = 25;
 
 const roles = [
@@ -70,7 +70,7 @@ function memberIn(role: Role, random: Prng): RawMember {
   return member;
 }
 
-/** Values around those that matter to this member now, and now and then from far outside. */
+/** A value close to one of `values`, or occasionally an extreme one. */
 function near(random: Prng, ...values: readonly number[]): number {
   if (random.chance(0.03)) return random.pick([MAX_TERM_OR_INDEX, MAX_TERM_OR_INDEX + 1, Number.MAX_SAFE_INTEGER]);
   return Math.max(0, random.pick(values) + random.pick([-1, 0, 0, 0, 1, 2]));
@@ -98,7 +98,7 @@ function arbitraryMessage(random: Prng, member: RawMember): Message {
   });
 }
 
-/** Mostly a run that follows `index`, else anything. */
+/** Usually consecutive entries after `index`; otherwise arbitrary ones. */
 function arbitraryEntries(random: Prng, index: number, term: number): Entry[] {
   const isRun = random.chance(0.7);
   return Array.from({ length: random.pick([0, 0, 1, 1, 2, 5]) }, (_, i) =>
@@ -136,34 +136,39 @@ function arbitraryBytes(random: Prng, length: number): Uint8Array {
 }
 
 describe("raft/arbitrary-messages", () => {
-  it("refuses what it cannot take with a typed error, in every role, and never moves back", () => {
+  it("rejects invalid messages with a RaftError in every role, and never lowers term, commit or applied index", () => {
     withSeed("raft/dist/arbitrary", ({ prng }) => {
-      const taken = new Map<string, number>();
+      const accepted = new Map<string, number>();
       const refused = new Map<string, number>();
-      // Every type has to get through in every role it can meet, and every kind of refusal to be seen: some are rare.
-      for (let life = 0; life < LIVES || (missing(taken, refused).length > 0 && life < LIVES_AT_MOST); life++) {
-        const member = memberIn(random(prng, life), prng);
-        for (let n = 0; n < MESSAGES; n++) live(member, prng, taken, refused);
+      // Continue until every role has accepted every type and every error code was seen; some are rare.
+      for (let round = 0; round < ROUNDS || (missing(accepted, refused).length > 0 && round < MAX_ROUNDS); round++) {
+        const member = memberIn(roleOf(prng, round), prng);
+        for (let n = 0; n < MESSAGES; n++) stepArbitrary(member, prng, accepted, refused);
       }
-      assert.deepEqual(missing(taken, refused), []);
+      assert.deepEqual(missing(accepted, refused), []);
     });
   });
 });
 
-/** What has not been seen yet. */
-function missing(taken: ReadonlyMap<string, number>, refused: ReadonlyMap<string, number>): string[] {
+/** The cases that are not covered yet. */
+function missing(accepted: ReadonlyMap<string, number>, refused: ReadonlyMap<string, number>): string[] {
   const names = ["MsgApp", "MsgVote", "MsgHeartbeat", "MsgSnap", "MsgTimeoutNow", "MsgTransferLeader"];
   const wanted = Object.values(StateType).flatMap((state) => names.map((name) => `${stateTypeName(state)} ${name}`));
   const codes = ["InvalidMessage", "CommitOutOfRange", "StepLocalMsg", "StepPeerNotFound", "ProposalDropped"];
-  return [...wanted.filter((name) => !taken.has(name)), ...codes.filter((code) => !refused.has(code))];
+  return [...wanted.filter((name) => !accepted.has(name)), ...codes.filter((code) => !refused.has(code))];
 }
 
-function random(prng: Prng, life: number): Role {
-  return roles[life % roles.length] ?? prng.pick(roles);
+function roleOf(prng: Prng, round: number): Role {
+  return roles[round % roles.length] ?? prng.pick(roles);
 }
 
-/** One message, or a little of what the member does by itself; then everything that follows from it. */
-function live(member: RawMember, prng: Prng, taken: Map<string, number>, refused: Map<string, number>): void {
+/** Sometimes ticks, then steps one arbitrary message and handles the resulting Readys. */
+function stepArbitrary(
+  member: RawMember,
+  prng: Prng,
+  accepted: Map<string, number>,
+  refused: Map<string, number>,
+): void {
   const before = member.raw.basicStatus();
   const m = arbitraryMessage(prng, member);
   const text = `${stateTypeName(before.raftState)} ${describeHardState(before.hardState)} ${describeMessage(m)}`;
@@ -172,7 +177,7 @@ function live(member: RawMember, prng: Prng, taken: Map<string, number>, refused
     if (prng.chance(0.1)) member.raw.tick();
     try {
       member.raw.step(m);
-      count(taken, `${stateTypeName(before.raftState)} ${text.split(" ").find((word) => word.startsWith("Msg"))}`);
+      count(accepted, `${stateTypeName(before.raftState)} ${text.split(" ").find((word) => word.startsWith("Msg"))}`);
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
       count(refused, error.code);

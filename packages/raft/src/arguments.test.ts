@@ -5,7 +5,7 @@ import { type Message, MessageType, newEntry, newMessage } from "@quorate/proto"
 import { RaftPeer, TurnHost } from "@quorate/testkit";
 import type { RawNode } from "./raw-node.ts";
 
-/** What JavaScript lets a caller write. */
+/** Bypasses the type checker, as a JavaScript caller would. */
 const untyped = (value: unknown): never => value as never;
 
 function leader(): RaftPeer {
@@ -45,13 +45,13 @@ describe("raft/arguments", () => {
     });
   }
 
-  it("refuses the same at the queues of Node, before anything is queued", () => {
+  it("checks the arguments of Node before it queues anything", () => {
     const { node } = new TurnHost();
     assert.throws(() => node.propose(untyped("deposit 5")), { name: "TypeError" });
     assert.throws(() => node.proposeConfChange(untyped({})), { name: "TypeError" });
   });
 
-  it("takes bytes of another realm, as test runners have them", () => {
+  it("accepts a Uint8Array from another realm", () => {
     const peer = leader();
     peer.node.propose(runInNewContext("Uint8Array.of(104, 105)") as Uint8Array);
     peer.work();

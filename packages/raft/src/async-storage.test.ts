@@ -17,7 +17,7 @@ import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD, StateType } from "./types.ts";
 const T = MessageType;
 const ASYNC = { asyncStorageWrites: true } as const;
 
-/** What the next Ready hands to each storage thread, and sends. */
+/** Splits the next Ready into its messages to the two storage threads and to peers. */
 function next(member: RawMember): {
   readonly append: Message | undefined;
   readonly apply: Message | undefined;
@@ -31,7 +31,7 @@ function next(member: RawMember): {
   };
 }
 
-/** The append thread does this job; its answers are stepped or returned. */
+/** Acts as the append thread: saves the job, steps the local responses, and returns those for peers. */
 function append(member: RawMember, job: Message | undefined): Message[] {
   assert.ok(job);
   if (job.snapshot !== undefined) member.storage.applySnapshot(job.snapshot);
@@ -44,7 +44,7 @@ const app = (init: Partial<Message>): Message => newMessage({ type: T.MsgApp, fr
 const describeAll = (messages: readonly Message[]): string[] => messages.map((m) => describeMessage(m));
 
 describe("raft/async-storage", () => {
-  it("hands a vote to the append thread, and counts it once that has answered", () => {
+  it("sends its own vote to the append thread, and counts it once that thread has responded", () => {
     const { raw } = new RawMember(ASYNC);
     raw.campaign();
     const [job] = raw.ready().messages;
@@ -57,7 +57,7 @@ describe("raft/async-storage", () => {
     assert.equal(raw.basicStatus().raftState, StateType.Leader);
   });
 
-  it("asks others for their votes only once its own is saved, unless etcd's order is asked for", () => {
+  it("requests votes only once its own is saved, unless unsafeEarlyVoteRequests is set", () => {
     const ask = (init: RawMemberInit): { readonly sent: string[]; readonly afterAppend: string[] } => {
       const member = new RawMember({ ...ASYNC, ...init, voters: [1n, 2n] });
       member.raw.campaign();
@@ -70,7 +70,7 @@ describe("raft/async-storage", () => {
     assert.deepEqual(ask({ unsafeEarlyVoteRequests: true }), { sent: request, afterAppend: [] });
   });
 
-  it("answers the leader only through the append thread, behind the entries", () => {
+  it("responds to the leader only through the append thread, after the entries are saved", () => {
     const member = new RawMember({ ...ASYNC, voters: [1n, 2n] });
     member.raw.step(app({ entries: [newEntry({ term: 1, index: 1 })] }));
     const { append: job, sent } = next(member);
@@ -79,7 +79,7 @@ describe("raft/async-storage", () => {
     assert.equal(member.raw.hasReady(), false);
   });
 
-  it("names in the answer the last entry of the log at that moment, under the current term", () => {
+  it("puts the log's current last entry and the current term into the storage response", () => {
     const member = new RawMember({ ...ASYNC, voters: [1n, 2n] });
     member.raw.step(app({ entries: [newEntry({ term: 1, index: 1 })] }));
     const first = next(member).append;
@@ -105,7 +105,7 @@ describe("raft/async-storage", () => {
     assert.deepEqual(describeAll(job?.responses ?? []), ["AppendThread->1 MsgStorageAppendResp Term:4 Log:1/1"]);
   });
 
-  it("does not take the first copy of an entry for the second, written under a later term", () => {
+  it("does not let the first write of an entry acknowledge its rewrite in a later term", () => {
     const member = new RawMember({ ...ASYNC, voters: [1n, 2n, 3n] });
     member.raw.step(app({ entries: [newEntry({ term: 1, index: 1 })] }));
     const first = next(member).append;
@@ -129,7 +129,7 @@ describe("raft/async-storage", () => {
     );
   });
 
-  it("takes the snapshot of an answer whose term has passed", () => {
+  it("accepts the snapshot in a storage response of an older term", () => {
     const member = new RawMember({ ...ASYNC, voters: [1n, 2n] });
     const confState = newConfState({ voters: [1n, 2n] });
     const snapshot = newSnapshot({ metadata: newSnapshotMetadata({ index: 5, term: 1, confState }) });
@@ -142,7 +142,7 @@ describe("raft/async-storage", () => {
     assert.equal(member.raw.basicStatus().applied, 5);
   });
 
-  it("hands out only committed entries that are durable here", () => {
+  it("returns only committed entries that are durable locally", () => {
     const member = new RawMember({ ...ASYNC, voters: [1n, 2n] });
     member.raw.step(app({ entries: [newEntry({ term: 1, index: 1 })], commit: 1 }));
     const { append: job, apply } = next(member);
@@ -156,7 +156,7 @@ describe("raft/async-storage", () => {
     );
   });
 
-  it("tells the append thread term, vote and commit index only when they changed", () => {
+  it("sends term, vote and commit index to the append thread only when they changed", () => {
     const member = new RawMember({ ...ASYNC, voters: [1n, 2n] });
     member.raw.step(app({ entries: [newEntry({ term: 1, index: 1 })] }));
     append(member, next(member).append);

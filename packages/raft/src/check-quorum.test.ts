@@ -9,13 +9,13 @@ const { MsgHeartbeatResp, MsgApp, MsgHeartbeat, MsgVote } = MessageType;
 const roles = (net: RaftNetwork): string[] => net.peers.map(({ role }) => role.slice("State".length));
 const terms = (net: RaftNetwork): number[] => net.peers.map(({ term }) => term);
 
-/** A leader of (1 2 3) with check-quorum that nobody has answered since. */
+/** A leader of (1 2 3) with check-quorum that has received no response since its election. */
 function leader(): RaftPeer {
   return electedLeader({ checkQuorum: true });
 }
 
 describe("raft/check-quorum", () => {
-  it("keeps a leader that a quorum answers", () => {
+  it("keeps a leader to which a quorum responds", () => {
     const peer = leader();
     for (let i = 0; i <= 3 * 10; i++) {
       peer.receive(MsgHeartbeatResp, 2n);
@@ -24,7 +24,7 @@ describe("raft/check-quorum", () => {
     assert.equal(peer.role, "StateLeader");
   });
 
-  it("makes a leader step down that nobody answered for an election timeout", () => {
+  it("makes a leader step down after an election timeout without responses", () => {
     const peer = leader();
     peer.tick(9);
     assert.equal(peer.role, "StateLeader");
@@ -45,7 +45,7 @@ describe("raft/check-quorum", () => {
     assert.equal(peer.role, "StateFollower");
   });
 
-  it("counts an answer for one round only", () => {
+  it("counts a response for one round only", () => {
     const peer = leader();
     peer.receive(MsgHeartbeatResp, 3n);
     peer.tick(10);
@@ -87,14 +87,14 @@ describe("raft/check-quorum", () => {
       net.peer(2n).logLines.at(-1) ?? "",
       /^INFO 2 \[logterm: 1, index: 1, vote: 1\] ignored MsgVote from 3 \[logterm: 1, index: 1\] at term 1: lease is not expired \(remaining ticks: 10\)$/,
     );
-    // 2 hears nothing more of the leader; its own timeout is later than the end of its lease.
+    // 2 receives nothing more from the leader; its lease expires before its election timeout.
     setRandomizedElectionTimeout(net.peer(2n).node, 20);
     net.peer(2n).tick(10);
     net.campaign(3n);
     assert.equal(net.peer(3n).role, "StateLeader");
   });
 
-  it("elects at the start, and again once the leases of a quorum have run out", () => {
+  it("elects a first leader, and another once the leases of a quorum have expired", () => {
     const net = RaftNetwork.ofSize(3, { checkQuorum: true });
     net.campaign(1n);
     assert.deepEqual(roles(net), ["Leader", "Follower", "Follower"]);
@@ -119,7 +119,7 @@ describe("raft/check-quorum", () => {
       ],
     );
     net.recover();
-    // Its vote requests are ignored, but its answer to the leader's heartbeat is not.
+    // Its vote requests are ignored, but its response to the leader's heartbeat is not.
     net.send({ type: MsgHeartbeat, from: 1n, to: 3n, term: 1 });
     assert.deepEqual([net.peer(1n).role, net.peer(1n).term], ["StateFollower", 3]);
     net.campaign(3n);
@@ -149,7 +149,7 @@ describe("raft/check-quorum", () => {
     assert.deepEqual(terms(net), [2, 1, 2]);
   });
 
-  it("takes a new member for active for one round, so that it may be slow to start", () => {
+  it("treats a new member as active for one round, so that it has time to start", () => {
     const peer = new RaftPeer({ voters: [1n], checkQuorum: true });
     peer.node.campaign();
     peer.work();
@@ -165,7 +165,7 @@ describe("raft/check-quorum", () => {
     assert.equal(peer.role, "StateFollower");
   });
 
-  it("holds the lease from any sign of the leader, and not after one election timeout", () => {
+  it("renews the lease on appends and heartbeats, and lets it expire after one election timeout", () => {
     const peer = new RaftPeer({ checkQuorum: true, random: { below: () => 9 } });
     peer.receive(MsgApp, 2n, { term: 1 });
     peer.tick(9);

@@ -64,7 +64,7 @@ describe("raft/conf-change", () => {
     assert.equal(confChangesToString([newConfChangeSingle({ type: 9 as 0, nodeId: 5n })]), "unknown5");
   });
 
-  it("takes a V1 change into the general form with everything it has", () => {
+  it("converts a V1 change to V2 and back", () => {
     const context = Uint8Array.of(1);
     const v1 = newConfChange({ id: 7n, type: ConfChangeRemoveNode, nodeId: 3n, context });
     const v2 = confChangeAsV2({ kind: "v1", change: v1 });
@@ -88,7 +88,7 @@ describe("raft/conf-change", () => {
     }
   });
 
-  it("tells from transition and number of changes what a change asks for", () => {
+  it("classifies a change by its transition and number of changes", () => {
     const table: readonly (readonly [ConfChangeTransition, string, string])[] = [
       [Auto, "", "leave"],
       [Auto, "v1", "simple"],
@@ -106,7 +106,7 @@ describe("raft/conf-change", () => {
     assert.equal(confChangeIntent(newConfChangeV2({ context })), "leave", "a context does not make it another change");
   });
 
-  it("travels in an entry of its own type", () => {
+  it("encodes each form in an entry of its own type", () => {
     const v1 = { kind: "v1", change: newConfChange({ nodeId: 2n }) } as const;
     const v2 = { kind: "v2", change: newConfChangeV2({ changes: confChangesFromString("l2") }) } as const;
     for (const any of [v1, v2]) {

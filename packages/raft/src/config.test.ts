@@ -9,7 +9,7 @@ import { RawNode } from "./raw-node.ts";
 
 const valid: Config = { id: 1n, electionTick: 2, heartbeatTick: 1, storage: new MemoryStorage(), maxInflightMsgs: 1 };
 
-/** Each problem beside an option that has it, in the order in which problems are looked for. */
+/** Invalid options with their error messages, in the order in which they are checked. */
 const problems: readonly (readonly [Partial<Config>, string])[] = [
   [{ id: 0n }, "cannot use none as id"],
   [{ id: 2n ** 64n - 1n }, "cannot use local target as id"],
@@ -30,7 +30,7 @@ function refuses(config: Config, message: string): void {
 }
 
 describe("raft/config", () => {
-  it("warns of an unknown option, and takes undefined for the default", async () => {
+  it("warns about an unknown option, and uses the default for undefined", async () => {
     const warned = once(process, "warning");
     const required = { id: 1n, electionTick: 10, heartbeatTick: 1, storage: new MemoryStorage(), maxInflightMsgs: 8 };
     const resolved = resolveConfig({ ...required, prevote: true, maxSizePerMsg: undefined } as unknown as Config);
@@ -42,22 +42,22 @@ describe("raft/config", () => {
     it(`refuses with: ${message}`, () => refuses({ ...valid, ...change }, message));
   }
 
-  it("refuses the address of either storage thread, and takes the id below them", () => {
+  it("rejects the id of either storage thread, and accepts the id below them", () => {
     refuses({ ...valid, id: 2n ** 64n - 2n }, "cannot use local target as id");
     assert.equal(resolveConfig({ ...valid, id: 2n ** 64n - 3n }).id, 2n ** 64n - 3n);
   });
 
-  it("tells the first problem of several, in etcd's order", () => {
+  it("reports the first of several problems, in etcd's order", () => {
     for (let first = 0; first < problems.length; first++) {
       const changes = problems.slice(first).map(([change]) => change);
       const config: Config = Object.assign({}, valid, ...changes.reverse());
-      // Two problems of the same option cannot be had at once.
+      // One option cannot have two problems at once.
       if (first === 2) refuses({ ...config, electionTick: 2 }, problems[first]?.[1] as string);
       else refuses(config, problems[first]?.[1] as string);
     }
   });
 
-  it("takes an in-flight byte limit of at least one message, and 0 for none", () => {
+  it("accepts an in-flight byte limit of at least one message, and 0 for none", () => {
     for (const maxInflightBytes of [0, 100, 101]) resolveConfig({ ...valid, maxSizePerMsg: 100, maxInflightBytes });
     refuses(
       { ...valid, maxSizePerMsg: Number.POSITIVE_INFINITY, maxInflightBytes: 1e9 },
@@ -65,7 +65,7 @@ describe("raft/config", () => {
     );
   });
 
-  it("takes lease-based reads together with check-quorum", () => {
+  it("accepts lease-based reads together with check-quorum", () => {
     assert.equal(
       resolveConfig({ ...valid, checkQuorum: true, readOnlyOption: "leaseBased" }).readOnlyOption,
       "leaseBased",
@@ -97,7 +97,7 @@ describe("raft/config", () => {
     });
   });
 
-  it("limits what is handed out to be applied like a message, unless it has a limit of its own", () => {
+  it("defaults maxCommittedSizePerReady to maxSizePerMsg", () => {
     assert.equal(resolveConfig({ ...valid, maxSizePerMsg: 77 }).maxCommittedSizePerReady, 77);
     assert.equal(
       resolveConfig({ ...valid, maxSizePerMsg: 77, maxCommittedSizePerReady: 5 }).maxCommittedSizePerReady,
@@ -106,12 +106,12 @@ describe("raft/config", () => {
     assert.equal(resolveConfig({ ...valid, maxUncommittedEntriesSize: 5 }).maxUncommittedEntriesSize, 5);
   });
 
-  it("has messages fit a smaller limit on what is in flight, where they have no limit of their own", () => {
+  it("lowers the default message size to a smaller maxInflightBytes", () => {
     assert.equal(resolveConfig({ ...valid, maxInflightBytes: 100 }).maxSizePerMsg, 100);
     assert.equal(resolveConfig({ ...valid, maxSizePerMsg: 0 }).maxCommittedSizePerReady, 1);
   });
 
-  it("names an option that can never work, and what was given", () => {
+  it("names an invalid option and its value", () => {
     const cases: readonly (readonly [object, string])[] = [
       [{ id: 1 }, "id must be a bigint, not the number 1"],
       [{ electionTick: undefined }, "electionTick must be a number, not undefined"],

@@ -56,7 +56,7 @@ describe("raft/describe", () => {
     );
   });
 
-  it("prints payloads as the application wishes, and nothing where that is nothing", () => {
+  it("prints payloads with the application's formatter, and omits an empty result", () => {
     const entry = newEntry({ term: 1, index: 2, data: text("hello") });
     assert.equal(
       describeEntry(entry, (data) => new TextDecoder().decode(data).toUpperCase()),
@@ -82,7 +82,7 @@ describe("raft/describe", () => {
     assert.match(describeEntry(broken), /^0\/0 EntryConfChange \S+/);
   });
 
-  it("prints entries a line each", () => {
+  it("prints one line per entry", () => {
     assert.equal(
       describeEntries([newEntry({ index: 1 }), newEntry({ index: 2 })]),
       '0/1 EntryNormal ""\n0/2 EntryNormal ""\n',
@@ -90,7 +90,7 @@ describe("raft/describe", () => {
     assert.equal(describeEntries([]), "");
   });
 
-  it("prints states, leaving out a vote for nobody; ids in decimal", () => {
+  it("prints states with decimal ids, and omits an empty vote", () => {
     assert.equal(describeHardState(newHardState({ term: 1, commit: 0 })), "Term:1 Commit:0");
     assert.equal(describeHardState(newHardState({ term: 1, vote: HIGH, commit: 3 })), `Term:1 Vote:${HIGH} Commit:3`);
     assert.equal(
@@ -106,7 +106,7 @@ describe("raft/describe", () => {
     assert.equal(describeSnapshot(snapshot), SNAPSHOT);
   });
 
-  it("prints the members of a message in hex, and the names of those that are none", () => {
+  it("prints sender and recipient in hex, and reserved ids by name", () => {
     assert.equal(message({ from: 10n, to: 255n, term: 1 }), "a->ff MsgApp Term:1 Log:0/0");
     assert.equal(message({ from: HIGH, to: 0n }), "800000000000000a->None MsgApp Term:0 Log:0/0");
     assert.equal(
@@ -138,7 +138,7 @@ describe("raft/describe", () => {
     );
   });
 
-  it("prints several entries a line each, and responses indented, however deep", () => {
+  it("prints several entries on separate lines, and indents nested responses", () => {
     const entries = [newEntry({ term: 1, index: 2 }), newEntry({ term: 1, index: 3 })];
     const inner = newMessage({ type: MessageType.MsgAppResp, entries, responses: [newMessage()] });
     assert.equal(

@@ -6,7 +6,7 @@ import { setRandomizedElectionTimeout } from "./raw-node.ts";
 
 const { MsgApp, MsgHeartbeat, MsgTimeoutNow, MsgVoteResp } = MessageType;
 
-/** Five voters, of which those named are there; the logs of the latter may hold something already. */
+/** A cluster of `voters` members in which only those in `present` run, each with the given log. */
 function network(voters: number, present: Readonly<Record<number, readonly number[]>>): RaftNetwork {
   const all = Array.from({ length: voters }, (_, i) => BigInt(i + 1));
   return new RaftNetwork(
@@ -100,7 +100,7 @@ describe("raft/election", () => {
     );
   });
 
-  it("makes a candidate concede to the leader of its term, and brings its log up", () => {
+  it("makes a candidate follow the leader of its term, and catch up", () => {
     const net = RaftNetwork.ofSize(3);
     net.isolate(1n);
     net.campaign(1n);
@@ -113,7 +113,7 @@ describe("raft/election", () => {
     for (const peer of net.peers) assert.deepEqual(peer.applied, ["1:", "2:force follower"], `${peer.id}`);
   });
 
-  it("ignores appends of a leader whose term is over", () => {
+  it("ignores appends from the leader of an older term", () => {
     const net = RaftNetwork.ofSize(3);
     for (const id of [1n, 2n, 1n]) net.campaign(id);
     net.send({ type: MsgApp, from: 2n, to: 1n, term: 2, index: 2, logTerm: 2, entries: [] });
@@ -152,7 +152,7 @@ describe("raft/election", () => {
     assert.equal(peer.term, 2);
   });
 
-  it("forgets the leader and starts its timeout afresh when it campaigns", () => {
+  it("forgets the leader and resets its election timer when it campaigns", () => {
     const peer = new RaftPeer();
     peer.receive(MsgHeartbeat, 2n, { term: 1 });
     peer.tick(9);
@@ -164,7 +164,7 @@ describe("raft/election", () => {
     assert.equal(peer.term, 3);
   });
 
-  it("lets only members campaign: not a stranger, not a learner", () => {
+  it("lets only voters campaign", () => {
     const promotable: [RaftPeer, boolean][] = [
       [new RaftPeer({ voters: [1n] }), true],
       [new RaftPeer({ voters: [1n, 2n, 3n] }), true],
@@ -200,7 +200,7 @@ describe("raft/election", () => {
     peer.node.advance();
     assert.equal(peer.role, "StateFollower");
     peer.receive(MsgVoteResp, 3n);
-    assert.equal(peer.role, "StateFollower", "and so with anybody's");
+    assert.equal(peer.role, "StateFollower", "late votes of others are ignored too");
   });
 
   it("becomes leader on the quorum's votes, and follower on a quorum of rejections; the first vote of each counts", () => {
@@ -226,7 +226,7 @@ describe("raft/election", () => {
     assert.deepEqual([loser.role, loser.term, loser.lead], ["StateFollower", 1, 0n]);
   });
 
-  it("ignores a call to campaign at once while it is a candidate", () => {
+  it("ignores MsgTimeoutNow while it is a candidate", () => {
     const peer = new RaftPeer();
     peer.node.campaign();
     peer.work();

@@ -15,7 +15,7 @@ function leader(options: PeerOptions = {}): RaftPeer {
   return peer;
 }
 
-/** Proposes one entry and says how many entries each append to 2 carries. */
+/** Proposes one entry, and returns the number of entries in each resulting append. */
 function propose(peer: RaftPeer, payload = "somedata"): number[] {
   peer.propose(payload);
   return entryCounts(peer.work());
@@ -59,7 +59,7 @@ describe("raft/flow control", () => {
     assert.equal(peer.progress(2n).next, 10);
   });
 
-  it("lets one empty append go for each heartbeat response while the window is full", () => {
+  it("sends one empty append for each heartbeat response while the window is full", () => {
     const peer = leader();
     for (let i = 0; i < 4; i++) propose(peer);
     for (let round = 0; round < 5; round++) {
@@ -93,7 +93,7 @@ describe("raft/flow control", () => {
   for (const [name, options, appends, afterAck] of windows) {
     it(`sends within ${name}`, () => {
       const peer = leader(options);
-      // Let 10 entries pile up behind a peer that has to be probed first.
+      // Queue 10 entries for a peer that has to be probed first.
       peer.node.reportUnreachable(2n);
       peer.progress(2n).msgAppFlowPaused = true;
       for (let i = 0; i < 10; i++) peer.propose("x".repeat(1000));
@@ -109,7 +109,7 @@ describe("raft/flow control", () => {
     });
   }
 
-  it("hands out one committed entry at a time when sizes are left at 0", () => {
+  it("returns one committed entry at a time when both size limits are 0", () => {
     const peer = leader({ maxSizePerMsg: 0, maxCommittedSizePerReady: 0 });
     for (let i = 0; i < 3; i++) peer.propose("x");
     peer.work();
@@ -146,7 +146,7 @@ describe("raft/uncommitted limit", () => {
     }
   };
 
-  it("drops proposals beyond the limit, takes what fits exactly, and always takes empty ones", () => {
+  it("drops proposals beyond the limit, accepts an exact fit, and always accepts empty ones", () => {
     const peer = leader({ maxUncommittedEntriesSize: LIMIT, maxInflightMsgs: 256 });
     assert.equal(fill(peer), 4);
     assert.equal(
@@ -163,7 +163,7 @@ describe("raft/uncommitted limit", () => {
     assert.equal(fill(peer), 2);
   });
 
-  it("takes one proposal of any size while nothing is uncommitted", () => {
+  it("accepts one proposal of any size while nothing is uncommitted", () => {
     const peer = leader({ maxUncommittedEntriesSize: LIMIT });
     peer.propose("x".repeat(10 * LIMIT));
     assert.throws(() => peer.propose("x"), { code: "ProposalDropped" });
@@ -173,7 +173,7 @@ describe("raft/uncommitted limit", () => {
     assert.equal(fill(peer), 4);
   });
 
-  it("takes or drops a forwarded batch as a whole", () => {
+  it("accepts or drops a forwarded batch as a whole", () => {
     const peer = leader({ maxUncommittedEntriesSize: LIMIT });
     const batch = (count: number): void =>
       peer.receive(MessageType.MsgProp, 2n, {
@@ -195,7 +195,7 @@ describe("raft/uncommitted limit", () => {
     assert.equal(peer.storage.lastIndex(), 5);
   });
 
-  it("starts afresh with a new term, and never counts below nothing for entries of former leaders", () => {
+  it("resets the size in a new term, and does not go below 0 for entries of earlier leaders", () => {
     const peer = leader({ maxUncommittedEntriesSize: LIMIT });
     assert.equal(fill(peer), 4);
     peer.work();
@@ -206,7 +206,7 @@ describe("raft/uncommitted limit", () => {
     peer.receive(MsgVoteResp, 2n);
     peer.work();
     assert.equal(peer.role, "StateLeader");
-    assert.equal(fill(peer), 4, "what the former leader, itself, had under way does not count");
+    assert.equal(fill(peer), 4, "its entries of the earlier term do not count");
     peer.work();
     // The four entries of the old term commit with the new leader's; they were not counted by it.
     peer.receive(MsgAppResp, 2n, { index: peer.storage.lastIndex() });

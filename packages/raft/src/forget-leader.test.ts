@@ -38,7 +38,7 @@ describe("raft/forget leader", () => {
     assert.equal(peer.role, "StateCandidate");
   });
 
-  it("is taken from the network, and does nothing where no leader is known", () => {
+  it("is accepted from the network, and does nothing if no leader is known", () => {
     const peer = follower();
     peer.receive(MsgForgetLeader, 2n);
     assert.equal(peer.lead, 0n);

@@ -8,7 +8,7 @@ import { describeConfState, describeHardState, describeSoftState } from "./descr
 import { statusToJson } from "./status.ts";
 import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD, type NodeId } from "./types.ts";
 
-/** Hex and decimal differ from 10 on; a signed or a floating-point number would spoil the others. */
+/** Hex and decimal differ from 10 on. The large ids would not survive a signed or floating-point number. */
 const SMALL: NodeId = 9n;
 const TEN: NodeId = 10n;
 const HUGE: NodeId = 2n ** 63n;
@@ -20,7 +20,7 @@ function network(): RaftNetwork {
 }
 
 describe("raft/ids", () => {
-  it("elects, replicates, reads and hands over with ids of 64 bits", () => {
+  it("elects, replicates, reads and transfers leadership with 64-bit ids", () => {
     const net = network();
     net.campaign(HUGE);
     net.propose(TEN, "x");
@@ -35,7 +35,7 @@ describe("raft/ids", () => {
     assert.equal(net.peer(HUGE).lead, SMALL);
   });
 
-  it("adds the largest id that is free, and asks it in turn", () => {
+  it("adds a member with the largest valid id, and elects it", () => {
     const net = network();
     net.join(new RaftPeer({ id: LAST, voters }));
     net.campaign(SMALL);
@@ -119,14 +119,14 @@ describe("raft/ids", () => {
     );
   });
 
-  it("refuses the ids of the storage threads and none as its own", () => {
+  it("rejects 0 and the ids of the storage threads as its own id", () => {
     for (const id of [LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD]) {
       assert.throws(() => new RaftPeer({ id }), { code: "InvalidConfig", message: "cannot use local target as id" });
     }
     assert.throws(() => new RaftPeer({ id: 0n }), { code: "InvalidConfig", message: "cannot use none as id" });
   });
 
-  it("takes no message of a leader or a candidate from nobody or from itself", () => {
+  it("rejects a leader's or candidate's message from id 0 or from itself", () => {
     const peer = new RaftPeer({ id: TEN, voters });
     const { MsgApp, MsgHeartbeat, MsgSnap, MsgVote, MsgPreVote } = MessageType;
     for (const type of [MsgApp, MsgHeartbeat, MsgSnap, MsgVote, MsgPreVote]) {

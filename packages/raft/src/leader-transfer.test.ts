@@ -24,7 +24,7 @@ function assertLeader(net: RaftNetwork, id: NodeId): void {
   }
 }
 
-/** Leader 1, a transfer to 3 under way that cannot finish because 3 is cut off. */
+/** Leader 1, with a transfer to 3 in progress that cannot finish because 3 is partitioned. */
 function pending(): RaftNetwork {
   const net = network();
   net.isolate(3n);
@@ -35,7 +35,7 @@ function pending(): RaftNetwork {
 }
 
 describe("raft/leader transfer", () => {
-  it("hands over at once to a member that is up to date, and back", () => {
+  it("transfers at once to a member that is up to date, and back", () => {
     const net = network();
     transfer(net, 2n);
     assertLeader(net, 2n);
@@ -53,7 +53,7 @@ describe("raft/leader transfer", () => {
     assertLeader(net, 1n);
   });
 
-  it("takes the request from followers, which pass it on", () => {
+  it("accepts the request on followers, which forward it", () => {
     const net = network();
     net.send({ type: MsgTransferLeader, from: 2n, to: 2n });
     assertLeader(net, 2n);
@@ -86,7 +86,7 @@ describe("raft/leader transfer", () => {
     assert.deepEqual(contexts, Array(2).fill([MsgVote, "CampaignTransfer"]));
   });
 
-  it("brings a lagging member up first", () => {
+  it("lets a lagging member catch up first", () => {
     const net = network();
     net.isolate(3n);
     net.propose(1n, "3 lacks this");
@@ -102,7 +102,7 @@ describe("raft/leader transfer", () => {
     net.propose(1n, "3 lacks this");
     net.peer(1n).compact();
     net.recover();
-    // 3 takes the snapshot, and its acknowledgement is held back for a while.
+    // 3 restores the snapshot, and its acknowledgement is delayed.
     let late: Parameters<NonNullable<RaftNetwork["hook"]>>[0] | undefined;
     net.hook = (m) => {
       if (m.type !== MsgAppResp || m.from !== 3n || m.reject || m.index !== 2) return true;
@@ -119,7 +119,7 @@ describe("raft/leader transfer", () => {
     assertLeader(net, 3n);
   });
 
-  it("does nothing for itself, a stranger or a learner", () => {
+  it("ignores a transfer to itself, to an unknown member or to a learner", () => {
     const net = new RaftNetwork([1n, 2n, 3n].map((id) => new RaftPeer({ id, voters: [1n, 2n], learners: [3n] })));
     net.campaign(1n);
     const lines: [to: NodeId, line: string][] = [
@@ -174,7 +174,7 @@ describe("raft/leader transfer", () => {
     });
   }
 
-  it("goes on when somebody else is removed", () => {
+  it("continues when another member is removed", () => {
     const net = pending();
     net.peer(1n).node.applyConfChange(newConfChangeV2({ changes: confChangesFromString("r2") }));
     assert.equal(transferee(net), 3n);
@@ -193,7 +193,7 @@ describe("raft/leader transfer", () => {
     assert.deepEqual([net.peer(1n).role, net.peer(2n).role, transferee(net)], ["StateFollower", "StateLeader", NONE]);
   });
 
-  it("does not get more time when it is asked for again", () => {
+  it("does not extend its timeout when it is requested again", () => {
     const net = pending();
     net.tick(1n, 5);
     transfer(net, 3n);
@@ -212,7 +212,7 @@ describe("raft/leader transfer", () => {
     assert.deepEqual(describeMessages(peer.work()), []);
   });
 
-  it("does not hand over before the member has everything, even what was proposed before the request", () => {
+  it("waits until the target has all entries, including those proposed just before the request", () => {
     const net = network();
     const [one] = net.peers;
     one?.propose("on its way");

@@ -12,7 +12,7 @@ function network(options: ConstructorParameters<typeof RaftPeer>[0] = {}): RaftN
 }
 
 describe("raft/learner", () => {
-  it("never campaigns: not on a timeout, not when told, not by a transfer", () => {
+  it("never campaigns: not on a timeout, a call to campaign, or a transfer", () => {
     for (const preVote of [false, true]) {
       const peer = new RaftPeer({ id: 2n, voters: [1n], learners: [2n], preVote });
       peer.tick(25);

@@ -13,7 +13,7 @@ const append = (index: number): Append => ({
 });
 
 describe("raft/log-backlog", () => {
-  it("is long with many appends under way, and no more once some are durable", () => {
+  it("is long with many appends in flight, until some are durable", () => {
     const backlog = new LogBacklog(10);
     const appends = Array.from({ length: 64 }, (_, i) => append(i + 1));
     for (const one of appends) {
@@ -25,10 +25,10 @@ describe("raft/log-backlog", () => {
     assert.equal(backlog.isLong, false);
   });
 
-  it("is stuck when nothing became durable for three election timeouts though something waits", () => {
+  it("is stuck when appends are pending and none became durable for three election timeouts", () => {
     const backlog = new LogBacklog(10);
     for (let ticks = 0; ticks < 100; ticks++) backlog.tick();
-    assert.equal(backlog.isStuck, false, "an idle disk is none that hangs");
+    assert.equal(backlog.isStuck, false, "an idle disk is not stuck");
     backlog.add(append(1));
     backlog.add(append(2));
     for (let ticks = 1; ticks < 30; ticks++) backlog.tick();
@@ -39,7 +39,7 @@ describe("raft/log-backlog", () => {
     assert.equal(backlog.isStuck, false);
   });
 
-  it("does not wait for a commit index that nobody hears of again", () => {
+  it("does not count an unreported commit-only append", () => {
     const backlog = new LogBacklog(1);
     backlog.add({ ...append(1), entries: [], mustSync: false, hardState: newHardState({ commit: 1 }) });
     for (let ticks = 0; ticks < 9; ticks++) backlog.tick();

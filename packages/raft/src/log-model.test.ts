@@ -49,7 +49,7 @@ class Pair {
   readonly log = new RaftLog(this.storage, silentLogger);
   readonly model: Model = { terms: [0], base: 0, committed: 0, durable: 0 };
   #term = 1;
-  /** What was handed out to be written, oldest first, not acknowledged. */
+  /** Writes in progress, oldest first. */
   #writing: { readonly index: number; readonly term: number; readonly snapshot: number }[] = [];
 
   get last(): number {
@@ -60,7 +60,7 @@ class Pair {
     switch (step.kind) {
       case "append": {
         const from = Math.max(this.model.committed, this.last - step.back);
-        // Whoever overwrites leads a later term.
+        // Only the leader of a later term overwrites entries.
         if (from < this.last) this.#term++;
         const entries = Array.from({ length: step.count }, (_, i) => entryOf(this.#term, from + 1 + i));
         this.model.terms.length = from + 1;
@@ -186,7 +186,7 @@ function fitting(entries: readonly Entry[], limit: number): Entry[] {
 }
 
 describe("raft/log-model", () => {
-  it("is one array to its readers, whatever part of it is durable, in progress, compacted or restored", () => {
+  it("behaves like one array, whichever parts are durable, in progress, compacted or restored", () => {
     withSeed("raft/dist/log-model", ({ seed }) => {
       fc.assert(
         fc.property(fc.array(step, { maxLength: 60 }), (script) => {

@@ -79,7 +79,7 @@ describe("raft/membership", () => {
     assert.equal(refusal(peer), "possible unapplied conf change at index 3 (applied to 0)");
   });
 
-  it("refuses what does not fit a joint configuration, or needs one", () => {
+  it("rejects a change during joint consensus, and an empty change outside it", () => {
     const peer = leader();
     forwardConfChange(peer.node, v2(""));
     assert.equal(refusal(peer), "not in joint state; refusing empty conf change");
@@ -100,7 +100,7 @@ describe("raft/membership", () => {
     assert.deepEqual([peer.confState.voters, peer.confState.votersOutgoing], [[1n, 2n], []]);
   });
 
-  it("tells who proposes on the leader why a change is refused, and appends nothing", () => {
+  it("throws the reason for a rejected change on the leader, and appends nothing", () => {
     const peer = leader();
     const refused = (change: ConfChangeAny, code: string, message: string): void => {
       const last = peer.storage.lastIndex();
@@ -120,7 +120,7 @@ describe("raft/membership", () => {
     });
   });
 
-  it("lets no change into the log that could not be applied, whoever forwards it", () => {
+  it("appends no invalid change, even a forwarded one", () => {
     const peer = leader();
     forwardConfChange(peer.node, v2("r1"));
     peer.work();
@@ -128,7 +128,7 @@ describe("raft/membership", () => {
     assert.equal(peer.storage.entries(2, 3, 1)[0]?.type, EntryType.EntryNormal);
   });
 
-  it("starts again from an old log that holds such a change", () => {
+  it("restarts from a log that contains an invalid change", () => {
     const removal = newEntry({ ...encodeConfChange(v2("r1")), term: 1, index: 1 });
     const peer = new RaftPeer({ voters: [1n] });
     peer.storage.append([removal]);
@@ -224,7 +224,7 @@ describe("raft/membership", () => {
     ["removed", "r1"],
     ["demoted", "l1"],
   ] as const) {
-    it(`goes on leading when it was ${what}, until told to step down on removal; it drops proposals where removed`, () => {
+    it(`keeps leading when ${what}, unless stepDownOnRemoval is set; drops proposals if removed`, () => {
       for (const stepDownOnRemoval of [false, true]) {
         const net = RaftNetwork.ofSize(3, { stepDownOnRemoval });
         net.campaign(1n);
@@ -245,7 +245,7 @@ describe("raft/membership", () => {
     });
   }
 
-  it("leaves a joint configuration of itself once it is applied, if it was entered implicitly", () => {
+  it("leaves an implicitly entered joint configuration automatically once it is applied", () => {
     const net = RaftNetwork.ofSize(3);
     net.campaign(1n);
     net.act(1n, (node) => node.proposeConfChange(v2("r2 r3")));
@@ -260,7 +260,7 @@ describe("raft/membership", () => {
     assert.equal(net.peer(1n).storage.lastIndex(), 3);
   });
 
-  it("tries again to leave the joint configuration when a leadership transfer was in the way", () => {
+  it("retries leaving the joint configuration after a leadership transfer blocked it", () => {
     const net = RaftNetwork.ofSize(3);
     net.campaign(1n);
     net.ignore(MsgTimeoutNow);
@@ -311,7 +311,7 @@ describe("raft/membership", () => {
     });
   }
 
-  it("takes answers of members only, and forgets those that were removed", () => {
+  it("rejects responses from a removed member", () => {
     const peer = leader({ voters: [1n, 2n, 3n] });
     apply(peer, "r3");
     assert.throws(() => peer.receive(MsgHeartbeatResp, 3n), { code: "StepPeerNotFound" });

@@ -61,7 +61,7 @@ describe("raft/message-type", () => {
     assert.deepEqual(ids.map(isLocalMessageTarget), [false, false, false, true, true]);
   });
 
-  it("takes terms and indexes up to its bound and refuses what is beyond", () => {
+  it("accepts terms and indexes up to the bound, and rejects larger ones", () => {
     const max = MAX_TERM_OR_INDEX;
     for (const edge of [{ term: max }, { index: max }, { commit: max }, { rejectHint: max }]) {
       assert.equal(problemOf({ type: T.MsgAppResp, ...edge }), undefined);
@@ -72,7 +72,7 @@ describe("raft/message-type", () => {
     }
   });
 
-  it("refuses messages that speak for a term and have none", () => {
+  it("rejects messages that need a term and have none", () => {
     for (const type of [
       T.MsgApp,
       T.MsgHeartbeat,
@@ -89,7 +89,7 @@ describe("raft/message-type", () => {
     }
   });
 
-  it("refuses what only another member can send when it comes from nobody or from this member", () => {
+  it("rejects a peer's message types from id 0 or from this member", () => {
     for (const type of [T.MsgApp, T.MsgHeartbeat, T.MsgSnap, T.MsgVote, T.MsgPreVote]) {
       assert.match(problemOf({ type, from: 0n }) ?? "", /from 0$/);
       assert.match(problemOf({ type, from: 1n }) ?? "", /from 1$/);
@@ -97,13 +97,13 @@ describe("raft/message-type", () => {
     }
   });
 
-  it("refuses what a member never answers to itself, and takes its acknowledgement of its own log", () => {
+  it("rejects a rejection or heartbeat response to itself, and accepts its own acknowledgement", () => {
     assert.equal(problemOf({ type: T.MsgHeartbeatResp, from: 1n }), "MsgHeartbeatResp of this member to itself");
     assert.equal(problemOf({ type: T.MsgAppResp, from: 1n, reject: true }), "MsgAppResp of this member to itself");
     assert.equal(problemOf({ type: T.MsgAppResp, from: 1n }), undefined);
   });
 
-  it("refuses what is not for storage threads to send, because the answer would be taken for storage work", () => {
+  it("rejects non-local message types from a storage thread", () => {
     for (const from of [2n ** 64n - 1n, 2n ** 64n - 2n]) {
       for (const type of Object.values(MessageType)) {
         if (isLocalMessage(type)) continue;

@@ -10,7 +10,7 @@ import { StateType } from "./types.ts";
 const T = MessageType;
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** What became of proposals: a name and the code of the error, or "ok". */
+/** Records the outcome of each proposal: its name, and the error code or "ok". */
 function outcomes(): {
   readonly log: string[];
   readonly done: (name: string) => (error: RaftError | undefined) => void;
@@ -19,7 +19,7 @@ function outcomes(): {
   return { log, done: (name) => (error) => void log.push(`${name} ${error?.code ?? "ok"}`) };
 }
 
-/** A leader of 1 and 2 that nobody answers. */
+/** A leader of (1 2) whose peer does not respond. */
 function partitionedLeader(maxUncommittedEntriesSize: number): TurnHost {
   const host = new TurnHost({ voters: [1n, 2n], maxUncommittedEntriesSize });
   host.node.campaign();
@@ -34,7 +34,7 @@ function refuses(code: RaftErrorCode, call: () => unknown): void {
 }
 
 describe("raft/node-queues", () => {
-  it("keeps proposals while there is no leader, and takes them once there is", () => {
+  it("queues proposals while there is no leader, and steps them once there is one", () => {
     const host = new TurnHost();
     const { log, done } = outcomes();
     host.node.propose(bytes("a"), done("a"));
@@ -70,7 +70,7 @@ describe("raft/node-queues", () => {
     assert.deepEqual(host.appliedTexts(), ["a", "b", "c"]);
   });
 
-  it("drops of a batch that does not fit only the proposals that do not", () => {
+  it("drops only the proposals of a batch that exceed the size limit", () => {
     const host = partitionedLeader(11);
     const { log, done } = outcomes();
     host.node.propose(new Uint8Array(1));
@@ -82,7 +82,7 @@ describe("raft/node-queues", () => {
     assert.deepEqual(log, ["six ok", "six more ProposalDropped", "four ok"]);
   });
 
-  it("puts a configuration change in force that was in a batch that did not fit", () => {
+  it("applies a configuration change that was queued with a proposal over the size limit", () => {
     const host = partitionedLeader(11);
     const { log, done } = outcomes();
     host.node.step(newMessage({ type: T.MsgAppResp, from: 2n, to: 1n, term: 1, index: 1 }));
@@ -97,7 +97,7 @@ describe("raft/node-queues", () => {
     assert.deepEqual([...(host.node.status()?.config.learners ?? [])], [3n]);
   });
 
-  it("tells whoever waits that the proposal was dropped", () => {
+  it("reports a dropped proposal to its callback", () => {
     const host = new TurnHost({ voters: [1n, 2n], disableProposalForwarding: true });
     const { log, done } = outcomes();
     host.node.step(newMessage({ type: T.MsgHeartbeat, from: 2n, to: 1n, term: 1 }));
@@ -107,7 +107,7 @@ describe("raft/node-queues", () => {
     assert.ok(host.lines.includes("INFO 1 not forwarding to leader 2 at term 1; dropping proposal"));
   });
 
-  it("does not step a proposal that was given up", () => {
+  it("does not step a cancelled proposal", () => {
     const host = new TurnHost();
     const { log, done } = outcomes();
     const given = host.node.propose(bytes("given up"), done("given up"));
@@ -118,7 +118,7 @@ describe("raft/node-queues", () => {
     assert.deepEqual([log, host.appliedTexts()], [["kept ok"], ["kept"]]);
   });
 
-  it("takes proposals up to its bound, and refuses one more at once", () => {
+  it("queues proposals up to its bound, and rejects the next at once", () => {
     const host = new TurnHost();
     const { log, done } = outcomes();
     for (let i = 0; i < MAX_QUEUED_PROPOSALS; i++) host.node.propose(new Uint8Array(), undefined);
@@ -131,7 +131,7 @@ describe("raft/node-queues", () => {
     assert.equal(host.storage.lastIndex(), MAX_QUEUED_PROPOSALS + 1);
   });
 
-  it("takes messages up to its bound, and refuses one more", () => {
+  it("queues messages up to its bound, and rejects the next", () => {
     const host = new TurnHost({ voters: [1n, 2n] });
     const m = (): ReturnType<typeof newMessage> => newMessage({ type: T.MsgTimeoutNow, from: 2n, to: 1n });
     for (let i = 0; i < MAX_QUEUED_MESSAGES; i++) host.node.step(m());
@@ -140,7 +140,7 @@ describe("raft/node-queues", () => {
     host.node.step(m());
   });
 
-  it("takes ticks up to its bound, and warns of one more", () => {
+  it("queues ticks up to its bound, and warns about the next", () => {
     const host = new TurnHost({
       id: 17n,
       voters: [17n, 2n],
@@ -162,7 +162,7 @@ describe("raft/node-queues", () => {
     assert.equal(host.node.status()?.raftState, StateType.Candidate, "all ticks of the bound were passed on");
   });
 
-  it("ends idempotently, and tells proposals that waited", () => {
+  it("stops idempotently, and fails queued proposals", () => {
     const host = new TurnHost();
     const { log, done } = outcomes();
     host.node.propose(bytes("waited"), done("waited"));
@@ -175,7 +175,7 @@ describe("raft/node-queues", () => {
     assert.equal(host.node.status(), undefined);
   });
 
-  it("hears this member's own disk even if no message of a peer finds room any more", () => {
+  it("accepts local storage responses even if the message queue is full", () => {
     const host = new TurnHost({ voters: [1n, 2n], asyncStorageWrites: true, manual: true });
     const entries = [newEntry({ term: 1, index: 1 })];
     host.node.step(newMessage({ type: T.MsgApp, from: 2n, to: 1n, term: 1, entries, commit: 1 }));
@@ -190,7 +190,7 @@ describe("raft/node-queues", () => {
     assert.equal(host.readys.at(-1)?.committedEntries.length, 1);
   });
 
-  it("keeps Readys back while the application takes none, and asks again in each turn", () => {
+  it("postpones Readys while takesReady is false, and calls it again in each turn", () => {
     const readys: Ready[] = [];
     const turns: (() => void)[] = [];
     let isBusy = true;
@@ -215,7 +215,7 @@ describe("raft/node-queues", () => {
     assert.equal(readys[0]?.hardState?.term, 1);
   });
 
-  it("does nothing more once it ended", () => {
+  it("does nothing after it stopped", () => {
     const host = TurnHost.leader();
     const before = host.readys.length;
     host.node.propose(bytes("x"));

@@ -40,7 +40,7 @@ describe("raft/node", () => {
     );
   });
 
-  it("refuses to start a new cluster of nobody", () => {
+  it("refuses to start a new cluster without peers", () => {
     assert.throws(
       () => new TurnHost({ storage: new MemoryStorage(), peers: [] }),
       (error) =>
@@ -50,7 +50,7 @@ describe("raft/node", () => {
     );
   });
 
-  it("hands out after a restart what is committed, from the log or behind a snapshot", () => {
+  it("returns the committed entries after a restart, with or without a snapshot", () => {
     const fromLog = storageWith([1n, 2n]);
     fromLog.append([newEntry({ term: 1, index: 1 }), newEntry({ term: 1, index: 2, data: bytes("foo") })]);
     const fromSnapshot = new MemoryStorage();
@@ -71,7 +71,7 @@ describe("raft/node", () => {
     }
   });
 
-  it("hands out the next Ready only after the last is advanced", () => {
+  it("delivers the next Ready only after advance", () => {
     const host = new TurnHost({ manual: true });
     host.node.campaign();
     host.settle();
@@ -84,7 +84,7 @@ describe("raft/node", () => {
     assert.equal(host.readys.length, 2);
   });
 
-  it("schedules one turn, however much is asked of it", () => {
+  it("schedules one turn for any number of calls", () => {
     const host = TurnHost.leader();
     for (let i = 0; i < 10; i++) {
       host.node.tick();
@@ -103,7 +103,7 @@ describe("raft/node", () => {
     assert.equal(host.node.status()?.raftState, StateType.Candidate);
   });
 
-  it("puts a proposed change in force and gives the configuration back", () => {
+  it("applies a proposed configuration change, and rejects a second one meanwhile", () => {
     const host = TurnHost.leader();
     host.node.proposeConfChange({ kind: "v1", change: newConfChange({ type: 3, nodeId: 2n }) });
     host.settle();
@@ -114,7 +114,7 @@ describe("raft/node", () => {
     assert.deepEqual([...(host.node.status()?.config.learners ?? [])], [2n], "3 came while 2 was not applied");
   });
 
-  it("tells who proposed it why a change is refused, and takes the proposals around it", () => {
+  it("reports why a change is rejected, and accepts the proposals around it", () => {
     const host = TurnHost.leader();
     const outcomes: string[] = [];
     const done =
@@ -129,7 +129,7 @@ describe("raft/node", () => {
     assert.deepEqual(host.appliedTexts().slice(-2), ["before", "after"]);
   });
 
-  it("answers reads through Ready", () => {
+  it("returns read states in a Ready", () => {
     const host = TurnHost.leader();
     host.node.readIndex(bytes("ctx"));
     host.settle();
@@ -139,7 +139,7 @@ describe("raft/node", () => {
     );
   });
 
-  it("passes a read on that came to a former leader, under its sender's id and without a term", () => {
+  it("forwards a read that reached a former leader, with its sender's id and without a term", () => {
     const host = TurnHost.leader();
     host.node.step(newMessage({ type: T.MsgHeartbeat, from: 3n, to: 1n, term: 5 }));
     for (const term of [0, 5]) {
@@ -157,7 +157,7 @@ describe("raft/node", () => {
     );
   });
 
-  it("logs who leads, once a change", () => {
+  it("logs each change of leader once", () => {
     const host = new TurnHost({ id: 10n, voters: [10n, 255n, 3n] });
     const heartbeat = (from: bigint, term: number): void => {
       host.node.step(newMessage({ type: T.MsgHeartbeat, from, to: 10n, term }));
@@ -178,7 +178,7 @@ describe("raft/node", () => {
     );
   });
 
-  it("refuses local messages, but takes the answers of storage threads", () => {
+  it("rejects local messages, but accepts the responses of storage threads", () => {
     const host = TurnHost.leader({ asyncStorageWrites: true, manual: true });
     for (const type of [
       T.MsgHup,
@@ -204,7 +204,7 @@ describe("raft/node", () => {
     );
   });
 
-  it("drops answers of members that it does not know without a word, and tells of what it refuses otherwise", () => {
+  it("drops responses from unknown members silently, and reports other rejected messages", () => {
     const host = new TurnHost({ voters: [1n, 2n] });
     host.node.step(newMessage({ type: T.MsgAppResp, from: 9n, to: 1n, term: 1 }));
     host.node.step(newMessage({ type: T.MsgHeartbeat, from: 2n, to: 1n, term: 1, commit: 7 }));
@@ -229,7 +229,7 @@ describe("raft/node", () => {
     assert.deepEqual([host.readys.length, host.node.status()?.hardState.term], [1, 2]);
   });
 
-  it("hands out page after page of committed entries without being woken", () => {
+  it("delivers all pages of committed entries without further input", () => {
     const host = TurnHost.leader({ maxCommittedSizePerReady: 1 });
     for (let i = 0; i < 10; i++) host.node.propose(bytes(`${i}`));
     host.settle();
@@ -237,7 +237,7 @@ describe("raft/node", () => {
     assert.ok(host.readys.every(({ committedEntries }) => committedEntries.length <= 1));
   });
 
-  it("hands out Readys without advance when storage writes are asynchronous", () => {
+  it("delivers Readys without advance when storage writes are asynchronous", () => {
     const host = new TurnHost({ asyncStorageWrites: true, manual: true });
     host.node.campaign();
     host.settle();

@@ -32,7 +32,7 @@ describe("raft/paper 5.1 terms", () => {
     });
   }
 
-  it("rejects what comes with a stale term, whatever it is", () => {
+  it("ignores every type of message with a stale term", () => {
     for (const make of Object.values(inRole)) {
       const peer = make();
       peer.receive(MsgHeartbeat, 3n, { term: 2 });

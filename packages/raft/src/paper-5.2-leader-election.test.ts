@@ -20,7 +20,7 @@ function ticksToCampaign(peer: RaftPeer): number {
   }
 }
 
-/** Two ways to start a member's election timeout afresh. */
+/** Two ways to reset a member's election timer. */
 const restart = {
   follower: (peer: RaftPeer): void => peer.receive(MsgHeartbeat, 2n, { term: peer.term + 1 }),
   candidate: (peer: RaftPeer): void => peer.node.campaign(),
@@ -51,7 +51,7 @@ describe("raft/paper 5.2 leader election", () => {
   });
 
   for (const role of ["follower", "candidate"] as const) {
-    it(`makes a ${role} that hears nothing for a timeout raise its term, vote for itself and ask all others`, () => {
+    it(`makes a ${role} that times out increment its term, vote for itself and request votes`, () => {
       const peer = new RaftPeer({ hardState: { term: 1 } });
       if (role === "candidate") {
         peer.node.campaign();
@@ -95,7 +95,7 @@ describe("raft/paper 5.2 leader election", () => {
     });
   }
 
-  it("gives one vote a term, and gives it again to the same candidate", () => {
+  it("grants one vote per term, and repeats it for the same candidate", () => {
     for (const [vote, from, granted] of [
       [0n, 2n, true],
       [0n, 3n, true],
@@ -112,7 +112,7 @@ describe("raft/paper 5.2 leader election", () => {
     }
   });
 
-  it("makes a candidate follow whoever claims to lead its term or a later one", () => {
+  it("makes a candidate follow a leader of its term or a later one", () => {
     for (const term of [1, 2]) {
       const peer = new RaftPeer();
       peer.node.campaign();
@@ -151,7 +151,7 @@ describe("raft/paper 5.2 leader election", () => {
           const first = Math.min(...ticks);
           if (ticks.filter((n) => n === first).length > 1) conflicts++;
         }
-        // Expected are 23 %; 30 % is five standard deviations away.
+        // 23 % are expected; 30 % is five standard deviations away.
         assert.ok(conflicts / ROUNDS < 0.3, `${conflicts} of ${ROUNDS}`);
         assert.ok(conflicts > 0, "independent draws do collide");
       });

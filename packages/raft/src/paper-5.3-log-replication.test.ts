@@ -39,7 +39,7 @@ describe("raft/paper 5.3 log replication", () => {
     ]);
   });
 
-  it("commits and applies an entry that a quorum holds, and tells all", () => {
+  it("commits and applies an entry that a quorum has stored, and broadcasts the commit index", () => {
     const peer = leader();
     peer.propose("some data");
     peer.work();
@@ -117,7 +117,7 @@ describe("raft/paper 5.3 log replication", () => {
     [1, 2, "Log:1/2 Rejected (Hint: 1)"],
     [3, 3, "Log:2/3 Rejected (Hint: 2)"],
   ] as const) {
-    it(`makes a follower answer ${answer} to an append behind ${logTerm}/${index}`, () => {
+    it(`makes a follower respond ${answer} to an append after ${logTerm}/${index}`, () => {
       const peer = new RaftPeer({ log: [1, 2], hardState: { term: 2, commit: 1 } });
       peer.work();
       peer.receive(MsgApp, 2n, { term: 3, logTerm, index });
@@ -143,7 +143,7 @@ describe("raft/paper 5.3 log replication", () => {
     [[0, 0], [[1, 1]], [1, 2], []],
     [[0, 0], [[3, 1]], [3], [[3, 1]]],
   ] as [prev: [number, number], sent: [number, number][], log: number[], unstable: [number, number][]][]) {
-    it(`makes a follower drop what conflicts and keep what matches, of ${sent.join(" ")} behind ${prev}`, () => {
+    it(`makes a follower replace conflicting entries and keep matching ones, for ${sent.join(" ")} after ${prev}`, () => {
       const peer = new RaftPeer({ log: [1, 2], hardState: { term: 2 } });
       peer.receive(MsgApp, 2n, { term: 4, logTerm: prev[0], index: prev[1], entries: entries(...sent) });
       const ready = peer.take();
@@ -162,7 +162,7 @@ describe("raft/paper 5.3 log replication", () => {
     ["c: has one too many", [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6]],
     ["d: has two of a later term", [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7]],
     ["e: lacks some, has others", [1, 1, 1, 4, 4, 4, 4]],
-    ["f: went its own way early", [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3]],
+    ["f: diverged early", [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3]],
   ] as const) {
     it(`makes the log of figure 7 equal to the leader's, ${name}`, () => {
       const options = { voters: [1n, 2n, 3n] };

@@ -6,7 +6,7 @@ import { describeMessages, electedLeader, RaftPeer } from "@quorate/testkit";
 const { MsgApp, MsgAppResp, MsgVote, MsgVoteResp } = MessageType;
 
 describe("raft/paper 5.4.1 election restriction", () => {
-  it("tells in a vote request how far the candidate's log reaches", () => {
+  it("puts the candidate's last entry into a vote request", () => {
     for (const log of [[1], [1, 2]]) {
       const term = log.length + 1;
       const peer = new RaftPeer();

@@ -9,14 +9,17 @@ const { MsgApp, MsgHeartbeat, MsgPreVote, MsgPreVoteResp, MsgVote, MsgVoteResp, 
 const roles = (net: RaftNetwork): string[] => net.peers.map(({ role }) => role.slice("State".length));
 const terms = (net: RaftNetwork): number[] => net.peers.map(({ term }) => term);
 
-/** Of `voters` members those that are named are there, with pre-vote; their logs may hold something already. */
+/** A pre-vote cluster of `voters` members in which only those in `present` run, each with the given log. */
 function network(voters: number, present: Readonly<Record<number, readonly number[]>>): RaftNetwork {
   const all = Array.from({ length: voters }, (_, i) => BigInt(i + 1));
   const options = { voters: all, preVote: true };
   return new RaftNetwork(Object.entries(present).map(([id, log]) => new RaftPeer({ ...options, id: BigInt(id), log })));
 }
 
-/** Members 1 to 3, of which 3 was the last without pre-vote: it got stuck as a candidate at a higher term, and was started again. */
+/**
+ * Members 1 to 3. Member 3 was the last without pre-vote: it got stuck as a candidate at a higher term, and was
+ * restarted.
+ */
 function migration(): RaftNetwork {
   const voters = [1n, 2n, 3n];
   const net = new RaftNetwork([
@@ -88,7 +91,7 @@ describe("raft/pre-vote", () => {
     for (const peer of net.peers) assert.deepEqual(peer.logTerms, [1, 3], `log of ${peer.id}`);
   });
 
-  it("asks at the term after its own, forgets the leader, and keeps term, vote and timer", () => {
+  it("requests pre-votes for the next term, forgets the leader, and keeps term, vote and timer", () => {
     const peer = new RaftPeer({ preVote: true, log: [1] });
     peer.receive(MsgHeartbeat, 2n);
     peer.work();
@@ -101,7 +104,7 @@ describe("raft/pre-vote", () => {
     assert.ok(peer.logLines.includes("INFO 1 [logterm: 1, index: 1] sent MsgPreVote request to 2 at term 1"));
   });
 
-  it("campaigns in earnest once a quorum would vote for it", () => {
+  it("starts the real election once a quorum would vote for it", () => {
     const peer = new RaftPeer({ preVote: true });
     peer.node.campaign();
     peer.work();
@@ -185,7 +188,7 @@ describe("raft/pre-vote", () => {
     const outcome = (preVote: boolean): unknown[] => {
       const net = RaftNetwork.ofSize(3, { preVote, checkQuorum: true });
       net.campaign(1n);
-      // 3 hears nothing for a timeout and campaigns; then a heartbeat of the leader reaches it after all.
+      // 3 times out and campaigns; then a delayed heartbeat of the leader reaches it.
       net.isolate(3n);
       net.tick(3n, 10);
       net.recover();
@@ -203,7 +206,7 @@ describe("raft/pre-vote", () => {
   });
 
   it("elects a leader although the member that lags behind has the smaller term", () => {
-    // 3 asks at term 1, which is over for 2: only because 2 answers that, and with its own term, does 3 catch up.
+    // 3 requests pre-votes for term 1, which is stale for 2. It catches up only because 2 responds with its own term.
     const net = RaftNetwork.ofSize(3, { preVote: true });
     net.isolate(3n);
     net.campaign(1n);
@@ -265,12 +268,12 @@ describe("raft/pre-vote", () => {
     net.campaign(3n);
     assert.deepEqual(roles(net), ["Leader", "Follower", "PreCandidate"], "its pre-votes are refused");
     assert.equal(net.peer(2n).term, 1);
-    // The leader's heartbeat is answered with the higher term: it steps down, and the next leader starts beyond it.
+    // The response to the heartbeat has the higher term: the leader steps down, and the next one starts above it.
     net.tick(1n);
     assert.deepEqual([net.peer(1n).role, net.peer(1n).term], ["StateFollower", 3]);
   });
 
-  it("answers stale appends and heartbeats with its higher term only with pre-vote or check-quorum", () => {
+  it("responds to stale appends and heartbeats with its higher term only with pre-vote or check-quorum", () => {
     const answers = (options: PeerOptions, type: MessageType): string[] => {
       const peer = new RaftPeer({ hardState: { term: 4 }, ...options });
       peer.receive(type, 2n, { term: 3 });
@@ -284,7 +287,7 @@ describe("raft/pre-vote", () => {
     assert.deepEqual(answers({ preVote: true }, MsgVote), []);
   });
 
-  it("is not moved to campaign by a message from outside", () => {
+  it("rejects a MsgHup from the network", () => {
     const peer = new RaftPeer({ preVote: true });
     assert.throws(() => peer.receive(MsgHup, 1n), { code: "StepLocalMsg" });
     assert.equal(peer.role, "StateFollower");

@@ -30,7 +30,7 @@ describe("raft/probing", () => {
     assert.deepEqual(describeMessages(peer.work()), ['1->2 MsgApp Term:1 Log:0/0 Entries:[1/1 EntryNormal ""]']);
   });
 
-  it("is paused while probing; a heartbeat changes nothing, its response lets one append go", () => {
+  it("is paused while probing; a heartbeat changes nothing, and its response allows one append", () => {
     const peer = leader({ voters: [1n, 2n] });
     const progress = (): boolean => peer.progress(2n).msgAppFlowPaused;
     assert.equal(progress(), true);
@@ -75,7 +75,7 @@ describe("raft/probing", () => {
     }
   });
 
-  it("falls back to probing from match + 1 when a peer is unreachable, and stays there when it is told again", () => {
+  it("falls back to probing from match + 1 when a peer is unreachable, and stays there on a second report", () => {
     const peer = replicating();
     peer.propose("lost");
     peer.work();
@@ -95,7 +95,7 @@ describe("raft/probing", () => {
     ]);
   });
 
-  it("takes no notice of reports about strangers", () => {
+  it("ignores reports about unknown members", () => {
     const peer = replicating();
     peer.node.reportUnreachable(9n);
     assert.equal(peer.logLines.at(-1), "DEBUG 1 no progress available for 9");
@@ -107,7 +107,7 @@ describe("raft/probing", () => {
     assert.deepEqual(follower.work(), []);
   });
 
-  it("lets the peer that acknowledged go on, while the others still wait", () => {
+  it("resumes only the peer that acknowledged", () => {
     const peer = leader();
     // 2 and 3 are probed; nobody has acknowledged anything.
     peer.receive(MsgAppResp, 2n, { index: 1 });
@@ -126,8 +126,8 @@ describe("raft/probing", () => {
     );
   });
 
-  // What the acknowledgement of a probed peer does to a leader whose log ends at 3: (index, reject, hint) to match, next,
-  // the message that follows (its index), and the commit index.
+  // A probed peer responds with (index, reject, hint) to a leader whose log ends at 3. The expected results: match,
+  // next, the index of the message that follows, and the commit index.
   const answers: [
     index: number,
     reject: boolean,
@@ -162,7 +162,7 @@ describe("raft/probing", () => {
     });
   }
 
-  it("moves next ahead of the answer while replicating, not while probing", () => {
+  it("advances next before the response while replicating, but not while probing", () => {
     const probed = leader({ voters: [1n, 2n], log: [1, 1, 1] });
     probed.receive(MsgHeartbeatResp, 2n);
     probed.propose("x");
@@ -175,7 +175,7 @@ describe("raft/probing", () => {
     assert.equal(peer.progress(2n).next, 6);
   });
 
-  it("refuses the acknowledgement of what it does not hold, and one from a stranger", () => {
+  it("rejects an acknowledgement past its last index, and one from an unknown member", () => {
     const peer = leader();
     assert.throws(() => peer.receive(MsgAppResp, 2n, { index: 2 }), { code: "InvalidMessage" });
     assert.equal(peer.progress(2n).match, 0);
@@ -185,7 +185,7 @@ describe("raft/probing", () => {
     });
   });
 
-  it("takes the repeated acknowledgement of match as news while probing, and an older one never", () => {
+  it("leaves Probe state on a repeated acknowledgement of match, but not on an older one", () => {
     const peer = replicating({ log: [1, 1, 1] });
     peer.node.reportUnreachable(2n);
     peer.receive(MsgAppResp, 2n, { index: 3 });

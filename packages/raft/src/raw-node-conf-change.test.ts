@@ -82,7 +82,7 @@ describe("raft/raw-node-conf-change", () => {
     },
   ];
   for (const { title, change, applied, left } of table) {
-    it(`takes a proposal into the log as it is encoded, and into force when applied: ${title}`, () => {
+    it(`appends the encoded change, and switches configuration when it is applied: ${title}`, () => {
       const member = leader();
       member.raw.proposeConfChange(change);
       member.settle();
@@ -133,7 +133,7 @@ describe("raft/raw-node-conf-change", () => {
     assert.deepEqual(member.confStates[member.confStates.length - 1], newConfState({ voters: [1n], learners: [2n] }));
   });
 
-  it("takes the addition of a member that is there already without letting it block the next", () => {
+  it("accepts adding an existing member, without blocking the next change", () => {
     const member = leader();
     for (const text of ["v1", "v1", "v2"]) {
       member.raw.proposeConfChange(v1(text));
@@ -161,7 +161,7 @@ describe("raft/raw-node-conf-change", () => {
     );
   });
 
-  it("refuses to leave what is not joint, and to change what is", () => {
+  it("rejects leaving outside joint consensus, and a new change during it", () => {
     const member = leader();
     forwardConfChange(member.raw, v2(""));
     member.settle();
@@ -178,7 +178,7 @@ describe("raft/raw-node-conf-change", () => {
     ]);
   });
 
-  it("takes every change where the application checks them itself, and then ignores what does not fit", () => {
+  it("appends every change if validation is disabled, and ignores an invalid one when applying", () => {
     const member = new RawMember({ disableConfChangeValidation: true });
     member.raw.campaign();
     member.settle();
@@ -202,8 +202,8 @@ describe("raft/raw-node-conf-change", () => {
     assert.deepEqual([...member.raw.status().config.voters.ids()], [...before.voters.ids()]);
   });
 
-  it("applies a change that a snapshot overtook to the configuration of its time", () => {
-    // A follower is handed an entry that adds 3; before it applies it, a snapshot arrives from later, when 3 is gone again.
+  it("applies a change that a snapshot overtook to the configuration from before the snapshot", () => {
+    // A follower gets a committed entry that adds 3. Before it applies it, a later snapshot without 3 arrives.
     const member = new RawMember({ voters: [1n, 2n] });
     const data = encodeV1(newConfChange({ nodeId: 3n }));
     const entries = [newEntry({ term: 1, index: 1, type: EntryType.EntryConfChange, data })];
@@ -219,7 +219,7 @@ describe("raft/raw-node-conf-change", () => {
     assert.deepEqual(member.raw.status().config.voters.ids(), [1n, 2n, 4n]);
     member.raw.advance();
     member.settle();
-    // The snapshot is in force: changes count from there.
+    // The snapshot is applied, so further changes start from its configuration.
     assert.deepEqual(member.raw.applyConfChange(change).voters, [1n, 2n, 3n, 4n]);
     assert.deepEqual(member.raw.status().config.voters.ids(), [1n, 2n, 3n, 4n]);
   });

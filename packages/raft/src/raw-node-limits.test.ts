@@ -9,14 +9,14 @@ import { MemoryStorage } from "./memory-storage.ts";
 const T = MessageType;
 const payload = (size: number): Uint8Array => new Uint8Array(size);
 
-/** A storage that gives more than it was asked for, as one that ignores the size hint may. */
-class GenerousStorage extends MemoryStorage {
+/** A storage that ignores the size limit. */
+class UnlimitedStorage extends MemoryStorage {
   override entries(lo: number, hi: number): Entry[] {
     return super.entries(lo, hi, Number.POSITIVE_INFINITY);
   }
 }
 
-/** A leader of 1 and 2 that nobody answers. */
+/** A leader of (1 2) whose peer does not respond. */
 function partitionedLeader(maxUncommittedEntriesSize: number): RawMember {
   const member = new RawMember({ voters: [1n, 2n], maxUncommittedEntriesSize });
   member.raw.campaign();
@@ -38,7 +38,7 @@ const acknowledgeAll = (member: RawMember): void => {
 };
 
 describe("raft/raw-node-limits", () => {
-  it("hands out committed entries one at a time where no limit at all is set", () => {
+  it("returns committed entries one at a time when maxSizePerMsg is 0", () => {
     const member = new RawMember({ maxSizePerMsg: 0 });
     member.raw.campaign();
     member.settle();
@@ -50,7 +50,7 @@ describe("raft/raw-node-limits", () => {
     );
   });
 
-  it("hands out committed entries in pages of the size that is set, none twice and none left out", () => {
+  it("returns each committed entry exactly once, in pages of the configured size", () => {
     for (const limit of [1, 60, 100, 1000]) {
       const member = new RawMember({ maxCommittedSizePerReady: limit });
       member.raw.campaign();
@@ -66,8 +66,8 @@ describe("raft/raw-node-limits", () => {
     }
   });
 
-  it("never lets the commit index fall, and skips nothing, after a restart over a storage that ignores size hints", () => {
-    const storage = new GenerousStorage();
+  it("neither lowers the commit index nor skips entries after a restart with a storage that ignores size limits", () => {
+    const storage = new UnlimitedStorage();
     storage.applySnapshot(storageWith([1n]).snapshot());
     const entries = Array.from({ length: 10 }, (_, i) => newEntry({ term: 1, index: i + 1, data: payload(1) }));
     storage.append(entries);
@@ -90,7 +90,7 @@ describe("raft/raw-node-limits", () => {
     );
   });
 
-  it("counts entries handed out and not yet acknowledged against the page when storage writes are asynchronous", () => {
+  it("counts entries that are being applied against the page size when storage writes are asynchronous", () => {
     const member = new RawMember({ maxCommittedSizePerReady: 50, asyncStorageWrites: true });
     member.raw.campaign();
     member.settle();
@@ -112,7 +112,7 @@ describe("raft/raw-node-limits", () => {
     assert.deepEqual(taken, [[2], [3]]);
   });
 
-  it("sends a member that was cut off appends within the size limit, but for single large entries", () => {
+  it("keeps appends to a lagging member within the size limit, except for single large entries", () => {
     const limit = 2048;
     const member = new RawMember({ voters: [1n, 2n], maxSizePerMsg: limit });
     member.raw.campaign();
@@ -132,7 +132,7 @@ describe("raft/raw-node-limits", () => {
     assert.equal(appends.filter(({ entries }) => entriesSize(entries) > limit).length, 1);
   });
 
-  it("drops proposals beyond the limit of uncommitted payload, and takes them once it was applied", () => {
+  it("drops proposals beyond the limit on uncommitted payload, and accepts them once it was applied", () => {
     const member = partitionedLeader(100);
     for (let i = 0; i < 4; i++) member.raw.propose(payload(25));
     assert.throws(() => member.raw.propose(payload(1)), isDropped);
@@ -148,7 +148,7 @@ describe("raft/raw-node-limits", () => {
     assert.throws(() => member.raw.propose(payload(1)), isDropped);
   });
 
-  it("takes one proposal of any size while nothing is uncommitted", () => {
+  it("accepts one proposal of any size while nothing is uncommitted", () => {
     const member = partitionedLeader(100);
     member.raw.propose(payload(5000));
     assert.throws(() => member.raw.propose(payload(1)), isDropped);
@@ -157,7 +157,7 @@ describe("raft/raw-node-limits", () => {
     member.raw.propose(payload(1));
   });
 
-  it("has no limit of uncommitted payload unless told", () => {
+  it("has no limit on uncommitted payload by default", () => {
     const member = partitionedLeader(0);
     for (let i = 0; i < 100; i++) member.raw.propose(payload(10_000));
     member.settle();
@@ -177,7 +177,7 @@ describe("raft/raw-node-limits", () => {
     assert.throws(() => member.raw.propose(payload(1)), isDropped);
   });
 
-  it("takes a configuration change again that was dropped for its size", () => {
+  it("accepts the retry of a configuration change that was dropped for its size", () => {
     const member = partitionedLeader(20);
     acknowledgeAll(member);
     member.raw.propose(payload(19));

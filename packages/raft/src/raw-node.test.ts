@@ -27,7 +27,7 @@ function refuses(code: RaftErrorCode, message: string, call: () => unknown): voi
   assert.throws(call, (error) => error instanceof RaftError && error.code === code && error.message === message);
 }
 
-/** A member that leads alone, with nothing left to do. */
+/** The leader of a one-member cluster, with no pending work. */
 function soleLeader(init: ConstructorParameters<typeof RawMember>[0] = {}): RawMember {
   const member = new RawMember(init);
   member.raw.campaign();
@@ -35,7 +35,7 @@ function soleLeader(init: ConstructorParameters<typeof RawMember>[0] = {}): RawM
   return member;
 }
 
-/** A member that leads 1 and 2; member 2 answers only what a test makes it answer. */
+/** The leader of (1 2). Member 2 responds only as the test dictates. */
 function leaderOfTwo(init: ConstructorParameters<typeof RawMember>[0] = {}): RawMember {
   const member = new RawMember({ voters: [1n, 2n], ...init });
   member.raw.campaign();
@@ -53,7 +53,7 @@ function acknowledge(member: RawMember, index: number): void {
 }
 
 describe("raft/raw-node", () => {
-  it("refuses every local message type from outside, and takes it from a storage thread", () => {
+  it("rejects every local message type from a peer, and accepts it from a storage thread", () => {
     for (const type of Object.values(MessageType)) {
       if (!isLocalMessage(type)) continue;
       const { raw } = new RawMember({ voters: [1n, 2n] });
@@ -74,7 +74,7 @@ describe("raft/raw-node", () => {
     }
   });
 
-  it("refuses answers of the storage threads about what they were never given", () => {
+  it("rejects storage responses for entries that were in no Ready", () => {
     const { raw, storage } = leaderOfTwo();
     const last = storage.lastIndex();
     raw.propose(bytes("x"));
@@ -111,7 +111,7 @@ describe("raft/raw-node", () => {
     );
   });
 
-  it("bootstraps with one committed configuration entry a peer, its context included", () => {
+  it("bootstraps with one committed configuration entry per peer, including its context", () => {
     const member = new RawMember({ storage: new MemoryStorage() });
     member.raw.bootstrap([{ id: 1n, context: bytes("one") }, { id: 10n }]);
     assert.equal(
@@ -148,7 +148,7 @@ describe("raft/raw-node", () => {
     ]);
   });
 
-  it("hands out after a restart what is committed and not applied, and no state that was saved", () => {
+  it("returns committed, unapplied entries after a restart, but no state that was already saved", () => {
     const storage = storageWith([1n]);
     storage.append([
       newEntry({ term: 1, index: 1 }),
@@ -172,7 +172,7 @@ describe("raft/raw-node", () => {
     assert.equal(none.raw.hasReady(), false);
   });
 
-  it("hands out after a restart what follows the snapshot", () => {
+  it("returns the entries after the snapshot after a restart", () => {
     const storage = new MemoryStorage();
     const confState = newConfState({ voters: [1n, 2n] });
     storage.applySnapshot(newSnapshot({ metadata: newSnapshotMetadata({ confState, index: 2, term: 1 }) }));
@@ -185,13 +185,13 @@ describe("raft/raw-node", () => {
     );
   });
 
-  it("stops at a commit index that its storage cannot have", () => {
+  it("asserts that the stored commit index is within the log", () => {
     const storage = storageWith([1n]);
     storage.setHardState(newHardState({ term: 1, commit: 5 }));
     assert.throws(() => new RawMember({ storage }), /state\.commit 5 is out of range/);
   });
 
-  it("shows a Ready without taking it", () => {
+  it("previews a Ready without accepting it", () => {
     const { raw } = new RawMember();
     raw.campaign();
     const peeked = raw.readyWithoutAccept();
@@ -212,7 +212,7 @@ describe("raft/raw-node", () => {
     assert.equal(second.entries[0]?.index, (first.entries[0]?.index ?? 0) + 1);
   });
 
-  it("has a Ready for an answer alone", () => {
+  it("has a Ready for a response alone", () => {
     for (const asyncStorageWrites of [false, true]) {
       const member = new RawMember({ voters: [1n, 2n], asyncStorageWrites });
       for (let i = 0; i < 2; i++) {
@@ -227,7 +227,7 @@ describe("raft/raw-node", () => {
     }
   });
 
-  it("breaks on a second Ready before the first is advanced", () => {
+  it("asserts on a second Ready before advance", () => {
     const { raw } = leaderOfTwo();
     raw.propose(bytes("a"));
     raw.ready();
@@ -235,7 +235,7 @@ describe("raft/raw-node", () => {
     assert.throws(() => raw.ready(), /two accepted Ready structs without call to Advance/);
   });
 
-  it("hands out a read state once", () => {
+  it("returns a read state once", () => {
     const member = soleLeader();
     member.raw.readIndex(bytes("ctx"));
     const [ready, ...rest] = member.settle();
@@ -245,7 +245,7 @@ describe("raft/raw-node", () => {
     for (const each of member.settle()) assert.deepEqual(each.readStates, []);
   });
 
-  it("tells its status in copies, and progress only while it leads", () => {
+  it("returns its status as a copy, with progress only while it is the leader", () => {
     const member = leaderOfTwo();
     const status = member.raw.status();
     assert.deepEqual([status.raftState, status.lead, [...status.progress.keys()]], [StateType.Leader, 1n, [1n, 2n]]);
@@ -272,7 +272,7 @@ describe("raft/raw-node", () => {
     assert.equal(raw.basicStatus().raftState, StateType.Candidate);
   });
 
-  it("keeps the position of a peer that a report of a snapshot does not concern", () => {
+  it("ignores a snapshot report for a peer without a pending snapshot", () => {
     const member = leaderOfTwo();
     acknowledge(member, 1);
     const before = `${member.raw.status().progress.get(2n)}`;
@@ -286,7 +286,7 @@ describe("raft/raw-node", () => {
     assert.throws(() => raw.advance(), InvariantViolation);
   });
 
-  it("names the storage that was forgotten, instead of going on without the entries", () => {
+  it("fails with a clear message if the entries were not saved before advance", () => {
     const { raw } = new RawMember();
     raw.campaign();
     raw.ready();
@@ -295,7 +295,7 @@ describe("raft/raw-node", () => {
     assert.throws(() => raw.advance(), /entry 1 counts as saved, but storage\.lastIndex\(\) is 0.*storage\.append/);
   });
 
-  it("warns once that it has no voters, and never where a leader is heard of", () => {
+  it("warns once that it has no voters, unless a leader contacts it", () => {
     const [alone, joining] = [new RawMember({ voters: [] }), new RawMember({ voters: [] })];
     for (let i = 0; i < 100; i++) {
       alone.raw.tick();

@@ -29,7 +29,14 @@ import { applyConfChange } from "./membership.ts";
 import { checkMessage, isLocalMessage, isLocalMessageTarget, isResponseMessage } from "./message-type.ts";
 import { newRaft } from "./new-raft.ts";
 import { hardState, isLeader, type Raft, softState } from "./raft.ts";
-import { buildReady, hasReady, type Ready, storageAppendResponse, storageApplyResponse, type PreviousState } from "./ready.ts";
+import {
+  buildReady,
+  hasReady,
+  type PreviousState,
+  type Ready,
+  storageAppendResponse,
+  storageApplyResponse,
+} from "./ready.ts";
 import { bcastMissingEntries } from "./replication.ts";
 import { becomeFollower } from "./roles.ts";
 import { traceState } from "./state-trace.ts";

@@ -8,7 +8,7 @@ const T = MessageType;
 const context = Uint8Array.of(1);
 
 describe("raft/read-index-single-voter", () => {
-  it("answers at once when it leads alone and has committed in its term", () => {
+  it("responds at once when it is the only voter and has committed in its term", () => {
     const member = new RawMember();
     member.raw.campaign();
     member.settle();
@@ -16,7 +16,7 @@ describe("raft/read-index-single-voter", () => {
     assert.deepEqual(member.settle()[0]?.readStates, [{ index: 1, requestCtx: context }]);
   });
 
-  it("answers after a restart only at the commit index that its first own entry brings", () => {
+  it("responds after a restart only once its first own entry is committed", () => {
     // A commit index need not be synced: three entries were committed and acknowledged, and the disk remembers one.
     const storage = storageWith([1n]);
     storage.append([1, 2, 3].map((index) => newEntry({ term: 1, index })));
@@ -34,8 +34,8 @@ describe("raft/read-index-single-voter", () => {
     assert.deepEqual(raw.ready().readStates, [{ index: 4, requestCtx: context }]);
   });
 
-  it("does not answer while it leads a configuration whose only voter is someone else", () => {
-    // 1 removes itself and leads on; the only voter, 2, may have elected itself and moved on.
+  it("does not respond at once while it leads a configuration whose only voter is another member", () => {
+    // 1 removes itself and keeps leading; the only voter, 2, may have elected itself and committed more.
     const member = new RawMember({ voters: [1n, 2n] });
     const { raw } = member;
     raw.campaign();

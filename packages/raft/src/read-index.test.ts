@@ -11,15 +11,15 @@ const { MsgApp, MsgAppResp, MsgHeartbeat, MsgHeartbeatResp, MsgReadIndex, MsgRea
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const read = (net: RaftNetwork, id: NodeId, tag: string): void => net.act(id, (node) => node.readIndex(bytes(tag)));
 
-/** The reads that a member was told it may serve, as `tag@index`. */
-const answers = (peer: RaftPeer): string[] =>
+/** A member's read states, as `tag@index`. */
+const readStatesOf = (peer: RaftPeer): string[] =>
   peer.readStates.map(({ index, requestCtx }) => `${new TextDecoder().decode(requestCtx)}@${index}`);
 
 /** The counter in a heartbeat's context. */
 const counter = (m: Message): number =>
   m.context === undefined ? 0 : Number(new DataView(m.context.buffer, m.context.byteOffset).getBigUint64(0, true));
 
-/** A leader elected by 2 (and 4, for a joint configuration) that nobody has acknowledged anything to. */
+/** A leader elected by 2 (and 4, for a joint configuration) that has received no acknowledgement. */
 function newLeader(options: PeerOptions = {}): RaftPeer {
   const peer = new RaftPeer(options);
   peer.node.campaign();
@@ -41,20 +41,20 @@ function leader(options: PeerOptions = {}): RaftPeer {
   return peer;
 }
 
-/** Asks for a read and gives back the heartbeats that it makes leave. */
-function ask(peer: RaftPeer, tag: string): Message[] {
+/** Requests a read, and returns the heartbeats that this sends. */
+function requestRead(peer: RaftPeer, tag: string): Message[] {
   peer.node.readIndex(bytes(tag));
   return peer.work().filter(({ type }) => type === MsgHeartbeat);
 }
 
-/** `id` answers a heartbeat. */
+/** `id` responds to a heartbeat. */
 function echo(peer: RaftPeer, id: NodeId, heartbeat: Message | undefined): void {
   peer.receive(MsgHeartbeatResp, id, { context: heartbeat?.context });
   peer.work();
 }
 
 describe("raft/read index", () => {
-  it("answers the leader, followers and learners with the commit index of the moment", () => {
+  it("gives the leader, followers and learners the current commit index", () => {
     const voters = [1n, 2n, 3n];
     const net = new RaftNetwork([1n, 2n, 3n, 4n].map((id) => new RaftPeer({ id, voters, learners: [4n] })));
     net.campaign(1n);
@@ -63,25 +63,25 @@ describe("raft/read index", () => {
       for (let i = 0; i < 10; i++) net.propose(1n, `${round}.${i}`);
       commit += 10;
       read(net, id, `r${round}`);
-      assert.equal(answers(net.peer(id)).at(-1), `r${round}@${commit}`);
+      assert.equal(readStatesOf(net.peer(id)).at(-1), `r${round}@${commit}`);
     }
     assert.equal(net.peer(3n).readStates.length, 1, "nobody else is told");
   });
 
-  it("needs a quorum of heartbeat responses, and answers nothing on an old leader that is cut off", () => {
+  it("needs a quorum of heartbeat responses, so a partitioned old leader serves no reads", () => {
     const net = RaftNetwork.ofSize(3);
     net.campaign(1n);
     net.isolate(1n);
     read(net, 1n, "stale");
     net.campaign(2n);
     net.propose(2n, "newer");
-    assert.deepEqual(answers(net.peer(1n)), []);
+    assert.deepEqual(readStatesOf(net.peer(1n)), []);
     net.recover();
     net.tick(2n);
     assert.equal(net.peer(1n).role, "StateFollower");
-    assert.deepEqual(answers(net.peer(1n)), [], "it was forgotten with the term");
+    assert.deepEqual(readStatesOf(net.peer(1n)), [], "it was forgotten with the term");
     read(net, 1n, "again");
-    assert.deepEqual(answers(net.peer(1n)), ["again@3"]);
+    assert.deepEqual(readStatesOf(net.peer(1n)), ["again@3"]);
   });
 
   it("carries in its heartbeats the number of the newest read, 8 bytes, little endian, and none without reads", () => {
@@ -91,7 +91,7 @@ describe("raft/read index", () => {
       peer.work().map(({ context }) => context),
       [undefined, undefined],
     );
-    const first = ask(peer, "a");
+    const first = requestRead(peer, "a");
     assert.deepEqual(
       first.map(({ to, context }) => [to, context]),
       [
@@ -99,49 +99,49 @@ describe("raft/read index", () => {
         [3n, Uint8Array.from([1, 0, 0, 0, 0, 0, 0, 0])],
       ],
     );
-    assert.equal(counter(ask(peer, "b")[0]!), 2);
+    assert.equal(counter(requestRead(peer, "b")[0]!), 2);
     peer.tick();
     assert.equal(counter(peer.work()[0]!), 2, "a beat repeats it");
     echo(peer, 2n, first[0]);
-    assert.deepEqual(answers(peer), ["a@1"]);
-    assert.equal(counter(ask(peer, "c")[0]!), 3, "numbers are not used twice");
+    assert.deepEqual(readStatesOf(peer), ["a@1"]);
+    assert.equal(counter(requestRead(peer, "c")[0]!), 3, "numbers are not used twice");
   });
 
   it("confirms all reads up to the number that a quorum echoed, oldest first", () => {
     const peer = leader();
-    ask(peer, "a");
-    const [second] = ask(peer, "b");
-    const [third] = ask(peer, "c");
+    requestRead(peer, "a");
+    const [second] = requestRead(peer, "b");
+    const [third] = requestRead(peer, "c");
     echo(peer, 3n, second);
-    assert.deepEqual(answers(peer), ["a@1", "b@1"]);
+    assert.deepEqual(readStatesOf(peer), ["a@1", "b@1"]);
     echo(peer, 2n, third);
-    assert.deepEqual(answers(peer), ["a@1", "b@1", "c@1"]);
+    assert.deepEqual(readStatesOf(peer), ["a@1", "b@1", "c@1"]);
     echo(peer, 3n, third);
-    assert.equal(answers(peer).length, 3, "once each");
+    assert.equal(readStatesOf(peer).length, 3, "once each");
   });
 
-  it("never confirms a retried context with the response to a heartbeat that left before", () => {
+  it("never confirms a retried context with the response to an earlier heartbeat", () => {
     const peer = leader({ voters: [1n, 2n, 3n, 4n, 5n], hardState: { term: 0 } });
-    const [early] = ask(peer, "same");
+    const [early] = requestRead(peer, "same");
     echo(peer, 2n, early);
-    assert.deepEqual(answers(peer), [], "two of five");
+    assert.deepEqual(readStatesOf(peer), [], "two of five");
     peer.propose("newer");
     peer.work();
     for (const id of [2n, 3n]) peer.receive(MsgAppResp, id, { index: 2 });
     peer.work();
-    const [late] = ask(peer, "same");
+    const [late] = requestRead(peer, "same");
     echo(peer, 3n, early);
-    assert.deepEqual(answers(peer), ["same@1"], "the first request, at its own index");
+    assert.deepEqual(readStatesOf(peer), ["same@1"], "the first request, at its own index");
     for (const id of [4n, 5n, 2n, 3n]) echo(peer, id, early);
-    assert.deepEqual(answers(peer), ["same@1"]);
+    assert.deepEqual(readStatesOf(peer), ["same@1"]);
     echo(peer, 2n, late);
     echo(peer, 3n, late);
-    assert.deepEqual(answers(peer), ["same@1", "same@2"]);
+    assert.deepEqual(readStatesOf(peer), ["same@1", "same@2"]);
   });
 
-  it("ignores echoes that it cannot have asked for", () => {
+  it("ignores contexts that it cannot have sent", () => {
     const peer = leader();
-    ask(peer, "a");
+    requestRead(peer, "a");
     const forged = [
       new Uint8Array(0),
       Uint8Array.from([1]),
@@ -152,22 +152,22 @@ describe("raft/read index", () => {
     ];
     for (const context of [...forged, undefined]) peer.receive(MsgHeartbeatResp, 2n, { context });
     peer.work();
-    assert.deepEqual(answers(peer), []);
+    assert.deepEqual(readStatesOf(peer), []);
     peer.receive(MsgHeartbeatResp, 2n, { context: Uint8Array.from([1, 0, 0, 0, 0, 0, 0, 0]) });
     peer.work();
-    assert.deepEqual(answers(peer), ["a@1"]);
+    assert.deepEqual(readStatesOf(peer), ["a@1"]);
   });
 
-  it("keeps nothing of a read that is confirmed, and nothing of a term that is over", () => {
+  it("forgets confirmed reads, and the reads of an earlier term", () => {
     const peer = leader();
-    const [heartbeat] = ask(peer, "a");
+    const [heartbeat] = requestRead(peer, "a");
     echo(peer, 2n, heartbeat);
     peer.tick();
     assert.deepEqual(
       peer.work().map(({ context }) => context),
       [undefined, undefined],
     );
-    ask(peer, "lost with the term");
+    requestRead(peer, "lost with the term");
     const leadAgain = (): void => {
       peer.receive(MsgHeartbeat, 2n, { term: peer.term + 1 });
       peer.work();
@@ -177,20 +177,20 @@ describe("raft/read index", () => {
       peer.work();
     };
     leadAgain();
-    ask(peer, "lost before the first commit");
+    requestRead(peer, "lost before the first commit");
     leadAgain();
     peer.receive(MsgAppResp, 2n, { index: 3 });
     assert.deepEqual(
       peer.work().filter(({ type }) => type === MsgHeartbeat),
       [],
     );
-    assert.equal(counter(ask(peer, "b")[0]!), 1);
-    assert.deepEqual(answers(peer), ["a@1"]);
+    assert.equal(counter(requestRead(peer, "b")[0]!), 1);
+    assert.deepEqual(readStatesOf(peer), ["a@1"]);
   });
 
   it("makes reads wait for the leader's first commit in its term, then confirms them like any other", () => {
     const peer = newLeader({ log: [1, 1], hardState: { commit: 2 } });
-    assert.deepEqual(ask(peer, "early"), []);
+    assert.deepEqual(requestRead(peer, "early"), []);
     peer.receive(MsgReadIndex, 3n, { term: 0, entries: [newEntry({ data: bytes("forwarded") })] });
     assert.deepEqual(peer.work(), []);
     peer.tick();
@@ -202,7 +202,7 @@ describe("raft/read index", () => {
       [2n, 3n, 2n, 3n],
     );
     echo(peer, 2n, heartbeats[0]);
-    assert.deepEqual(answers(peer), ["early@3"]);
+    assert.deepEqual(readStatesOf(peer), ["early@3"]);
     peer.receive(MsgHeartbeatResp, 2n, { context: heartbeats[2]!.context });
     const [response] = peer.work().filter(({ type }) => type === MsgReadIndexResp);
     assert.deepEqual([response?.to, response?.index, response?.entries[0]?.data], [3n, 3, bytes("forwarded")]);
@@ -211,29 +211,29 @@ describe("raft/read index", () => {
   it("needs a quorum in both halves of a joint configuration", () => {
     const confState = { voters: [1n, 2n, 3n], votersOutgoing: [1n, 4n, 5n] };
     const peer = leader({ confState });
-    const [heartbeat] = ask(peer, "a");
+    const [heartbeat] = requestRead(peer, "a");
     for (const id of [2n, 3n]) echo(peer, id, heartbeat);
-    assert.deepEqual(answers(peer), []);
+    assert.deepEqual(readStatesOf(peer), []);
     echo(peer, 4n, heartbeat);
-    assert.deepEqual(answers(peer), ["a@1"]);
+    assert.deepEqual(readStatesOf(peer), ["a@1"]);
   });
 
   it("does not count learners", () => {
     const peer = leader({ voters: [1n, 2n], learners: [3n] });
-    const [heartbeat] = ask(peer, "a");
+    const [heartbeat] = requestRead(peer, "a");
     echo(peer, 3n, heartbeat);
-    assert.deepEqual(answers(peer), []);
+    assert.deepEqual(readStatesOf(peer), []);
     echo(peer, 2n, heartbeat);
-    assert.deepEqual(answers(peer), ["a@1"]);
+    assert.deepEqual(readStatesOf(peer), ["a@1"]);
   });
 
-  it("answers at once where there is one voter, a learner's request too", () => {
+  it("responds at once if there is one voter, also to a learner's request", () => {
     const net = new RaftNetwork([1n, 2n].map((id) => new RaftPeer({ id, voters: [1n], learners: [2n] })));
     net.campaign(1n);
     net.ignore(MsgHeartbeat);
     read(net, 1n, "mine");
     read(net, 2n, "the learner's");
-    assert.deepEqual([answers(net.peer(1n)), answers(net.peer(2n))], [["mine@1"], ["the learner's@1"]]);
+    assert.deepEqual([readStatesOf(net.peer(1n)), readStatesOf(net.peer(2n))], [["mine@1"], ["the learner's@1"]]);
   });
 
   it("makes a single voter wait, too, until an entry of its term is committed: its HardState may lag behind", () => {
@@ -247,33 +247,33 @@ describe("raft/read index", () => {
     assert.equal(peer.commit, 1);
     peer.node.readIndex(bytes("a"));
     peer.work();
-    assert.deepEqual(answers(peer), ["a@3"]);
+    assert.deepEqual(readStatesOf(peer), ["a@3"]);
   });
 
-  it("asks the one voter that is left when it was itself removed: that one may lead already", () => {
+  it("confirms with the remaining voter after its own removal, because that voter may be leader already", () => {
     const peer = leader({ voters: [1n, 2n] });
     peer.node.applyConfChange(newConfChangeV2({ changes: confChangesFromString("r1") }));
     assert.equal(peer.role, "StateLeader");
-    const [heartbeat] = ask(peer, "a");
-    assert.deepEqual(answers(peer), []);
+    const [heartbeat] = requestRead(peer, "a");
+    assert.deepEqual(readStatesOf(peer), []);
     echo(peer, 2n, heartbeat);
-    assert.deepEqual(answers(peer), ["a@1"]);
+    assert.deepEqual(readStatesOf(peer), ["a@1"]);
   });
 
-  it("drops a request where no leader is known, and takes it again once there is one", () => {
+  it("drops a request if no leader is known, and accepts its retry once there is one", () => {
     const net = RaftNetwork.ofSize(3);
     read(net, 2n, "nobody leads");
     assert.equal(net.peer(2n).logLines.at(-1), "INFO 2 no leader at term 0; dropping index reading msg");
     net.campaign(1n);
     read(net, 2n, "1 leads");
-    assert.deepEqual(answers(net.peer(2n)), ["1 leads@1"]);
+    assert.deepEqual(readStatesOf(net.peer(2n)), ["1 leads@1"]);
     const candidate = new RaftPeer();
     candidate.node.campaign();
     candidate.node.readIndex(bytes("a"));
     assert.ok(candidate.work().every(({ type }) => type !== MsgReadIndex));
   });
 
-  it("passes a request on, from an old leader to the new one, without a term", () => {
+  it("forwards a request from an old leader to the new one, without a term", () => {
     const net = RaftNetwork.ofSize(3);
     net.campaign(1n);
     net.cut(2n, 3n);
@@ -291,7 +291,7 @@ describe("raft/read index", () => {
     ]);
   });
 
-  it("takes answers of one entry only", () => {
+  it("accepts only requests and responses with exactly one entry", () => {
     const peer = new RaftPeer();
     peer.receive(MsgHeartbeat, 2n, { term: 1 });
     for (const count of [0, 2]) {
@@ -300,14 +300,14 @@ describe("raft/read index", () => {
     }
     peer.receive(MsgReadIndexResp, 2n, { index: 5, entries: [newEntry({ data: bytes("ok") })] });
     peer.work();
-    assert.deepEqual(answers(peer), ["ok@5"]);
+    assert.deepEqual(readStatesOf(peer), ["ok@5"]);
     for (const count of [0, 2]) {
       const entries = Array.from({ length: count }, () => newEntry());
       assert.throws(() => peer.receive(MsgReadIndex, 2n, { term: 0, entries }), { code: "InvalidMessage" });
     }
   });
 
-  it("refuses more reads than may wait, whether for a commit or for a quorum", () => {
+  it("rejects reads beyond the bound, whether they wait for a commit or for a quorum", () => {
     const waiting = newLeader({ voters: [1n, 2n] });
     const context = bytes("x");
     for (let i = 0; i < MAX_PENDING_READS; i++) waiting.node.readIndex(context);
@@ -333,21 +333,21 @@ describe("raft/lease read", () => {
     net.propose(1n, "x");
     for (const id of [1n, 2n, 4n]) {
       read(net, id, "a");
-      assert.deepEqual(answers(net.peer(id)), ["a@2"]);
+      assert.deepEqual(readStatesOf(net.peer(id)), ["a@2"]);
     }
   });
 
-  it("waits for the first commit in the term all the same", () => {
+  it("still waits for the first commit in the term", () => {
     const peer = newLeader({ ...options, log: [1], hardState: { commit: 1 } });
     peer.node.readIndex(bytes("early"));
     peer.work();
-    assert.deepEqual(answers(peer), []);
+    assert.deepEqual(readStatesOf(peer), []);
     peer.receive(MsgAppResp, 2n, { index: 2 });
     peer.work();
-    assert.deepEqual(answers(peer), ["early@2"]);
+    assert.deepEqual(readStatesOf(peer), ["early@2"]);
     peer.node.readIndex(bytes("later"));
     assert.deepEqual(peer.work(), []);
-    assert.deepEqual(answers(peer), ["early@2", "later@2"]);
+    assert.deepEqual(readStatesOf(peer), ["early@2", "later@2"]);
   });
 
   it("needs check-quorum", () => {

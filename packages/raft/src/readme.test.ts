@@ -20,7 +20,7 @@ describe("raft/readme", () => {
       .match(/^## .*$/gm)
       ?.at(-1);
     it(`shows a program that runs and prints what the page says: ${title}`, () => {
-      // Beside the compiled package, so that it finds the packages that it imports.
+      // Next to the compiled package, so that its imports resolve.
       const file = join(root, "dist", `readme-example-${i}.mjs`);
       writeFileSync(file, program);
       try {

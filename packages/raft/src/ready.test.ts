@@ -20,13 +20,13 @@ describe("raft/ready", () => {
     }
   });
 
-  it("takes no hard state, and one of nothing, for empty", () => {
+  it("treats a missing or all-zero hard state as empty", () => {
     assert.deepEqual([undefined, newHardState()].map(isEmptyHardState), [true, true]);
     for (const init of [{ term: 1 }, { vote: 1n }, { commit: 1 }])
       assert.equal(isEmptyHardState(newHardState(init)), false);
   });
 
-  it("takes no snapshot, and one at index 0, for empty", () => {
+  it("treats a missing snapshot, and one at index 0, as empty", () => {
     assert.deepEqual([undefined, newSnapshot()].map(isEmptySnapshot), [true, true]);
     assert.equal(isEmptySnapshot(newSnapshot({ metadata: newSnapshotMetadata({ index: 1 }) })), false);
   });

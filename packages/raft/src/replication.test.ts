@@ -50,7 +50,7 @@ describe("raft/replication", () => {
     }
   });
 
-  it("ignores its own acknowledgement from a term that is over", () => {
+  it("ignores its own acknowledgement from an older term", () => {
     const net = RaftNetwork.ofSize(3);
     net.campaign(1n);
     const [one, two] = [net.peer(1n), net.peer(2n)];
@@ -105,7 +105,7 @@ describe("raft/replication", () => {
     assert.equal(peer.logLines.at(-1), "INFO 1 no leader at term 1; dropping proposal");
   });
 
-  it("drops a follower's proposals when forwarding is disabled, and the leader's not", () => {
+  it("drops a follower's proposals when forwarding is disabled, but not the leader's", () => {
     const net = RaftNetwork.ofSize(3, { disableProposalForwarding: true });
     net.campaign(1n);
     assert.throws(() => net.propose(2n, "lost"), { code: "ProposalDropped" });
@@ -185,7 +185,7 @@ describe("raft/replication", () => {
     ]);
   });
 
-  it("beats as leader only", () => {
+  it("sends heartbeats only as leader", () => {
     const follower = new RaftPeer();
     follower.tick(5);
     assert.deepEqual(follower.work(), []);
@@ -199,7 +199,7 @@ describe("raft/replication", () => {
     assert.deepEqual(peer.work(), []);
     peer.tick();
     assert.equal(peer.work().length, 2);
-    // One tick into the next interval it loses the lead, and gets it back: the interval starts afresh.
+    // One tick into the next interval it loses leadership and regains it, which restarts the interval.
     peer.tick();
     peer.receive(MsgHeartbeat, 2n, { term: 2 });
     peer.node.campaign();
@@ -212,13 +212,13 @@ describe("raft/replication", () => {
     assert.equal(peer.work().length, 2);
   });
 
-  it("takes the commit index of a heartbeat, and never goes back", () => {
-    for (const [told, commit] of [
+  it("adopts the commit index of a heartbeat, but never lowers its own", () => {
+    for (const [sent, commit] of [
       [3, 3],
       [1, 2],
     ] as const) {
       const peer = new RaftPeer({ log: [1, 2, 3], hardState: { term: 3, commit: 2 } });
-      peer.receive(MsgHeartbeat, 2n, { term: 4, commit: told });
+      peer.receive(MsgHeartbeat, 2n, { term: 4, commit: sent });
       assert.equal(peer.commit, commit);
       assert.deepEqual(describeMessages(peer.work()), ["1->2 MsgHeartbeatResp Term:4 Log:0/0"]);
     }
@@ -255,7 +255,7 @@ describe("raft/replication", () => {
     assert.deepEqual(peer.work(), []);
   });
 
-  it("broadcasts a new commit index to all, and tells it to the one who acknowledges later unless he knows it", () => {
+  it("broadcasts a new commit index, and sends it once to a peer that acknowledges later", () => {
     const peer = electedLeader();
     peer.receive(MsgAppResp, 2n, { index: 1 });
     assert.deepEqual(describeMessages(peer.work()), ["1->2 MsgApp Term:1 Log:1/1 Commit:1"], "3 is being probed");

@@ -7,12 +7,12 @@ import { ProgressState } from "./tracker/progress.ts";
 
 const { MsgAppResp, MsgHeartbeatResp } = MessageType;
 
-/** A leader of (1 2) whose log starts behind a snapshot at 11/11 and then holds its own empty entry 12. */
+/** A leader of (1 2) with a snapshot at 11/11, followed by its own empty entry 12. */
 function leader(options: PeerOptions = {}): RaftPeer {
   return electedLeader({ voters: [1n, 2n], snapshot: { index: 11, term: 11 }, ...options });
 }
 
-/** The same, after 2 has said that it holds nothing, and the snapshot was sent. */
+/** The same leader, after 2 has reported an empty log and the snapshot was sent. */
 function sending(): RaftPeer {
   const peer = leader();
   peer.receive(MsgAppResp, 2n, { index: 11, reject: true, rejectHint: 0 });
@@ -57,7 +57,7 @@ describe("raft/snapshot sending", () => {
     assert.equal(peer.progress(2n).state, ProgressState.Snapshot, "it is sent again");
   });
 
-  it("probes behind the snapshot after success, once the peer has answered", () => {
+  it("probes after the snapshot's index on success, once the peer has responded", () => {
     const peer = sending();
     peer.work();
     peer.node.reportSnapshot(2n, "finish");
@@ -74,7 +74,7 @@ describe("raft/snapshot sending", () => {
     ]);
   });
 
-  it("takes a report only while a snapshot is pending", () => {
+  it("ignores a report unless a snapshot is pending", () => {
     const peer = leader();
     const before = `${peer.progress(2n)}`;
     peer.node.reportSnapshot(2n, "failure");
@@ -82,7 +82,7 @@ describe("raft/snapshot sending", () => {
     assert.equal(`${peer.progress(2n)}`, before);
   });
 
-  it("goes on replicating when an acknowledgement says that the peer has what it needs, whatever snapshot gave it", () => {
+  it("resumes replication when an acknowledgement shows that the peer has caught up, by whichever snapshot", () => {
     const peer = sending();
     peer.work();
     peer.receive(MsgAppResp, 2n, { index: 11 });
@@ -97,16 +97,16 @@ describe("raft/snapshot sending", () => {
     assert.equal(peer.work().length, 1);
   });
 
-  it("stays pending for an acknowledgement that the log cannot go on from", () => {
+  it("stays in Snapshot state if the acknowledged index is still compacted", () => {
     const peer = sending();
     peer.work();
-    // Entry 11 is compacted: the log goes on from 11 itself, not from 10.
+    // Entry 11 is compacted: appends can continue after 11, but not after 10.
     peer.receive(MsgAppResp, 2n, { index: 10 });
     assert.deepEqual([peer.progress(2n).state, peer.progress(2n).match], [ProgressState.Snapshot, 10]);
     assert.deepEqual(peer.work(), []);
   });
 
-  it("sends no snapshot to a peer that was not heard of lately", () => {
+  it("sends no snapshot to a peer that is not recently active", () => {
     const peer = leader({ checkQuorum: true });
     peer.tick(10);
     assert.equal(peer.role, "StateFollower", "nobody answered");
@@ -138,14 +138,14 @@ describe("raft/snapshot sending", () => {
     assert.equal(peer.progress(2n).state, ProgressState.Snapshot);
   });
 
-  it("brings a follower up by snapshot that was cut off while the log was compacted", () => {
+  it("sends a snapshot to a follower that was partitioned while the log was compacted", () => {
     const net = RaftNetwork.ofSize(3);
     net.campaign(1n);
     net.isolate(3n);
     for (let i = 0; i < 100; i++) net.propose(1n, `${i}`);
     net.peer(1n).compact();
     net.recover();
-    // The first append after the pause is lost on a peer that nobody knows to be alive; the heartbeat tells.
+    // The leader does not know that the peer is back until it responds to a heartbeat.
     net.tick(1n);
     net.propose(1n, "trigger a snapshot");
     net.propose(1n, "trigger a commit");

@@ -19,7 +19,7 @@ const snapshot = (index: Index, term: Term, confState: Partial<ConfState>): Snap
 const voters = [1n, 2n, 3n];
 
 describe("raft/snapshot", () => {
-  it("has a Ready synced for a snapshot, which the same Ready acknowledges", () => {
+  it("requires a sync for a snapshot, which the same Ready acknowledges", () => {
     const peer = new RaftPeer({ log: [1], hardState: { term: 2 } });
     peer.receive(MsgSnap, 2n, { snapshot: snapshot(5, 2, { voters: [1n, 2n] }) });
     const { mustSync, messages } = peer.take();
@@ -27,7 +27,7 @@ describe("raft/snapshot", () => {
     assert.deepEqual(describeMessages(messages), ["1->2 MsgAppResp Term:2 Log:0/5"]);
   });
 
-  it("takes log, commit index and voters from the leader's snapshot, and acknowledges its index", () => {
+  it("restores log, commit index and voters from the leader's snapshot, and acknowledges its index", () => {
     const peer = new RaftPeer({ voters: [1n, 2n] });
     peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshot(11, 11, { voters }) });
     assert.deepEqual([peer.lead, peer.term, peer.commit], [2n, 11, 11]);
@@ -42,7 +42,7 @@ describe("raft/snapshot", () => {
     ]);
   });
 
-  it("refuses the same snapshot a second time, and does not campaign while one is on its way to disk", () => {
+  it("ignores the same snapshot a second time, and does not campaign while one is pending", () => {
     const peer = new RaftPeer();
     peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshot(11, 11, { voters }) });
     peer.tick(25);
@@ -90,7 +90,7 @@ describe("raft/snapshot", () => {
     });
   }
 
-  it("does not take a snapshot whose configuration it is not part of", () => {
+  it("ignores a snapshot whose configuration does not include it", () => {
     const peer = new RaftPeer();
     peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshot(11, 11, { voters: [2n, 3n] }) });
     assert.equal(peer.commit, 0);

@@ -31,7 +31,7 @@ function append(index: number, commit: number, indexes: readonly number[]): Mess
 const types = (messages: readonly Message[] = []): MessageType[] => messages.map(({ type }) => type);
 
 describe("raft/split-ready", () => {
-  it("gives the log what to save, and what may be said once that is durable", () => {
+  it("puts the entries and the responses that depend on them into the append", () => {
     const { raw } = follower();
     raw.step(append(0, 0, [1, 2]));
     const parts = splitReady(raw.ready());
@@ -44,7 +44,7 @@ describe("raft/split-ready", () => {
     assert.deepEqual(types(parts.append?.responses), [T.MsgAppResp, T.MsgStorageAppendResp]);
   });
 
-  it("needs no sync for a commit index, and acknowledges entries that are under way once", () => {
+  it("needs no sync for a commit index, and acknowledges unstable entries only once", () => {
     const { raw } = follower();
     raw.step(append(0, 0, [1, 2]));
     raw.ready();
@@ -54,7 +54,7 @@ describe("raft/split-ready", () => {
     assert.deepEqual(types(parts.append?.responses), [T.MsgAppResp]);
   });
 
-  it("acknowledges them again in a new term: there the first word does not count", () => {
+  it("acknowledges unstable entries again in a new term, where the first response is stale", () => {
     const { raw } = follower();
     raw.step(append(0, 0, [1, 2]));
     raw.ready();
@@ -65,7 +65,7 @@ describe("raft/split-ready", () => {
     assert.deepEqual(types(messages), [T.MsgHeartbeatResp]);
   });
 
-  it("gives the state machine what is committed and durable here", () => {
+  it("puts the entries that are committed and durable locally into the apply part", () => {
     const member = follower();
     member.raw.step(append(0, 0, [1, 2]));
     member.settle();

@@ -44,7 +44,7 @@ function electedWith2(events: TraceEvent[], member: RawMember): void {
 }
 
 describe("raft/state-trace", () => {
-  it("tells of a start: before the configuration, at it, and the role", () => {
+  it("reports the initial state, the configuration and the role at startup", () => {
     const { events } = traced({ id: 10n, voters: [10n, 2n, 300n] });
     assert.deepEqual(events, [
       {
@@ -80,7 +80,7 @@ describe("raft/state-trace", () => {
     assert.deepEqual(events[1]?.prop, { cc: {} });
   });
 
-  it("tells of an election in the order of the model", () => {
+  it("reports an election in the order of the model", () => {
     const { member, events } = traced({ voters: [1n, 2n] });
     assert.deepEqual(names(during(events, () => member.raw.campaign())), [
       "BecomeCandidate",
@@ -155,7 +155,7 @@ describe("raft/state-trace", () => {
     assert.deepEqual([msg?.type, msg?.entries, msg?.logTerm, msg?.index], ["MsgSnap", 7, 0, 0]);
   });
 
-  it("tells of entries to be replicated one by one, and of a configuration change by its members", () => {
+  it("reports each replicated entry, and the members of a configuration change", () => {
     const { member, events } = traced({ voters: [1n, 2n] });
     electedWith2(events, member);
     member.raw.step(newMessage({ type: T.MsgAppResp, from: 2n, to: 1n, term: 1, index: 1 }));
@@ -183,7 +183,7 @@ describe("raft/state-trace", () => {
     );
   });
 
-  it("tells of every evaluation of the commit index, also one that changes nothing", () => {
+  it("reports every evaluation of the commit index, even one that changes nothing", () => {
     const { member, events } = traced({ voters: [1n, 2n, 3n] });
     member.raw.campaign();
     member.settle();
@@ -202,7 +202,7 @@ describe("raft/state-trace", () => {
     );
   });
 
-  it("shows both halves of a joint configuration, and the old one while the new one comes into force", () => {
+  it("shows both halves of a joint configuration, and the old configuration while the new one is applied", () => {
     const { member, events } = traced();
     member.raw.campaign();
     member.settle();
@@ -215,7 +215,7 @@ describe("raft/state-trace", () => {
     assert.deepEqual(events.at(-1)?.conf, [["1", "2"], ["1"]]);
   });
 
-  it("says nothing of pre-votes, transfers, proposals, reads, and storage work", () => {
+  it("does not report pre-votes, transfers, proposals, reads or storage work", () => {
     const { member, events } = traced({ voters: [1n, 2n], preVote: true, asyncStorageWrites: true });
     events.length = 0;
     member.raw.campaign();
@@ -233,7 +233,7 @@ describe("raft/state-trace", () => {
     assert.deepEqual(quiet, []);
   });
 
-  it("counts bootstrapped members in one by one", () => {
+  it("reports bootstrapped members one by one", () => {
     const { member, events } = traced({ storage: new MemoryStorage() });
     const bootstrapped = during(events, () => member.raw.bootstrap([{ id: 1n }, { id: 2n }]));
     assert.deepEqual(

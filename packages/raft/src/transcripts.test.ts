@@ -4,14 +4,17 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { handleInteraction, Interaction, parseDataDriven, rewriteDataDriven, runDataDriven } from "@quorate/testkit";
 
-/** What etcd's own transcripts lack, in their format. `npm test -- transcripts --rewrite` takes what is printed: read the diff. */
+/**
+ * Scenarios that etcd's transcripts lack, in their format. `npm test -- transcripts --rewrite` updates the expected
+ * output; review the diff.
+ */
 const FOLDER = join(import.meta.dirname, "../testdata");
 
 describe("raft/transcripts", () => {
   const names = readdirSync(FOLDER).filter((name) => name.endsWith(".txt"));
   it("has transcripts", () => assert.ok(names.length > 0));
   for (const name of names) {
-    it(`goes as written: ${name}`, () => {
+    it(`matches the transcript ${name}`, () => {
       const path = join(FOLDER, name);
       const text = readFileSync(path, "utf8");
       const env = new Interaction();

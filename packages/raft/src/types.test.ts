@@ -10,7 +10,7 @@ import {
   stateTypeName,
 } from "./types.ts";
 
-/** A slice of a leader of `term` behind (prevTerm, prevIndex), with entries of these (term, index). */
+/** A slice from the leader of `term` after (prevTerm, prevIndex), with entries of these (term, index). */
 function slice(
   term: number,
   prev: readonly [number, number],
@@ -21,7 +21,7 @@ function slice(
 }
 
 describe("raft/types", () => {
-  it("finds nothing wrong with a run of entries without gaps whose terms never fall", () => {
+  it("accepts consecutive entries whose terms never decrease", () => {
     const wellFormed = [
       slice(0, [0, 0]),
       slice(9, [0, 0], [1, 1]),

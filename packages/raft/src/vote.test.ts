@@ -105,7 +105,7 @@ describe("raft/vote", () => {
     assert.equal(peer.vote, NONE);
   });
 
-  it("starts its election timeout afresh for a vote and for a new term, not when it pre-votes or refuses", () => {
+  it("resets its election timer for a vote and for a new term, but not for a pre-vote or a rejection", () => {
     const ticksToCampaign = (type: MessageType, index: number, term: number): number => {
       const peer = new RaftPeer({ log: [1] });
       peer.tick(9);
@@ -129,7 +129,7 @@ describe("raft/vote", () => {
     assert.deepEqual(describeMessages(peer.work()), ["1->2 MsgPreVoteResp Term:5 Log:0/0 Rejected (Hint: 0)"]);
   });
 
-  it("does not answer a vote of a lower term, nor pass any other message of one to its role", () => {
+  it("ignores votes and other messages of a lower term", () => {
     const peer = new RaftPeer({ hardState: { term: 5 } });
     for (const type of [MsgVote, MsgApp, MsgHeartbeat, MsgVoteResp]) peer.receive(type, 2n, { term: 4 });
     assert.deepEqual(peer.work(), []);

@@ -6,7 +6,7 @@ import { type ApiResponse, handleRequest, MAX_BODY_BYTES, MAX_KEY_LENGTH, type S
 const TEXT = "text/plain; charset=utf-8";
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 
-/** A member that keeps pairs and remembers what it was asked, in order. `failure` makes every answer fail. */
+/** A fake member that stores pairs and records its calls. If `failure` is set, every operation rejects with it. */
 class FakeMember implements Service {
   readonly calls: string[] = [];
   readonly pairs = new Map<string, Uint8Array>();
@@ -31,14 +31,14 @@ class FakeMember implements Service {
   }
 }
 
-function ask(member: FakeMember, method: string, target: string, body = ""): Promise<ApiResponse> {
+function call(member: FakeMember, method: string, target: string, body = ""): Promise<ApiResponse> {
   return handleRequest(member, method, target, text(body));
 }
 
-/** Asserts an answer of one sentence, and that the member was never asked. */
+/** Asserts a plain-text error response, and that the member was not called. */
 async function refuses(method: string, target: string, status: number, problem: string, body = ""): Promise<void> {
   const member = new FakeMember();
-  const answer = await ask(member, method, target, body);
+  const answer = await call(member, method, target, body);
   assert.deepEqual([answer.status, answer.body], [status, `${problem}\n`]);
   assert.equal(answer.headers?.["Content-Type"], TEXT);
   assert.deepEqual(member.calls, []);
@@ -46,11 +46,11 @@ async function refuses(method: string, target: string, status: number, problem: 
 
 describe("raftexample/api", () => {
   describe("GET /key", () => {
-    it("answers the bytes of the local store", async () => {
+    it("returns the value from the local store", async () => {
       const member = new FakeMember();
       member.pairs.set("a", new Uint8Array([0, 255]));
       for (const target of ["/a", "/a?", "/a?consistent=serializable", "/a?other=1"]) {
-        assert.deepEqual(await ask(member, "GET", target), {
+        assert.deepEqual(await call(member, "GET", target), {
           status: 200,
           headers: { "Content-Type": "application/octet-stream" },
           body: new Uint8Array([0, 255]),
@@ -59,23 +59,23 @@ describe("raftexample/api", () => {
       assert.deepEqual([...new Set(member.calls)], ["lookup a"]);
     });
 
-    it("confirms a linearizable read before it looks", async () => {
+    it("confirms a linearizable read before the lookup", async () => {
       const member = new FakeMember();
       member.pairs.set("a", text("1"));
-      assert.equal((await ask(member, "GET", "/a?consistent=linearizable")).status, 200);
+      assert.equal((await call(member, "GET", "/a?consistent=linearizable")).status, 200);
       assert.deepEqual(member.calls, ["confirmRead", "lookup a"]);
     });
 
-    it("does not look when the read was not confirmed", async () => {
+    it("does no lookup if the read was not confirmed", async () => {
       const member = new FakeMember();
       member.failure = new CodedError("no quorum", { code: "TimedOut" });
-      assert.equal((await ask(member, "GET", "/a?consistent=linearizable")).status, 503);
+      assert.equal((await call(member, "GET", "/a?consistent=linearizable")).status, 503);
       assert.deepEqual(member.calls, ["confirmRead"]);
     });
 
-    it("answers 404 with a sentence for an unknown key, linearizable or not", async () => {
+    it("responds 404 with a message for an unknown key, linearizable or not", async () => {
       for (const target of ["/b%20c", "/b%20c?consistent=linearizable"]) {
-        assert.deepEqual(await ask(new FakeMember(), "GET", target), {
+        assert.deepEqual(await call(new FakeMember(), "GET", target), {
           status: 404,
           headers: { "Content-Type": TEXT },
           body: 'no value for key "b c"\n',
@@ -83,21 +83,21 @@ describe("raftexample/api", () => {
       }
     });
 
-    it("tells an empty value from no value", async () => {
+    it("distinguishes an empty value from a missing one", async () => {
       const member = new FakeMember();
       member.pairs.set("empty", new Uint8Array(0));
-      assert.deepEqual((await ask(member, "GET", "/empty")).body, new Uint8Array(0));
+      assert.deepEqual((await call(member, "GET", "/empty")).body, new Uint8Array(0));
     });
 
     it("refuses any other consistency", async () => {
-      const sentence = (got: string): string => `consistent must be "linearizable" or "serializable", not "${got}"`;
-      await refuses("GET", "/a?consistent=eventual", 400, sentence("eventual"));
-      await refuses("GET", "/a?consistent=", 400, sentence(""));
-      await refuses("GET", "/a?consistent=Linearizable", 400, sentence("Linearizable"));
+      const message = (got: string): string => `consistent must be "linearizable" or "serializable", not "${got}"`;
+      await refuses("GET", "/a?consistent=eventual", 400, message("eventual"));
+      await refuses("GET", "/a?consistent=", 400, message(""));
+      await refuses("GET", "/a?consistent=Linearizable", 400, message("Linearizable"));
     });
 
     it("answers the status as JSON", async () => {
-      assert.deepEqual(await ask(new FakeMember(), "GET", "/status"), {
+      assert.deepEqual(await call(new FakeMember(), "GET", "/status"), {
         status: 200,
         headers: { "Content-Type": "application/json" },
         body: '{"id":"1"}\n',
@@ -108,32 +108,32 @@ describe("raftexample/api", () => {
   describe("PUT /key", () => {
     it("answers 204 without a body once the write is done", async () => {
       const member = new FakeMember();
-      assert.deepEqual(await ask(member, "PUT", "/a/b%2Fc", "value"), { status: 204 });
+      assert.deepEqual(await call(member, "PUT", "/a/b%2Fc", "value"), { status: 204 });
       assert.deepEqual(member.calls, ["propose a/b/c 5"]);
     });
 
-    it("takes an empty value, and reads no meaning into a query", async () => {
+    it("accepts an empty value, and ignores the query", async () => {
       const member = new FakeMember();
-      assert.deepEqual(await ask(member, "PUT", "/a?consistent=nonsense"), { status: 204 });
+      assert.deepEqual(await call(member, "PUT", "/a?consistent=nonsense"), { status: 204 });
       assert.deepEqual(member.calls, ["propose a 0"]);
     });
 
-    it("takes keys that are names of objects", async () => {
+    it("accepts keys that are properties of Object.prototype", async () => {
       const member = new FakeMember();
-      for (const key of ["__proto__", "constructor"]) assert.equal((await ask(member, "PUT", `/${key}`)).status, 204);
-      assert.equal((await ask(member, "GET", "/toString")).status, 404);
+      for (const key of ["__proto__", "constructor"]) assert.equal((await call(member, "PUT", `/${key}`)).status, 204);
+      assert.equal((await call(member, "GET", "/toString")).status, 404);
     });
 
     it("refuses the key that GET /status hides", async () => {
       await refuses("PUT", "/status", 400, 'the key "status" is taken by GET /status');
       await refuses("PUT", "/%73tatus", 400, 'the key "status" is taken by GET /status');
-      assert.equal((await ask(new FakeMember(), "PUT", "/Status")).status, 204);
+      assert.equal((await call(new FakeMember(), "PUT", "/Status")).status, 204);
     });
   });
 
   describe("keys", () => {
-    it(`takes ${MAX_KEY_LENGTH} characters and refuses one more`, async () => {
-      assert.equal((await ask(new FakeMember(), "PUT", `/${"k".repeat(MAX_KEY_LENGTH)}`)).status, 204);
+    it(`accepts ${MAX_KEY_LENGTH} characters and rejects one more`, async () => {
+      assert.equal((await call(new FakeMember(), "PUT", `/${"k".repeat(MAX_KEY_LENGTH)}`)).status, 204);
       const problem = `the key is longer than ${MAX_KEY_LENGTH} characters`;
       await refuses("PUT", `/${"k".repeat(MAX_KEY_LENGTH + 1)}`, 400, problem);
       await refuses("GET", `/${"%6b".repeat(MAX_KEY_LENGTH + 1)}`, 400, problem);
@@ -150,7 +150,7 @@ describe("raftexample/api", () => {
       }
     });
 
-    it("refuses a target that is no path", async () => {
+    it("rejects a target that is not a path", async () => {
       for (const target of ["", "*", "http://127.0.0.1/a", "?a"]) {
         await refuses("GET", target, 400, "the request target must be a path");
       }
@@ -158,20 +158,20 @@ describe("raftexample/api", () => {
   });
 
   describe("POST /ID and DELETE /ID", () => {
-    it("adds a member with the peer URL of the body, blanks around it taken off", async () => {
+    it("adds a member with the trimmed peer URL from the body", async () => {
       const member = new FakeMember();
-      assert.deepEqual(await ask(member, "POST", "/4", " http://127.0.0.1:9024\n"), { status: 204 });
-      assert.deepEqual(await ask(member, "POST", "/0xfffffffffffffffd", "http://[::1]:1"), { status: 204 });
+      assert.deepEqual(await call(member, "POST", "/4", " http://127.0.0.1:9024\n"), { status: 204 });
+      assert.deepEqual(await call(member, "POST", "/0xfffffffffffffffd", "http://[::1]:1"), { status: 204 });
       assert.deepEqual(member.calls, ["add 4 http://127.0.0.1:9024", "add 18446744073709551613 http://[::1]:1"]);
     });
 
     it("removes a member", async () => {
       const member = new FakeMember();
-      assert.deepEqual(await ask(member, "DELETE", "/4"), { status: 204 });
+      assert.deepEqual(await call(member, "DELETE", "/4"), { status: 204 });
       assert.deepEqual(member.calls, ["remove 4"]);
     });
 
-    it("refuses what is no member id", async () => {
+    it("rejects an invalid member id", async () => {
       for (const id of ["0", "-1", "four", "1.5", "18446744073709551614", "0xffffffffffffffff", "status", " 1"]) {
         const target = `/${encodeURIComponent(id)}`;
         await refuses("POST", target, 400, `"${id}" is not a member id`, "http://127.0.0.1:9024");
@@ -179,7 +179,7 @@ describe("raftexample/api", () => {
       }
     });
 
-    it("refuses what is no peer URL", async () => {
+    it("rejects an invalid peer URL", async () => {
       for (const url of ["", "127.0.0.1:9024", "http://127.0.0.1", "http://127.0.0.1:9024/raft", "ftp://a:1"]) {
         await refuses("POST", "/4", 400, `"${url}" is not a peer URL like http://127.0.0.1:9021`, url);
       }
@@ -188,7 +188,7 @@ describe("raftexample/api", () => {
     it("answers 409 with the reason for a change that was refused", async () => {
       const member = new FakeMember();
       member.failure = new CodedError("member 4 is in the cluster already", { code: "Refused" });
-      const answer = await ask(member, "POST", "/4", "http://127.0.0.1:9024");
+      const answer = await call(member, "POST", "/4", "http://127.0.0.1:9024");
       assert.deepEqual(answer, {
         status: 409,
         headers: { "Content-Type": TEXT },
@@ -200,7 +200,7 @@ describe("raftexample/api", () => {
   it("answers 405 with what is allowed for any other method", async () => {
     for (const method of ["HEAD", "PATCH", "OPTIONS", "put", ""]) {
       const member = new FakeMember();
-      assert.deepEqual(await ask(member, method, "/a"), {
+      assert.deepEqual(await call(member, method, "/a"), {
         status: 405,
         headers: { "Content-Type": TEXT, Allow: "GET, PUT, POST, DELETE" },
         body: `method ${method} is not allowed\n`,
@@ -210,7 +210,7 @@ describe("raftexample/api", () => {
   });
 
   for (const code of ["Busy", "Dropped", "TimedOut", "Stopped"]) {
-    it(`answers 503 with a sentence and when to come back for ${code}`, async () => {
+    it(`responds 503 with a message and Retry-After for ${code}`, async () => {
       const member = new FakeMember();
       member.failure = new CodedError(`because of ${code}`, { code });
       const expected = {
@@ -218,17 +218,17 @@ describe("raftexample/api", () => {
         headers: { "Content-Type": TEXT, "Retry-After": "1" },
         body: `because of ${code}\n`,
       };
-      assert.deepEqual(await ask(member, "PUT", "/a", "1"), expected);
-      assert.deepEqual(await ask(member, "GET", "/a?consistent=linearizable"), expected);
-      assert.deepEqual(await ask(member, "POST", "/4", "http://127.0.0.1:9024"), expected);
-      assert.deepEqual(await ask(member, "DELETE", "/4"), expected);
+      assert.deepEqual(await call(member, "PUT", "/a", "1"), expected);
+      assert.deepEqual(await call(member, "GET", "/a?consistent=linearizable"), expected);
+      assert.deepEqual(await call(member, "POST", "/4", "http://127.0.0.1:9024"), expected);
+      assert.deepEqual(await call(member, "DELETE", "/4"), expected);
     });
   }
 
-  it("passes on a failure that it does not know", async () => {
+  it("rethrows an unexpected error", async () => {
     const member = new FakeMember();
     member.failure = new CodedError("a broken invariant", { code: "Surprise" });
-    await assert.rejects(ask(member, "PUT", "/a", "1"), { code: "Surprise" });
+    await assert.rejects(call(member, "PUT", "/a", "1"), { code: "Surprise" });
   });
 
   it("names its limit on bodies", () => {

@@ -133,6 +133,10 @@ function failure(error: unknown): ApiResponse {
 }
 
 /** A plain-text response of one line. */
-export function textResponse(status: number, text: string, headers: Readonly<Record<string, string>> = {}): ApiResponse {
+export function textResponse(
+  status: number,
+  text: string,
+  headers: Readonly<Record<string, string>> = {},
+): ApiResponse {
   return { status, headers: { "Content-Type": "text/plain; charset=utf-8", ...headers }, body: `${text}\n` };
 }

@@ -36,7 +36,7 @@ function dumpOf(list: readonly (readonly [string, Uint8Array])[], headroom = 0):
 }
 
 describe("raftexample/kv-codec", () => {
-  it("writes a proposal as its head comment says", () => {
+  it("encodes a proposal in the documented layout", () => {
     const origin = bytes(1, 2, 3, 4, 5, 6, 7, 8);
     const data = encodePut({ origin, sequence: 0x01020304, key: "kü", value: bytes(9) }, slab);
     assert.deepEqual(data, bytes(1, 2, 3, 4, 5, 6, 7, 8, 1, 2, 3, 4, 0, 0, 0, 3, 0x6b, 0xc3, 0xbc, 9));
@@ -91,7 +91,7 @@ describe("raftexample/kv-codec", () => {
     assert.throws(() => decodeDump(dump), { code: "Malformed", message: "a key is not UTF-8" });
   });
 
-  it("writes a dump as its head comment says, behind the headroom", () => {
+  it("encodes a dump in the documented layout, after the headroom", () => {
     const dump = dumpOf([["a", bytes(7, 8)]], 3);
     assert.deepEqual(dump, bytes(0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0x61, 0, 0, 0, 2, 7, 8));
     assert.deepEqual(dumpOf([]), bytes(0, 0, 0, 0));
@@ -128,7 +128,7 @@ describe("raftexample/kv-codec", () => {
     assert.throws(() => decodeDump(dump), { code: "Malformed", message: "a dump holds a key twice" });
   });
 
-  it("answers garbage with its own error or a value, and never with anything else", () => {
+  it("throws only KvCodecError for random bytes", () => {
     withSeed("kv-codec", ({ prng }) => {
       for (let round = 0; round < 5_000; round++) {
         const garbage = Uint8Array.from({ length: prng.below(48) }, () => (prng.chance(0.5) ? 0 : prng.below(256)));
@@ -143,7 +143,7 @@ describe("raftexample/kv-codec", () => {
     });
   });
 
-  it("refuses to hand over a dump that is shorter than announced", () => {
+  it("refuses to return a dump that is shorter than announced", () => {
     const writer = new DumpWriter({ count: 1, sizeBytes: pairSize(1, 1), headroom: 0 });
     assert.throws(() => writer.take(), /a dump is as long as its pairs say/);
   });

@@ -9,7 +9,7 @@ import type { StoreDump } from "./kv-dump.ts";
 import { type Commit, KvStore, type ProposeRequest } from "./kv-store.ts";
 
 const slab = new Slab(1_024);
-/** A store that is written to by commits alone, and a plain map that is told the same. */
+/** A store that is written only through commits, and a plain map that gets the same writes. */
 class Pair {
   readonly model = new Map<string, string>();
   readonly store: KvStore;
@@ -38,7 +38,7 @@ class Pair {
   }
 
   putRandom(prng: Prng): void {
-    // Lengths vary and keys leave ASCII, so that sizes are put to the test as well.
+    // Varying lengths and non-ASCII keys also test the size accounting.
     this.put(`${prng.chance(0.3) ? "ключ" : "key"}-${prng.below(30)}`, "v".repeat(prng.below(12)));
   }
 }
@@ -51,7 +51,7 @@ function contentOf(dump: StoreDump, headroom: number): Map<string, string> {
 const sorted = (map: ReadonlyMap<string, string>): [string, string][] => [...map].sort(([a], [b]) => (a < b ? -1 : 1));
 
 describe("raftexample/kv-dump", () => {
-  it("holds the state at its start while writes go on, with several dumps at once", () => {
+  it("contains the state at its start while writes continue, with several dumps at once", () => {
     withSeed("kv-dump", ({ prng }) => {
       for (let round = 0; round < 200; round++) {
         const pair = new Pair();
@@ -81,7 +81,7 @@ describe("raftexample/kv-dump", () => {
     });
   });
 
-  it("goes on over the former pairs when a snapshot replaces them", () => {
+  it("continues on the old pairs when a snapshot replaces them", () => {
     const pair = new Pair();
     pair.put("a", "1");
     pair.put("b", "2");

@@ -41,7 +41,7 @@ class Harness {
   }
 }
 
-/** How a promise stands by now: microtasks are over when it returns. */
+/** The state of a promise after all pending microtasks have run. */
 async function outcome(promise: Promise<void>): Promise<string> {
   const pending = new Promise<string>((done) => setImmediate(() => done("pending")));
   return Promise.race([
@@ -82,7 +82,7 @@ describe("raftexample/kv-store", () => {
     assert.deepEqual(h.store.lookup("a"), text("1"));
   });
 
-  it("applies in the order of the log and answers each write by its own number", async () => {
+  it("applies in log order, and completes each write by its sequence number", async () => {
     const h = new Harness();
     const writes = ["1", "2", "3"].map((value) => h.store.propose("a", text(value)));
     h.commitProposal(2);
@@ -92,7 +92,7 @@ describe("raftexample/kv-store", () => {
     assert.deepEqual(h.store.lookup("a"), text("1"));
   });
 
-  it("applies the writes of others without answering its own of the same number", async () => {
+  it("applies another member's write without completing its own with the same sequence number", async () => {
     const h = new Harness();
     const write = h.store.propose("mine", text("1"));
     h.commit(encodePut({ origin: FOREIGN, sequence: 1, key: "theirs", value: text("2") }, slab));
@@ -102,7 +102,7 @@ describe("raftexample/kv-store", () => {
     assert.equal(await outcome(write), "done");
   });
 
-  it("takes a replayed write of an earlier run, which has another origin, for a foreign one", async () => {
+  it("treats a replayed write of an earlier run, which has another origin, as foreign", async () => {
     const before = new Harness();
     void before.store.propose("a", text("old"));
     const replayed = (before.proposals[0] as ProposeRequest).data.slice();
@@ -150,7 +150,7 @@ describe("raftexample/kv-store", () => {
     assert.deepEqual(h.store.lookup("a"), text("1"));
   });
 
-  it("fails what waits when it stops, and what comes once the channel is closed", async () => {
+  it("fails pending writes when it stops, and new ones once the channel is closed", async () => {
     const h = new Harness();
     const waiting = h.store.propose("a", text("1"));
     h.store.stop();
@@ -160,7 +160,7 @@ describe("raftexample/kv-store", () => {
     assert.equal(h.proposals.length, 1);
   });
 
-  it(`lets ${MAX_PENDING_WRITES} writes wait, refuses one more, and has room again once one is settled`, async () => {
+  it(`allows ${MAX_PENDING_WRITES} pending writes, rejects the next, and accepts again once one completes`, async () => {
     const h = new Harness();
     const writes = Array.from({ length: MAX_PENDING_WRITES }, () => h.store.propose("a", new Uint8Array(0)));
     assert.equal(await outcome(h.store.propose("b", text("1"))), "Busy: too many writes are waiting");
@@ -175,7 +175,7 @@ describe("raftexample/kv-store", () => {
     assert.equal((await rest).filter(({ status }) => status === "rejected").length, MAX_PENDING_WRITES - 1);
   });
 
-  it("keeps no hold on the memory of an entry", () => {
+  it("does not share memory with an entry", () => {
     const h = new Harness();
     const data = encodePut({ origin: FOREIGN, sequence: 1, key: "a", value: text("1") }, slab);
     h.commit(data);
@@ -183,7 +183,7 @@ describe("raftexample/kv-store", () => {
     assert.deepEqual(h.store.lookup("a"), text("1"));
   });
 
-  it("counts its keys, and tells an empty value from none", () => {
+  it("counts its keys, and distinguishes an empty value from a missing one", () => {
     const h = new Harness();
     for (const [key, value] of [
       ["a", ""],
@@ -197,7 +197,7 @@ describe("raftexample/kv-store", () => {
     assert.equal(h.store.lookup("c"), undefined);
   });
 
-  it("refuses an entry that is no proposal: that member must stop", () => {
+  it("throws for an entry that is not a proposal", () => {
     const h = new Harness();
     assert.throws(() => h.commit(text("short")), { code: "Malformed" });
   });

@@ -40,7 +40,7 @@ describe("raftexample/node-http-api", () => {
     await new Promise((done) => server.close(done));
   });
 
-  it("takes a value over a real socket and gives it back, byte for byte", async () => {
+  it("stores a value over a real socket and returns it byte for byte", async () => {
     const body = Uint8Array.from({ length: 256 }, (_, i) => i);
     assert.equal((await request(port, "PUT", "/bytes", { body })).status, 204);
     assert.deepEqual(new Uint8Array(pairs.get("bytes") ?? []), body);
@@ -55,7 +55,7 @@ describe("raftexample/node-http-api", () => {
     assert.deepEqual(traced, ["httpapi.serveHTTP 7 /traced?q"]);
   });
 
-  it("takes a body of exactly the limit, in one piece or in many", async () => {
+  it("accepts a body of exactly the limit, whole or chunked", async () => {
     const body = new Uint8Array(MAX_BODY_BYTES);
     assert.equal((await request(port, "PUT", "/largest", { body })).status, 204);
     assert.equal(pairs.get("largest")?.length, MAX_BODY_BYTES);
@@ -95,7 +95,7 @@ describe("raftexample/node-http-api", () => {
     assert.deepEqual([status, headers.allow, body], [405, "GET, PUT, POST, DELETE", ""]);
   });
 
-  it("lives on when a client goes away in the middle of a body", async () => {
+  it("survives a client that disconnects in the middle of a body", async () => {
     const socket = connect(port, "127.0.0.1");
     await new Promise<void>((done) => socket.once("connect", () => done()));
     const closed = new Promise<void>((done) => server.once("connection", (peer) => peer.once("close", () => done())));

@@ -32,7 +32,7 @@ describe("raftexample/node-logger", () => {
     );
   });
 
-  it("keeps debug lines to itself unless asked", () => {
+  it("omits debug lines unless they are enabled", () => {
     assert.deepEqual(
       written(() => createStderrLogger("member 7", false).debug("d")),
       [],

@@ -21,7 +21,7 @@ describe("raftexample/node-member", () => {
     await waitUntil("the member leads itself", 10_000, () => member.isLeader() || undefined);
   }
 
-  it("serves, stops, and goes on from its data", async () => {
+  it("serves, stops, and restarts from its data", async () => {
     const given = await options("restarted");
     const first = await startMember(given, deps);
     await leads(first);
@@ -63,7 +63,7 @@ describe("raftexample/node-member", () => {
     assert.deepEqual(await member.ended, { kind: "stopped" });
   });
 
-  it("refuses the data of another member, and lets go of it", async () => {
+  it("rejects the data directory of another member, and releases its lock", async () => {
     const given = await options("owned");
     const owner = await startMember(given, deps);
     owner.stop();

@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { createTracePoints, type TraceRecord, WRITE_PATH_CHANNEL } from "./node-trace-channel.ts";
 
 describe("raftexample/node-trace-channel", () => {
-  it("is active while somebody listens, and tells name, member, time and fields", () => {
+  it("is active while there is a subscriber, and publishes name, member, time and fields", () => {
     const trace = createTracePoints();
     const records: TraceRecord[] = [];
     const listener = (message: unknown): void => void records.push(message as TraceRecord);

@@ -18,7 +18,7 @@ describe("raftexample/options", () => {
     for (const text of ["9121", "http://127.0.0.1:9021", "raftexample-N", "10000"]) assert.ok(USAGE.includes(text));
   });
 
-  it("reads every flag, with one dash or two, its value behind = or as the next word", () => {
+  it("reads every flag, with one dash or two, and its value after = or as the next argument", () => {
     const expected: Options = {
       id: 2n,
       cluster: THREE.split(","),
@@ -57,7 +57,7 @@ describe("raftexample/options", () => {
     assert.equal((parseOptions(["--id", "3", "--cluster", THREE]) as Options).dataDir, "raftexample-3");
   });
 
-  it("takes each limit at its edge", () => {
+  it("accepts the boundary values of each limit", () => {
     assert.equal((parseOptions(["--port", "1"]) as Options).port, 1);
     assert.equal((parseOptions(["--port", "65535"]) as Options).port, 65_535);
     assert.equal((parseOptions(["--snapshot-count", "1"]) as Options).snapshotCount, 1);
@@ -122,7 +122,7 @@ describe("raftexample/options", () => {
     }
   });
 
-  it("takes a peer URL of scheme, host and port, and nothing else", () => {
+  it("accepts a peer URL of scheme, host and port, and nothing else", () => {
     for (const url of ["http://127.0.0.1:1", "https://node-1.example:65535", "http://[::1]:9021"]) {
       assert.equal(peerUrlProblem(url), undefined);
     }

@@ -5,10 +5,10 @@ import { after, before, describe, it } from "node:test";
 import { GivenTime, ProcessCluster, type Reply, request } from "@quorate/testkit";
 
 const MEMBERS = [1, 2, 3];
-/** A request that cannot be answered is told so after 7 s; the rest is for a slow machine. */
+/** A request times out after 7 s; the rest is a margin for a slow machine. */
 const BOUND_MS = 14_000;
 
-describe("raftexample/processes, hurt", () => {
+describe("raftexample/processes, failures", () => {
   let cluster: ProcessCluster;
 
   before(async () => {
@@ -17,7 +17,7 @@ describe("raftexample/processes, hurt", () => {
 
   after(() => cluster.stop());
 
-  it("answers a read that waited in a leader paused past an election with the new value, or not at all", async () => {
+  it("serves no stale linearizable read from a leader that was paused during an election", async () => {
     const old = await cluster.leader(MEMBERS);
     const rest = MEMBERS.filter((id) => id !== old);
     await put(old, "paused", "before");
@@ -33,7 +33,7 @@ describe("raftexample/processes, hurt", () => {
     assert.equal((await get(old, "paused")).body, "after");
   });
 
-  it("hands leadership over when the leader is asked to stop", async () => {
+  it("transfers leadership when the leader gets SIGTERM", async () => {
     const old = await cluster.leader(MEMBERS);
     const rest = MEMBERS.filter((id) => id !== old);
     assert.deepEqual(await cluster.end(old, "SIGTERM"), { code: 0, signal: null });
@@ -58,7 +58,7 @@ describe("raftexample/processes, hurt", () => {
     await cluster.leader(MEMBERS);
   });
 
-  it("goes on from log and snapshot after all three were killed", async () => {
+  it("recovers from log and snapshot after all three were killed", async () => {
     const leader = await cluster.leader(MEMBERS);
     for (let n = 0; n < 120; n++) await put(leader, `durable-${n % 40}`, `${n}`);
     await cluster.settled(MEMBERS);
@@ -74,7 +74,7 @@ describe("raftexample/processes, hurt", () => {
     }
   });
 
-  it("answers 503 in bounded time in a minority, serves local reads, and goes on once there is a quorum", async () => {
+  it("responds 503 in bounded time in a minority, serves local reads, and recovers once there is a quorum", async () => {
     const alone = await cluster.leader(MEMBERS);
     const [first, second] = MEMBERS.filter((id) => id !== alone) as [number, number];
     await put(alone, "minority", "known");
@@ -101,12 +101,12 @@ describe("raftexample/processes, hurt", () => {
     cluster.startMember(first);
     await put(await cluster.leader([alone, first]), "minority", "again");
 
-    // Once more without a quorum: what waits is answered when the member is asked to stop.
+    // Lose the quorum again: pending requests must get a response when the member is stopped.
     await cluster.end(first, "SIGKILL");
     const waiting = ["PUT", "GET"].map((method) =>
       request(cluster.apiPort(alone), method, "/waiting?consistent=linearizable"),
     );
-    // Requests are handled in the order of their arrival: once a later one is answered, those two wait.
+    // Requests are handled in order of arrival, so once a later one completes, those two are pending.
     await cluster.wait("the member answers", () => cluster.status(alone));
     const [exit, ...answers] = await Promise.all([cluster.end(alone, "SIGTERM"), ...waiting]);
     assert.deepEqual(exit, { code: 0, signal: null });
@@ -123,6 +123,6 @@ describe("raftexample/processes, hurt", () => {
   }
 });
 
-function assertUnavailable({ status, headers, body }: Reply, sentence: string): void {
-  assert.deepEqual([status, body, headers["retry-after"]], [503, sentence, "1"]);
+function assertUnavailable({ status, headers, body }: Reply, message: string): void {
+  assert.deepEqual([status, body, headers["retry-after"]], [503, message, "1"]);
 }

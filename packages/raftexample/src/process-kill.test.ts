@@ -41,7 +41,7 @@ describe("raftexample/processes, killed", () => {
     await cluster.settled(MEMBERS);
     assert.deepEqual(load.problems, []);
     for (const id of MEMBERS) assert.deepEqual(await load.lostWrites(cluster.apiPort(id)), [], `read through ${id}`);
-    // The load was one: writes and reads came through between kills, and some were cut off by them.
+    // The load was effective: writes and reads succeeded between kills, and the kills interrupted some.
     assert.ok(load.acknowledged >= KILLS, `${load.acknowledged} writes were acknowledged`);
     assert.ok(load.confirmedReads > 0 && load.unanswered > 0);
     await cluster.settled(MEMBERS);

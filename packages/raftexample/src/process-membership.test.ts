@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { ProcessCluster, request, WriteLoad } from "@quorate/testkit";
 
-/** More than a leader keeps behind a snapshot, so that a member which was away needs one. */
+/** More entries than a leader keeps after compaction, so that a member that was down needs a snapshot. */
 const ENTRIES_WHILE_AWAY = 5_700;
 
 describe("raftexample/processes, joined and removed", () => {
@@ -57,7 +57,7 @@ describe("raftexample/processes, joined and removed", () => {
     assert.deepEqual(await restarted.exited, { code: 0, signal: null });
   });
 
-  it("brings a follower behind the compacted log up to date by snapshot, which survives a kill right after", async () => {
+  it("catches up a follower by snapshot, which survives a kill right afterwards", async () => {
     const leader = await cluster.leader([1, 2, 3]);
     const away = [1, 2, 3].find((id) => id !== leader) as number;
     await cluster.end(away, "SIGKILL");

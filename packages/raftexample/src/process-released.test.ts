@@ -1,4 +1,4 @@
-/** What released versions of the example stored opens in this one. */
+/** The example can open the data directories of its released versions. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -19,7 +19,7 @@ const KEYS = 25;
 
 describe("raftexample/released data", () => {
   for (const version of releasedVersions("example")) {
-    it(`opens a member of ${version}, which goes on writing`, async (t) => {
+    it(`opens the data of ${version}, and accepts new writes`, async (t) => {
       const root = tempFolder();
       const dataDir = join(unpackReleased("example", version, root), "example");
       const api = await freePort();

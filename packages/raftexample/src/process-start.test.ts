@@ -25,7 +25,7 @@ describe("raftexample/processes, started", { concurrency: 4 }, () => {
     [["--port"], "--port needs a value"],
     [["--prot", "1"], "unknown flag --prot"],
   ] as const) {
-    it(`exits 2 with a sentence and the usage for ${args.join(" ")}`, async () => {
+    it(`exits 2 with a message and the usage for ${args.join(" ")}`, async () => {
       const member = run(...args);
       assert.deepEqual(await member.exited, { code: 2, signal: null });
       assert.ok(member.output().startsWith(`raftexample: ${problem}\nusage: raftexample --id N`), member.output());
@@ -121,7 +121,7 @@ describe("raftexample/processes, started", { concurrency: 4 }, () => {
     }
   });
 
-  it("runs three members with one command, stops on Ctrl-C, and goes on from the data", async () => {
+  it("runs three members with one command, stops on Ctrl-C, and restarts from the data", async () => {
     const data = join(root, "three");
     const main = join(MEMBER_MAIN, "../../packages/cli/dist/example-main.js");
     const first = track(spawnNode([main, data], join(root, "three-1.log")));
@@ -137,7 +137,7 @@ describe("raftexample/processes, started", { concurrency: 4 }, () => {
     const [, again] = await welcomed(second);
     assert.equal(again, get);
     assert.equal(await curl(again), "hello, quorum");
-    // A closed terminal hangs up: the members must not stay behind.
+    // Closing the terminal sends SIGHUP, which must stop the members too.
     second.child.kill("SIGHUP");
     assert.deepEqual(await second.exited, { code: 0, signal: null });
   });
@@ -158,7 +158,7 @@ describe("raftexample/processes, started", { concurrency: 4 }, () => {
   }
 });
 
-/** The three command lines of the welcome. */
+/** The three curl commands in the welcome message. */
 async function welcomed(supervisor: Spawned): Promise<[string, string, string]> {
   const text = await waitUntil("the welcome is printed", 30_000, () =>
     supervisor.output().includes("Ctrl-C stops them.") ? supervisor.output() : undefined,
@@ -168,7 +168,7 @@ async function welcomed(supervisor: Spawned): Promise<[string, string, string]> 
   return lines.map((line) => line.trim()) as [string, string, string];
 }
 
-/** Runs a line as a person would. Where there is no curl, its meaning. */
+/** Runs a curl command in a shell, and returns its output. */
 async function curl(line: string): Promise<string> {
   const { stdout, error } = spawnSync("sh", ["-c", line.replace("curl ", "curl -sS ")], { encoding: "utf8" });
   assert.equal(error, undefined);

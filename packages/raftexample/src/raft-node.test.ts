@@ -1,4 +1,4 @@
-/** The example's loop, and the one of quorate/replicate that overlaps its steps: both keep the same promises. */
+/** Tests that the example's loop and the overlapping loop of quorate/replicate give the same guarantees. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { silentLogger, silentTrace } from "@quorate/base";
@@ -30,8 +30,8 @@ type Loop = (typeof LOOPS)[number];
 type Held = { readonly resolve: () => void; readonly reject: (error: Error) => void };
 
 /**
- * A raft node with everything around it in memory. What it does shows in `events`, in order; a disk operation is done at once, or
- * held until the test says how it ends.
+ * A raft node with in-memory fakes of all its dependencies. `events` records its actions in order. A disk operation
+ * completes at once or, with `isHolding`, when the test resolves or rejects it.
  */
 class Harness {
   readonly events: string[] = [];
@@ -113,7 +113,7 @@ class Harness {
       this.proposeC.receive(({ data, dropped }) => this.node.propose(data, (error) => error && dropped(error.message)));
   }
 
-  /** Runs turns until nothing moves any more but what is held. */
+  /** Runs turns until only held disk operations remain. */
   async settle(): Promise<void> {
     do {
       for (const turn of this.#turns.splice(0)) turn();
@@ -148,7 +148,7 @@ class Harness {
     return this.node.status()?.id ?? 0n;
   }
 
-  /** Follower: an append from leader 1 at term 2, behind the two entries that the cluster began with. */
+  /** Steps an append from leader 1 at term 2, after the cluster's two bootstrap entries. */
   append(entries: readonly string[], commit = 2): void {
     const index = 2;
     const list = entries.map((value, i): Entry => newEntry({ term: 2, index: index + 1 + i, data: text(value) }));
@@ -198,7 +198,7 @@ for (const loop of LOOPS)
         );
       });
 
-      it("holds a follower's answer back until what it promises is saved", async () => {
+      it("delays a follower's acknowledgement until the entries are saved", async () => {
         const h = new Harness(loop, 2n, [1n, 2n]);
         await h.happened();
         h.isHolding = true;
@@ -231,7 +231,7 @@ for (const loop of LOOPS)
         assert.deepEqual(events.slice(0, 3), ["commit a b", `addPeer 2 ${url(2n)}`, "confChange 8 done"]);
       });
 
-      it("tells read states with their contexts", async () => {
+      it("reports read states with their contexts", async () => {
         const h = new Harness(loop, 1n, [1n]);
         await h.lead();
         h.node.readIndex(text("ctx"));
@@ -240,7 +240,7 @@ for (const loop of LOOPS)
     });
 
     describe("a disk that fails", () => {
-      it("ends a follower: it answers nothing, applies nothing, and goes on with nothing", async () => {
+      it("stops a follower: it responds to nothing and applies nothing", async () => {
         const h = new Harness(loop, 2n, [1n, 2n]);
         await h.happened();
         h.isHolding = true;
@@ -255,7 +255,7 @@ for (const loop of LOOPS)
         assert.equal(h.raftNode.appliedIndex, 2);
       });
 
-      it("ends a leader: it counts nothing of its own, and sends no more", async () => {
+      it("stops a leader: it does not count its own copy, and sends nothing more", async () => {
         const h = new Harness(loop, 1n, [1n, 2n]);
         await h.lead([2n]);
         h.node.step(appResp(2n, 3));
@@ -272,7 +272,7 @@ for (const loop of LOOPS)
         assert.deepEqual(await h.happened(), []);
       });
 
-      it("ends a member whose own snapshot cannot be made or saved", async () => {
+      it("stops a member whose own snapshot cannot be created or saved", async () => {
         for (const isMade of [false, true]) {
           const h = new Harness(loop, 1n, [1n], 2);
           await h.lead();
@@ -307,7 +307,7 @@ for (const loop of LOOPS)
         h.node.step(snapshotMessage);
         assert.deepEqual(await h.happened(), ["saveSnapshot 9"]);
         assert.deepEqual(h.snapshotsSaved[0]?.data, text("theirs"));
-        // The log takes over the memory of what it saves.
+        // The log takes ownership of the memory that it saves.
         assert.notEqual(h.snapshotsSaved[0]?.data?.buffer, received.data?.buffer);
         assert.equal(h.storage.snapshot().metadata.index, 0);
         h.held[0]?.resolve();
@@ -323,7 +323,7 @@ for (const loop of LOOPS)
         assert.deepEqual([h.storage.firstIndex(), h.storage.lastIndex()], [10, 9]);
       });
 
-      it("are followed by a synced HardState also where only the commit index moved: without it they do not count", async () => {
+      it("are followed by a synced HardState even if only the commit index moved, or a restart would ignore them", async () => {
         const h = new Harness(loop, 2n, [1n, 2n]);
         h.append([]);
         await h.happened();
@@ -343,7 +343,7 @@ for (const loop of LOOPS)
         assert.equal(h.raftNode.appliedIndex, 2);
       });
 
-      it("are taken every snapshotCount entries, beside the Readys, and let go of the log before them", async () => {
+      it("are taken every snapshotCount entries while Readys continue, and release the log before them", async () => {
         const h = new Harness(loop, 1n, [1n], 4);
         let finish: (data: Uint8Array) => void = () => {};
         h.getSnapshot = () => new Promise((resolve) => (finish = resolve));
@@ -449,8 +449,8 @@ for (const loop of LOOPS)
       });
     });
 
-    describe("the end", () => {
-      it("tells proposals that wait for a leader", async () => {
+    describe("stopping", () => {
+      it("fails proposals that wait for a leader", async () => {
         const h = new Harness(loop, 1n, [1n, 2n]);
         await h.happened();
         h.propose("a");
@@ -460,7 +460,7 @@ for (const loop of LOOPS)
         assert.equal(h.raftNode.status(), undefined);
       });
 
-      it("waits for a snapshot that is being saved, and takes no Ready any more", async () => {
+      it("waits for a snapshot that is being saved, and handles no further Ready", async () => {
         const h = new Harness(loop, 1n, [1n], 2);
         let finish: (data: Uint8Array) => void = () => {};
         h.getSnapshot = () => new Promise((resolve) => (finish = resolve));
@@ -480,7 +480,7 @@ for (const loop of LOOPS)
   });
 
 describe("raftexample/raft-node: one Ready at a time", () => {
-  it("saves, then sends, then publishes, and takes no other Ready before it has advanced", async () => {
+  it("saves, then sends, then publishes, and handles no other Ready before it has advanced", async () => {
     const h = new Harness("RaftNode", 1n, [1n, 2n]);
     await h.lead([2n]);
     h.node.step(appResp(2n, 3));
@@ -525,13 +525,13 @@ describe("raftexample/raft-node: the overlapping steps of ReadyLoop", () => {
     h.propose("a");
     assert.deepEqual(await h.happened(), ["save 1 sync", "send MsgApp"]);
     h.node.step(appResp(2n, 4));
-    assert.deepEqual(await h.happened(), [], "the follower's word and the leader's own are needed");
+    assert.deepEqual(await h.happened(), [], "both acknowledgements are needed");
     h.held[0]?.resolve();
     h.isHolding = false;
     assert.deepEqual(await h.happened(), ["save 0", "send MsgApp", "commit a", "applied 4"]);
   });
 
-  it("counts followers that are faster than the leader's own disk, and applies what that has", async () => {
+  it("commits with followers that are faster than the leader's disk, and applies once that has the entry", async () => {
     const h = new Harness("ReadyLoop", 1n, [1n, 2n, 3n]);
     await h.lead([2n]);
     for (const peer of [2n, 3n]) h.node.step(appResp(peer, 4));
@@ -560,7 +560,7 @@ describe("raftexample/raft-node: the overlapping steps of ReadyLoop", () => {
     assert.ok((await h.happened()).includes("save 36 sync"));
   });
 
-  it("says nothing more, not even that it leads, once its disk has hung for three election timeouts", async () => {
+  it("stops sending, even heartbeats, once its disk has hung for three election timeouts", async () => {
     const h = new Harness("ReadyLoop", 1n, [1n, 2n]);
     await h.lead([2n]);
     const { term } = h.storage.initialState().hardState;

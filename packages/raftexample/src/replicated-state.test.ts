@@ -14,7 +14,7 @@ class Harness {
   readonly state: ReplicatedState;
   pauses = 0;
 
-  /** @param duringPause what else happens while a snapshot is made. */
+  /** @param duringPause Runs each time the snapshot yields. */
   constructor(duringPause: (h: Harness) => void = () => {}) {
     this.store = new KvStore(
       { origin: new Uint8Array(8), memberId: 1n, trace: silentTrace, now: () => 0, timeoutMs: 1 },
@@ -22,7 +22,7 @@ class Harness {
       this.commitC,
     );
     this.state = new ReplicatedState(newMembers(), this.store, async () => {
-      // As in the service: others have their turn first.
+      // Yields first, as the real member does.
       await Promise.resolve();
       this.pauses++;
       duringPause(this);
@@ -56,7 +56,7 @@ describe("raftexample/replicated-state", () => {
     assert.deepEqual([to.get("a"), to.get("ключ"), to.get("gone"), to.store.size], ["1", "", undefined, 2]);
   });
 
-  it("holds the state of the moment of the call, while members and pairs go on", async () => {
+  it("captures the state at the time of the call, while members and pairs change", async () => {
     const from = new Harness((h) => {
       h.put("key-0", "late");
       h.put("key-2999", "late");
@@ -87,7 +87,7 @@ describe("raftexample/replicated-state", () => {
     assert.deepEqual([third.get("a"), third.get("b")], ["longer than before", "2"]);
   });
 
-  it("changes nothing when the bytes are no snapshot", async () => {
+  it("changes nothing if the snapshot is malformed", async () => {
     const from = new Harness();
     from.put("a", "1");
     const data = await from.state.snapshot();

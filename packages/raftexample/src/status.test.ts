@@ -10,7 +10,7 @@ const WAL = { fsyncs: 3, bytes: 400, entries: 5, saves: 2 };
 const LARGE = (1n << 63n) + 1n;
 
 describe("raftexample/status", () => {
-  it("tells id, role, leader, term, indexes, members and every peer's progress, ids as strings", () => {
+  it("reports id, role, leader, term, indexes, members and progress, with ids as strings", () => {
     const storage = new MemoryStorage();
     const raw = new RawNode({ id: LARGE, electionTick: 10, heartbeatTick: 1, storage, maxInflightMsgs: 8 });
     raw.bootstrap([{ id: LARGE }]);

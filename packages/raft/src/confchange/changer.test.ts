@@ -14,7 +14,7 @@ import { type Change, Changer } from "./changer.ts";
 
 const LAST = 10;
 
-/** A tracker and the calls on it; each installs what it leads to. */
+/** A tracker, and a function that computes a change and installs the result. */
 function start(voters = ""): {
   readonly tracker: ProgressTracker;
   readonly change: (f: (c: Changer) => Change) => string;
@@ -107,7 +107,7 @@ describe("raft/confchange/changer", () => {
     assert.deepEqual([...tracker.progress.keys()].sort(), [1n, 3n]);
   });
 
-  it("does nothing for id 0, for an update, and for the removal of a stranger", () => {
+  it("ignores id 0, an update, and the removal of an unknown member", () => {
     const { change } = start("v1");
     assert.equal(
       change((c) => c.simple(parse("v0 u5 r9"))),
@@ -115,7 +115,7 @@ describe("raft/confchange/changer", () => {
     );
   });
 
-  it("refuses a simple change of more than one voter, and of none left before that", () => {
+  it("rejects a simple change of more than one voter, and first one that removes all voters", () => {
     const { change } = start("v1 v2 v3 l4");
     refuses(() => change((c) => c.simple(parse("v5 v6"))), "more than one voter changed without entering joint config");
     refuses(() => change((c) => c.simple(parse("r1 v4"))), "more than one voter changed without entering joint config");
@@ -126,7 +126,7 @@ describe("raft/confchange/changer", () => {
     );
   });
 
-  it("refuses to enter a joint configuration from a joint one and from nothing", () => {
+  it("refuses to enter a joint configuration from a joint or an empty one", () => {
     const { change } = start("v1");
     change((c) => c.enterJoint(false, parse("v2")));
     refuses(() => change((c) => c.enterJoint(false, parse("v3"))), "config is already joint");
@@ -152,7 +152,7 @@ describe("raft/confchange/changer", () => {
     assert.equal(`${describeConfig(tracker.config)} ${describeProgressMap(tracker.progress)}`, before);
   });
 
-  it("comes by one change at a time to where one joint step comes", () => {
+  it("reaches the same configuration by simple changes as by one joint change", () => {
     withSeed("raft/dist/confchange", ({ seed }) => {
       const runs = fc.record({
         before: fc.array(single, { maxLength: 8 }),
@@ -166,7 +166,7 @@ describe("raft/confchange/changer", () => {
           for (const each of before) {
             for (const { change } of [simple, joint]) tryChange(() => change((c) => c.simple([each])));
           }
-          // Removing the last voter is refused on the way; the joint step does without those changes.
+          // Removing the last voter is rejected, so the joint change omits those changes too.
           for (const each of changes) if (tryChange(() => simple.change((c) => c.simple([each])))) applied.push(each);
           joint.change((c) => c.enterJoint(false, applied));
           joint.change((c) => c.leaveJoint());
@@ -178,7 +178,7 @@ describe("raft/confchange/changer", () => {
     });
   });
 
-  describe("starts only from a configuration in which", () => {
+  describe("asserts the invariants of its starting configuration", () => {
     const voters = (incoming: readonly bigint[], outgoing: readonly bigint[] = []): JointConfig =>
       new JointConfig(new MajorityConfig(incoming), new MajorityConfig(outgoing));
     const broken: readonly (readonly [string, Partial<TrackerConfig>])[] = [
@@ -194,7 +194,7 @@ describe("raft/confchange/changer", () => {
       ["AutoLeave must be false when not joint", { voters: voters([1n]), autoLeave: true }],
     ];
     for (const [problem, part] of broken) {
-      it(`not: ${problem}`, () => {
+      it(`detects: ${problem}`, () => {
         const { tracker } = start("v1 v2 l3");
         tracker.install({ ...emptyConfig, ...part }, tracker.progress);
         assert.throws(

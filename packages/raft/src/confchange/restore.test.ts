@@ -16,7 +16,7 @@ function restored(confState: ConfState): ConfState {
   return tracker.confState();
 }
 
-/** Each id gets the roles of one member: incoming voter, outgoing voter, both, learner, learner next, both of these, none. */
+/** Gives each id a random role: incoming voter, outgoing voter, both, learner, in learnersNext, or none. */
 const confStates = fc
   .record({
     roles: fc.array(fc.constantFrom("in", "out", "both", "learner", "next", "out", "both", "none"), { maxLength: 12 }),
@@ -40,7 +40,7 @@ const confStates = fc
   });
 
 describe("raft/confchange/restore", () => {
-  it("comes back to every configuration that there can be", () => {
+  it("restores every valid configuration", () => {
     withSeed("raft/dist/confchange", ({ seed }) => {
       fc.assert(
         fc.property(confStates, (confState) => {
@@ -54,11 +54,11 @@ describe("raft/confchange/restore", () => {
     });
   });
 
-  it("takes nothing for nothing", () => {
+  it("restores the empty configuration", () => {
     assert.ok(equivalentConfStates(restored(newConfState()), newConfState()));
   });
 
-  it("gives every member a fresh record behind the end of the log", () => {
+  it("gives every member new progress that probes from the end of the log", () => {
     const { progress } = restoreConfState(LIMITS, 10, newConfState({ voters: [1n], learners: [2n] }));
     assert.deepEqual([...progress.values()].map(String), [
       "StateProbe match=0 next=10",
@@ -66,7 +66,7 @@ describe("raft/confchange/restore", () => {
     ]);
   });
 
-  it("refuses what no sequence of changes leads to", () => {
+  it("rejects a ConfState that no sequence of changes produces", () => {
     const impossible: readonly Partial<ConfState>[] = [
       { voters: [0n] },
       { voters: [1n, 1n] },

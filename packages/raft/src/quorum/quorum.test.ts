@@ -92,7 +92,7 @@ describe("raft/quorum", () => {
     });
   });
 
-  it("restrains nothing while it has no voters", () => {
+  it("has no effect on commits or votes while it has no voters", () => {
     const empty = new MajorityConfig();
     assert.equal(
       empty.committedIndex(() => 0),
@@ -109,7 +109,7 @@ describe("raft/quorum", () => {
     assert.equal(`${empty}`, "()");
   });
 
-  it("gives the same committed index below and above the count from which on it allocates", () => {
+  it("computes the committed index correctly below and above SMALL_CONFIG voters", () => {
     for (const n of [15, 16, 17, 31]) {
       const voters = Array.from({ length: n }, (_, i) => BigInt(i + 1));
       assert.equal(

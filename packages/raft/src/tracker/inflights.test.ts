@@ -52,7 +52,7 @@ function replay(maxMessages: number, maxBytes: number, script: readonly Step[]):
       model = [];
     } else {
       const copy = window.clone();
-      // Whatever becomes of the original is not seen in the copy.
+      // Changes to the original must not affect the copy.
       window.reset();
       window = copy;
     }
@@ -62,7 +62,7 @@ function replay(maxMessages: number, maxBytes: number, script: readonly Step[]):
 }
 
 describe("raft/tracker/inflights", () => {
-  it("does what an array does, through every sequence of calls", () => {
+  it("behaves like an array for any sequence of calls", () => {
     withSeed("raft/dist/tracker", ({ seed }) => {
       const limits = fc.record({
         maxMessages: fc.integer({ min: 1, max: 20 }),
@@ -84,7 +84,7 @@ describe("raft/tracker/inflights", () => {
     assert.throws(() => window.add(3, 0), /cannot add into a Full inflights/);
   });
 
-  it("lets the message that crosses the byte limit go, and is full then", () => {
+  it("allows the message that crosses the byte limit, and is then full", () => {
     const window = new Inflights(10, 100);
     window.add(1, 99);
     assert.equal(window.full(), false);
@@ -108,7 +108,7 @@ describe("raft/tracker/inflights", () => {
     assert.equal(window.count, 0);
   });
 
-  it("counts rightly after the ring has gone round many times", () => {
+  it("counts correctly after the ring has wrapped many times", () => {
     const window = new Inflights(4, 1000);
     for (let index = 1; index <= 1000; index++) {
       window.add(index, 10);

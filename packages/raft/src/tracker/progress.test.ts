@@ -19,7 +19,7 @@ function peer(init: Partial<ProgressInit> & { readonly state?: ProgressState } =
 }
 
 describe("raft/tracker/progress", () => {
-  it("tells everything that is worth telling, in etcd's order", () => {
+  it("prints all its flags, in etcd's order", () => {
     const progress = peer({ match: 1, next: 2, isLearner: true, recentActive: false, maxInflight: 1 });
     progress.becomeSnapshot(123);
     progress.inflights.add(123, 1);
@@ -54,7 +54,7 @@ describe("raft/tracker/progress", () => {
     }
   });
 
-  it("goes on after an acknowledgement, and after a rejection that says where", () => {
+  it("is unpaused by an acknowledgement, and by a rejection that is not stale", () => {
     const progress = peer({ next: 2 });
     progress.msgAppFlowPaused = true;
     assert.equal(progress.maybeDecrTo(1, 1), true);
@@ -64,7 +64,7 @@ describe("raft/tracker/progress", () => {
     assert.equal(progress.msgAppFlowPaused, false);
   });
 
-  it("probes from behind its match, and from behind a pending snapshot", () => {
+  it("probes from match + 1, or from the index after a pending snapshot", () => {
     const fromReplicate = peer({ match: 1, next: 5, state: ProgressState.Replicate });
     fromReplicate.becomeProbe();
     assert.deepEqual([fromReplicate.match, fromReplicate.next], [1, 2]);
@@ -79,7 +79,7 @@ describe("raft/tracker/progress", () => {
     assert.equal(failed.next, 2);
   });
 
-  it("replicates from behind its match", () => {
+  it("replicates from match + 1", () => {
     const progress = peer({ match: 1, next: 5 });
     progress.becomeReplicate();
     assert.deepEqual([progress.state, progress.match, progress.next], [ProgressState.Replicate, 1, 2]);
@@ -104,21 +104,21 @@ describe("raft/tracker/progress", () => {
 
   it("moves match and next only forward", () => {
     const table = [
-      { index: 2, match: 3, next: 5, told: false },
-      { index: 3, match: 3, next: 5, told: false },
-      { index: 4, match: 4, next: 5, told: true },
-      { index: 5, match: 5, next: 6, told: true },
+      { index: 2, match: 3, next: 5, updated: false },
+      { index: 3, match: 3, next: 5, updated: false },
+      { index: 4, match: 4, next: 5, updated: true },
+      { index: 5, match: 5, next: 6, updated: true },
     ];
-    for (const { index, match, next, told } of table) {
+    for (const { index, match, next, updated } of table) {
       const progress = peer({ match: 3, next: 5 });
-      assert.deepEqual([progress.maybeUpdate(index), progress.match, progress.next], [told, match, next]);
+      assert.deepEqual([progress.maybeUpdate(index), progress.match, progress.next], [updated, match, next]);
     }
   });
 
-  it("takes a rejection only if it is news", () => {
+  it("ignores a stale rejection", () => {
     const { Replicate, Probe } = ProgressState;
     const table: readonly (readonly [ProgressState, number, number, number, number, boolean, number])[] = [
-      // state, match, next, rejected, hint, news, next after
+      // state, match, next, rejected, hint, accepted, next after
       [Replicate, 5, 10, 5, 5, false, 10],
       [Replicate, 5, 10, 4, 4, false, 10],
       [Replicate, 5, 10, 9, 9, true, 6],
@@ -131,10 +131,10 @@ describe("raft/tracker/progress", () => {
       [Probe, 0, 10, 9, 0, true, 1],
       [Probe, 4, 10, 9, 1, true, 5],
     ];
-    for (const [state, match, next, rejected, hint, news, after] of table) {
+    for (const [state, match, next, rejected, hint, accepted, after] of table) {
       const progress = peer({ state, match, next });
       const where = `${progress} rejected ${rejected} hint ${hint}`;
-      assert.equal(progress.maybeDecrTo(rejected, hint), news, where);
+      assert.equal(progress.maybeDecrTo(rejected, hint), accepted, where);
       assert.deepEqual([progress.match, progress.next], [match, after], where);
     }
   });
@@ -147,7 +147,7 @@ describe("raft/tracker/progress", () => {
     assert.deepEqual([progress.next, progress.isPaused()], [6, true]);
     progress.inflights.freeLE(4);
     progress.sentEntries(0, 0);
-    assert.deepEqual([progress.next, progress.isPaused()], [6, false], "an empty append takes no room");
+    assert.deepEqual([progress.next, progress.isPaused()], [6, false], "an empty append uses no slot");
   });
 
   it("sends one append with entries at a time while it probes, and any number of empty ones", () => {
@@ -160,7 +160,7 @@ describe("raft/tracker/progress", () => {
     assert.throws(() => progress.sentEntries(1, 1), InvariantViolation);
   });
 
-  it("tells a commit index again only where it can still move the peer's", () => {
+  it("resends a commit index only if it can advance the peer's", () => {
     const progress = peer({ match: 5, next: 6, state: ProgressState.Replicate });
     assert.equal(progress.canBumpCommit(5), true);
     progress.sentCommit = 5;

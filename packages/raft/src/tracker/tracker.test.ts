@@ -7,14 +7,14 @@ import { describeConfig, ProgressTracker } from "./tracker.ts";
 
 function tracker(confState: Parameters<typeof newConfState>[0]): ProgressTracker {
   const limits = { maxInflight: 8, maxInflightBytes: 100 };
-  const made = new ProgressTracker(limits);
+  const subject = new ProgressTracker(limits);
   const { config, progress } = restoreConfState(limits, 5, newConfState(confState));
-  made.install(config, progress);
-  return made;
+  subject.install(config, progress);
+  return subject;
 }
 
 describe("raft/tracker", () => {
-  it("prints only the parts of a configuration that there are, ids in hex", () => {
+  it("prints only the non-empty parts of a configuration, with ids in hex", () => {
     assert.equal(describeConfig(new ProgressTracker({ maxInflight: 1, maxInflightBytes: 0 }).config), "voters=()");
     const joint = tracker({
       voters: [1n, 16n],
@@ -27,11 +27,11 @@ describe("raft/tracker", () => {
   });
 
   it("lists voters, learners and peers in ascending order", () => {
-    const made = tracker({ voters: [20n, 3n, 100n], learners: [2n ** 63n, 4n] });
-    assert.deepEqual(made.voterNodes(), [3n, 20n, 100n]);
-    assert.deepEqual(made.learnerNodes(), [4n, 2n ** 63n]);
+    const subject = tracker({ voters: [20n, 3n, 100n], learners: [2n ** 63n, 4n] });
+    assert.deepEqual(subject.voterNodes(), [3n, 20n, 100n]);
+    assert.deepEqual(subject.learnerNodes(), [4n, 2n ** 63n]);
     assert.deepEqual(
-      made.peers.map(({ id }) => id),
+      subject.peers.map(({ id }) => id),
       [3n, 4n, 20n, 100n, 2n ** 63n],
     );
   });
@@ -43,37 +43,37 @@ describe("raft/tracker", () => {
   });
 
   it("counts the first vote of each tracked voter and none of a learner", () => {
-    const made = tracker({ voters: [1n, 2n, 3n], learners: [4n] });
-    made.recordVote(1n, true);
-    made.recordVote(1n, false);
-    made.recordVote(4n, true);
-    made.recordVote(9n, true);
-    assert.deepEqual(made.tallyVotes(), { granted: 1, rejected: 0, result: VoteResult.VotePending });
-    made.recordVote(2n, false);
-    made.recordVote(3n, false);
-    assert.deepEqual(made.tallyVotes(), { granted: 1, rejected: 2, result: VoteResult.VoteLost });
-    made.resetVotes();
-    assert.deepEqual(made.tallyVotes(), { granted: 0, rejected: 0, result: VoteResult.VotePending });
+    const subject = tracker({ voters: [1n, 2n, 3n], learners: [4n] });
+    subject.recordVote(1n, true);
+    subject.recordVote(1n, false);
+    subject.recordVote(4n, true);
+    subject.recordVote(9n, true);
+    assert.deepEqual(subject.tallyVotes(), { granted: 1, rejected: 0, result: VoteResult.VotePending });
+    subject.recordVote(2n, false);
+    subject.recordVote(3n, false);
+    assert.deepEqual(subject.tallyVotes(), { granted: 1, rejected: 2, result: VoteResult.VoteLost });
+    subject.resetVotes();
+    assert.deepEqual(subject.tallyVotes(), { granted: 0, rejected: 0, result: VoteResult.VotePending });
   });
 
   it("finds a quorum active by its voters alone", () => {
-    const made = tracker({ voters: [1n, 2n, 3n], learners: [4n, 5n] });
-    for (const peer of made.peers) peer.recentActive = peer.isLearner || peer.id === 1n;
-    assert.equal(made.quorumActive(), false);
-    for (const peer of made.peers) if (peer.id === 3n) peer.recentActive = true;
-    assert.equal(made.quorumActive(), true);
+    const subject = tracker({ voters: [1n, 2n, 3n], learners: [4n, 5n] });
+    for (const peer of subject.peers) peer.recentActive = peer.isLearner || peer.id === 1n;
+    assert.equal(subject.quorumActive(), false);
+    for (const peer of subject.peers) if (peer.id === 3n) peer.recentActive = true;
+    assert.equal(subject.quorumActive(), true);
   });
 
-  it("starts every record afresh for a new term, and keeps who is a learner", () => {
-    const made = tracker({ voters: [1n, 2n], learners: [3n] });
-    for (const peer of made.peers) peer.becomeSnapshot(77);
-    made.resetProgress(2n, 9);
-    assert.deepEqual(made.peers.map(String), [
+  it("resets all progress for a new term, and keeps the learner flags", () => {
+    const subject = tracker({ voters: [1n, 2n], learners: [3n] });
+    for (const peer of subject.peers) peer.becomeSnapshot(77);
+    subject.resetProgress(2n, 9);
+    assert.deepEqual(subject.peers.map(String), [
       "StateProbe match=0 next=10 inactive",
       "StateProbe match=9 next=10 inactive",
       "StateProbe match=0 next=10 learner inactive",
     ]);
-    assert.equal(made.committed(), 0);
+    assert.equal(subject.committed(), 0);
   });
 
   it("gives its configuration as it was restored", () => {

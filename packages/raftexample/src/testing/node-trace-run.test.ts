@@ -45,7 +45,7 @@ describe("raftexample/node-trace-run", () => {
       if (seen.term !== undefined) assert.equal(seen.term, term, `term of step ${seen.step.number}`);
       if (seen.index !== undefined) assert.equal(seen.index, index, `index of step ${seen.step.number}`);
     }
-    // From the append on the entry has its place; the points that carry messages and entries tell it.
+    // The entry has an index from the append on, and the trace points for messages and entries report it.
     for (const number of [12, 13, 16, 17, 18, 19, 20, 21, 22, 23, 28]) {
       assert.deepEqual([at(number).term, at(number).index], [term, index], `step ${number}`);
     }
