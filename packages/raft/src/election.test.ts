@@ -130,7 +130,7 @@ describe("raft/election", () => {
   });
 
   it("draws timeouts so that the chance to campaign grows evenly between one and two election timeouts", () => {
-    // Every value that the generator can draw, once: after n of the 10 extra ticks, n + 1 of 10 members have campaigned.
+    // One member per possible draw: after n of the 10 extra ticks, n + 1 of the 10 members have campaigned.
     const peers = Array.from({ length: 10 }, (_, draw) => new RaftPeer({ random: { below: () => draw } }));
     const campaigned = (): number => peers.filter(({ role }) => role === "StateCandidate").length;
     for (const peer of peers) peer.tick(9);
