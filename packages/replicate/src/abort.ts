@@ -1,14 +1,14 @@
-/** Waiting that an AbortSignal ends. */
+/** Makes a wait abortable. */
 
-/** `work`, or a rejection with what `abandon` gives, as soon as `signal` is aborted. What was begun goes on by itself. */
+/** Settles like `work`, or rejects with `toError(reason)` once `signal` is aborted. The work is not cancelled. */
 export function unlessAborted<T>(
   work: Promise<T>,
   signal: AbortSignal | undefined,
-  abandon: (reason: unknown) => Error,
+  toError: (reason: unknown) => Error,
 ): Promise<T> {
   if (signal === undefined) return work;
   return new Promise((resolve, reject) => {
-    const aborted = (): void => reject(abandon(signal.reason));
+    const aborted = (): void => reject(toError(signal.reason));
     const settle = (done: () => void): void => {
       signal.removeEventListener("abort", aborted);
       done();

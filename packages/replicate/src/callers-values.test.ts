@@ -1,10 +1,10 @@
-/** What a replica does with its caller's buffers and signals, and what it hands back (issue 41). */
+/** How a replica treats its caller's buffers and signals, and the types that it returns. */
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { describe, it } from "node:test";
 import { jsonCodec, memoryNetwork, memoryStorage, startReplica } from "./library.ts";
 
-/** As the DOM's `new Response(bytes)` demands. */
+/** Takes the type that the DOM's `new Response(bytes)` requires. */
 function sizeOfBody(body: ArrayBufferView<ArrayBuffer>): number {
   return body.byteLength;
 }

@@ -56,14 +56,14 @@ describe("replicate/changes", () => {
     assert.equal(await outcome(first), "waits");
   });
 
-  it("tells why a change was refused", async () => {
+  it("reports why a change was refused", async () => {
     const h = new Harness();
     const change = h.changes.remove(9n);
     h.changes.applied(h.proposed[0]?.id as bigint, "member 9 is not in the cluster");
     assert.equal(await outcome(change), "Refused: member 9 is not in the cluster");
   });
 
-  it("proposes again, under the same id, what was not heard of", async () => {
+  it("retries a pending change under the same id", async () => {
     const h = new Harness();
     const change = h.changes.add(4n, "http://a:1");
     h.nowMs = RETRY_MS - 1;
@@ -78,7 +78,7 @@ describe("replicate/changes", () => {
     }
     const id = h.proposed[0]?.id as bigint;
     h.changes.applied(id, undefined);
-    // The copies come out of the log as well: they are refused by the state, and nobody waits.
+    // The duplicates are committed too: they are rejected, and have no waiter.
     h.changes.applied(id, "member 4 is in the cluster already");
     h.changes.applied(id, "member 4 is in the cluster already");
     assert.equal(await outcome(change), "done");
@@ -87,7 +87,7 @@ describe("replicate/changes", () => {
     assert.equal(h.proposed.length, 4);
   });
 
-  it("gives up at the deadline, not a moment earlier", async () => {
+  it("times out exactly at the deadline", async () => {
     const h = new Harness();
     const change = h.changes.remove(2n);
     h.nowMs = TIMEOUT_MS - 0.001;
@@ -99,7 +99,7 @@ describe("replicate/changes", () => {
     h.changes.applied(h.proposed[0]?.id as bigint, undefined);
   });
 
-  it("fails what waits when it stops", async () => {
+  it("fails pending changes when it stops", async () => {
     const h = new Harness();
     const change = h.changes.remove(2n);
     h.changes.stop();
@@ -121,7 +121,7 @@ describe("replicate/changes", () => {
     await settled;
   });
 
-  it("never uses the id 0, which bootstrap entries carry, nor one twice, also where ids wrap around", () => {
+  it("never uses the id 0, which bootstrap entries carry, nor an id twice, even when ids wrap around", () => {
     for (const byte of [0, 0xff]) {
       const h = new Harness(new Uint8Array(8).fill(byte));
       for (let i = 0; i < 10; i++) void h.changes.remove(1n).catch(() => undefined);

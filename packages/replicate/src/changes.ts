@@ -6,11 +6,9 @@ import { CodedError } from "@quorate/base";
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
 import type { ConfChangeAny } from "@quorate/raft";
 
-/** Changes that may wait at once. */
 const MAX_PENDING_CHANGES = 64;
 const RETRY_MS = 500;
 
-/** Why a change was not made. */
 export class ChangeError extends CodedError<{ readonly code: "Refused" | "Busy" | "TimedOut" | "Stopped" }> {
   override readonly name = "ChangeError";
 }
@@ -19,7 +17,7 @@ type Waiter = {
   readonly change: ConfChange;
   readonly resolve: () => void;
   readonly reject: (error: ChangeError) => void;
-  readonly askedAt: number;
+  readonly requestedAt: number;
   proposedAt: number | undefined;
 };
 
@@ -32,11 +30,11 @@ export type Admission =
 export type ChangesOptions = {
   readonly now: () => number;
   readonly timeoutMs: number;
-  /** 8 random bytes of this process: change ids are unique across members and restarts. */
+  /** 8 random bytes per process, which make change ids unique across members and restarts. */
   readonly origin: Uint8Array;
   readonly propose: (change: ConfChangeAny) => void;
-  /** Asked before each attempt. */
-  readonly admit?: (change: ConfChange, askedAt: number) => Admission;
+  /** Called before each attempt. */
+  readonly admit?: (change: ConfChange, requestedAt: number) => Admission;
 };
 
 export class Changes {
@@ -49,17 +47,17 @@ export class Changes {
     this.#nextId = new DataView(options.origin.buffer, options.origin.byteOffset, 8).getBigUint64(0) | 1n;
   }
 
-  /** Settles once the member is part of the configuration here. */
+  /** Resolves once the addition is applied on this member. */
   add(id: bigint, url: string): Promise<void> {
     return this.#propose(ConfChangeType.ConfChangeAddNode, id, new TextEncoder().encode(url));
   }
 
-  /** Settles once the member is no longer part of the configuration here. */
+  /** Resolves once the removal is applied on this member. */
   remove(id: bigint): Promise<void> {
     return this.#propose(ConfChangeType.ConfChangeRemoveNode, id, undefined);
   }
 
-  /** A change came out of the log. */
+  /** Settles a change that was committed; `problem` says why it had no effect. */
   applied(id: bigint, problem: string | undefined): void {
     const waiter = this.#waiting.get(id);
     if (waiter === undefined) return;
@@ -68,11 +66,11 @@ export class Changes {
     else waiter.reject(new ChangeError(problem, { code: "Refused" }));
   }
 
-  /** Proposes again what was not heard of, and gives up on what is overdue. Called a few times a second. */
+  /** Retries pending changes and fails those that have timed out. Called at each tick. */
   expire(): void {
     const now = this.#options.now();
     for (const [id, waiter] of this.#waiting) {
-      if (waiter.askedAt + this.#options.timeoutMs <= now) {
+      if (waiter.requestedAt + this.#options.timeoutMs <= now) {
         this.#waiting.delete(id);
         waiter.reject(new ChangeError("not applied in time; it may still take effect", { code: "TimedOut" }));
       } else if (waiter.proposedAt === undefined || now - waiter.proposedAt >= RETRY_MS) {
@@ -95,7 +93,7 @@ export class Changes {
     this.#nextId = BigInt.asUintN(64, this.#nextId + 2n);
     const change = newConfChange({ id, type, nodeId, context });
     return new Promise((resolve, reject) => {
-      const waiter = { change, resolve, reject, askedAt: this.#options.now(), proposedAt: undefined };
+      const waiter = { change, resolve, reject, requestedAt: this.#options.now(), proposedAt: undefined };
       this.#waiting.set(id, waiter);
       this.#attempt(waiter);
     });
@@ -103,8 +101,8 @@ export class Changes {
 
   #attempt(waiter: Waiter): void {
     const { admit, propose, now } = this.#options;
-    const { change, askedAt } = waiter;
-    const admission = admit?.(change, askedAt) ?? { kind: "propose", change };
+    const { change, requestedAt } = waiter;
+    const admission = admit?.(change, requestedAt) ?? { kind: "propose", change };
     if (admission.kind === "propose") {
       waiter.proposedAt = now();
       propose({ kind: "v1", change: admission.change });

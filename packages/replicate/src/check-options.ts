@@ -4,7 +4,7 @@ import type { Conditions } from "./command-codec.ts";
 import { ReplicaError } from "./errors.ts";
 import type { CallOptions, ProposeOptions, ReplicaOptions } from "./replica.ts";
 
-/** The same as etcd's largest request. An entry is sent and saved whole, and others wait behind it. */
+/** The size of etcd's largest request. An entry is sent and saved whole, and delays those after it. */
 export const MAX_COMMAND_BYTES: number = 1.5 * 1024 * 1024;
 const MAX_ID_LENGTH = 256;
 /** Also the longest delay of a timer. */

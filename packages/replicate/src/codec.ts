@@ -1,4 +1,4 @@
-/** How typed commands and results become bytes. */
+/** Converts typed commands and results to and from bytes. */
 import { ReplicaError } from "./errors.ts";
 import { fromJson, toJson } from "./json.ts";
 

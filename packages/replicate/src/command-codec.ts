@@ -1,7 +1,7 @@
 /**
  * A command as the log stores it. All numbers are big endian.
  *
- *   | origin u64 | sequence u64 | distance to the oldest that waits, u32 | [conditions] | command |
+ *   | origin u64 | sequence u64 | sequence minus the oldest pending one, u32 | [conditions] | command |
  *   conditions, if the top bit of the sequence is set: | version u32 | length u16 | id, UTF-8 |
  */
 import type { Slab } from "@quorate/base";
@@ -11,7 +11,7 @@ const HEAD_BYTES = 20;
 const CONDITIONS_BYTES = 6;
 const HAS_CONDITIONS = 2 ** 31;
 
-/** What the caller asked for: the id under which the command is applied once, or "", and the least version, or 0. */
+/** The caller's options: the idempotency id, or "", and the minimum version of the state machine, or 0. */
 export type Conditions = { readonly id: string; readonly version: number };
 
 export type LoggedCommand = {
@@ -23,7 +23,7 @@ export type LoggedCommand = {
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** In memory taken from `slab`. */
+/** The result is allocated from `slab`. */
 export function encodeCommand({ id, conditions, command }: LoggedCommand, slab: Slab): Uint8Array {
   const { origin, sequence, oldest } = id;
   const name = conditions && encoder.encode(conditions.id);
@@ -43,7 +43,7 @@ export function encodeCommand({ id, conditions, command }: LoggedCommand, slab: 
   return data;
 }
 
-/** The command shares the memory of `data`. Throws RangeError for bytes that are none. */
+/** The command shares the memory of `data`. Throws RangeError if `data` is too short. */
 export function decodeCommand(data: Uint8Array): LoggedCommand {
   const view = new DataView(data.buffer, data.byteOffset, data.byteLength);
   const high = view.getUint32(8);

@@ -1,7 +1,7 @@
 /**
  * The ids that callers gave to the most recent commands, with their results. Every replica keeps the same ids, and they
- * are part of each snapshot, so a retry is recognized anywhere. Results are kept as far as they can be serialized and
- * fit a budget.
+ * are part of each snapshot, so a retry is recognized anywhere. Results are kept if they can be serialized and fit a
+ * budget.
  */
 import { base64Decode, base64Encode, messageOf } from "@quorate/base";
 import { type Codec, isJsonData } from "./codec.ts";
@@ -26,10 +26,10 @@ export type StoredId = readonly [id: string, outcome: string];
 export class CommandIds<Result> {
   readonly #codec: ResultCodec<Result>;
   readonly #outcomes = new Map<string, string>();
-  /** A ring: the id that was added as number n is at n % MAX_COMMAND_IDS. */
+  /** A ring buffer: the nth id that was added is at n % MAX_COMMAND_IDS. */
   readonly #order: string[] = [];
   #added = 0;
-  /** The ids before this number have no results any more. */
+  /** The results of the ids before this position have been dropped. */
   #firstWithResult = 0;
   #resultsLength = 0;
 

@@ -1,25 +1,25 @@
-/** What a program that replicates a state machine must expect, as one error class with a closed set of codes. */
+/** The errors of a replica: one class with a closed set of codes. */
 import { CodedError } from "@quorate/base";
 
 export type ReplicaErrorCode =
   /**
-   * The command, or the change of members, may still take effect, or has: look at the state before you repeat it. The
-   * only code that means so.
+   * The command or membership change may have taken effect, or still may: check the state before you repeat it. No
+   * other code means this.
    */
   | "OutcomeUnknown"
-  /** Too many commands, reads or changes wait in this replica. */
+  /** Too many commands, reads or changes are pending on this replica. */
   | "Busy"
-  /** There was no answer in time: no leader, or no quorum. */
+  /** The call timed out: there is no leader or no quorum. */
   | "TimedOut"
   /** The signal was aborted. */
   | "Aborted"
-  /** The members do not allow this change: the message says why. */
+  /** The change or command is not allowed with the current members; the message says why. */
   | "Refused"
   /** This replica has ended, or is about to. */
   | "Stopped"
-  /** An option or an argument that cannot be meant. */
+  /** An option or argument is invalid. */
   | "BadOption"
-  /** The transport cannot take messages at the replica's URL. */
+  /** The transport cannot listen on its address. */
   | "ListenFailed"
   /** The storage holds the data of another replica, or of another cluster. */
   | "Foreign"

@@ -1,4 +1,4 @@
-/** Public surface of replicate inside this workspace. What programs get as `quorate/replicate` is in library.ts. */
+/** What other packages of the workspace import. The published API, `quorate/replicate`, is library.ts. */
 export { addressOf } from "./check-options.ts";
 export {
   fileStorage,

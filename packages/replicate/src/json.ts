@@ -1,4 +1,4 @@
-/** JSON as UTF-8 bytes, the encoding of everything that replicas store and exchange beside commands and states. */
+/** JSON as UTF-8 bytes: the encoding of the metadata that replicas store and exchange. */
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

@@ -1,4 +1,4 @@
-/** Who waits for a member to take over, and asks raft again while it does not: a request, or the answer to it, may be lost. */
+/** The pending leadership transfers. Each is retried until it succeeds or times out, because messages may be lost. */
 import { NONE, type NodeId } from "@quorate/raft";
 import { ReplicaError } from "./errors.ts";
 
@@ -7,12 +7,12 @@ type Transfer = {
   readonly resolve: () => void;
   readonly reject: (error: ReplicaError) => void;
   readonly deadline: number;
-  askedAt: number;
+  requestedAt: number;
 };
 
 export type LeaderTransfersOptions = {
   readonly now: () => number;
-  /** Raft gives a transfer up after an election timeout. */
+  /** Raft aborts a transfer after an election timeout. */
   readonly retryMs: number;
   readonly transfer: (to: NodeId) => void;
 };
@@ -26,29 +26,29 @@ export class LeaderTransfers {
     this.#options = options;
   }
 
-  /** Settles once `to` is known to lead. */
+  /** Resolves once `to` is known to be the leader. */
   to(to: NodeId, withinMs: number): Promise<void> {
     if (this.#leader === to) return Promise.resolve();
     const now = this.#options.now();
     return new Promise((resolve, reject) => {
-      this.#waiting.add({ to, resolve, reject, deadline: now + withinMs, askedAt: now });
+      this.#waiting.add({ to, resolve, reject, deadline: now + withinMs, requestedAt: now });
       this.#options.transfer(to);
     });
   }
 
-  leads(id: NodeId): void {
+  leaderChanged(id: NodeId): void {
     this.#leader = id;
     for (const transfer of this.#waiting) if (transfer.to === id) this.#end(transfer)?.resolve();
   }
 
-  /** Called a few times a second. */
+  /** Retries pending transfers and fails those that have timed out. Called at each tick. */
   expire(): void {
     const now = this.#options.now();
     for (const transfer of this.#waiting) {
       if (transfer.deadline <= now) {
         this.#end(transfer).reject(new ReplicaError("TimedOut", `replica ${transfer.to} did not take over in time`));
-      } else if (now - transfer.askedAt >= this.#options.retryMs) {
-        transfer.askedAt = now;
+      } else if (now - transfer.requestedAt >= this.#options.retryMs) {
+        transfer.requestedAt = now;
         this.#options.transfer(transfer.to);
       }
     }

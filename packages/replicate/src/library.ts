@@ -1,7 +1,4 @@
-/**
- * What a program gets from `import ... from "quorate/replicate"`. Start at replica.ts; what can be replaced is in
- * ports.ts.
- */
+/** The API of `quorate/replicate`. Start reading at replica.ts; ports.ts has the storage and transport interfaces. */
 export { type Codec, jsonCodec } from "./codec.ts";
 export { Rejection, ReplicaError, type ReplicaErrorCode } from "./errors.ts";
 export { type MemoryNetwork, memoryNetwork, memoryStorage } from "./memory.ts";

@@ -7,16 +7,16 @@ const TIMEOUT_MS = 7_000;
 
 class Harness {
   nowMs = 500;
-  /** Contexts that raft was asked for, in order. */
-  readonly asked: number[] = [];
+  /** The contexts of the ReadIndex requests, in order. */
+  readonly requested: number[] = [];
   readonly reads: LinearizableReads = new LinearizableReads({
     now: () => this.nowMs,
     timeoutMs: TIMEOUT_MS,
-    readIndex: (context) => void this.asked.push(context),
+    readIndex: (context) => void this.requested.push(context),
   });
   readonly outcomes: string[] = [];
 
-  /** Starts a read whose outcome shows under its number. */
+  /** Starts a read; returns its position in `outcomes`. */
   read(): number {
     const number = this.outcomes.push("waits") - 1;
     this.reads.confirm().then(
@@ -44,7 +44,7 @@ describe("replicate/linearizable-reads", () => {
   it("serves a read once raft confirmed it and the store has applied that far", async () => {
     const h = new Harness();
     h.read();
-    assert.deepEqual(h.asked, [1]);
+    assert.deepEqual(h.requested, [1]);
     h.reads.confirmed(1, 10);
     assert.deepEqual(await h.now(), ["waits"]);
     h.reads.applied(9);
@@ -53,7 +53,7 @@ describe("replicate/linearizable-reads", () => {
     assert.deepEqual(await h.now(), ["done"]);
   });
 
-  it("serves it at once where the store is ahead already", async () => {
+  it("serves it at once if the store is already ahead", async () => {
     const h = new Harness();
     h.reads.applied(11);
     h.read();
@@ -61,21 +61,21 @@ describe("replicate/linearizable-reads", () => {
     assert.deepEqual(await h.now(), ["done"]);
   });
 
-  it("makes all that arrive during a round wait for the next, which they share", async () => {
+  it("batches the reads that arrive during a round into the next round", async () => {
     const h = new Harness();
     h.read();
     h.read();
     h.read();
-    assert.deepEqual(h.asked, [1]);
+    assert.deepEqual(h.requested, [1]);
     h.reads.applied(20);
     h.reads.confirmed(1, 20);
     assert.deepEqual(await h.now(), ["done", "waits", "waits"]);
-    assert.deepEqual(h.asked, [1, 2]);
-    // Arrived after the second round was asked for: a third one.
+    assert.deepEqual(h.requested, [1, 2]);
+    // This read arrives during the second round, and needs a third.
     h.read();
     h.reads.confirmed(2, 20);
     assert.deepEqual(await h.now(), ["done", "done", "done", "waits"]);
-    assert.deepEqual(h.asked, [1, 2, 3]);
+    assert.deepEqual(h.requested, [1, 2, 3]);
   });
 
   it("does not let a read of the next round pass before its own confirmation", async () => {
@@ -87,35 +87,35 @@ describe("replicate/linearizable-reads", () => {
     assert.deepEqual(await h.now(), ["done", "waits"]);
     h.reads.applied(6);
     h.reads.confirmed(1, 5);
-    assert.deepEqual(await h.now(), ["done", "waits"], "an answer to the first round says nothing about the second");
+    assert.deepEqual(await h.now(), ["done", "waits"], "a response to the first round says nothing about the second");
   });
 
-  it("asks again, under a new context, for a round without an answer", async () => {
+  it("retries a round without a response under a new context", async () => {
     const h = new Harness();
     h.reads.applied(1);
     h.read();
     h.nowMs += RETRY_ROUND_MS - 1;
     h.reads.expire();
-    assert.deepEqual(h.asked, [1]);
+    assert.deepEqual(h.requested, [1]);
     h.nowMs += 1;
     h.reads.expire();
-    assert.deepEqual(h.asked, [1, 2]);
+    assert.deepEqual(h.requested, [1, 2]);
     h.reads.confirmed(1, 1);
-    assert.deepEqual(await h.now(), ["waits"], "the answer to the first try is not waited for any more");
+    assert.deepEqual(await h.now(), ["waits"], "a response to the first attempt is ignored");
     h.reads.confirmed(2, 1);
     assert.deepEqual(await h.now(), ["done"]);
   });
 
-  it("does not ask again while only the store is behind", () => {
+  it("does not retry while only the store is behind", () => {
     const h = new Harness();
     h.read();
     h.reads.confirmed(1, 100);
     h.nowMs += 2 * RETRY_ROUND_MS;
     h.reads.expire();
-    assert.deepEqual(h.asked, [1]);
+    assert.deepEqual(h.requested, [1]);
   });
 
-  it("fails a read at its deadline, in the round or behind it, and asks for those that are left", async () => {
+  it("fails a read at its deadline, in the round or queued, and starts a round for the rest", async () => {
     const h = new Harness();
     h.read();
     h.read();
@@ -124,13 +124,13 @@ describe("replicate/linearizable-reads", () => {
     h.nowMs = 500 + TIMEOUT_MS - 1;
     h.reads.expire();
     assert.deepEqual(await h.now(), ["waits", "waits", "waits"]);
-    const asked = h.asked.length;
+    const requested = h.requested.length;
     h.nowMs = 500 + TIMEOUT_MS;
     h.reads.expire();
     assert.deepEqual(await h.now(), [LATE, LATE, "waits"]);
-    assert.equal(h.asked.length, asked + 1, "the next round starts");
+    assert.equal(h.requested.length, requested + 1, "the next round starts");
     h.reads.applied(3);
-    h.reads.confirmed(h.asked[asked] as number, 3);
+    h.reads.confirmed(h.requested[requested] as number, 3);
     assert.deepEqual(await h.now(), [LATE, LATE, "done"]);
   });
 
@@ -142,15 +142,15 @@ describe("replicate/linearizable-reads", () => {
     h.nowMs += 300;
     h.read();
     h.reads.confirmed(1, 1);
-    assert.deepEqual(h.asked, [1, 2]);
+    assert.deepEqual(h.requested, [1, 2]);
     h.nowMs = 500 + TIMEOUT_MS;
     h.reads.expire();
     assert.deepEqual(await h.now(), ["done", LATE, "waits"]);
-    h.reads.confirmed(h.asked.at(-1) as number, 1);
+    h.reads.confirmed(h.requested.at(-1) as number, 1);
     assert.deepEqual(await h.now(), ["done", LATE, "done"]);
   });
 
-  it("fails everything that waits when it stops, and takes late answers in peace", async () => {
+  it("fails pending reads when it stops, and ignores late responses", async () => {
     const h = new Harness();
     h.read();
     h.read();
@@ -162,7 +162,7 @@ describe("replicate/linearizable-reads", () => {
     assert.deepEqual(await h.now(), [stopped, stopped]);
   });
 
-  it(`lets ${MAX_PENDING_READS} reads wait behind a round and refuses one more`, async () => {
+  it(`lets ${MAX_PENDING_READS} reads wait for the next round and refuses one more`, async () => {
     const h = new Harness();
     for (let i = 0; i <= MAX_PENDING_READS; i++) h.read();
     assert.equal((await h.now()).filter((outcome) => outcome === "waits").length, MAX_PENDING_READS + 1);
@@ -176,18 +176,20 @@ describe("replicate/linearizable-reads", () => {
     assert.equal(h.outcomes.filter((outcome) => outcome === "waits").length, 0);
   });
 
-  it("never serves a read before a commit index of its own time is applied, whatever is lost or late", async () => {
+  it("never serves a stale read, whichever messages are lost or delayed", async () => {
     for (let run = 0; run < 100; run++) await runRandomly();
   });
 });
 
-/** Commits move on, answers are delayed, lost and repeated; no read may see less than was committed when it began. */
+/**
+ * Commits advance while responses are delayed, lost and duplicated. A read must see all that was committed before it.
+ */
 async function runRandomly(): Promise<void> {
   const steps: (() => void)[] = [];
   const h = new Harness();
   let commit = 0;
   let applied = 0;
-  const answers: { readonly context: number; readonly index: number }[] = [];
+  const responses: { readonly context: number; readonly index: number }[] = [];
   const began: number[] = [];
   const served = new Set<number>();
   const checkServed = (): void => {
@@ -198,7 +200,7 @@ async function runRandomly(): Promise<void> {
     });
   };
   withSeed("linearizable-reads", ({ prng }) => {
-    let asked = 0;
+    let requested = 0;
     for (let step = 0; step < 60; step++) {
       const draws = [prng.below(6), prng.below(1 << 20), prng.chance(0.3) ? 1 : 0] as const;
       steps.push(() => {
@@ -206,18 +208,18 @@ async function runRandomly(): Promise<void> {
         if (what === 0) commit++;
         else if (what === 1 && applied < commit) h.reads.applied(++applied);
         else if (what === 2) began[h.read()] = commit;
-        else if (what === 3 && answers.length > 0) {
-          const at = pick % answers.length;
-          const answer = answers[at] as (typeof answers)[number];
-          if (flag === 0) answers.splice(at, 1);
-          h.reads.confirmed(answer.context, answer.index);
+        else if (what === 3 && responses.length > 0) {
+          const at = pick % responses.length;
+          const response = responses[at] as (typeof responses)[number];
+          if (flag === 0) responses.splice(at, 1);
+          h.reads.confirmed(response.context, response.index);
         } else if (what === 4) {
           h.nowMs += pick % 400;
           h.reads.expire();
         }
-        // Raft reads the commit index when it is asked, unless the request is lost.
-        for (; asked < h.asked.length; asked++) {
-          if (pick % 4 !== 0) answers.push({ context: h.asked[asked] as number, index: commit });
+        // Raft reads the commit index when it gets the request, unless the request is lost.
+        for (; requested < h.requested.length; requested++) {
+          if (pick % 4 !== 0) responses.push({ context: h.requested[requested] as number, index: commit });
         }
       });
     }

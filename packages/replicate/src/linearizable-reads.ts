@@ -1,28 +1,26 @@
 /**
- * Linearizable reads: which read may be served when. All reads that wait at one moment share one ReadIndex round; a read that
- * arrives during a round waits for the next one, because the round may have read the commit index before it arrived. A round
- * without an answer is asked again under a new context (thesis section 6.4; etcd's linearizableReadLoop).
+ * Decides when a linearizable read may be served. All waiting reads share one ReadIndex round. A read that arrives
+ * during a round waits for the next, because the current round may have read the commit index before the read arrived.
+ * A round without a response is retried under a new context (thesis section 6.4; etcd's linearizableReadLoop).
  */
 import { CodedError } from "@quorate/base";
 
-/** Reads that may wait at once. */
 export const MAX_PENDING_READS = 16_384;
-/** After this long without an answer a round is asked again: the request, or its answer, was lost. */
+/** A round without a response is retried after this long, since the request or the response may be lost. */
 export const RETRY_ROUND_MS = 500;
 
-/** Why a read was not confirmed. */
 export class ReadError extends CodedError<{ readonly code: "Busy" | "TimedOut" | "Stopped" }> {
   override readonly name = "ReadError";
 }
 
 type Read = { readonly resolve: () => void; readonly reject: (error: ReadError) => void; readonly deadline: number };
 
-type Round = { context: number; askedAt: number; index: number | undefined; readonly reads: Read[] };
+type Round = { context: number; requestedAt: number; index: number | undefined; readonly reads: Read[] };
 
 export type ReadOptions = {
   readonly now: () => number;
   readonly timeoutMs: number;
-  /** Asks raft for a read state tagged with this number, which is unique in this process. */
+  /** Requests a read state from raft, tagged with a number that is unique in this process. */
   readonly readIndex: (context: number) => void;
 };
 
@@ -37,7 +35,7 @@ export class LinearizableReads {
     this.#options = options;
   }
 
-  /** Settles once the local store holds everything that was committed when this was called. */
+  /** Resolves once the state machine has applied everything that was committed before the call. */
   confirm(): Promise<void> {
     const { now, timeoutMs } = this.#options;
     if (this.#waiting.length >= MAX_PENDING_READS) {
@@ -56,18 +54,18 @@ export class LinearizableReads {
     this.#finishRound();
   }
 
-  /** The store has applied entries up to `index`. */
+  /** The state machine has applied the entries up to `index`. */
   applied(index: number): void {
     this.#applied = index;
     this.#finishRound();
   }
 
-  /** Another member leads: it knows nothing of what the former one was asked. */
-  askAgain(): void {
-    if (this.#round !== undefined && this.#round.index === undefined) this.#ask(this.#round);
+  /** Retries the current round, because the new leader does not know the requests sent to the old one. */
+  leaderChanged(): void {
+    if (this.#round !== undefined && this.#round.index === undefined) this.#requestIndex(this.#round);
   }
 
-  /** Fails reads past their deadline and asks again for a round without an answer. Called a few times a second. */
+  /** Fails reads that have timed out, and retries a round without a response. Called at each tick. */
   expire(): void {
     const now = this.#options.now();
     const overdue = (read: Read): boolean => read.deadline <= now;
@@ -78,7 +76,7 @@ export class LinearizableReads {
     const round = this.#round;
     if (round === undefined) return;
     if (round.reads.every(overdue)) this.#endRound();
-    else if (round.index === undefined && now - round.askedAt >= RETRY_ROUND_MS) this.#ask(round);
+    else if (round.index === undefined && now - round.requestedAt >= RETRY_ROUND_MS) this.#requestIndex(round);
   }
 
   stop(): void {
@@ -91,14 +89,14 @@ export class LinearizableReads {
 
   #startRound(): void {
     if (this.#round !== undefined || this.#waiting.length === 0) return;
-    this.#round = { context: 0, askedAt: 0, index: undefined, reads: this.#waiting };
+    this.#round = { context: 0, requestedAt: 0, index: undefined, reads: this.#waiting };
     this.#waiting = [];
-    this.#ask(this.#round);
+    this.#requestIndex(this.#round);
   }
 
-  #ask(round: Round): void {
+  #requestIndex(round: Round): void {
     round.context = ++this.#context;
-    round.askedAt = this.#options.now();
+    round.requestedAt = this.#options.now();
     this.#options.readIndex(round.context);
   }
 

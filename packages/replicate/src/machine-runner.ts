@@ -1,6 +1,6 @@
 /**
  * Runs the program's state machine: applies each command once, decides what an exception means, and makes and restores
- * snapshots. It owns all replicated state but the members. The machine gets only copies of the log's memory.
+ * snapshots. It owns all replicated state except the membership. The machine gets only copies of the log's memory.
  */
 import { assert, messageOf } from "@quorate/base";
 import type { Codec, OwnBytes } from "./codec.ts";
@@ -40,7 +40,7 @@ export class MachineRunner<Result, Command> {
     this.#ids = new CommandIds(deps.codec ?? {});
   }
 
-  /** Returns undefined for a repeated entry whose result is unknown. Throws if this replica must end. */
+  /** Returns undefined for a repeated entry whose result is unknown. Throws if this replica must stop. */
   apply({ id, conditions, command }: LoggedCommand, index: number): Outcome<Result> | undefined {
     const isNew = this.#sessions.admit(id);
     if (conditions === undefined) return isNew ? this.#run(command, index) : undefined;
@@ -52,7 +52,7 @@ export class MachineRunner<Result, Command> {
     return outcome;
   }
 
-  /** Captures everything before it first waits. */
+  /** Captures all state synchronously, before the first `await`. */
   async snapshot(index: number): Promise<Uint8Array> {
     const { machine, members, states } = this.#deps;
     const head = { members: encodeMembers(members), sessions: this.#sessions.list(), version: this.#requiredVersion };
@@ -66,7 +66,7 @@ export class MachineRunner<Result, Command> {
     return encodeReplicaSnapshot({ ...head, idLists, state });
   }
 
-  /** Replaces the members before it first waits. */
+  /** Replaces the members synchronously, before the first `await`. */
   async restore(data: Uint8Array, index: number): Promise<void> {
     const { machine, members, states } = this.#deps;
     const { state, idLists, ...head } = decodeReplicaSnapshot(data);
@@ -86,7 +86,7 @@ export class MachineRunner<Result, Command> {
     }
   }
 
-  /** Cuts streams short. */
+  /** Aborts the streams of snapshots that are being saved or restored. */
   stop(): void {
     this.#isStopped = true;
   }

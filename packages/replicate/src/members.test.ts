@@ -36,7 +36,7 @@ function cluster(): Members {
 }
 
 describe("replicate/members", () => {
-  it("takes changes into account", () => {
+  it("applies additions and removals", () => {
     const { urls, removed } = cluster();
     assert.deepEqual(
       [...urls],
@@ -57,7 +57,7 @@ describe("replicate/members", () => {
     ["a URL in use", add(4n, "http://a:1"), "member 1 has peer URL http://a:1 already"],
     ["the return of a removed id", add(3n, "http://a:3"), "member 3 was removed; an id is never used twice"],
     ["a second removal", remove(3n), "member 3 was removed; an id is never used twice"],
-    ["the removal of a stranger", remove(9n), "member 9 is not in the cluster"],
+    ["the removal of an unknown member", remove(9n), "member 9 is not in the cluster"],
     [
       "a voter as a learner",
       newConfChange({ type: ConfChangeType.ConfChangeAddLearnerNode, nodeId: 1n }),
@@ -81,7 +81,7 @@ describe("replicate/members", () => {
     assert.equal(changeProblem(members, remove(2n)), "the last member cannot be removed");
   });
 
-  it("takes the node out of a refused change and leaves the rest", () => {
+  it("clears only the node id of a refused change", () => {
     const change = add(4n, "http://a:4");
     const { nodeId, id, type } = neutralized(change);
     assert.deepEqual([nodeId, id, type], [0n, 7n, ConfChangeType.ConfChangeAddNode]);
@@ -93,7 +93,7 @@ describe("replicate/members", () => {
     assert.equal(urlOf(remove(4n)), "");
   });
 
-  it("comes back from its bytes, large ids included", () => {
+  it("round-trips through its encoding, including large ids", () => {
     const members = cluster();
     members.urls.set(0xffff_ffff_ffff_fffdn, "http://[::1]:65535");
     members.removed.add(1n << 63n);
@@ -101,7 +101,7 @@ describe("replicate/members", () => {
     assert.deepEqual(decodeMembers(encodeMembers(newMembers())), newMembers());
   });
 
-  it("refuses bytes that are no members", () => {
+  it("rejects a malformed encoding", () => {
     for (const text of ["", "{", '{"urls":[["x","http://a:1"]],"removed":[]}']) {
       assert.throws(() => decodeMembers(new TextEncoder().encode(text)), SyntaxError);
     }

@@ -1,11 +1,11 @@
 /**
- * Who is in the cluster and at which URL, as replicated state: every member applies the same changes in the same order
- * and judges them alike. Raft itself knows ids only.
+ * The cluster's membership and peer URLs, as replicated state: every member validates and applies the same changes in
+ * the same order. Raft itself knows only ids.
  */
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
 import { fromJson, toJson } from "./json.ts";
 
-/** The members, and the ids that must never come back. */
+/** The members, and the removed ids, which are never reused. */
 export type Members = {
   /** Of voters and learners. */
   readonly urls: Map<bigint, string>;
@@ -42,7 +42,7 @@ export function changeProblem(members: Members, change: ConfChange): string | un
   }
 }
 
-/** Applies a change that has no problem. Adding a learner as a voter promotes it. */
+/** Applies a change that `changeProblem` accepted. Adding a learner as a voter promotes it. */
 export function applyChange({ urls, learners, removed }: Members, change: ConfChange): void {
   const { type, nodeId } = change;
   if (type === ConfChangeType.ConfChangeAddLearnerNode) learners.add(nodeId);
@@ -60,7 +60,7 @@ export function replaceMembers(members: Members, { urls, learners, removed }: Me
   for (const id of removed) members.removed.add(id);
 }
 
-/** The change with its id taken out: it counts as applied and does nothing. */
+/** The change with node id 0, which raft applies as a no-op. */
 export function neutralized(change: ConfChange): ConfChange {
   return newConfChange({ ...change, nodeId: 0n });
 }
@@ -73,7 +73,7 @@ export function urlOf(change: ConfChange): string {
 type StoredMembers = {
   readonly urls: readonly (readonly [string, string])[];
   readonly removed: readonly string[];
-  /** Apart from the voters, so that a legacy replica does not know them and accepts their promotion as an addition. */
+  /** Stored separately, so that a legacy replica ignores them and treats their promotion as an addition. */
   readonly learners?: readonly (readonly [string, string])[];
 };
 

@@ -1,6 +1,6 @@
 /**
- * Which membership changes are safe now, judged by who is alive, and when the leader promotes a learner. Whether a
- * change is legal is decided when it is applied, on every replica alike (members.ts).
+ * Decides which membership changes are safe now, given the members that are alive, and when the leader promotes a
+ * learner. Whether a change is valid is decided when it is applied, identically on every replica (members.ts).
  */
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
 import { NONE, type Status } from "@quorate/raft";
@@ -11,7 +11,7 @@ import { ELECTION_TICKS } from "./start-raft.ts";
 
 export type MembershipPolicyDeps = {
   readonly members: Members;
-  readonly peers: Pick<PeerView, "recordOf" | "statusOf" | "wasHeardAfter">;
+  readonly peers: Pick<PeerView, "recordOf" | "statusOf" | "wasActiveAfter">;
   readonly leader: () => bigint;
   readonly transfer: (to: bigint) => void;
   readonly now: () => number;
@@ -29,8 +29,8 @@ export class MembershipPolicy {
     this.#deps = deps;
   }
 
-  /** Only signs of life after `askedMs` count: a member may have died a moment before. */
-  admit(change: ConfChange, askedMs: number): Admission {
+  /** Only contact after `requestedMs` counts as alive: a member may have died just before the request. */
+  admit(change: ConfChange, requestedMs: number): Admission {
     const { members, peers, leader, now, tickMs } = this.#deps;
     const voters = votersOf(members);
     if (leader() === NONE || voters.length === 0) return { kind: "wait" };
@@ -42,10 +42,10 @@ export class MembershipPolicy {
     const isLastMember = members.urls.size === 1 && voters.includes(nodeId);
     // Raft would drop it silently. Another leader shows that this replica has not applied all changes yet.
     if (isLastMember && leader() === nodeId) return { kind: "refuse", problem: "the last member cannot be removed" };
-    // Under a legacy leader nobody can tell who is alive.
+    // A legacy leader does not report which members are alive.
     if (isLastMember || peers.recordOf(leader())?.isLegacy) return { kind: "propose", change };
     const after = isAddition ? [...voters, nodeId] : voters.filter((id) => id !== nodeId);
-    const isAlive = (id: bigint): boolean => peers.wasHeardAfter(id, askedMs + tickMs);
+    const isAlive = (id: bigint): boolean => peers.wasActiveAfter(id, requestedMs + tickMs);
     if (hasQuorum(after, isAlive)) {
       const [survivor] = after;
       if (survivor === undefined || after.length > 1 || nodeId !== leader()) return { kind: "propose", change };
@@ -54,7 +54,7 @@ export class MembershipPolicy {
       return { kind: "wait" };
     }
     const mayBecomeSafe = !hasQuorum(voters, isAlive) || [...members.learners].some(isAlive);
-    if (mayBecomeSafe || now() - askedMs < ELECTION_TICKS * tickMs) return { kind: "wait" };
+    if (mayBecomeSafe || now() - requestedMs < ELECTION_TICKS * tickMs) return { kind: "wait" };
     const silent = after.filter((id) => !isAlive(id));
     const cause =
       after.length === 0 ? "no other member is a voter yet" : `member ${silent.join(", ")} does not respond`;
@@ -73,8 +73,8 @@ export class MembershipPolicy {
       if (round !== undefined && Math.min(match, peers.statusOf(id)?.applied ?? match) < round.target) continue;
       this.#rounds.set(id, { target: hardState.commit, startedMs: now() });
       if (round === undefined || round.startedMs < since) continue;
-      // With the learner alive, a quorum of the old voters makes one of the new voters.
-      if (!peers.wasHeardAfter(id, now() - 2 * tickMs)) continue;
+      // If the learner is alive, it and a quorum of the old voters are a quorum of the new voters.
+      if (!peers.wasActiveAfter(id, now() - 2 * tickMs)) continue;
       // With its URL, because for a legacy replica this entry adds the member.
       const context = new TextEncoder().encode(members.urls.get(id));
       return newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: id, context });

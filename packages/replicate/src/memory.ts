@@ -2,18 +2,18 @@
 import { type Entry, type HardState, type Message, MessageType, newHardState, type Snapshot } from "@quorate/proto";
 import type { OpenStorage, OpenTransport, Receiver, ReplicaStorage } from "./ports.ts";
 
-/** A storage that keeps what it is given until it is opened again, as a disk does. */
+/** A storage that keeps its contents when it is closed and reopened, as a disk does. */
 export function memoryStorage(): OpenStorage {
-  const kept = new KeptLog();
-  return () => Promise.resolve(kept.open());
+  const log = new MemoryLog();
+  return () => Promise.resolve(log.open());
 }
 
-class KeptLog {
+class MemoryLog {
   #isNew = true;
   #snapshot: Snapshot | undefined;
   #peerInfo: Uint8Array | undefined;
   #hardState: HardState = newHardState();
-  /** Without gaps; they may begin before the snapshot's end. */
+  /** Contiguous; the first may precede the snapshot's index. */
   #entries: Entry[] = [];
 
   open(): ReplicaStorage {
@@ -53,14 +53,13 @@ class KeptLog {
     this.#isNew = false;
     this.#snapshot = snapshot;
     const { index, term } = snapshot.metadata;
-    // One that came from the leader replaces a log that lacks its last entry.
+    // A snapshot from the leader replaces a log that lacks the snapshot's last entry.
     if (!this.#entries.some((entry) => entry.index === index && entry.term === term)) this.#entries = [];
   }
 }
 
-/** A network in memory. */
 export type MemoryNetwork = {
-  /** For each replica's options. */
+  /** Pass it as the `transport` option of each replica. */
   readonly transport: OpenTransport;
   /** Drops all messages from and to this replica, until `heal`. */
   readonly cut: (id: number) => void;
@@ -71,10 +70,10 @@ export type MemoryNetwork = {
 
 export function memoryNetwork(): MemoryNetwork {
   const receivers = new Map<bigint, Receiver>();
-  const lost = new Set<bigint>();
-  const heal = (id: number): void => void lost.delete(BigInt(id));
+  const isolated = new Set<bigint>();
+  const heal = (id: number): void => void isolated.delete(BigInt(id));
   const deliver = (from: bigint, receiver: Receiver, m: Message): void => {
-    const isDelivered = !lost.has(from) && !lost.has(m.to) && isTaken(receivers.get(m.to), m);
+    const isDelivered = !isolated.has(from) && !isolated.has(m.to) && tryProcess(receivers.get(m.to), m);
     if (!isDelivered) receiver.reportUnreachable(m.to);
     if (m.type === MessageType.MsgSnap) receiver.reportSnapshot(m.to, isDelivered ? "finish" : "failure");
   };
@@ -92,19 +91,19 @@ export function memoryNetwork(): MemoryNetwork {
         },
       };
     },
-    cut: (id) => void lost.add(BigInt(id)),
+    cut: (id) => void isolated.add(BigInt(id)),
     heal,
     mend: heal,
   };
 }
 
-function isTaken(receiver: Receiver | undefined, m: Message): boolean {
+function tryProcess(receiver: Receiver | undefined, m: Message): boolean {
   if (receiver === undefined || receiver.isIdRemoved(m.from)) return false;
   try {
     receiver.process(m);
     return true;
   } catch {
-    // It is starting, stopping, or has too much to do.
+    // The receiver is starting, stopping or overloaded.
     return false;
   }
 }

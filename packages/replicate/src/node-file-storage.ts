@@ -4,9 +4,9 @@ import { openFiles } from "./node-open-files.ts";
 import type { OpenStorage } from "./ports.ts";
 
 /**
- * Keeps a replica in a folder of its own, which is made where it is missing. Opening it fails with a coded error:
- * `Locked` while another process has it open, `Foreign` for the data of another replica, `Corrupt` where it was
- * damaged, `BadDataDir` for a folder that cannot be used.
+ * Stores a replica in its own folder, which is created if it is missing. Opening fails with the code `Locked` while
+ * another process has it open, `Foreign` if it holds another replica's data, `Corrupt` if it is damaged, and
+ * `BadDataDir` if it cannot be used.
  */
 export function fileStorage(folder: string): OpenStorage {
   if (typeof folder !== "string" || folder === "") throw bad("fileStorage takes the path of a folder");

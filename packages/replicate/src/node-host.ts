@@ -1,4 +1,4 @@
-/** The process that a replica runs in: its clock and its event loop. What waits here keeps the process alive, as a server does. */
+/** Node's clock and event loop as a `Host`. Its timers keep the process alive, as a listening server does. */
 import { randomBytes } from "node:crypto";
 import type { Host } from "./ports.ts";
 

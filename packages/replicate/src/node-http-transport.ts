@@ -1,4 +1,4 @@
-/** The transport over TCP: etcd's protocol between members, which is HTTP/1.1 with streams that stay open. */
+/** The TCP transport: etcd's peer protocol (rafthttp), which is HTTP/1.1 with long-lived streams. */
 import type { Server } from "node:http";
 import { silentTrace, type TracePoints } from "@quorate/base";
 import { MessageType } from "@quorate/proto";
@@ -7,17 +7,17 @@ import { addressOf, bad, checkNames, checkType } from "./check-options.ts";
 import { ReplicaError } from "./errors.ts";
 import type { Identity, OpenTransport, Receiver, ReplicaTransport } from "./ports.ts";
 
-/** The version claimed towards peers. */
+/** The etcd version that is advertised to peers. */
 const PROTOCOL_VERSION = "3.5.30";
 /** A state that is not streamed travels inside the snapshot message, which etcd's 64 MiB would cap. */
 const MAX_SNAPSHOT_MESSAGE_BYTES = 1 << 30;
 
 /** Certificates, in PEM. */
 export type TransportTls = {
-  /** Serves and dials. */
+  /** Used as both the server and the client certificate. */
   readonly cert: string;
   readonly key: string;
-  /** Who signs the certificates of the others. Only replicas with one of its certificates are let in. */
+  /** The CA. Only peers with a certificate that it signed are accepted. */
   readonly ca: string;
 };
 
@@ -61,7 +61,7 @@ function listenAddress(listen: string): Address {
 type OpenOptions = {
   readonly tls?: TransportTls | undefined;
   readonly address?: Address | undefined;
-  /** Gets the steps of a write. */
+  /** Receives the trace points of the write path. */
   readonly trace?: TracePoints;
 };
 

@@ -9,7 +9,7 @@ import { freePort, type Reply, request, type Spawned, spawnNode, until, waitUnti
 const PACKAGE = join(import.meta.dirname, "..");
 const ROOT = join(PACKAGE, "../..");
 const page = readFileSync(join(PACKAGE, "README.md"), "utf8");
-/** Only what never comes is waited for so long. */
+/** Generous: only a failing test waits this long. */
 const WITHIN_MS = 60_000;
 
 function program(name: string): string {
@@ -18,7 +18,7 @@ function program(name: string): string {
   return text;
 }
 
-/** The bank of the page, as processes in an empty folder that has nothing but the package. */
+/** The README's bank, run as processes in a folder that has only the package. */
 class Bank {
   readonly folder = mkdtempSync(join(tmpdir(), "quorate-bank-"));
   readonly processes = new Map<number, Spawned>();
@@ -51,24 +51,24 @@ class Bank {
     return output();
   }
 
-  ask(id: number, path: string): Promise<Reply> {
+  get(id: number, path: string): Promise<Reply> {
     return request(this.#ports[id - 1] as number, "GET", path, { timeoutMs: WITHIN_MS });
   }
 
-  /** The answer, once there is a good one. */
-  answer(id: number, path: string): Promise<string> {
+  /** Retries until the status is 200, and returns the body. */
+  getOk(id: number, path: string): Promise<string> {
     return waitUntil(`${id} answers ${path}`, WITHIN_MS, async () => {
-      const reply = await this.ask(id, path).catch(() => undefined);
+      const reply = await this.get(id, path).catch(() => undefined);
       return reply?.status === 200 ? reply.body : undefined;
     });
   }
 
   async balances(id: number): Promise<Record<string, number>> {
-    return JSON.parse(await this.answer(id, "/accounts")) as Record<string, number>;
+    return JSON.parse(await this.getOk(id, "/accounts")) as Record<string, number>;
   }
 }
 
-/** Pays one coin after the other into an account of its own, at whoever takes it. */
+/** Deposits 1 into its own account in a loop, at each replica in turn. */
 class Payer {
   acknowledged = 0;
   unknown = 0;
@@ -81,7 +81,7 @@ class Payer {
 
   async #pay(bank: Bank, name: string): Promise<void> {
     for (let n = 0; !this.isStopped; n++) {
-      const reply = await bank.ask((n % 3) + 1, `/pay?from=cash&to=${name}&amount=1`).catch(() => undefined);
+      const reply = await bank.get((n % 3) + 1, `/pay?from=cash&to=${name}&amount=1`).catch(() => undefined);
       if (reply?.status === 200) this.acknowledged++;
       else this.unknown++;
     }
@@ -98,9 +98,9 @@ describe("replicate/readme", () => {
 
   it("shows a bank that keeps every acknowledged payment while each replica is killed in turn", async () => {
     for (const id of [1, 2, 3]) bank.start(id);
-    await bank.answer(1, "/pay?from=cash&to=ann&amount=10");
-    for (const id of [2, 3]) assert.equal(await bank.answer(id, "/pay?from=cash&to=cy&amount=1&id=once"), "1\n");
-    const refused = await bank.ask(2, "/pay?from=ann&to=bob&amount=11");
+    await bank.getOk(1, "/pay?from=cash&to=ann&amount=10");
+    for (const id of [2, 3]) assert.equal(await bank.getOk(id, "/pay?from=cash&to=cy&amount=1&id=once"), "1\n");
+    const refused = await bank.get(2, "/pay?from=ann&to=bob&amount=11");
     assert.deepEqual([refused.status, refused.body], [400, "ann has less than 11\n"]);
     const payers = ["x", "y", "z"].map((name) => new Payer(bank, name));
     for (const id of [1, 2, 3]) {
@@ -111,7 +111,7 @@ describe("replicate/readme", () => {
         `payments without replica ${id}`,
       );
       bank.start(id);
-      await bank.answer(id, "/accounts");
+      await bank.getOk(id, "/accounts");
     }
     for (const payer of payers) payer.isStopped = true;
     await Promise.all(payers.map(({ done }) => done));
@@ -124,16 +124,16 @@ describe("replicate/readme", () => {
     });
   });
 
-  it("takes in a fourth replica, lets another go, and ends on a signal", async () => {
-    assert.equal(await bank.answer(2, "/add?member=4"), '"done"\n');
+  it("adds a fourth replica, removes another, and exits on a signal", async () => {
+    assert.equal(await bank.getOk(2, "/add?member=4"), '"done"\n');
     bank.start(4);
     assert.deepEqual(await bank.balances(4), await bank.balances(2));
     const removed = bank.processes.get(1) as Spawned;
-    await bank.ask(2, "/remove?member=1");
+    await bank.get(2, "/remove?member=1");
     await removed.exited;
     bank.processes.delete(1);
     assert.match(removed.output(), /replica 1 ended: \{ reason: 'removed' \}/);
-    assert.deepEqual(Object.keys(JSON.parse(await bank.answer(4, "/status")).members), ["2", "3", "4"]);
+    assert.deepEqual(Object.keys(JSON.parse(await bank.getOk(4, "/status")).members), ["2", "3", "4"]);
     assert.match(await bank.end(4, "SIGTERM"), /replica 4 ended: \{ reason: 'stopped' \}/);
     assert.equal((await bank.balances(3))["ann"], 10);
   });

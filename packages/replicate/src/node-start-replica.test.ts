@@ -35,7 +35,7 @@ describe("replicate/node-start-replica", () => {
   });
   after(() => rmSync(root, { recursive: true, force: true }));
 
-  /** A replica that counts, alone. */
+  /** The options of a single replica with a counter. */
   async function options(name: string): Promise<ReplicaOptions<number>> {
     let count = 0;
     const machine = {
@@ -50,7 +50,7 @@ describe("replicate/node-start-replica", () => {
     return { id: 1, members, machine, ...ports, snapshotEvery: 4 };
   }
 
-  it("goes on from its folder", async () => {
+  it("restarts from its folder", async () => {
     const given = await options("restarted");
     const first = await startReplica(given);
     for (let n = 1; n <= 10; n++) assert.equal(await first.propose(new Uint8Array()), n);
@@ -62,7 +62,7 @@ describe("replicate/node-start-replica", () => {
     assert.deepEqual(await second.ended, { reason: "stopped" });
   });
 
-  it("refuses a folder that is in use, or another's, and lets go of what it took", async () => {
+  it("refuses a folder that is in use or another replica's, and releases the lock", async () => {
     const given = await options("owned");
     const owner = await startReplica(given);
     await assert.rejects(startReplica(given), { code: "Locked" });
@@ -82,7 +82,7 @@ describe("replicate/node-start-replica", () => {
     await (await startReplica(given)).stop();
   });
 
-  it("says that its port is taken, and starts once it is free", async () => {
+  it("reports a port that is in use, and starts once it is free", async () => {
     const given = await options("taken");
     const port = Number(new URL(given.members[1] as string).port);
     const taken = createServer();
@@ -180,10 +180,10 @@ describe("replicate/node-start-replica", () => {
     }
   });
 
-  it("talks over TLS to those with a certificate of the same authority", async () => {
-    const authority = createCertificateAuthority("ca");
-    const { cert, key } = authority.issue("replica");
-    const transport = httpTransport({ tls: { cert, key, ca: authority.ca } });
+  it("talks over TLS to peers with a certificate from the same CA", async () => {
+    const issuer = createCertificateAuthority("ca");
+    const { cert, key } = issuer.issue("replica");
+    const transport = httpTransport({ tls: { cert, key, ca: issuer.ca } });
     const members = { 1: `https://127.0.0.1:${await freePort()}`, 2: `https://127.0.0.1:${await freePort()}` };
     const start = async (id: number) => startReplica({ ...(await options(`tls-${id}`)), id, members, transport });
     const replicas = await Promise.all([1, 2].map(start));

@@ -25,7 +25,7 @@ export function stateFiles(dir: string): StateStore {
   };
 }
 
-/** Removes the states before `index`, but for the newest, which a follower may be about to receive. */
+/** Removes the states before `index`, except the newest, which a follower may be about to receive. */
 export async function removeOldStates(dir: string, index: number): Promise<void> {
   const old = (await readdir(dir)).filter((name) => Number.parseInt(NAME.exec(name)?.[1] ?? "", 16) < index);
   for (const name of old.sort().slice(0, -1)) await rm(join(dir, name), { force: true });
@@ -41,7 +41,7 @@ function blockSink(file: SnapDbSink): StateSink {
     block = Buffer.allocUnsafe(block.length);
     length = 0;
     await file.write(full);
-    // A generator that never waits would otherwise hold the event loop.
+    // A generator that never awaits would otherwise block the event loop.
     await nextTurn();
   };
   return {

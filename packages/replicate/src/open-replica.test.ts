@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { Cluster, MEMBERS, type Sentence, text, url } from "./testing/cluster.ts";
 
 describe("replicate/open-replica", () => {
-  it("answers with what apply returned, whoever is asked", async () => {
+  it("returns the result of apply on any replica", async () => {
     const cluster = await Cluster.of([1, 2, 3]);
     assert.equal(await cluster.say(1, "to"), "to");
     assert.equal(await cluster.say(2, "be"), "to be");
@@ -15,13 +15,13 @@ describe("replicate/open-replica", () => {
     }
   });
 
-  it("passes on what apply threw, and goes on", async () => {
+  it("rejects with what apply threw, and continues", async () => {
     const cluster = await Cluster.of([1, 2, 3]);
     await assert.rejects(cluster.say(2, "bad"), { name: "RangeError", message: "a bad word" });
     assert.equal(await cluster.say(2, "good"), "good");
   });
 
-  it("brings a command through the loss of its leader, once", async () => {
+  it("applies a command exactly once when the leader is lost", async () => {
     const cluster = await Cluster.of([1, 2, 3]);
     await cluster.say(1, "first");
     const leader = cluster.at(1).status()?.leader ?? 0;
@@ -32,7 +32,7 @@ describe("replicate/open-replica", () => {
     assert.equal(await cluster.say(leader, "third"), "first second third");
   });
 
-  it("lets a replica read that came back with a snapshot of everything", async () => {
+  it("serves a read after a restart with no entries after the snapshot", async () => {
     const cluster = await Cluster.of([1, 2, 3], { snapshotEvery: 1 });
     await cluster.say(1, "first");
     await cluster.world.until(cluster.at(1).transferLeadership(1));
@@ -44,7 +44,7 @@ describe("replicate/open-replica", () => {
     await cluster.world.until(cluster.at(2).read());
   });
 
-  it("tells of itself while it runs", async () => {
+  it("reports its status while it runs", async () => {
     const cluster = await Cluster.of([1, 2, 3]);
     await cluster.say(1, "a");
     const { role, leader, applied, members } = cluster.at(1).status() ?? {};
@@ -57,8 +57,8 @@ describe("replicate/open-replica", () => {
     assert.deepEqual(await cluster.at(1).ended, { reason: "stopped" });
   });
 
-  describe("what did not happen", () => {
-    it("takes a command back that has not left, and says so", async () => {
+  describe("failed calls", () => {
+    it("cancels a command that was not proposed yet", async () => {
       const cluster = await Cluster.of([1]);
       const abort = new AbortController();
       const aborted = cluster.at(1).propose(text("aborted"), { signal: abort.signal });
@@ -76,7 +76,7 @@ describe("replicate/open-replica", () => {
       assert.equal(await cluster.say(2, "first"), "first");
     });
 
-    it("says of one that has left that it may still take effect", async () => {
+    it("reports OutcomeUnknown for a command that was proposed", async () => {
       const cluster = await Cluster.of([1, 2, 3]);
       await cluster.say(1, "first");
       const leader = cluster.at(1).status()?.leader ?? 0;
@@ -90,12 +90,12 @@ describe("replicate/open-replica", () => {
       assert.match(await cluster.say(leader, "third"), /^first (second )?third$/);
     });
 
-    it("fails reads without a quorum, and all that comes after its end", async () => {
+    it("fails reads without a quorum, and all calls after it has stopped", async () => {
       const cluster = await Cluster.of([1]);
       await assert.rejects(cluster.world.until(cluster.at(1).read()), { code: "TimedOut" });
       await assert.rejects(cluster.world.until(cluster.at(1).addMember(4, url(4))), {
         code: "OutcomeUnknown",
-        message: "the change was not heard of in time; the change may still take effect",
+        message: "the change timed out; the change may still take effect",
       });
       const signal = AbortSignal.abort();
       await assert.rejects(cluster.at(1).read({ signal }), { code: "Aborted" });
@@ -107,7 +107,7 @@ describe("replicate/open-replica", () => {
   });
 
   describe("members", () => {
-    it("come and go; one that joins learns the state from a snapshot", async () => {
+    it("are added and removed; a new one gets the state from a snapshot", async () => {
       const cluster = await Cluster.of([1, 2, 3], { snapshotEvery: 4 });
       for (const word of "a b c d e f g h i j".split(" ")) await cluster.say(1, word);
       await cluster.world.until(cluster.at(1).addMember(4, url(4)));
@@ -123,7 +123,7 @@ describe("replicate/open-replica", () => {
       assert.deepEqual(Object.keys(cluster.at(4).status()?.members ?? {}), ["2", "3", "4"]);
     });
 
-    it("take over when they are told to, and when the leader stops", async () => {
+    it("take over leadership on request, and when the leader stops", async () => {
       const cluster = await Cluster.of([1, 2, 3]);
       for (const id of [1, 2, 3]) {
         await cluster.say(id, "x");
@@ -160,7 +160,7 @@ describe("replicate/open-replica", () => {
     });
   });
 
-  it("takes undefined for the default of an option", async () => {
+  it("uses the default for an option that is undefined", async () => {
     const undefinedOptions = { snapshotEvery: undefined, timeoutMs: undefined, heartbeatMs: undefined };
     const cluster = await Cluster.of([1, 2, 3], { ...undefinedOptions, cluster: undefined, logger: undefined });
     for (const word of ["a", "b", "c"]) await cluster.say(1, word);
@@ -186,7 +186,7 @@ describe("replicate/open-replica", () => {
     );
   });
 
-  it("tells of each change of leader, and that a leader has ended", async () => {
+  it("notifies of each leader change, and when the leader itself stops", async () => {
     const cluster = await Cluster.of([2, 3]);
     await cluster.lead(2);
     const events: unknown[] = [];

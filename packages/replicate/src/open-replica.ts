@@ -65,7 +65,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
   readonly #runner: MachineRunner<Result, Command>;
   readonly #proposals: Proposals<Result>;
   readonly #timeoutMs: number;
-  #announced = { leader: NONE, term: 0 };
+  #notified = { leader: NONE, term: 0 };
 
   constructor(options: ReplicaOptions<Result, Command>, parts: Parts) {
     const { machine, codec } = options;
@@ -133,12 +133,12 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
 
   async addMember(id: number, url: string, options?: CallOptions): Promise<void> {
     const signal = this.#begin("addMember", options);
-    await changed(this.member.changes.add(idOf(id), checkedUrl(url)), signal);
+    await awaitChange(this.member.changes.add(idOf(id), checkedUrl(url)), signal);
   }
 
   async removeMember(id: number, options?: CallOptions): Promise<void> {
     const signal = this.#begin("removeMember", options);
-    await changed(this.member.changes.remove(idOf(id)), signal);
+    await awaitChange(this.member.changes.remove(idOf(id)), signal);
   }
 
   async transferLeadership(id: number, options?: CallOptions): Promise<void> {
@@ -200,12 +200,12 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
       recover: (data, index) => this.#runner.restore(data, index),
       sendSnapshot: (message) => this.#sendSnapshot(message),
       onLeader: (leader) => {
-        this.#announce(leader);
+        this.#notifyLeaderChange(leader);
         if (leader !== NONE) this.#proposals.leaderChanged();
       },
       expire: () => this.#proposals.expire(),
       stop: () => {
-        this.#announce(NONE);
+        this.#notifyLeaderChange(NONE);
         this.#runner.stop();
         this.#proposals.stop(this.#stopped("this replica is stopping").message);
         return new Promise((done) => this.#parts.host.nextTurn(done));
@@ -221,16 +221,16 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
   }
 
   /** The listener runs in a turn of its own, so that neither its calls nor its exceptions disturb raft. */
-  #announce(leader: bigint): void {
+  #notifyLeaderChange(leader: bigint): void {
     const { onLeaderChange, id } = this.#options;
-    const term = this.member.status()?.hardState.term ?? this.#announced.term;
-    if (leader === this.#announced.leader && (leader === NONE || term === this.#announced.term)) return;
-    this.#announced = { leader, term };
+    const term = this.member.status()?.hardState.term ?? this.#notified.term;
+    if (leader === this.#notified.leader && (leader === NONE || term === this.#notified.term)) return;
+    this.#notified = { leader, term };
     const event = { leader: leader === NONE ? undefined : Number(leader), isLeader: leader === BigInt(id), term };
     if (onLeaderChange) this.#parts.host.nextTurn(() => onLeaderChange(event));
   }
 
-  /** A state that is stored apart is streamed if both sides can do that, and otherwise put into the message. */
+  /** A state that is stored separately is streamed if both sides can do that, and otherwise put into the message. */
   async #sendSnapshot(message: Message): Promise<void> {
     const { storage, transport } = this.#parts;
     const { snapshot, to } = message;
@@ -258,17 +258,17 @@ function aborted(reason: unknown): ReplicaError {
   return new ReplicaError("Aborted", "the signal was aborted", reason);
 }
 
-async function changed(change: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
+async function awaitChange(change: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
   const unknown = (): ReplicaError => new ReplicaError("OutcomeUnknown", `the signal was aborted; ${MAY_TAKE_EFFECT}`);
   await unlessAborted(change, signal, unknown).catch((error: ChangeError | ReplicaError) => {
     throw changeError(error);
   });
 }
 
-/** A change is proposed until it is applied, so one that is given up may be in the log. */
+/** A change is proposed until it is applied, so one that timed out or was stopped may be in the log. */
 function changeError(error: ChangeError | ReplicaError): ReplicaError {
   if (error instanceof ReplicaError) return error;
   if (error.code === "Refused" || error.code === "Busy") return new ReplicaError(error.code, error.message, error);
-  const why = error.code === "Stopped" ? "this replica is stopping" : "the change was not heard of in time";
+  const why = error.code === "Stopped" ? "this replica is stopping" : "the change timed out";
   return new ReplicaError("OutcomeUnknown", `${why}; ${MAY_TAKE_EFFECT}`, error);
 }

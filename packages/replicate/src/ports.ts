@@ -1,6 +1,6 @@
 /**
- * What a replica stands on, as small types that are easy to replace: storage, transport, and the process it runs in.
- * Each has a version in files and sockets, and one in memory.
+ * The interfaces that a replica depends on: storage, transport and host (clock and event loop). Each has a real
+ * implementation and one in memory, and programs can supply their own storage and transport.
  */
 import type { Cancel, Logger } from "@quorate/base";
 import type { Entry, HardState, Message, Snapshot } from "@quorate/proto";
@@ -15,24 +15,25 @@ export type Identity = {
   readonly logger: Logger;
 };
 
-/** Opens what the replica kept when it last ran; empty at first. One at a time may have it open. */
+/** Opens the replica's storage, which is empty at the first start. Only one process may have it open. */
 export type OpenStorage = (owner: Identity) => Promise<ReplicaStorage>;
 
-/** Where a replica keeps its log. Calls are done in the order made. A rejection is final: the replica ends. */
+/** A replica's durable log. Calls take effect in order. A rejection is fatal: the replica ends. */
 export type ReplicaStorage = {
   readonly restored: Restored;
   /**
-   * Resolves once saved, and on stable storage if `mustSync`. Entries replace those saved before from the index of the
-   * first on. A missing HardState leaves the one before.
+   * Resolves once saved, and on stable storage if `mustSync`. The entries replace all saved entries from the first
+   * one's index on. Without a HardState, the previous one stays.
    */
   readonly save: (hardState: HardState | undefined, entries: readonly Entry[], mustSync: boolean) => Promise<void>;
-  /** Resolves once the snapshot is on stable storage. Its data may be taken over. */
+  /** Resolves once the snapshot is on stable storage. The storage may take ownership of its data. */
   readonly saveSnapshot: (snapshot: Snapshot) => Promise<void>;
-  /** Entries up to `index`, and older snapshots, are needed no more. */
+  /** Entries up to `index`, and older snapshots, are no longer needed. */
   readonly release: (index: number) => Promise<void>;
   readonly close: () => Promise<void>;
   /**
-   * Replaces a few bytes that come back as `restored.peerInfo`. Without it, a replica forgets its peers when it restarts.
+   * Replaces the small record that is returned as `restored.peerInfo`. Without it, a replica forgets its peers when it
+   * restarts.
    */
   readonly savePeerInfo?: (bytes: Uint8Array) => Promise<void>;
   /** Without it, every snapshot is held in memory. */
@@ -60,20 +61,20 @@ export type StateSink = {
 export type Restored = {
   /** Nothing was ever saved. */
   readonly isNew: boolean;
-  /** The newest one. */
+  /** The newest snapshot. */
   readonly snapshot: Snapshot | undefined;
   readonly hardState: HardState;
-  /** Those behind the snapshot, without gaps. */
+  /** The entries after the snapshot, without gaps. */
   readonly entries: readonly Entry[];
   readonly peerInfo?: Uint8Array | undefined;
 };
 
-/** Begins to take messages; resolves once others can reach this replica. */
+/** Starts to receive messages; resolves once peers can reach this replica. */
 export type OpenTransport = (self: Identity, receiver: Receiver) => Promise<ReplicaTransport>;
 
-/** The way to the other replicas. It may lose messages, and must not change or repeat them. */
+/** Sends messages to the other replicas. It may lose messages, but must not change or duplicate them. */
 export type ReplicaTransport = {
-  /** Sends each message to its `to`, or drops it; never waits. `encodeMessage` of `quorate/raft` makes bytes of one. */
+  /** Sends each message to its `to`, or drops it; never blocks. `encodeMessage` of `quorate/raft` serializes one. */
   readonly send: (messages: readonly Message[]) => void;
   /**
    * Delivers the state to the peer's `receiver.createState`, and then the MsgSnap. Without it, the state goes into the
@@ -85,9 +86,9 @@ export type ReplicaTransport = {
   readonly close: () => Promise<void>;
 };
 
-/** What a transport tells its replica. */
+/** The replica's callbacks for its transport. */
 export type Receiver = {
-  /** Takes a message that came. Throws to refuse it: then it is as good as lost. */
+  /** Handles an incoming message. Throws to reject it; the message then counts as lost. */
   readonly process: (message: Message) => void;
   /** A message to this peer was dropped. */
   readonly reportUnreachable: (id: bigint) => void;
@@ -96,17 +97,17 @@ export type Receiver = {
    * timeout.
    */
   readonly reportDown?: (id: bigint) => void;
-  /** Takes the state that belongs to the MsgSnap with this index. */
+  /** Creates the sink for the state that belongs to the MsgSnap with this index. */
   readonly createState?: StateStore["create"];
-  /** How the sending of a MsgSnap to this peer ended. Each must be reported: the leader waits for it. */
+  /** Reports the outcome of sending a MsgSnap to this peer. Call it for each one: the leader waits for it. */
   readonly reportSnapshot: (id: bigint, outcome: "finish" | "failure") => void;
-  /** Whether messages of this sender are to be refused, because it was removed. */
+  /** Whether this sender was removed from the cluster; its messages must then be rejected. */
   readonly isIdRemoved: (id: bigint) => boolean;
-  /** A peer said that this replica was removed. */
+  /** A peer reported that this replica was removed. */
   readonly removed: () => void;
 };
 
-/** The process that a replica runs in. */
+/** The clock, event loop and randomness that a replica runs on. */
 export type Host = {
   /** Monotonic milliseconds. */
   readonly now: () => number;
@@ -114,6 +115,6 @@ export type Host = {
   readonly nextTurn: (wake: () => void) => void;
   readonly after: (ms: number, wake: () => void) => Cancel;
   readonly every: (ms: number, wake: () => void) => Cancel;
-  /** 8 random bytes, others at each call. */
+  /** Returns 8 new random bytes. */
   readonly newOrigin: () => Uint8Array;
 };

@@ -8,16 +8,15 @@ import { type Conditions, encodeCommand } from "./command-codec.ts";
 import { ReplicaError } from "./errors.ts";
 import type { CommandId } from "./sessions.ts";
 
-/** Commands that may wait for their result at once. */
 const MAX_PENDING_COMMANDS = 16_384;
-/** Without news for so long a command is proposed again. A slow disk must not get more to do because it is slow. */
+/** A command without a result is proposed again after this long: late enough not to add load to a slow disk. */
 const RETRY_MS = 2_000;
-/** Entries of one time share blocks: the log lets go of them together. */
+/** Consecutive entries share a block of memory, since the log releases them together. */
 const BLOCK_BYTES = 64 * 1024;
 
 const RESULT_MISSED = "the command has taken effect; its result did not reach this replica";
 
-/** What `apply` gave: a value, or what it threw. */
+/** What `apply` returned or threw. */
 export type Outcome<Result> = { readonly value: Result } | { readonly thrown: unknown };
 
 type Waiter<Result> = {
@@ -25,14 +24,14 @@ type Waiter<Result> = {
   readonly reject: (error: unknown) => void;
   readonly deadline: number;
   readonly data: Uint8Array;
-  /** Until they are met. */
+  /** Undefined once they are met. */
   conditions: Conditions | undefined;
-  /** The last time that it was proposed. */
+  /** The latest attempt. */
   proposal: Proposal | undefined;
   /** When to propose it again; undefined while it waits for a leader. */
   retryAt: number | undefined;
-  /** Raft took it once: it may be in the log. */
-  hasLeft: boolean;
+  /** Raft has accepted an attempt, so the command may be in the log. */
+  mayBeInLog: boolean;
 };
 
 export type ProposalsOptions = {
@@ -40,7 +39,7 @@ export type ProposalsOptions = {
   readonly now: () => number;
   readonly timeoutMs: number;
   readonly propose: (data: Uint8Array, done: ProposalDone) => Proposal;
-  /** Returns true if a command with these conditions may be proposed, false to be asked again, or the refusal. */
+  /** Returns true if a command with these conditions may be proposed, false to check again later, or an error. */
   readonly check: (conditions: Conditions, waitedMs: number) => boolean | ReplicaError;
 };
 
@@ -50,7 +49,7 @@ export class Proposals<Result> {
   readonly #waiting = new Map<number, Waiter<Result>>();
   readonly #blocks = new Slab(BLOCK_BYTES);
   #sequence = 0;
-  /** No command before this one waits. */
+  /** A lower bound on the sequence numbers of the pending commands. */
   #oldest = 1;
 
   constructor(options: ProposalsOptions) {
@@ -58,8 +57,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Settles with the result once the command is applied here. `giveUp` ends the waiting, and the command if it has not
-   * left.
+   * `result` settles once the command is applied here. `giveUp` rejects it, and cancels the command if raft has not
+   * accepted it yet.
    */
   propose(
     command: Uint8Array,
@@ -75,15 +74,15 @@ export class Proposals<Result> {
       while (this.#oldest < sequence && !this.#waiting.has(this.#oldest)) this.#oldest++;
       const data = encodeCommand({ id: { origin, sequence, oldest: this.#oldest }, conditions, command }, this.#blocks);
       const waiter = { resolve, reject, deadline: now() + timeoutMs, data, conditions };
-      this.#send(sequence, { ...waiter, proposal: undefined, retryAt: undefined, hasLeft: false });
+      this.#send(sequence, { ...waiter, proposal: undefined, retryAt: undefined, mayBeInLog: false });
     });
     return { result, giveUp: (why) => this.#giveUp(sequence, "Aborted", why) };
   }
 
-  /** A command came out of the log, whoever proposed it. @param outcome undefined where it had been applied before. */
+  /** Called for every committed command, whoever proposed it. `outcome` is undefined for a duplicate. */
   applied({ origin, sequence }: CommandId, outcome: Outcome<Result> | undefined): void {
     if (origin !== this.#options.origin) return;
-    // Who still waits for one that was applied before got its effect from a snapshot, which holds no results.
+    // A duplicate that still has a waiter was first applied as part of a snapshot, which holds no results.
     if (outcome === undefined) return this.#fail(sequence, new ReplicaError("OutcomeUnknown", RESULT_MISSED));
     const waiter = this.#waiting.get(sequence);
     this.#waiting.delete(sequence);
@@ -91,12 +90,12 @@ export class Proposals<Result> {
     else waiter?.reject(outcome.thrown);
   }
 
-  /** Another member leads: what the former one had may be lost. */
+  /** Proposes the pending commands again, because the old leader may have lost them. */
   leaderChanged(): void {
     for (const [sequence, waiter] of this.#waiting) if (waiter.retryAt !== undefined) this.#send(sequence, waiter);
   }
 
-  /** Gives up what is overdue, and proposes again what was not heard of. Called a few times a second. */
+  /** Fails commands that have timed out, and retries those that are due. Called at each tick. */
   expire(): void {
     const now = this.#options.now();
     for (const [sequence, waiter] of this.#waiting) {
@@ -124,21 +123,21 @@ export class Proposals<Result> {
       waiter.retryAt = this.#options.now();
       if (error !== undefined) return this.#refused(sequence, waiter, error);
       waiter.retryAt += RETRY_MS;
-      waiter.hasLeft = true;
+      waiter.mayBeInLog = true;
     });
   }
 
   #refused(sequence: number, waiter: Waiter<Result>, error: RaftError): void {
-    // A leader that leaves office, or has too much to do, appends nothing: the command is proposed again in a moment.
-    if (error.code === "ProposalDropped" || waiter.hasLeft) return;
+    // A leader that is transferring leadership or is overloaded drops proposals: retry at the next tick.
+    if (error.code === "ProposalDropped" || waiter.mayBeInLog) return;
     this.#fail(sequence, new ReplicaError(error.code === "Stopped" ? "Stopped" : "Busy", error.message, error));
   }
 
-  /** Takes a command back that has not left; of any other it says that nobody knows. */
+  /** Cancels a command. If it may be in the log, the error is `OutcomeUnknown` instead of `code`. */
   #giveUp(sequence: number, code: "TimedOut" | "Aborted" | "Stopped", why: string): ReplicaError {
     const waiter = this.#waiting.get(sequence);
     if (waiter?.proposal !== undefined) waiter.proposal.cancelled = true;
-    const error = waiter?.hasLeft
+    const error = waiter?.mayBeInLog
       ? new ReplicaError("OutcomeUnknown", `${why}; the command may still take effect`)
       : new ReplicaError(code, `${why}; the command was not proposed`);
     this.#fail(sequence, error);

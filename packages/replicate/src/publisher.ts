@@ -1,14 +1,13 @@
 /**
- * Hands over what is committed, in log order: commands to the state machine, changes of membership to raft and the
- * transport, and a snapshot from the leader in the place of all before it. It owns how far this replica has come, and
- * the configuration in force there.
+ * Publishes what is committed, in log order: commands to the state machine, and membership changes to raft and the
+ * transport. A snapshot from the leader replaces everything before it. Owns the applied index and the ConfState at that
+ * index.
  */
 import { assert, EMPTY_BYTES, type Logger, type TracePoints } from "@quorate/base";
 import { ConfChangeType, type ConfState, type Entry, type Snapshot } from "@quorate/proto";
 import { type ConfChangeAny, confChangeAsV2, confChangeOfEntry, NONE, type Node } from "@quorate/raft";
 import { applyChange, changeProblem, type Members, neutralized, urlOf } from "./members.ts";
 
-/** A command that a quorum holds. */
 export type CommittedEntry = { readonly term: number; readonly index: number; readonly data: Uint8Array };
 
 export type PublisherDeps = {
@@ -19,7 +18,7 @@ export type PublisherDeps = {
     readonly addPeer: (id: bigint, url: string) => void;
     readonly removePeer: (id: bigint) => void;
   };
-  /** Applies committed entries, in order; each comes once in a run. */
+  /** Applies committed entries in order, each at most once between restarts. */
   readonly publish: (entries: readonly CommittedEntry[]) => void;
   /**
    * Replaces members and application state by a snapshot's data. If it returns a promise, nothing is applied before
@@ -27,7 +26,7 @@ export type PublisherDeps = {
    */
   readonly recover: (data: Uint8Array, index: number) => unknown;
   readonly onApplied: (index: number) => void;
-  /** A configuration change came through the log: applied, or refused for the reason given. */
+  /** A configuration change was committed. `problem` says why it had no effect. */
   readonly onConfChange: (id: bigint, problem: string | undefined) => void;
   /** This member applied its own removal. */
   readonly onRemoved: () => void;
@@ -67,7 +66,7 @@ export class Publisher {
     return restoring instanceof Promise ? restoring.then(restored) : restored();
   }
 
-  /** Committed entries (step 20). */
+  /** Publishes committed entries (step 20 of docs/walkthrough.md). */
   publishEntries(entries: readonly Entry[]): void {
     let batch: CommittedEntry[] = [];
     for (const entry of entries) {
@@ -93,7 +92,7 @@ export class Publisher {
     publish(entries);
   }
 
-  /** A change that is refused is applied with its id taken out, so that raft counts it as done. */
+  /** An invalid change is applied with node id 0, so that raft counts it as done. */
   #applyConfChange(any: ConfChangeAny): void {
     assert(any.kind === "v1", "one member is changed at a time");
     const { members, node, peers, memberId, onConfChange, onRemoved } = this.#deps;

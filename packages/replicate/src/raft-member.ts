@@ -21,40 +21,40 @@ import type { ReadyLoop, ReadyLoopDeps, StartPoint } from "./ready-loop.ts";
 import type { ReplicaEnd } from "./replica.ts";
 import { ELECTION_TICKS, isEmpty, type RaftOptions, replayLog, startRaft } from "./start-raft.ts";
 
-/** A removed member goes on for so many ticks, so that the others learn from it that its removal is committed. */
+/** A removed member keeps running for this many ticks, so that the others learn that its removal is committed. */
 const LINGER_TICKS = 5;
 
 export type RaftMemberOptions = RaftOptions & {
   readonly tickMs: number;
-  /** After this long a read or a change is given up. */
+  /** The timeout of reads and membership changes. */
   readonly timeoutMs: number;
   readonly snapshotCount: number;
   readonly catchUpEntries?: number;
 };
 
-/** Handles raft's Readys. One that takes a single Ready at a time needs neither `takesReady` nor `tick`. */
+/** The Ready loop. A loop that handles one Ready at a time needs neither `takesReady` nor `tick`. */
 type Loop = Pick<ReadyLoop, "serveReady" | "isLeader" | "appliedIndex" | "stop"> &
   Partial<Pick<ReadyLoop, "takesReady" | "tick">>;
 
-/** What stands on the log. */
+/** The state machine on top of the log. */
 export type Application = {
-  /** Who is in the cluster; kept up to date by the member. */
+  /** The membership, which `RaftMember` keeps up to date. */
   readonly members: Members;
-  /** Of the state machine; peers are told. */
+  /** The version of the state machine, which is reported to peers. */
   readonly version?: number;
-  /** Makes the loop that hands over what is committed. */
+  /** Creates the loop that handles Readys and applies committed entries. */
   readonly createLoop: (deps: Omit<ReadyLoopDeps, "publish">, start: StartPoint) => Loop;
-  /** The members and the state of this moment. The bytes may be made beside later entries. */
+  /** Captures the members and the state at the call. Later entries may be applied while they are serialized. */
   readonly getSnapshot: (index: number) => Promise<Uint8Array>;
-  /** Replaces the members at once, and the state too unless it returns a promise. */
+  /** Restores a snapshot: the members synchronously, and the state too unless it returns a promise. */
   readonly recover: (data: Uint8Array, index: number) => unknown;
-  /** For snapshots whose data refers to more. A rejection counts as a failed transfer. */
+  /** Sends a snapshot whose state is stored separately. A rejection counts as a failed transfer. */
   readonly sendSnapshot?: (message: Message) => Promise<void>;
-  /** Another member leads, or none (0). */
+  /** Called when the leader changes; 0 means none. */
   readonly onLeader?: (id: bigint) => void;
-  /** Gives up what waits for too long. Called at each tick. */
+  /** Fails requests that have timed out. Called at each tick. */
   readonly expire: () => void;
-  /** Gives up all that waits; resolves once those who waited were told. */
+  /** Fails all pending requests; resolves once their callers are notified. */
   readonly stop: () => Promise<void>;
 };
 
@@ -98,7 +98,7 @@ export class RaftMember {
       timeoutMs,
       origin,
       propose: (change) => void this.node.proposeConfChange(change),
-      admit: (change, askedAt) => this.#policy.admit(change, askedAt),
+      admit: (change, requestedAt) => this.#policy.admit(change, requestedAt),
     });
     this.reads = new LinearizableReads({ now, timeoutMs, readIndex: (context) => this.#readIndex(context) });
     this.transfers = new LeaderTransfers({
@@ -113,7 +113,7 @@ export class RaftMember {
     const { index, confState } = log.snapshot().metadata;
     this.#firstMembers = { ...newMembers(), urls: new Map(options.firstMembers) };
     const restoring = snapshot && application.recover(snapshot.data ?? EMPTY_BYTES, index);
-    // There may be nothing after the snapshot to be applied.
+    // Reads must not wait for an entry to be applied: there may be none after the snapshot.
     if (restoring instanceof Promise) this.#restoring = restoring.then(() => this.reads.applied(index));
     else this.reads.applied(index);
     this.peers = this.#createPeerView(log);
@@ -189,7 +189,7 @@ export class RaftMember {
     return this.node.status();
   }
 
-  /** Takes a message from the transport. Throws to refuse it. */
+  /** Handles a message from the transport. Throws to reject it. */
   receive(message: Message): void {
     if (this.peers.receive(message)) this.node.step(message);
   }
@@ -198,11 +198,11 @@ export class RaftMember {
   reportDown(id: bigint): void {
     if (id !== this.#leader || this.isLeader) return;
     this.node.forgetLeader();
-    const left = votersOf(this.members).filter((voter) => voter !== id);
-    this.#succession.begin(this.#options.id, left);
+    const remaining = votersOf(this.members).filter((voter) => voter !== id);
+    this.#succession.begin(this.#options.id, remaining);
   }
 
-  /** Begins to end it; the first reason counts. A member that is stopped hands leadership over first. */
+  /** Starts the shutdown; the first reason wins. On a graceful stop, a leader transfers its leadership first. */
   end(end: ReplicaEnd): void {
     if (this.#end !== undefined) return;
     this.#end = end;
@@ -269,10 +269,10 @@ export class RaftMember {
 
   #leaderChanged(leader: bigint): void {
     this.#leader = leader;
-    this.transfers.leads(leader);
+    this.transfers.leaderChanged(leader);
     if (leader !== NONE) {
       this.#succession.end();
-      this.reads.askAgain();
+      this.reads.leaderChanged();
     }
     this.#parts.application.onLeader?.(leader);
   }
@@ -301,14 +301,15 @@ export class RaftMember {
   }
 
   /**
-   * Of two voters, the remaining one needs this member's vote until it has applied the removal, and then falls silent.
+   * Delays the shutdown after this member's removal. If only one voter remains, it needs this member's vote until it
+   * has applied the removal, after which it stops sending to this member.
    */
   #linger(): void {
     const { host } = this.#parts;
     const sinceMs = host.now();
     const check = (): void => {
       const voters = votersOf(this.members);
-      if (voters.length === 1 && voters.every((id) => this.peers.wasHeardAfter(id, sinceMs))) this.#linger();
+      if (voters.length === 1 && voters.every((id) => this.peers.wasActiveAfter(id, sinceMs))) this.#linger();
       else this.end({ reason: "removed" });
     };
     if (!this.isStopping) host.after(LINGER_TICKS * this.#options.tickMs, check);
@@ -337,7 +338,7 @@ export class RaftMember {
     this.transfers.expire();
   }
 
-  /** A broken invariant ends this member, and not the process. */
+  /** A failed assertion stops this member, not the process. */
   #guard(work: () => void): void {
     try {
       work();
@@ -350,33 +351,33 @@ export class RaftMember {
     try {
       this.node.readIndex(encodeReadContext(this.#options.origin, number));
     } catch (error) {
-      // Too many are under way: it is asked again, as when an answer is lost.
+      // Raft's queue is full. The round is retried, as after a lost response.
       if (!(error instanceof RaftError)) throw error;
     }
   }
 
-  /** From the outside in: leadership to another, then those who wait, raft, the transport, the disk. */
+  /** Transfers leadership, then stops pending requests and raft, then the transport, and last the storage. */
   async #shutDown(isGraceful: boolean): Promise<void> {
     const { application, transport, storage } = this.#parts;
-    if (isGraceful) await this.#handOver();
+    if (isGraceful) await this.#transferBeforeStop();
     for (const cancel of this.#timers) cancel();
     this.reads.stop();
     this.changes.stop();
     this.transfers.stop();
-    // All at once: a member that has failed must not take another step.
+    // Stop all three synchronously: a member that has failed must not take another step.
     await Promise.all([application.stop(), this.#loop.stop(), this.peers.stop()]);
     await transport.close();
-    // After a failed write there is nothing to be saved any more.
+    // The cause of the shutdown matters more than an error from closing, which a failed write makes likely.
     if (isGraceful) await storage.close();
     else await storage.close().catch(() => undefined);
   }
 
-  /** A leader that stops hands over to the most up-to-date voter first, so that nobody waits for an election. */
-  async #handOver(): Promise<void> {
+  /** A leader transfers leadership to the most up-to-date voter, so that nobody waits for an election timeout. */
+  async #transferBeforeStop(): Promise<void> {
     const { tickMs } = this.#options;
     const status = this.node.status();
     const since = this.#parts.host.now() - ELECTION_TICKS * tickMs;
-    const successor = status && chooseSuccessor(status, (id) => this.peers.wasHeardAfter(id, since));
+    const successor = status && chooseSuccessor(status, (id) => this.peers.wasActiveAfter(id, since));
     if (successor !== undefined) await this.transfers.to(successor, ELECTION_TICKS * tickMs).catch(() => undefined);
   }
 }

@@ -1,4 +1,4 @@
-/** How a read round is known to raft: by the run of the member that asks, and a number in it. */
+/** The request context of a ReadIndex round: the origin, which is random for each start, and the round's number. */
 import { equalBytes } from "@quorate/base";
 
 const NUMBER_BYTES = 8;
@@ -10,7 +10,7 @@ export function encodeReadContext(origin: Uint8Array, number: number): Uint8Arra
   return context;
 }
 
-/** The number of a round that this run asked for; 0 for any other: an answer may outlive the process that asked. */
+/** Returns the round's number, or 0 for another origin: a response may arrive after a restart. */
 export function readNumberOf(context: Uint8Array, origin: Uint8Array): number {
   const isOwn =
     context.length === origin.length + NUMBER_BYTES && equalBytes(context.subarray(0, origin.length), origin);

@@ -30,13 +30,13 @@ import { Publisher, type PublisherDeps } from "./publisher.ts";
 import { Snapshots, type SnapshotsDeps } from "./snapshots.ts";
 import { ELECTION_TICKS } from "./start-raft.ts";
 
-/** Durable storage: the WAL and the snapshot files. Calls are done in the order made; a rejection is final. */
+/** Durable storage: the WAL and the snapshot files. Calls take effect in order; a rejection is fatal. */
 export type DurableLog = SnapshotsDeps["log"] & {
   /** Resolves once saved, synced first if `mustSync`. */
   readonly save: (hardState: HardState | undefined, entries: readonly Entry[], mustSync: boolean) => Promise<void>;
 };
 
-/** The way to the peers. */
+/** The transport. */
 export type Peers = PublisherDeps["peers"] & {
   readonly send: (messages: readonly Message[]) => void;
   readonly sendSnapshot: (message: Message) => void;
@@ -48,17 +48,17 @@ export type ReadyLoopDeps = PublisherDeps &
     readonly node: Node;
     readonly log: DurableLog;
     readonly peers: Peers;
-    /** A read state for a context that was asked for. */
+    /** Receives the result of a ReadIndex request. */
     readonly onReadState: (requestCtx: Uint8Array, index: number) => void;
-    /** Another member leads, or none (0). */
+    /** Called when raft's soft state changes, with the leader or 0. */
     readonly onLeader?: (id: bigint) => void;
-    /** Nothing can go on: the disk failed, or an invariant broke. etcd's errorC. */
+    /** The disk or an assertion failed, and the member must stop. etcd's errorC. */
     readonly onFatal: (error: unknown) => void;
     readonly logger: Logger;
     readonly trace: TracePoints;
   };
 
-/** Where a member stands when it starts: after its newest snapshot. */
+/** A member's position at its start: the index of its newest snapshot. */
 export type StartPoint = {
   readonly confState: ConfState;
   readonly appliedIndex: number;
@@ -72,8 +72,8 @@ export type StartPoint = {
 type Apply = NonNullable<ReadyParts["apply"]>;
 
 /**
- * What waits while the state machine restores a snapshot. Raft bounds the entries, since they are not reported as
- * applied.
+ * Work that is deferred while the state machine restores a snapshot. Raft bounds the entries, since they are not
+ * reported as applied.
  */
 type Deferred = { snapshot: Snapshot | undefined; readonly applies: Apply[] };
 
@@ -101,7 +101,7 @@ export class ReadyLoop {
     this.#appends = new AppendLine(
       {
         save: log.save,
-        // The log takes over what it saves, and the state machine needs it as well.
+        // The log takes ownership of the data, which the state machine needs too.
         saveSnapshot: (snapshot, done) => log.saveSnapshot({ ...snapshot, data: copyOf(snapshot.data) }, done),
       },
       (append) => this.#appended(append),
@@ -117,8 +117,8 @@ export class ReadyLoop {
   }
 
   /**
-   * Whether the next Ready may come. While the disk is far behind this member says nothing more, not even as a leader
-   * that it is there: so another leads, whose disk works.
+   * Whether to accept the next Ready. While its disk is far behind, this member sends nothing, not even a leader's
+   * heartbeats, so that a member with a working disk is elected.
    */
   get takesReady(): boolean {
     return !this.#backlog.isLong && !this.#backlog.isStuck;
@@ -156,7 +156,7 @@ export class ReadyLoop {
     }
     const { append, apply, messages } = splitReady(ready);
     if (append !== undefined) this.#append(append);
-    // At once. A leader's own copy counts only when it is durable, as a follower's does (thesis 10.2.1).
+    // Send without waiting for the disk. A leader's own copy counts only once it is durable (thesis 10.2.1).
     this.#send(messages);
     if (apply !== undefined) this.#apply(apply);
     for (const { requestCtx, index } of ready.readStates) this.#deps.onReadState(requestCtx, index);
@@ -171,7 +171,7 @@ export class ReadyLoop {
 
   #restore(snapshot: Snapshot, applies: Apply[] = []): void {
     if (this.#deferred !== undefined) {
-      // The newer snapshot contains whatever waits.
+      // The newer snapshot covers the deferred entries.
       for (const { responses } of this.#deferred.applies.splice(0)) this.#respond(responses);
       this.#deferred.snapshot = snapshot;
       return;
@@ -202,7 +202,7 @@ export class ReadyLoop {
     this.#trace("wal.save", append.entries);
   }
 
-  /** It is durable: raft reads it from memory from now on, and hears that this member has it. */
+  /** The append is durable: adds it to raft's storage and delivers the acknowledgements. */
   #appended(append: Append): void {
     if (this.#stopped) return;
     const { snapshot, entries, responses } = append;
@@ -216,7 +216,7 @@ export class ReadyLoop {
     this.#respond(responses);
   }
 
-  /** What had to wait until something was durable or applied: answers to raft, and messages to peers. */
+  /** Delivers the responses to an append or apply: to the local raft node, and to peers. */
   #respond(responses: readonly Message[]): void {
     const { node, memberId } = this.#deps;
     for (const m of responses) if (m.to === memberId) node.step(m);
@@ -261,7 +261,7 @@ export class ReadyLoop {
   }
 }
 
-/** A copy also of a Buffer, whose own `slice` makes none. */
+/** Copies a Buffer too, whose `slice` would share the memory. */
 function copyOf(data: Uint8Array | undefined): Uint8Array | undefined {
   return data === undefined ? undefined : new Uint8Array(data);
 }

@@ -1,9 +1,9 @@
-/** From the transport to the member, which may not stand yet when the first message comes. */
+/** Connects the transport to the member, which may not exist yet when the first message arrives. */
 import { ReplicaError } from "./errors.ts";
 import type { Receiver, StateStore } from "./ports.ts";
 import type { RaftMember } from "./raft-member.ts";
 
-/** What comes before there is a member is lost, as on any network. */
+/** Messages that arrive before the member exists are dropped. */
 export function receiverFor(member: () => RaftMember | undefined, states?: StateStore): Receiver {
   return {
     process: (message) => {

@@ -1,7 +1,7 @@
 /**
  * The data of a replica's snapshot. All parts but the last have a length in front (u32, big endian).
  *
- *   | members, JSON | header, JSON | lists of command ids, JSON ... | the machine's state, unless it is stored apart |
+ *   | members, JSON | header, JSON | lists of command ids, JSON ... | the machine's state, unless stored separately |
  *
  * A snapshot that needs only the sessions has just their list as its header. That is format 2, which a legacy replica
  * reads; it fails on any other header, instead of misreading the rest.

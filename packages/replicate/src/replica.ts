@@ -3,7 +3,7 @@
  *
  *   propose -> the leader's log -> the disks of a quorum -> apply, on every replica -> the result, to the caller
  *
- * These types are published in the package `quorate`, with all that they name.
+ * These types, and all types that they refer to, are public API.
  */
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Logger } from "@quorate/base";
@@ -14,13 +14,13 @@ import type { OpenStorage, OpenTransport } from "./ports.ts";
 export type State = Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
 /**
- * What is replicated. The state follows from the commands alone: `apply` reads no clock, draws no random numbers and
- * waits for nothing. Put such values into the command.
+ * The program's state machine. Its state must depend on the commands alone: `apply` reads no clock, draws no random
+ * numbers and awaits nothing. Put such values into the command.
  */
 export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array = Uint8Array> = {
   /**
-   * Applies a command synchronously. The caller of `propose` gets what it returns or throws. After a restart it gets
-   * the commands since the last snapshot again. `index` grows with every command.
+   * Applies a command synchronously. The caller of `propose` gets what it returns or throws. After a restart, the
+   * commands since the last snapshot are applied again. `index` grows with every command.
    */
   readonly apply: (command: Command, index: number) => Result;
   /**
@@ -30,26 +30,26 @@ export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array 
   readonly snapshot: () => State | Promise<State>;
   /** Replaces the whole state by that of a snapshot. A promise is awaited. Required unless there is `restoreStream`. */
   readonly restore?: (bytes: Bytes) => unknown;
-  /** Called instead of `restore`. The chunks are not cut where `snapshot` cut them. */
+  /** Called instead of `restore`. The chunk boundaries differ from those of `snapshot`. */
   readonly restoreStream?: (chunks: AsyncIterable<Bytes>) => Promise<unknown>;
   /**
-   * A whole number from 1 that commands can require. With it, any exception of `apply` but a `Rejection` ends the
-   * replica.
+   * A whole number from 1 that commands can require. With it, any exception of `apply` other than a `Rejection` ends
+   * the replica.
    */
   readonly version?: number | undefined;
 };
 
-/** A command as `apply` gets it: bytes are a copy, whichever kind of buffer the caller's were in. */
+/** A command as `apply` receives it: bytes are always a copy in an ArrayBuffer of their own. */
 export type Applied<Command> = Command &
   (Uint8Array extends Command ? OwnBytes | Exclude<Command, Uint8Array> : unknown);
 
 /** `undefined` means the default. */
 export type ReplicaOptions<Result, Command = Uint8Array> = {
-  /** Which of the members this is. */
+  /** This replica's id in `members`. */
   readonly id: number;
   /**
-   * The URL of each member, by id. An id is a whole number from 1 and is never reused. The first members have the same
-   * list.
+   * The URL of each member, by id. An id is a whole number from 1 and is never reused. All initial members must be
+   * given the same list.
    */
   readonly members: Readonly<Record<number, string>>;
   /** True for a replica that was added to a running cluster. */
@@ -63,7 +63,7 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   readonly cluster?: string | undefined;
   /** Commands between two snapshots. Default: 10,000. */
   readonly snapshotEvery?: number | undefined;
-  /** When a call without a result fails. Default: 7,000. */
+  /** The timeout of each call. Default: 7,000. */
   readonly timeoutMs?: number | undefined;
   /** A leader that is silent for ten to twenty heartbeats is replaced. Default: 100. */
   readonly heartbeatMs?: number | undefined;
@@ -84,7 +84,10 @@ export type LeaderChange = {
 export type CallOptions = { readonly signal?: AbortSignal | undefined };
 
 export type ProposeOptions = CallOptions & {
-  /** Of the calls with one id, on any replicas, only the first applies its command. The others get its result. */
+  /**
+   * An idempotency key. Only the first call with this id, on any replica, applies its command; the others get its
+   * result.
+   */
   readonly id?: string | undefined;
   /** The command is refused unless the state machine of every member has at least this version. */
   readonly version?: number | undefined;
@@ -125,7 +128,7 @@ export type ReplicaEnd =
 
 /** Calls reject with a ReplicaError, or with what `apply` threw. */
 export type Replica<Result, Command = Uint8Array> = {
-  /** Resolves with what `apply` returned here, once a quorum has the command on disk. Any replica takes commands. */
+  /** Resolves with what `apply` returned here, once a quorum has the command on disk. Any replica accepts commands. */
   propose(command: Command, options?: ProposeOptions): Promise<Result>;
   /** Resolves once the state here holds everything that was acknowledged anywhere before the call. */
   read(options?: CallOptions): Promise<void>;
@@ -133,9 +136,9 @@ export type Replica<Result, Command = Uint8Array> = {
    * Resolves once the member is a learner. Start it afterwards, with `join`; it becomes a voter when it has caught up.
    */
   addMember(id: number, url: string, options?: CallOptions): Promise<void>;
-  /** Refused if the remaining voters that respond would be no quorum. */
+  /** Refused if the remaining voters that respond would not form a quorum. */
   removeMember(id: number, options?: CallOptions): Promise<void>;
-  /** Resolves once that member leads. */
+  /** Resolves once that member is the leader. */
   transferLeadership(id: number, options?: CallOptions): Promise<void>;
   /** Undefined once it has ended. */
   status(): ReplicaStatus | undefined;

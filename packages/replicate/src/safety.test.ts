@@ -40,7 +40,7 @@ class Old extends Sentence {
 
 const versioned = (version: number) => () => Object.assign(version < 2 ? new Old() : new Sentence(), { version });
 
-/** The others see this replica as one of the first release, which neither sends a status nor marks its messages. */
+/** Makes a replica look like one of release 0.1.1, which neither sends a status nor marks its messages. */
 function makeLegacy(cluster: Cluster, id: number): void {
   cluster.world.filter = (m) => {
     if (m.from !== BigInt(id) && m.to !== BigInt(id)) return m;
@@ -94,7 +94,7 @@ describe("replicate/upgrades", () => {
     );
   });
 
-  it("with a version, answers with a Rejection and ends at any other exception", async () => {
+  it("with a version, passes on a Rejection and ends at any other exception", async () => {
     const cluster = await Cluster.of(ALL, { make: versioned(1) });
     await assert.rejects(cluster.say(1, "no"), { name: "Rejection", message: "not allowed" });
     for (const id of [1, 2])
@@ -110,7 +110,7 @@ describe("replicate/upgrades", () => {
     await assert.rejects(cluster.at(3).read(), { code: "Stopped", message: /handlers.new is not a function$/ });
   });
 
-  it("takes a command that requires a version only once all members have it", async () => {
+  it("accepts a command that requires a version only once all members have it", async () => {
     const cluster = await Cluster.of(ALL, { make: versioned(1), snapshotEvery: 10 });
     await cluster.say(1, "a");
     for (const id of [1, 2]) await cluster.restart(id, { make: versioned(2) });
@@ -135,7 +135,7 @@ describe("replicate/upgrades", () => {
     });
   });
 
-  it("uses neither ids nor learners beside a replica of the first release", async () => {
+  it("uses neither ids nor learners beside a replica of release 0.1.1", async () => {
     const cluster = await Cluster.of([1, 2]);
     await cluster.lead(1);
     makeLegacy(cluster, 3);
@@ -394,7 +394,7 @@ describe("replicate/command ids and codecs", () => {
     assert.equal(await cluster.wordsAt(2), "a b c d e f");
   });
 
-  it("keeps the results that it can serialize, and says so of others", () => {
+  it("keeps the results that it can serialize, and reports AlreadyApplied for others", () => {
     const ids = new CommandIds<unknown>({});
     const values = [undefined, null, 0, "", { a: [1] }, Uint8Array.of(1, 2)];
     for (const [i, value] of values.entries()) ids.add(`${i}`, { value });
@@ -422,7 +422,7 @@ describe("replicate/command ids and codecs", () => {
     assert.deepEqual(ids.outcomeOf(`${MAX_COMMAND_IDS / 2}`), { value });
   });
 
-  it("takes typed commands as JSON, and refuses one that JSON would change", async () => {
+  it("encodes typed commands as JSON, and refuses one that JSON would change", async () => {
     const world = new World(new Prng("json"));
     const machine = { apply: ({ add }: { add: number }) => ({ sum: add + 1 }), snapshot: () => text(""), restore() {} };
     const replica = await world.start({

@@ -22,14 +22,14 @@ describe("replicate/sessions", () => {
     assert.equal(sessions.admit(command(1, 1, 8n)), true);
   });
 
-  it("admits none that its proposer has given up, and keeps no more than it needs", () => {
+  it("rejects commands older than the oldest pending one, and drops their numbers", () => {
     const sessions = new Sessions();
     for (let sequence = 2; sequence <= 1_000; sequence++) sessions.admit(command(sequence, sequence - 1));
     assert.equal(sessions.admit(command(1)), false);
     assert.equal(JSON.stringify(sessions.list()), '[["7",999,999,1000]]');
   });
 
-  it("goes on from its bytes", () => {
+  it("continues from a snapshot", () => {
     const sessions = new Sessions();
     sessions.admit(command(5, 4, 2n ** 64n - 1n));
     const other = new Sessions();
@@ -40,13 +40,13 @@ describe("replicate/sessions", () => {
     assert.equal(other.admit(command(1)), true);
   });
 
-  it("forgets a run when a thousand others were heard of since", () => {
+  it("evicts the least recently used session", () => {
     const sessions = new Sessions();
     for (let origin = 0n; origin < 5_000n; origin++) sessions.admit(command(1, 1, origin));
     assert.equal(sessions.list().length, 1_024);
   });
 
-  it("knows a command by the bytes in the log", () => {
+  it("identifies a command from its log entry", () => {
     const id = { origin: 2n ** 64n - 2n, sequence: 2 ** 40, oldest: 2 ** 40 - 2 ** 20 };
     for (const conditions of [undefined, { id: "\ufeffjob-\u00e9", version: 0 }, { id: "", version: 7 }]) {
       const command = { id, conditions, command: Uint8Array.of(1, 2) };

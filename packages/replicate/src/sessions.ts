@@ -3,29 +3,29 @@
  * first is applied (sessions, raft thesis 6.3). This state follows from the log alone, and is part of each snapshot.
  */
 
-/** Runs of replicas that are remembered. One is forgotten when so many others were heard of since. */
+/** There is one session for each start of a replica. The least recently used one is evicted. */
 const MAX_SESSIONS = 1_024;
 
-/** A command, as who proposed it knows it. */
+/** Identifies a command across retries. */
 export type CommandId = {
-  /** The run of a replica that proposed it. */
+  /** Identifies the proposing replica; random for each start. */
   readonly origin: bigint;
-  /** Counts the commands of that run. */
+  /** Counts the commands of that origin. */
   readonly sequence: number;
-  /** Those of the run before this one are not waited for any more, and never proposed again. */
+  /** The oldest pending sequence number of that origin. Earlier commands are never proposed again. */
   readonly oldest: number;
 };
 
 type Session = { readonly origin: bigint; oldest: number; readonly applied: Set<number> };
 
 export class Sessions {
-  /** The one heard of last stands last. */
+  /** Ordered from least to most recently used. */
   readonly #sessions = new Map<bigint, Session>();
   #last: Session | undefined;
 
-  /** True, once, for a command that is to be applied. */
+  /** Returns true the first time that it sees a command. */
   admit({ origin, sequence, oldest }: CommandId): boolean {
-    // Commands of one run come in rows.
+    // Consecutive commands usually have the same origin.
     const session = this.#last?.origin === origin ? this.#last : this.#find(origin, oldest);
     if (sequence < session.oldest || session.applied.has(sequence)) return false;
     session.applied.add(sequence);
@@ -47,7 +47,7 @@ export class Sessions {
     }
   }
 
-  /** The session of a run, as the last one heard of. */
+  /** Finds or creates a session, and marks it as most recently used. */
   #find(origin: bigint, oldest: number): Session {
     const session = this.#sessions.get(origin) ?? { origin, oldest, applied: new Set() };
     this.#sessions.delete(origin);
@@ -59,7 +59,7 @@ export class Sessions {
   }
 }
 
-/** Forgets what is never proposed again. Most stand in order: the few that do not go with a later call. */
+/** Drops the sequence numbers below `oldest`. The set is nearly sorted; a later call drops the stragglers. */
 function advance(session: Session, oldest: number): void {
   session.oldest = oldest;
   for (const sequence of session.applied) {

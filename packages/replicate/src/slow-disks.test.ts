@@ -43,7 +43,7 @@ class Sums {
 }
 
 describe("replicate/slow-disks", () => {
-  it("answers for a leader only what its own disk has, though the others have it", async () => {
+  it("responds on the leader only once its own disk has the entry, even if the followers have it", async () => {
     const all = await Sums.start();
     all.world.stall(1);
     let answer: number | undefined;
@@ -55,7 +55,7 @@ describe("replicate/slow-disks", () => {
     assert.equal(await all.world.until(asked), 3);
   });
 
-  it("gives the lead to another when the leader's disk does nothing any more", async () => {
+  it("elects another leader when the leader's disk stalls", async () => {
     const all = await Sums.start();
     all.world.stall(1);
     const asked = all.of(1).propose(Uint8Array.of(2));
@@ -67,7 +67,7 @@ describe("replicate/slow-disks", () => {
     assert.deepEqual(all.sums, [7, 7, 7]);
   });
 
-  it("starts again after a crash at any write of a snapshot from the leader, and of the entries behind it", async () => {
+  it("starts again after a crash at any write of a snapshot from the leader, and of the entries after it", async () => {
     for (let writes = 0, last: string[] = []; !last.join().includes("saveSnapshot,save,save,save"); writes++) {
       const all = await Sums.start();
       all.world.network.cut(3);
@@ -76,7 +76,7 @@ describe("replicate/slow-disks", () => {
       all.world.network.heal(3);
       let sum = 21;
       for (last = []; last.length < writes; ) {
-        // The leader goes on meanwhile, so that entries wait behind the snapshot.
+        // The leader keeps appending, so that entries queue up after the snapshot.
         sum = await all.add(1, 1);
         const what = await all.world.write(3);
         if (what !== undefined) last.push(what);

@@ -1,5 +1,5 @@
 /**
- * The data of a snapshot: who the members are, and behind them the state that stands on the log.
+ * The data of a snapshot: the members, followed by the application's state.
  *
  *   | length u32, big endian | members, JSON | state |
  */
@@ -7,18 +7,18 @@ import { decodeMembers, encodeMembers, type Members } from "./members.ts";
 
 const LENGTH_BYTES = 4;
 
-/** What stands before the state. */
+/** The bytes that precede the state. */
 export function snapshotHead(members: Members): Uint8Array {
   return withLength(encodeMembers(members));
 }
 
-/** The two parts; the state shares the memory of `data`. Throws for bytes that are no snapshot. */
+/** The two parts; the state shares the memory of `data`. Throws for malformed data. */
 export function splitSnapshot(data: Uint8Array): { readonly members: Members; readonly state: Uint8Array } {
   const [members, state] = splitLength(data);
   return { members: decodeMembers(members), state };
 }
 
-/** A part with its length in front, so that another may follow. */
+/** Prefixes a part with its length. */
 export function withLength(part: Uint8Array): Uint8Array {
   const out = new Uint8Array(LENGTH_BYTES + part.length);
   new DataView(out.buffer).setUint32(0, part.length);

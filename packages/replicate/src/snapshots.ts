@@ -19,10 +19,10 @@ export type SnapshotsDeps = {
   readonly snapshotCount: number;
   /** Default: SNAPSHOT_CATCH_UP_ENTRIES. */
   readonly catchUpEntries?: number;
-  /** The members and the state at the moment of the call, which is at that index, as `recover` takes them. */
+  /** Serializes the members and the state, which is at `index` when this is called, for `recover`. */
   readonly getSnapshot: (index: number) => Promise<Uint8Array>;
   readonly log: {
-    /** Writes the snapshot file, then its WAL record, both synced. Takes over the memory of its data. */
+    /** Writes the snapshot file, then its WAL record, both synced. Takes ownership of its data. */
     readonly saveSnapshot: (snapshot: Snapshot) => Promise<void>;
     /** Entries below `index` are covered by a durable snapshot. */
     readonly release: (index: number) => Promise<void>;
@@ -116,7 +116,7 @@ export class Snapshots {
     await log.release(index);
   }
 
-  /** Returns the index up to which the log in memory can go. */
+  /** Returns the index up to which the log in memory can be compacted. */
   #retainForFollowers(wanted: number): number {
     const progress = this.#loop.status()?.progress;
     let index = wanted;

@@ -1,7 +1,4 @@
-/**
- * How a member's raft starts from what its storage holds: the log in memory, the settings of raft, and whether its
- * cluster is new.
- */
+/** Starts or restarts a member's raft node from its storage, and holds raft's settings. */
 import { assert, type Logger, Prng, type TracePoints } from "@quorate/base";
 import { type HardState, newHardState, type Snapshot } from "@quorate/proto";
 import { type Config, MemoryStorage, type Node, type NodeDeps, restartNode, startNode } from "@quorate/raft";
@@ -10,18 +7,18 @@ import type { Restored } from "./ports.ts";
 export const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 1;
 const MAX_SIZE_PER_MESSAGE = 1024 * 1024;
-/** Applied at once, before others get their turn. */
+/** The most that is applied in one turn of the event loop. */
 const MAX_APPLIED_BYTES = 256 * 1024;
 const MAX_INFLIGHT_MESSAGES = 512;
 const MAX_UNCOMMITTED_BYTES = 1 << 30;
 
 export type RaftOptions = {
   readonly id: bigint;
-  /** The members that a new cluster begins with; for one that joins, those it may meet. */
+  /** The initial members of a new cluster; for a joining member, the peers that it may contact. */
   readonly firstMembers: ReadonlyMap<bigint, string>;
-  /** It was added to a cluster that runs, and learns everything from that. */
+  /** The member was added to a running cluster, and gets its configuration from the leader. */
   readonly isJoining: boolean;
-  /** 8 random bytes that name this run: what it asked for is never mixed up with what an earlier run asked for. */
+  /** 8 random bytes for each start, so that its requests are never confused with those of an earlier start. */
   readonly origin: Uint8Array;
   /** False for a loop that calls `advance`. Default: true. */
   readonly asyncStorageWrites?: boolean;
@@ -34,7 +31,7 @@ export function isEmpty({ snapshot, hardState, entries }: Restored): boolean {
   return snapshot === undefined && hardState.term === 0 && entries.length === 0;
 }
 
-/** The log back in memory: snapshot, HardState, entries. etcd's example calls it replayWAL. */
+/** Loads the snapshot, HardState and entries into memory, like replayWAL in etcd's raftexample. */
 export function replayLog({ snapshot, hardState, entries }: Restored): MemoryStorage {
   const log = new MemoryStorage();
   log.save({
@@ -71,7 +68,7 @@ export function startRaft(options: RaftOptions, restored: Restored, log: MemoryS
   return startNode(config, peers, deps);
 }
 
-/** A snapshot is proof of what is committed, also where the HardState that said so was not synced. */
+/** A snapshot proves that its index is committed, even if the HardState with that commit index was not synced. */
 function withKnownCommit(hardState: HardState, snapshot: Snapshot | undefined): HardState {
   const index = snapshot?.metadata.index ?? 0;
   if (hardState.commit >= index) return hardState;

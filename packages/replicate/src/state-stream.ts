@@ -1,11 +1,11 @@
-/** The state of a machine as chunks: from what `snapshot()` returns, into a storage, and back into one array. */
+/** Streams a machine's state as chunks: from the result of `snapshot()` into a storage, and back into one array. */
 import { concatBytes } from "@quorate/base";
 import { nameOf } from "./check-options.ts";
 import { ReplicaError } from "./errors.ts";
 import type { StateSink, StateStore } from "./ports.ts";
 
 /**
- * Call it with the result of `snapshot()` at once: it takes the first step of a generator, which captures its state.
+ * Call this synchronously after `snapshot()`: it runs a generator up to its first `yield`, which captures the state.
  */
 export function chunksOf(state: unknown): AsyncIterable<Uint8Array> {
   if (typeof (state as Partial<PromiseLike<unknown>> | undefined)?.then === "function")

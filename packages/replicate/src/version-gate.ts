@@ -9,13 +9,13 @@ import type { PeerView } from "./peers/peer-view.ts";
 export type VersionGateDeps = {
   readonly members: Members;
   readonly peers: Pick<PeerView, "recordOf">;
-  /** With a leader, this replica has also heard what the leader knows. */
+  /** With a leader, this replica also has the leader's records of the members. */
   readonly hasLeader: boolean;
-  /** A member that was upgraded a moment ago has had time to say so. */
+  /** A member that was just upgraded has had time to report its version. */
   readonly hasWaited: boolean;
 };
 
-/** Returns true if the command may be proposed, false to ask again later, or the refusal. */
+/** Returns true if the command may be proposed, false to check again later, or an error. */
 export function checkConditions({ version }: Conditions, deps: VersionGateDeps): boolean | ReplicaError {
   const { members, peers, hasLeader, hasWaited } = deps;
   if (!hasLeader || members.urls.size === 0) return false;
@@ -25,7 +25,7 @@ export function checkConditions({ version }: Conditions, deps: VersionGateDeps):
     if (record?.isLegacy) problem = "runs a release of quorate without command ids and versions";
     else if (record !== undefined && record.version < version)
       problem = `has version ${record.version}, not ${version}`;
-    else if (record === undefined && version > 0 && !members.learners.has(id)) problem = "has not told its version yet";
+    else if (record === undefined && version > 0 && !members.learners.has(id)) problem = "has not reported its version yet";
     if (problem === undefined) continue;
     return hasWaited && new ReplicaError("Refused", `member ${id} ${problem}; the command was not proposed`);
   }

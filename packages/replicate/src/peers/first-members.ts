@@ -1,6 +1,7 @@
 /**
- * Compares the members that replicas began their cluster with. Each first member writes them as the first entries of
- * its log, in term 1, and counts them as committed. So a replica that wrote another list can never follow the others.
+ * Compares the initial members that replicas bootstrapped with. Each initial member writes the list as the first
+ * entries of its log, in term 1, and treats them as committed. So a replica that wrote another list can never follow
+ * the others.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { confChangeOfEntry, type MemoryStorage } from "@quorate/raft";
@@ -8,7 +9,7 @@ import { confChangeOfEntry, type MemoryStorage } from "@quorate/raft";
 /** No leader is elected in this term. */
 const BOOTSTRAP_TERM = 1;
 
-/** The sorted ids, as one text. */
+/** The sorted ids, as one string. */
 export function listOf(ids: Iterable<bigint>): string {
   return [...ids].sort((a, b) => Number(a - b)).join(", ");
 }
@@ -24,7 +25,7 @@ export function firstMembersIn(log: MemoryStorage): string | undefined {
   return ids.length === 0 ? undefined : listOf(ids);
 }
 
-/** Whether a leader has an entry of its own where this log has a first member. */
+/** Whether the leader has an entry of a later term where this log has a bootstrap entry. */
 export function contradictsFirstMembers({ type, index, logTerm }: Message, log: MemoryStorage): boolean {
   return type === MessageType.MsgApp && logTerm > BOOTSTRAP_TERM && isBootstrapEntry(log, index);
 }

@@ -30,7 +30,10 @@ export class Outcomes {
     this.#thrown = [];
   }
 
-  /** Returns what is known of that range, or of its beginning. Both replicas must have applied `upTo`. */
+  /**
+   * Reports the known outcomes in (after, upTo], or a prefix if there are too many. Both replicas must have applied
+   * `upTo`.
+   */
   report(after: number, upTo: number): OutcomeReport | undefined {
     const from = Math.max(after, this.#after);
     if (from >= upTo) return undefined;

@@ -15,7 +15,7 @@ type Stored = {
 export class PeerStore {
   readonly disk: string;
   readonly startedEmpty: boolean;
-  /** The storage has data of a legacy replica, and is opened for the first time since. */
+  /** The storage was written by a legacy replica, and this is the first start since the upgrade. */
   readonly isUpgraded: boolean;
   /** Call `save` after changing either map. */
   readonly peers: Map<bigint, PeerRecord>;
@@ -26,7 +26,7 @@ export class PeerStore {
   #saving: Promise<void> | undefined;
   #hasChanged = false;
 
-  /** @param run A random text, which becomes the id of a storage that has none. */
+  /** @param run A random string, which becomes the storage's id if it has none. */
   constructor(storage: ReplicaStorage, run: string, onSaved: () => void, onFailed: (error: unknown) => void) {
     const { restored } = storage;
     const bytes = restored.isNew ? undefined : restored.peerInfo;
@@ -42,7 +42,7 @@ export class PeerStore {
     if (stored === undefined) this.save();
   }
 
-  /** False for a storage without `savePeerInfo`: then all this lasts only for this run. */
+  /** False for a storage without `savePeerInfo`: nothing then survives a restart. */
   get isPersistent(): boolean {
     return this.#storage.savePeerInfo !== undefined;
   }
@@ -65,7 +65,7 @@ export class PeerStore {
     while (this.#hasChanged) {
       this.#hasChanged = false;
       const { disk, startedEmpty } = this;
-      const stored: Stored = { disk, startedEmpty, peers: byText(this.peers), differences: byText(this.differences) };
+      const stored: Stored = { disk, startedEmpty, peers: withStringKeys(this.peers), differences: withStringKeys(this.differences) };
       await this.#storage.savePeerInfo?.(toJson(stored));
     }
     this.#saving = undefined;
@@ -74,6 +74,6 @@ export class PeerStore {
 }
 
 /** JSON has no bigints. */
-export function byText<T>(map: Iterable<readonly [bigint, T]>): [string, T][] {
+export function withStringKeys<T>(map: Iterable<readonly [bigint, T]>): [string, T][] {
   return Array.from(map, ([id, value]) => [`${id}`, value]);
 }

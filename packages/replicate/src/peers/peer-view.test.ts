@@ -9,7 +9,9 @@ import { replayLog } from "../start-raft.ts";
 import { PeerView } from "./peer-view.ts";
 import { statusMessage } from "./status.ts";
 
-/** Replica 1 knows the voters 1 and 2 and has applied one of its two entries. It had committed a third as the leader. */
+/**
+ * Replica 1 knows the voters 1 and 2 and has applied one of its two entries. As the leader, it had committed a third.
+ */
 async function failuresAtRestart(typeOfUnapplied: EntryType): Promise<unknown[]> {
   const open = memoryStorage();
   const entries = [newEntry({ index: 1, term: 2 }), newEntry({ index: 2, term: 2, type: typeOfUnapplied })];

@@ -3,7 +3,7 @@
  * whose outcomes differ, and whether this replica may take part at all.
  *
  * A replica that has lost its data must not vote. So every storage has a random id, which peers save and pass on, and a
- * replica ignores a peer's raft messages until that peer has accepted its current run.
+ * replica ignores a peer's raft messages until that peer has accepted its current run (the time since its start).
  */
 import { type Logger, toHex } from "@quorate/base";
 import { checkLogRegression, formatProgressReport, PeerAckTracker, parseProgressReport } from "@quorate/control";
@@ -14,7 +14,7 @@ import { type Members, votersOf } from "../members.ts";
 import type { Host, ReplicaStorage } from "../ports.ts";
 import { contradictsFirstMembers, firstMembersIn, listOf } from "./first-members.ts";
 import { type Difference, Outcomes } from "./outcomes.ts";
-import { byText, PeerStore } from "./peer-store.ts";
+import { withStringKeys, PeerStore } from "./peer-store.ts";
 import { isFromLegacy, type PeerRecord, type PeerStatus, type StartCheck, statusIn, statusMessage } from "./status.ts";
 
 /** Senders that are tracked, members or not. */
@@ -35,15 +35,15 @@ export type PeerViewDeps = {
   readonly appliedIndex: () => number;
   readonly host: Pick<Host, "now" | "nextTurn">;
   readonly send: (message: Message) => void;
-  /** This replica must end. */
+  /** Called when this replica must stop. */
   readonly onFailed: (error: unknown) => void;
   readonly logger: Logger;
 };
 
 type Peer = {
-  /** It has accepted this replica's run, or it is a legacy replica, which cannot be asked. */
+  /** The peer has accepted this replica's run, or is a legacy replica, which cannot check it. */
   hasAccepted: boolean;
-  heardAtMs: number;
+  lastActiveMs: number;
   status: PeerStatus | undefined;
   startCheck: StartCheck | undefined;
   compared: number;
@@ -61,7 +61,7 @@ export class PeerView {
   readonly #warned = new Set<bigint>();
   readonly #startCommit: number;
   /** The first members, if this run began with an empty log and without `join`. */
-  readonly #foundsWith: string | undefined;
+  readonly #bootstrapMembers: string | undefined;
   #isFounding: boolean;
   #presumesLegacy: boolean;
   #isStopped = false;
@@ -73,11 +73,13 @@ export class PeerView {
     this.#acks = new PeerAckTracker(deps.log);
     this.#startCommit = deps.storage.restored.hardState.commit;
     this.#isFounding = deps.isFounding;
-    this.#foundsWith = deps.isFounding ? listOf(deps.members().urls.keys()) : undefined;
+    this.#bootstrapMembers = deps.isFounding ? listOf(deps.members().urls.keys()) : undefined;
     this.#presumesLegacy = this.#store.isUpgraded;
   }
 
-  /** True until peers have accepted this replica as one of the first members. Nothing may be saved before that. */
+  /**
+   * True while bootstrapping: until peers have accepted this replica as an initial member. Nothing may be saved before.
+   */
   get isFounding(): boolean {
     return this.#isFounding;
   }
@@ -94,12 +96,12 @@ export class PeerView {
     return this.#peers.get(id)?.status;
   }
 
-  /** Whether this replica or another has heard from that one after the given time. */
-  wasHeardAfter(id: bigint, ms: number): boolean {
-    return id === this.#deps.id || (this.#peers.get(id)?.heardAtMs ?? ms) > ms;
+  /** Whether this replica or any peer has received a message from `id` after the given time. */
+  wasActiveAfter(id: bigint, ms: number): boolean {
+    return id === this.#deps.id || (this.#peers.get(id)?.lastActiveMs ?? ms) > ms;
   }
 
-  /** Returns whether raft is to get the message. */
+  /** Returns whether to pass the message to raft. */
   receive(message: Message): boolean {
     const { from } = message;
     const peer = this.#peerOf(from);
@@ -116,7 +118,7 @@ export class PeerView {
       return false;
     }
     this.#acks.note(message);
-    if (peer.hasAccepted) peer.heardAtMs = this.#deps.host.now();
+    if (peer.hasAccepted) peer.lastActiveMs = this.#deps.host.now();
     return peer.hasAccepted;
   }
 
@@ -144,7 +146,7 @@ export class PeerView {
     if (known !== undefined || id === this.#deps.id || this.#peers.size >= MAX_PEERS) return known;
     const peer = {
       hasAccepted: false,
-      heardAtMs: Number.NEGATIVE_INFINITY,
+      lastActiveMs: Number.NEGATIVE_INFINITY,
       status: undefined,
       startCheck: undefined,
       compared: 0,
@@ -163,9 +165,9 @@ export class PeerView {
     peer.isStatusDue = true;
     if (isNewRun) this.#deps.host.nextTurn(() => this.#sendDue(peer));
     if (!peer.hasAccepted && status.startCheck?.run === this.#run) this.#applyStartCheck(id, peer, status.startCheck);
-    if (this.#isFounding && peer.hasAccepted && !this.#isStopped) this.#considerFounding(id, status);
+    if (this.#isFounding && peer.hasAccepted && !this.#isStopped) this.#checkBootstrap(id, status);
     if (peer.startCheck === undefined || peer.startCheck.problem !== undefined) return;
-    peer.heardAtMs = this.#deps.host.now();
+    peer.lastActiveMs = this.#deps.host.now();
     this.#learn(id, status);
     this.#compareOutcomes(id, peer, status);
   }
@@ -202,10 +204,11 @@ export class PeerView {
   }
 
   /**
-   * Ends the wait once a peer has begun with the same members, or most of them are about to. One that merely lists this
-   * replica is no evidence: it may have been added too, or have started late with the list of today's members.
+   * Ends bootstrapping once a peer has started with the same initial members, or a majority is about to. A peer that
+   * merely lists this replica proves nothing: it may have been added too, or have started late with the current
+   * members.
    */
-  #considerFounding(id: bigint, { isFounding, firstMembers }: PeerStatus): void {
+  #checkBootstrap(id: bigint, { isFounding, firstMembers }: PeerStatus): void {
     const own = this.#firstMembers();
     if (firstMembers !== undefined && firstMembers !== own) {
       const problem = `replica ${this.#deps.id} lists ${own} as the first members, and replica ${id} lists ${firstMembers}`;
@@ -221,17 +224,17 @@ export class PeerView {
   }
 
   #firstMembers(): string | undefined {
-    return this.#foundsWith ?? firstMembersIn(this.#deps.log);
+    return this.#bootstrapMembers ?? firstMembersIn(this.#deps.log);
   }
 
-  /** Finds an old copy of the storage, which has the right id. */
+  /** Detects an old copy of the storage, which the storage id does not reveal. */
   #findRegression(peer: bigint, text: string): string | undefined {
     const { id, log, members } = this.#deps;
     const report = parseProgressReport(text);
     if (report === undefined) return undefined;
     const { term, vote } = log.initialState().hardState;
     const own = { id, term, vote, lastIndex: log.lastIndex(), voters: votersOf(members()) };
-    // What it committed as the leader can be checked only against the voters of that time.
+    // What this replica committed as the leader can be checked only against the voters of that time.
     const ledCommit = report.ledCommit > own.lastIndex && this.#mayHaveOtherVoters() ? 0 : report.ledCommit;
     return checkLogRegression(own, new Map([[peer, { ...report, ledCommit }]]));
   }
@@ -260,7 +263,7 @@ export class PeerView {
     }
     for (const [other, ms] of silentMs) {
       const peer = this.#peers.get(BigInt(other));
-      if (peer !== undefined) peer.heardAtMs = Math.max(peer.heardAtMs, this.#deps.host.now() - ms);
+      if (peer !== undefined) peer.lastActiveMs = Math.max(peer.lastActiveMs, this.#deps.host.now() - ms);
     }
   }
 
@@ -311,7 +314,7 @@ export class PeerView {
     );
   }
 
-  /** Nothing is sent during a save: a start check counts on the record of that peer being durable. */
+  /** Nothing is sent during a save: a start check relies on the record of that peer being durable. */
   #sendDue(only?: Peer): void {
     if (this.#isStopped || this.#store.isSaving) return;
     for (const [id, peer] of this.#peers) {
@@ -325,7 +328,7 @@ export class PeerView {
     const { version, acceptsStreams, log, host } = this.#deps;
     const { disk, startedEmpty, isPersistent, peers } = this.#store;
     const applied = this.#deps.appliedIndex();
-    const heard = [...this.#peers].filter(([, { heardAtMs }]) => Number.isFinite(heardAtMs));
+    const active = [...this.#peers].filter(([, { lastActiveMs }]) => Number.isFinite(lastActiveMs));
     return {
       run: this.#run,
       disk,
@@ -336,8 +339,8 @@ export class PeerView {
       version,
       applied,
       acceptsStreams,
-      records: byText([...peers].filter(([id]) => !this.#deps.members().removed.has(id))),
-      silentMs: heard.map(([id, { heardAtMs }]) => [`${id}`, Math.ceil(host.now() - heardAtMs)]),
+      records: withStringKeys([...peers].filter(([id]) => !this.#deps.members().removed.has(id))),
+      silentMs: active.map(([id, { lastActiveMs }]) => [`${id}`, Math.ceil(host.now() - lastActiveMs)]),
       startCheck,
       compared,
       outcomes:

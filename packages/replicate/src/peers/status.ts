@@ -1,7 +1,6 @@
 /**
- * The status that replicas send each other at every tick, beside raft's messages. It travels as a message of a type
- * that raft ignores, so any transport can carry it, and a replica of the first release, a "legacy" one, is not
- * disturbed.
+ * The status that replicas send each other at every tick, beside raft's messages. It is a message of a type that raft
+ * ignores, so any transport can carry it, and a "legacy" replica, one of release 0.1.1, drops it.
  */
 import { type Message, MessageType, newMessage } from "@quorate/proto";
 import { fromJson, toJson } from "../json.ts";
@@ -21,14 +20,16 @@ const MARKED_TYPES: ReadonlySet<MessageType> = new Set([
 
 /** What is remembered about another replica. */
 export type PeerRecord = {
-  /** The random id of its storage. Empty if it has data but has not told the id; missing if it may never have run. */
+  /**
+   * The random id of its storage. Empty if it has data but has not reported the id; missing if it may never have run.
+   */
   readonly disk?: string | undefined;
   /** The version of its state machine, or 0. */
   readonly version: number;
   readonly isLegacy: boolean;
 };
 
-/** Whether one run of a replica may take part, in the sender's view. */
+/** The sender's verdict on whether one run (one start) of a replica may take part. */
 export type StartCheck = {
   readonly run: string;
   readonly problem?: "lostData" | "mustJoin" | undefined;
@@ -45,15 +46,15 @@ export type PeerStatus = {
   readonly startedEmpty: boolean;
   /** False while a restart would look like a wiped storage. */
   readonly isDurable: boolean;
-  /** The sender is about to write the first entries of a new cluster. */
+  /** The sender is bootstrapping: it is about to write the first entries of a new cluster. */
   readonly isFounding: boolean;
-  /** The members that it is about to write, or has written, as `listOf` gives them. Missing if it cannot tell. */
+  /** The initial members that it is about to write, or has written, formatted by `listOf`. Missing if unknown. */
   readonly firstMembers?: string | undefined;
   readonly version: number;
   readonly applied: number;
   readonly acceptsStreams: boolean;
   readonly records: readonly (readonly [string, PeerRecord])[];
-  /** How long ago the sender last heard from each peer. Legacy followers talk only to the leader. */
+  /** The time since the sender's last contact with each peer. Legacy followers talk only to the leader. */
   readonly silentMs: readonly (readonly [string, number])[];
   readonly startCheck?: StartCheck | undefined;
   /** The index up to which the sender has compared the recipient's outcomes. */
@@ -73,7 +74,7 @@ export function statusIn({ type, context }: Message): PeerStatus | undefined {
   throw new TypeError("the status of a replica is malformed");
 }
 
-/** Marks an outgoing message as one of a replica that sends its status. */
+/** Marks an outgoing message as coming from a replica that is not legacy. */
 export function mark(message: Message): void {
   if (MARKED_TYPES.has(message.type)) message.rejectHint = 1;
 }

@@ -1,4 +1,4 @@
-/** A few replicas of a small state machine in a test's own world. */
+/** A test cluster: a few replicas of a small state machine in a simulated `World`. */
 import { Prng } from "@quorate/base";
 import type { Replica, ReplicaEnd, ReplicaOptions, State, StateMachine } from "../replica.ts";
 import { World } from "./world.ts";
@@ -8,7 +8,7 @@ export const MEMBERS: Readonly<Record<number, string>> = { 1: url(1), 2: url(2),
 export const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 export const textOf = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
-/** Joins the words that it gets. */
+/** Appends each command to a list of words, and returns the sentence so far. */
 export class Sentence implements StateMachine<string> {
   words: string[] = [];
   restored = 0;
@@ -43,7 +43,7 @@ export class Cluster {
     this.#overrides = overrides;
   }
 
-  /** The overrides hold for later starts too. */
+  /** The overrides apply to later starts too. */
   static async of(ids: readonly number[], overrides: Overrides = {}): Promise<Cluster> {
     const cluster = new Cluster(overrides);
     for (const id of ids) await cluster.start(id);

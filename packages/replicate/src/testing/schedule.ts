@@ -1,6 +1,6 @@
 /**
  * One random schedule for whole replicas: clients write, retry and read while replicas crash, lose their disks, are
- * replaced and upgraded, and take their time over snapshots. Nothing acknowledged may be lost, and nothing may be
+ * replaced and upgraded, and save and restore snapshots slowly. Nothing acknowledged may be lost, and nothing may be
  * applied twice.
  */
 import { assert, hasCode, messageOf, Prng } from "@quorate/base";
@@ -19,7 +19,7 @@ type Command = { readonly n: number; readonly isNew?: boolean; readonly isReject
 
 type Running = { readonly replica: Replica<number, Command>; readonly journal: Journal };
 
-/** What happened, so that a test can tell that the schedules reach everything. */
+/** Event counts, with which the test checks that the schedules cover every case. */
 export type Tally = Record<
   | "acknowledged"
   | "reads"
@@ -37,7 +37,7 @@ const url = (id: number): string => `http://10.0.0.${id}:7000`;
 const membersOf = (ids: readonly number[]): Record<number, string> =>
   Object.fromEntries(ids.map((id) => [id, url(id)]));
 
-/** Lists the commands that it got. The result is a command's position. */
+/** Records the commands that it applies. The result is a command's position. */
 class Journal implements StateMachine<number, Command> {
   commands: number[] = [];
   readonly version: number;
@@ -77,10 +77,10 @@ class Schedule {
   readonly #tally: Tally;
   /** Undefined while it starts. */
   readonly #running = new Map<number, Running | undefined>();
-  /** All that were members, or may be. */
+  /** The ids of all past, present and requested members. */
   readonly #ids = [...FIRST];
   readonly #versions = new Map<number, number>();
-  /** The disks that were taken away. They come back in the end, unless their replicas were removed. */
+  /** The original disks of wiped replicas. They are put back when the faults end. */
   readonly #lostDisks = new Map<number, Disk>();
   readonly #acknowledged = new Map<number, number>();
   readonly #withoutEffect: number[] = [];
@@ -159,9 +159,7 @@ class Schedule {
     if (this.#prng.chance(0.7)) this.#world.reportDown(id);
   }
 
-  /**
-   * One disk at a time, of a replica that the others have on record: nothing can protect one that they never heard of.
-   */
+  /** Wipes one disk at a time, and only of a replica that all others have on record: otherwise nobody can detect it. */
   async #wipe(id: number): Promise<void> {
     const disk = this.#world.disks.get(id);
     if (disk === undefined || this.#lostDisks.size > 0) return;
@@ -245,7 +243,7 @@ class Schedule {
     }
     this.#lostDisks.clear();
     for (const id of this.#ids) if (!this.#running.has(id)) this.#start(id);
-    // Longer than any call waits.
+    // Longer than the timeout of a call.
     for (let n = 0; n < 17; n++) await this.#world.pass(100);
     for (let waitedMs = 0; this.#problems.length === 0; waitedMs += 100) {
       const reads = this.#settledMembers()?.map(({ replica }) => replica.read());
@@ -286,7 +284,7 @@ class Schedule {
 
 function ignore(): void {}
 
-/** Throws what went wrong. */
+/** Rejects if the schedule finds a violation. */
 export function runSchedule(seed: number, tally: Tally): Promise<void> {
   return new Schedule(new Prng(seed), tally).run();
 }

@@ -1,6 +1,6 @@
 /**
- * A test's own time, disks and network for replicas: a replica can be killed between any two of its steps, and minutes
- * take a moment. A killed replica does nothing more, and what its disk had not acknowledged may be lost.
+ * Simulated time, disks and network for tests of replicas. A replica can be killed between any two steps; the writes
+ * that its disk had not acknowledged may then be lost.
  */
 import type { Cancel, Prng } from "@quorate/base";
 import type { Message } from "@quorate/proto";
@@ -24,7 +24,7 @@ class Run {
   isStalled = false;
 }
 
-/** A state of this size is stored apart from its snapshot. */
+/** A state of this size is stored separately from its snapshot. */
 const MIN_STATE_BYTES = 200;
 
 export class Disk {
@@ -36,7 +36,7 @@ export class World {
   readonly network: MemoryNetwork = memoryNetwork();
   /** Delete one to wipe it. */
   readonly disks: Map<number, Disk> = new Map();
-  /** Returns what arrives in place of a message, if anything. */
+  /** Replaces a message in transit, or drops it by returning undefined. */
   filter: (message: Message) => Message | undefined = (message) => message;
   readonly #prng: Prng;
   readonly #runs = new Map<number, Run>();
@@ -63,17 +63,17 @@ export class World {
     return this.#nowMs;
   }
 
-  /** Resolves after so much of the world's time, unless that replica is killed before. */
+  /** Resolves after `ms` of simulated time, unless that replica is killed first. */
   sleep(id: number, ms: number): Promise<void> {
     return new Promise((wake) => void this.#hostOf(this.#run(id)).after(ms, wake));
   }
 
-  /** Tells the others that nothing listens at this replica's address. */
+  /** Reports to the others that nothing listens at this replica's address. */
   reportDown(id: number): void {
     for (const [other, { receiver }] of this.#runs) if (other !== id) receiver?.reportDown?.(BigInt(id));
   }
 
-  /** From now on it does nothing more. Of what its disk was writing a part may have arrived. */
+  /** Stops the replica. A random prefix of its pending writes reaches the disk. */
   async kill(id: number): Promise<void> {
     const run = this.#runs.get(id);
     this.#runs.delete(id);
@@ -82,29 +82,29 @@ export class World {
     for (const { save } of run.writes.slice(0, this.#prng.below(run.writes.length + 1))) await save();
   }
 
-  /** From now on its disk does only what `write` has it do. */
+  /** Stalls the replica's disk: writes complete only through `write`. */
   stall(id: number): void {
     this.#run(id).isStalled = true;
   }
 
-  /** Its disk works again. */
+  /** Ends a stall. */
   resume(id: number): void {
     this.#run(id).isStalled = false;
   }
 
-  /** Does the first write that waits for this disk, and says what it was. */
+  /** Completes the oldest pending write of this disk, and returns its kind. */
   async write(id: number): Promise<string | undefined> {
     const write = await this.#write(this.#run(id));
     await this.#settle();
     return write?.what;
   }
 
-  /** Lets time pass, and all do what they then have to do. */
+  /** Advances the clock, and runs the timers and turns that are due. */
   async pass(ms: number): Promise<void> {
     this.#nowMs += ms;
     for (const { timers } of this.#runs.values()) for (const timer of timers) this.#fire(timers, timer);
     await this.#settle();
-    // A disk takes its time: what it leaves waits for a later moment.
+    // Disks are slow: only a random prefix of the pending writes completes now.
     for (const run of this.#runs.values()) {
       if (run.isStalled) continue;
       for (let n = this.#prng.below(run.writes.length + 2); n > 0; n--) await this.#write(run);
@@ -112,7 +112,7 @@ export class World {
     await this.#settle();
   }
 
-  /** Lets time pass until `promise` settles. */
+  /** Advances the clock until `promise` settles. */
   async until<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false;
     const settle = (): void => {
@@ -120,7 +120,7 @@ export class World {
     };
     promise.then(settle, settle);
     for (let n = 0; !isSettled; n++) {
-      if (n > MAX_WAITS) throw new Error("waited ten minutes in vain");
+      if (n > MAX_WAITS) throw new Error("timed out after ten simulated minutes");
       await this.pass(WAIT_MS);
     }
     return promise;
@@ -128,7 +128,7 @@ export class World {
 
   #run(id: number): Run {
     const run = this.#runs.get(id);
-    if (run === undefined) throw new Error(`replica ${id} does not run`);
+    if (run === undefined) throw new Error(`replica ${id} is not running`);
     return run;
   }
 
@@ -139,7 +139,7 @@ export class World {
     return write;
   }
 
-  /** Runs turns until nobody has anything to do but wait. */
+  /** Runs turns until all replicas are idle. */
   async #settle(): Promise<void> {
     for (let isBusy = true; isBusy; ) {
       await new Promise((done) => setImmediate(done));
@@ -167,7 +167,7 @@ export class World {
       const stream = async (message: Message, state: AsyncIterable<Uint8Array>): Promise<void> => {
         const peer = this.#runs.get(Number(message.to));
         const sink = await peer?.receiver?.createState?.(message.snapshot?.metadata.index ?? 0);
-        if (sink === undefined) throw new Error("the peer does not run");
+        if (sink === undefined) throw new Error("the peer is not running");
         for await (const chunk of state) await sink.write(chunk);
         // A peer that is killed never finishes its write.
         await Promise.race([sink.commit(), this.sleep(Number(self.id), 1_000).then(() => Promise.reject(new Error()))]);
@@ -195,7 +195,7 @@ export class World {
   }
 }
 
-/** The same storage, whose writes wait until the world does them, in order. */
+/** Wraps a disk so that its writes are queued until the world completes them, in order. */
 function slow({ open, states }: Disk, run: Run): OpenStorage {
   return async (owner) => {
     const disk = await open(owner);
