@@ -1,9 +1,9 @@
-/** What a backend holds, in a form that two of them can be compared in. */
+/** Dumps a backend, so that two can be compared. */
 import { type BackendReader, BUCKETS, latin1FromBytes } from "@quorate/base";
 
 const NOTHING = new Uint8Array(0);
 
-/** Every row of every bucket, BUCKET/KEY=VALUE, a character a byte. */
+/** Every row of every bucket, as BUCKET/KEY=VALUE in latin1. */
 export function rowsOf(reader: BackendReader): string[] {
   const rows: string[] = [];
   for (const bucket of BUCKETS) {

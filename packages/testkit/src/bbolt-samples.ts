@@ -1,4 +1,4 @@
-/** Content of backend images for tests: buckets of pairs, in order, drawn or made to measure. */
+/** Random contents for backend images in tests: buckets of sorted key-value pairs. */
 import { compareBytes, type Prng } from "@quorate/base";
 
 /** A bucket and all its pairs. */
@@ -8,12 +8,11 @@ export type SampleBucket = {
   readonly pairs: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
 };
 
-/** The bytes of a text. */
 export function textBytes(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
 
-/** The sizes of these buckets, as the plan of an image wants them. */
+/** The sizes of these buckets, for planning an image. */
 export function* sizesOf(buckets: readonly SampleBucket[]): Generator<{
   readonly name: Uint8Array;
   readonly pairs: readonly { readonly keyBytes: number; readonly valueBytes: number }[];
@@ -22,7 +21,7 @@ export function* sizesOf(buckets: readonly SampleBucket[]): Generator<{
     yield { name, pairs: pairs.map(({ key, value }) => ({ keyBytes: key.length, valueBytes: value.length })) };
 }
 
-/** `count` pairs in order, with lengths below these. Fewer where keys coincide. */
+/** `count` sorted pairs, with at most these lengths. Duplicate keys are dropped. */
 export function samplePairs(prng: Prng, count: number, keyMax: number, valueMax: number): SampleBucket["pairs"] {
   const pairs: { key: Uint8Array; value: Uint8Array }[] = [];
   for (let i = 0; i < count; i++)
@@ -42,7 +41,7 @@ export function sampleBuckets(prng: Prng): SampleBucket[] {
   });
 }
 
-/** Bytes that differ in their first few, which is where keys do, and cost little to draw. */
+/** Only the first 8 bytes are random, which is cheap and enough to make keys differ. */
 function sampleBytes(prng: Prng, length: number): Uint8Array {
   const bytes = new Uint8Array(length).fill(prng.below(256));
   for (let i = 0; i < Math.min(length, 8); i++) bytes[i] = prng.below(256);

@@ -1,4 +1,7 @@
-/** Configuration-change scripts: `simple`, `enter-joint` and `leave-joint` on one configuration a file, which a failed change leaves as it was. */
+/**
+ * Runs configuration-change scripts: `simple`, `enter-joint` and `leave-joint`. Each file has one configuration, which
+ * a failed change leaves unchanged.
+ */
 import {
   Changer,
   confChangesFromString,
@@ -14,7 +17,7 @@ const MAX_INFLIGHT = 10;
 /** A handler with the state of one file. */
 export function createConfChangeHandler(): (d: Directive) => string {
   const tracker = new ProgressTracker({ maxInflight: MAX_INFLIGHT, maxInflightBytes: 0 });
-  // Grows with every directive, failed ones included: it shows in where new peers are probed from.
+  // Grows with every directive, failed ones included: new peers are probed from this index.
   let lastIndex = 0;
   return (d) => {
     try {

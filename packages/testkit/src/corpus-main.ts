@@ -1,4 +1,4 @@
-/** `npm run -s corpus`: replays the transcripts and prints a line a file; exit code 1 on any difference. */
+/** `npm run -s corpus`: replays the transcripts and prints one line per file; exit code 1 on any difference. */
 import { corpusFolder, replayCorpus } from "./node-corpus.ts";
 
 const folder = corpusFolder();

@@ -47,17 +47,17 @@ describe("testkit/datadriven", () => {
     );
   });
 
-  it("takes a comment for one only where a directive could start", () => {
+  it("recognizes a comment only where a directive could start", () => {
     const [d, ...rest] = parse("cmd", "# input", "----", "# output", "", "  # comment");
     assert.deepEqual([d?.input, d?.expected, rest], ["# input", "# output\n", []]);
   });
 
-  it("takes only a line that is exactly the separator for one", () => {
+  it("recognizes the separator only as a whole line", () => {
     const [d] = parse("cmd", "-----", " ----", "----", "out");
     assert.deepEqual([d?.input, d?.expected], ["-----\n ----", "out\n"]);
   });
 
-  it("expects nothing where the file ends, or a blank line comes, at once", () => {
+  it("expects no output if a blank line or the end of the file follows", () => {
     assert.deepEqual(
       parse("cmd", "input").map(({ input, expected }) => [input, expected]),
       [["input", ""]],
@@ -86,7 +86,7 @@ describe("testkit/datadriven", () => {
     assert.equal(last?.expected, "");
   });
 
-  it("refuses such output where it is not closed, or where something follows at once", () => {
+  it("refuses such output if it is not closed, or no blank line follows", () => {
     refuses("f.txt:4: expected output is not closed", () => parse("a", "----", "----", "x"));
     refuses("f.txt:6: a blank line must follow", () => parse("a", "----", "----", "----", "----", "b"));
   });
@@ -107,7 +107,7 @@ describe("testkit/datadriven", () => {
     assert.deepEqual(args("cmd x\\"), ["x"], "nothing follows");
   });
 
-  it("reads lines that end like on Windows", () => {
+  it("accepts CRLF line endings", () => {
     const [d] = parse("cmd\r", "in\r", "----\r", "out\r", "\r");
     assert.deepEqual([d?.command, d?.input, d?.expected], ["cmd", "in", "out\n"]);
   });
@@ -142,7 +142,7 @@ describe("testkit/datadriven", () => {
     refuses("f.txt:1: unbalanced parentheses", () => parse("cmd a=(b, (c)"));
   });
 
-  it("passes over the frames of subtests, which have neither input nor output", () => {
+  it("skips subtest markers, which have neither input nor output", () => {
     const directives = parse("subtest one", "", "a", "----", "x", "", "subtest end one", "b", "----", "y");
     assert.deepEqual(
       directives.map(({ command }) => command),

@@ -1,6 +1,6 @@
 /**
- * Data-driven tests: files of directives, each with its input and its expected output, in the format of cockroachdb/datadriven. This
- * file owns parsing, comparing and rewriting; what a directive means is the caller's.
+ * Data-driven tests: files of directives, each with its input and its expected output, in the format of
+ * cockroachdb/datadriven. This file owns parsing, comparing and rewriting; the caller interprets the directives.
  *
  *     # comment
  *     command key key=value key=(a, b)
@@ -10,7 +10,7 @@
  */
 import { CodedError } from "@quorate/base";
 
-/** One argument of a directive. `values` is empty for a bare key, and holds one empty text for `key=`. */
+/** One argument of a directive. `values` is empty for a bare key, and holds one empty string for `key=`. */
 export type Arg = { readonly key: string; readonly values: readonly string[] };
 
 /** One directive of a file. */
@@ -24,7 +24,7 @@ export type Directive = {
   readonly expected: string;
 };
 
-/** A file that is not in the format, or an argument that is not what a command takes. */
+/** A file that is not in the format, or an argument that is invalid for its command. */
 export class DataDrivenError extends CodedError<{ readonly code: "Syntax"; readonly line: number }> {
   override readonly name = "DataDrivenError";
 }

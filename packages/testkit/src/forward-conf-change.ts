@@ -1,6 +1,6 @@
 /**
- * Proposes a change as a message, as one that a follower forwarded reaches the leader: nobody is there to be told of a refusal, and a
- * refused change goes into the log as an empty entry.
+ * Proposes a change as a MsgProp, as if a follower had forwarded it. The caller gets no error: a refused change is
+ * appended as an empty entry.
  */
 import { MessageType, newEntry, newMessage } from "@quorate/proto";
 import { type ConfChangeAny, encodeConfChange, type RawNode } from "@quorate/raft";

@@ -1,4 +1,4 @@
-/** The commands of interaction scripts: each directive to its effect. Rules and texts are those of etcd-io/raft's test harness. */
+/** The commands of interaction scripts. Their behaviour and output are those of etcd-io/raft's test harness. */
 import { hasCode, messageOf } from "@quorate/base";
 import {
   ConfChangeTransition,
@@ -113,7 +113,7 @@ function nodeConfig(env: Interaction, d: Directive): Omit<Config, "id" | "storag
     maxInflightMsgs: scanNumber(d, argValue(d, "inflight") ?? `${DEFAULT_INFLIGHT}`),
     maxCommittedSizePerReady: scanNumber(d, argValue(d, "max-committed-size-per-ready") ?? "0"),
     asyncStorageWrites: flag("async-storage-writes"),
-    // The transcripts are etcd's, whose order this is. Nobody else may ask for it.
+    // etcd's transcripts have this order of messages. It is unsafe, so no other code may set it.
     unsafeEarlyVoteRequests: true,
     preVote: flag("prevote"),
     checkQuorum: flag("checkquorum"),
@@ -141,7 +141,7 @@ function proposeConfChange(env: Interaction, d: Directive): void {
     if (v1 === undefined) throw new InteractionError("v1 conf change can only have one operation and no transition");
     any = { kind: "v1", change: v1 };
   }
-  // etcd tells nobody of a refusal.
+  // etcd does not report a refused change.
   forwardConfChange(env.node(firstId(d)).raw, any);
 }
 
@@ -158,7 +158,7 @@ function parseTransition(text: string): ConfChangeTransition {
   }
 }
 
-/** Recipients in the order of the arguments: plain ids are delivered to, those in drop=(...) are dropped for. */
+/** Handles recipients in the order of the arguments: delivers to plain ids, and drops the messages for `drop=(...)`. */
 function deliverMessages(env: Interaction, d: Directive): void {
   const type = argValue(d, "type");
   if (type !== undefined && !(type in MessageType)) throw new InteractionError(`unknown message type ${type}`);
@@ -170,7 +170,7 @@ function deliverMessages(env: Interaction, d: Directive): void {
   if (handled === 0) env.output.write("no messages\n");
 }
 
-/** Without a title for a single member, with one for each of several. */
+/** Prints a title for each node, unless there is only one. */
 function forEachNode(env: Interaction, d: Directive, title: string, act: (n: InteractionNode) => void): void {
   const ids = idArgs(d);
   for (const id of ids) {

@@ -1,4 +1,7 @@
-/** One member of an interaction script: a RawNode, its log in memory, the history of its snapshots, and its queued storage work. */
+/**
+ * One member of an interaction script: a RawNode, its log in memory, the history of its snapshots, and its queued
+ * storage work.
+ */
 import { concatBytes, EMPTY_BYTES } from "@quorate/base";
 import {
   type ConfState,
@@ -33,8 +36,8 @@ export class InteractionNode {
   /** Work for the append and the apply thread, oldest first; async storage writes only. */
   readonly appendWork: Message[] = [];
   readonly applyWork: Message[] = [];
-  /** Term, vote and commit index as the last Ready left them. */
-  told: HardState;
+  /** As of the last Ready. */
+  lastHardState: HardState;
   readonly #history: Snapshot[];
 
   /** @param bootstrap the state that the log starts from; index 0 for an empty one. */
@@ -46,7 +49,7 @@ export class InteractionNode {
     const { index } = bootstrap.metadata;
     if (index > 0) this.storage.applySnapshot(bootstrap);
     this.raw = new RawNode({ ...config, storage: this.storage, applied: index });
-    this.told = this.raw.basicStatus().hardState;
+    this.lastHardState = this.raw.basicStatus().hardState;
   }
 
   get newest(): Snapshot {

@@ -44,10 +44,10 @@ describe("testkit/interaction", () => {
     [[...LEADER, "propose 2 x", "forget-leader 3", "propose 3 x"], "raft proposal dropped"],
   ];
   for (const [lines, message] of errors) {
-    it(`says of ${lines.at(-1)?.replace("\n", " / ")}: ${message}`, () => assert.equal(last(...lines), message));
+    it(`reports for ${lines.at(-1)?.replace("\n", " / ")}: ${message}`, () => assert.equal(last(...lines), message));
   }
 
-  it("writes the error behind the log lines, and alone where nothing is written", () => {
+  it("prints the error after the log lines, or alone if logging is off", () => {
     const lines = [...LEADER, "forget-leader 3"];
     assert.equal(
       last(...lines, "log-level info", "propose 3 x"),
@@ -56,7 +56,7 @@ describe("testkit/interaction", () => {
     assert.equal(last(...lines, "propose 3 x"), "raft proposal dropped");
   });
 
-  it("says ok where there is nothing to say, and that there were no messages where there were none", () => {
+  it("prints ok for empty output, and a note if there is no work", () => {
     assert.equal(last(...LEADER, "status 2"), "ok");
     assert.equal(last(...LEADER, "log-level info", "deliver-msgs 1 drop=(2)"), "no messages\n");
     assert.equal(last(...LEADER, "deliver-msgs 1"), "ok");
@@ -72,7 +72,7 @@ describe("testkit/interaction", () => {
     );
   });
 
-  it("gives back the log level after a directive that had its own", () => {
+  it("restores the log level after a directive that had its own", () => {
     assert.equal(last(...LEADER, "stabilize log-level=debug", "campaign 2"), "ok");
     assert.match(
       last(...LEADER, "log-level info", "stabilize log-level=none", "campaign 2"),
@@ -81,14 +81,14 @@ describe("testkit/interaction", () => {
     assert.equal(last(...LEADER, "log-level error", "campaign 2"), "ok");
   });
 
-  it("puts a title and two spaces before what each of several members does", () => {
+  it("titles and indents the output of each of several members", () => {
     const output = last(...LEADER, "propose 1 x", "log-level info", "process-ready 1 2");
     assert.ok(output.startsWith("> 1 handling Ready\n  Ready MustSync=true:\n  Entries:\n"), output);
     assert.ok(output.endsWith("> 2 handling Ready\n  <empty Ready>\n"), output);
     assert.equal(last(...LEADER, "log-level info", "process-ready 2"), "<empty Ready>");
   });
 
-  it("never drops what a member says to itself or to its storage threads", () => {
+  it("never drops a member's messages to itself or to its storage threads", () => {
     const lines = [
       QUIET,
       "add-nodes 1 voters=(1) index=2 async-storage-writes=true",

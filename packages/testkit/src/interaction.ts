@@ -1,6 +1,6 @@
 /**
- * Interaction scripts: any number of raft members driven by hand, one directive at a time, through the public API of raft. It
- * replays etcd-io/raft's own transcripts; nothing here knows any particular one.
+ * Interaction scripts: any number of raft members driven by hand, one directive at a time, through the public API of
+ * raft. It replays etcd-io/raft's own transcripts; nothing here knows any particular one.
  */
 import { messageOf } from "@quorate/base";
 import { type Message, messageTypeName, newMessage } from "@quorate/proto";
@@ -16,7 +16,7 @@ import {
 import type { InteractionNode } from "./interaction-node.ts";
 import { InteractionOutput } from "./interaction-output.ts";
 
-/** A directive that cannot be done as asked; its text is the directive's output. */
+/** A directive that failed; the message is the directive's output. */
 export class InteractionError extends Error {
   override readonly name = "InteractionError";
 }
@@ -24,7 +24,7 @@ export class InteractionError extends Error {
 export class Interaction {
   readonly output: InteractionOutput = new InteractionOutput();
   readonly nodes: InteractionNode[] = [];
-  /** Messages on their way, in the order in which they were sent, for all members. */
+  /** The undelivered messages of all members, in the order in which they were sent. */
   #inFlight: Message[] = [];
 
   node(id: bigint): InteractionNode {
@@ -37,10 +37,10 @@ export class Interaction {
     this.#inFlight.push(m);
   }
 
-  /** Does one Ready: save, queue the messages, apply, advance; or hand everything to the storage threads. */
+  /** Handles one Ready: saves, applies, queues the messages and advances, or passes the work to the storage threads. */
   processReady(node: InteractionNode): void {
     const ready = node.raw.ready();
-    this.output.write(describeReady(asEtcdHasIt(node, ready)));
+    this.output.write(describeReady(withEtcdMustSync(node, ready)));
     if (!node.isAsync) {
       save(node, ready);
       node.apply(ready.committedEntries);
@@ -53,32 +53,32 @@ export class Interaction {
     if (!node.isAsync) node.raw.advance();
   }
 
-  /** Does the oldest append job. */
+  /** Runs the oldest append job. */
   processAppend(node: InteractionNode): void {
     const m = node.appendWork.shift();
     if (m === undefined) return this.output.write("no append work to perform");
-    const responses = this.#announce(m);
+    const responses = this.#printJob(m);
     save(node, { hardState: storedHardState(m), entries: m.entries, snapshot: m.snapshot });
     for (const response of responses) this.queue(response);
   }
 
-  /** Does the oldest apply job. */
+  /** Runs the oldest apply job. */
   processApply(node: InteractionNode): void {
     const m = node.applyWork.shift();
     if (m === undefined) return this.output.write("no apply work to perform");
-    const responses = this.#announce(m);
+    const responses = this.#printJob(m);
     node.apply(m.entries);
     for (const response of responses) this.queue(response);
   }
 
-  #announce(m: Message): readonly Message[] {
+  #printJob(m: Message): readonly Message[] {
     this.output.write(`Processing:\n${describeMessage(newMessage({ ...m, responses: [] }))}\nResponses:\n`);
     for (const response of m.responses) this.output.write(`${describeMessage(response)}\n`);
     return m.responses;
   }
 
   /**
-   * Delivers, or drops, what is in flight to one recipient, and says how much that was. Local messages are never dropped.
+   * Delivers, or drops, the messages to one recipient, and returns their number. Local messages are never dropped.
    * @param type only messages of this type, if set.
    */
   deliver(to: bigint, { drop, type }: { readonly drop: boolean; readonly type?: string | undefined }): number {
@@ -108,7 +108,7 @@ export class Interaction {
     return this.#inFlight.some((m) => m.to === id);
   }
 
-  /** Lets everything happen that can, in rounds: Readys, deliveries, append jobs, apply jobs. */
+  /** Runs until idle, in rounds: Readys, deliveries, append jobs, apply jobs. */
   stabilize(nodes: readonly InteractionNode[]): void {
     for (let busy = true; busy; ) {
       busy = false;
@@ -147,7 +147,7 @@ export class Interaction {
     }
   }
 
-  /** All jobs of a storage thread under one title a member, each indented by itself. */
+  /** Runs all jobs of a storage thread, under one title per member. */
   #storageRound(
     nodes: readonly InteractionNode[],
     thread: "append" | "apply",
@@ -165,10 +165,10 @@ export class Interaction {
 }
 
 /** The same Ready with etcd's `mustSync`, which leaves snapshots out. */
-function asEtcdHasIt(node: InteractionNode, ready: Ready): Ready {
-  const before = node.told;
-  node.told = ready.hardState ?? before;
-  return { ...ready, mustSync: mustSync(node.told, before, ready.entries.length) };
+function withEtcdMustSync(node: InteractionNode, ready: Ready): Ready {
+  const before = node.lastHardState;
+  node.lastHardState = ready.hardState ?? before;
+  return { ...ready, mustSync: mustSync(node.lastHardState, before, ready.entries.length) };
 }
 
 type Saved = Pick<Ready, "hardState" | "entries" | "snapshot">;

@@ -1,6 +1,6 @@
 /**
- * The names of a directory behind a cache: what lookups see, what the disk has, and the changes in between, in order. Each change
- * survives a power loss on its own or not at all; a rename is one change.
+ * A directory of `MemoryDisk`: the names that lookups see, the durable names, and the unsynced changes in between, in
+ * order. Each change survives a power loss or not, independently; a rename is one change.
  */
 import type { Random } from "@quorate/base";
 import { MemoryFile, type PowerLossOptions } from "./memory-file.ts";
@@ -17,7 +17,7 @@ export function isFile(node: Node): node is MemoryFile {
   return node instanceof MemoryFile;
 }
 
-/** Changes names now, and on the disk with the next sync. */
+/** The change is visible at once, and durable after the next sync. */
 export function change(dir: DirNode, apply: NameChange): void {
   apply(dir.live);
   dir.pending.push(apply);

@@ -49,7 +49,7 @@ describe("testkit/memory-disk", () => {
     assert.equal(disk.afterPowerLoss(keepNothing).exists("/a"), false);
   });
 
-  it("renames as a whole: one of the two names is there, never both or neither", () => {
+  it("renames atomically: one of the two names is there, never both or neither", () => {
     for (let seed = 0; seed < 20; seed++) {
       const disk = diskWith("/d/f", bytes(1, 1));
       disk.rename("/d/f", "/d/g");
@@ -70,7 +70,7 @@ describe("testkit/memory-disk", () => {
     assert.equal(seen.size, 8);
   });
 
-  it("keeps all of it when chance has it so", () => {
+  it("may keep all unsynced data", () => {
     const disk = diskWith("/d/f", bytes(100, 1));
     disk.open("/d/f", "readwrite").write(bytes(1000, 2), 50);
     assert.equal(disk.afterPowerLoss(keepAll).contents("/d/f").length, 1050);
@@ -84,7 +84,7 @@ describe("testkit/memory-disk", () => {
     assert.equal(disk.contents("/d/f").indexOf(0), 100);
   });
 
-  it("loses for good what a failed sync left behind, though reads still see it", () => {
+  it("never saves the data of a failed sync, though reads still see it", () => {
     const disk = diskWith("/d/f", bytes(10, 1));
     const file = disk.open("/d/f", "readwrite");
     file.write(bytes(10, 2), 0);
@@ -98,7 +98,7 @@ describe("testkit/memory-disk", () => {
     assert.deepEqual(disk.afterPowerLoss(keepAll).contents("/d/f"), bytes(10, 1));
   });
 
-  it("loses its power before the operation that was asked for, and answers nothing after", () => {
+  it("loses power before the chosen operation, and fails all later calls", () => {
     const disk = diskWith("/d/f", bytes(10, 1));
     disk.armPowerLoss(1);
     const file = disk.open("/d/f", "readwrite");
@@ -125,7 +125,7 @@ describe("testkit/memory-disk", () => {
     }
   });
 
-  it("saves what a sync was asked for and nothing else, in pieces that are far apart", () => {
+  it("saves exactly the synced contents after scattered writes", () => {
     withSeed("testkit/memory-disk", ({ prng }) => {
       const disk = diskWith("/d/f", new Uint8Array(0));
       const file = disk.open("/d/f", "readwrite");
@@ -166,7 +166,7 @@ describe("testkit/memory-disk", () => {
     assert.deepEqual(later.contents("/d/f"), bytes(10, 1));
   });
 
-  it("tears sectors only where it is told to, the beginning new and the rest old", () => {
+  it("tears sectors with tornSectors: a new prefix and an old rest", () => {
     let torn = 0;
     for (let seed = 0; seed < 64; seed++) {
       const disk = diskWith("/d/f", bytes(512, 1));
@@ -179,7 +179,7 @@ describe("testkit/memory-disk", () => {
     assert.ok(torn > 0);
   });
 
-  it("writes a part of what fails, in whole sectors", () => {
+  it("stores a prefix of a failed write, in whole sectors", () => {
     const disk = diskWith("/d/f", bytes(1_200, 1));
     const file = disk.open("/d/f", "readwrite");
     disk.fails = () => 900;
@@ -191,7 +191,7 @@ describe("testkit/memory-disk", () => {
     assert.deepEqual([left.indexOf(2), left.lastIndexOf(2)], [10, 511]);
   });
 
-  it("does not read a spoilt sector until all of it is written again, whatever happens to the process", () => {
+  it("does not read a bad sector until all of it is written again, whatever happens to the process", () => {
     const disk = diskWith("/d/f", bytes(1536, 1));
     disk.spoil("/d/f", 700);
     for (const next of [disk.clone(), disk.afterPowerLoss(keepAll)]) {
@@ -207,7 +207,7 @@ describe("testkit/memory-disk", () => {
     }
   });
 
-  it("changes bytes in cache and on disk behind everyone's back, and leaves the rest unsynced", () => {
+  it("corrupts bytes in the cache and on disk, and leaves the rest unsynced", () => {
     const disk = diskWith("/d/f", bytes(1024, 1));
     disk.open("/d/f", "readwrite").write(bytes(1, 2), 600);
     disk.overwrite("/d/f", Uint8Array.of(9), 3);
@@ -216,7 +216,7 @@ describe("testkit/memory-disk", () => {
     assert.deepEqual([after[3], after[600]], [9, 1]);
   });
 
-  it("keeps only the newest operations, as many as it is told, and counts them all", () => {
+  it("keeps only the newest operations, up to the limit, and counts them all", () => {
     const disk = new MemoryDisk({ keptOperations: 4 });
     for (let i = 0; i < 9; i++) disk.makeDir(`/${i}`);
     assert.equal(disk.begun, 9);

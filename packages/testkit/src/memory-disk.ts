@@ -1,11 +1,10 @@
 /**
- * A Disk in memory that tells what was written from what was synced. A power loss keeps what was synced and, of the rest, whatever
- * chance decides: each unsynced sector and each unsynced name on its own. A killed process loses nothing: the page cache lives on. A
- * failed sync leaves the pages clean and the data unsaved, as Linux does. One disk is what one process sees: when that ends, another
- * takes its place and this one is dead.
+ * An in-memory Disk that distinguishes written from synced data. A power loss keeps what was synced, and each unsynced
+ * sector and name at random. A killed process loses nothing, because the page cache survives. A failed sync marks the
+ * pages clean without saving them, as Linux does. An instance is one process's view: after a kill or a power loss it is
+ * dead, and a new instance replaces it.
  *
- *   file:       memory-file.ts
- *   directory:  memory-directory.ts
+ * Files are in memory-file.ts, directories in memory-directory.ts.
  */
 import { CodedError, type Disk, type DiskFile, type OpenMode, type Random } from "@quorate/base";
 import { change, type DirNode, isFile, type Node, newDir, settledDir, survivingDir } from "./memory-directory.ts";
@@ -13,7 +12,7 @@ import { MemoryFile, type PowerLossOptions, SECTOR_BYTES } from "./memory-file.t
 
 const DEFAULT_KEPT_OPERATIONS = 100_000;
 
-/** One call that changes the disk or makes a change durable, in the order of the calls; files go by the name that they have then. */
+/** A call that changes the disk or syncs it. `path` is the file's name at the time of the call. */
 export type DiskOperation = {
   readonly kind: "create" | "write" | "truncate" | "datasync" | "sync" | "rename" | "remove" | "makeDir" | "syncDir";
   readonly path: string;
@@ -22,20 +21,20 @@ export type DiskOperation = {
   readonly length?: number;
 };
 
-/** Thrown out of the call at which the power went; the disk answers nothing any more. */
+/** Thrown by the call during which the power fails, and by all later calls. */
 export class PowerLoss extends Error {
   override readonly name = "PowerLoss";
 }
 
 export type MemoryDiskOptions = {
-  /** Newest operations that `operations` holds; 0 for a disk that nobody looks at. Default: 100,000. */
+  /** How many operations `operations` keeps; 0 disables recording. Default: 100,000. */
   readonly keptOperations?: number;
 };
 
 export class MemoryDisk implements Disk {
-  /** The newest operations that were begun, the oldest first; whoever reads them may empty it. */
+  /** The most recently started operations, oldest first. Readers may clear it. */
   readonly operations: DiskOperation[] = [];
-  /** Fails an operation with `IoFailed`: true before anything of it was done, a number after so many bytes of a write. */
+  /** Injects `IoFailed`: true fails the operation without effect, and a number fails a write after that many bytes. */
   fails: (operation: DiskOperation) => boolean | number = () => false;
   readonly #options: MemoryDiskOptions;
   readonly #keptOperations: number;
@@ -49,28 +48,30 @@ export class MemoryDisk implements Disk {
     this.#keptOperations = options.keptOperations ?? DEFAULT_KEPT_OPERATIONS;
   }
 
-  /** False once the power went, or the process that used it ended. */
+  /** False after a power loss or a kill. */
   get isAlive(): boolean {
     return this.#isAlive;
   }
 
-  /** Operations that were begun so far, kept or not. */
+  /** The number of operations started so far, recorded or not. */
   get begun(): number {
     return this.#begun;
   }
 
-  /** The power goes before the operation with this number from now on, counted from 0; Infinity for never. */
+  /** Cuts the power after this many more operations; Infinity for never. */
   armPowerLoss(operations: number): void {
     this.#powerLossAt = this.#begun + operations;
   }
 
-  /** The disk as it is found after a power loss now. This one is dead from here on. */
+  /** Cuts the power now, and returns the disk after the reboot. This instance is dead afterwards. */
   afterPowerLoss(random: Random, options: PowerLossOptions = {}): MemoryDisk {
     this.#isAlive = false;
     return this.#next(survivingDir(this.#root, random, options));
   }
 
-  /** The disk as the next process finds it after this one was killed: all that was written is there, what is unsynced still is. */
+  /**
+   * Returns the disk for the next process after a kill: all writes are visible, and unsynced ones are still unsynced.
+   */
   afterKill(): MemoryDisk {
     this.#isAlive = false;
     return this.#next(this.#root);
@@ -81,12 +82,12 @@ export class MemoryDisk implements Disk {
     return this.#next(settledDir(this.#root));
   }
 
-  /** The bytes of a file as reads see them, readable or not; a copy. */
+  /** A copy of the file's cached contents, including unreadable sectors. */
   contents(path: string): Uint8Array {
     return this.#file(path).contents();
   }
 
-  /** Puts another file in the place of one, behind the back of whoever has that open, durable at once. */
+  /** Replaces a file durably. Open handles keep the old file. */
   replace(path: string, bytes: Uint8Array): void {
     const { dir, name } = this.#parent(path);
     const file = new MemoryFile(path, bytes);
@@ -94,18 +95,20 @@ export class MemoryDisk implements Disk {
     dir.durable.set(name, file);
   }
 
-  /** Changes bytes of a file behind the back of everyone, durable at once; what else is unsynced stays so. */
+  /** Corrupts bytes of a file, in the cache and on disk. Other unsynced data stays unsynced. */
   overwrite(path: string, bytes: Uint8Array, position: number): void {
     this.#file(path).overwrite(bytes, position);
   }
 
-  /** Makes the sector around `position` unreadable: reads of it fail with `IoFailed` until all of it is written again. */
+  /**
+   * Makes the sector around `position` unreadable: reads of it fail with `IoFailed` until all of it is written again.
+   */
   spoil(path: string, position: number): void {
     this.#file(path).spoil(position);
   }
 
   open(path: string, mode: OpenMode): DiskFile {
-    this.#alive();
+    this.#checkAlive();
     const { dir, name } = this.#parent(path);
     if (mode === "create") {
       if (dir.live.has(name)) throw failure("Exists", path);
@@ -118,17 +121,17 @@ export class MemoryDisk implements Disk {
   }
 
   exists(path: string): boolean {
-    this.#alive();
+    this.#checkAlive();
     return this.#find(path) !== undefined;
   }
 
   list(dir: string): string[] {
-    this.#alive();
+    this.#checkAlive();
     return [...this.#dir(dir).live.keys()].sort();
   }
 
   makeDir(dir: string): void {
-    this.#alive();
+    this.#checkAlive();
     let at = this.#root;
     let path = "";
     for (const name of partsOf(dir)) {
@@ -146,7 +149,7 @@ export class MemoryDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    this.#alive();
+    this.#checkAlive();
     const { dir, name } = this.#parent(from);
     const target = this.#parent(to);
     if (target.dir !== dir) throw new Error("renames between directories are not modelled");
@@ -154,7 +157,7 @@ export class MemoryDisk implements Disk {
     if (node === undefined) throw failure("NotFound", from);
     this.#begin({ kind: "rename", path: from, to });
     change(dir, (names) => {
-      // The old name may never have become durable, or stand for an older file again.
+      // The old name may never have become durable, or may refer to an older file again.
       if (names.get(name) === node) names.delete(name);
       names.set(target.name, node);
       if (isFile(node)) node.path = to;
@@ -162,7 +165,7 @@ export class MemoryDisk implements Disk {
   }
 
   remove(path: string): void {
-    this.#alive();
+    this.#checkAlive();
     const { dir, name } = this.#parent(path);
     if (!dir.live.has(name)) throw failure("NotFound", path);
     this.#begin({ kind: "remove", path });
@@ -170,7 +173,7 @@ export class MemoryDisk implements Disk {
   }
 
   syncDir(path: string): void {
-    this.#alive();
+    this.#checkAlive();
     const dir = this.#dir(path);
     this.#begin({ kind: "syncDir", path });
     dir.durable = new Map(dir.live);
@@ -180,7 +183,7 @@ export class MemoryDisk implements Disk {
   #handle(path: string, file: MemoryFile): DiskFile {
     let isOpen = true;
     const use = (): void => {
-      this.#alive();
+      this.#checkAlive();
       if (!isOpen) throw failure("IoFailed", `${path} (closed)`);
     };
     const sync = (kind: "datasync" | "sync"): void => {
@@ -229,19 +232,19 @@ export class MemoryDisk implements Disk {
     return next;
   }
 
-  #alive(): void {
-    if (!this.#isAlive) throw new PowerLoss("this disk answers no more");
+  #checkAlive(): void {
+    if (!this.#isAlive) throw new PowerLoss("this disk is dead");
   }
 
   #begin(operation: DiskOperation): void {
     if (this.#verdict(operation) !== false) throw failure("IoFailed", operation.path);
   }
 
-  /** Counts an operation; false lets it go on. */
+  /** Counts an operation, and returns its injected failure, or false. */
   #verdict(operation: DiskOperation): boolean | number {
     if (this.#begun >= this.#powerLossAt) {
       this.#isAlive = false;
-      throw new PowerLoss(`the power went before ${operation.kind} ${operation.path}`);
+      throw new PowerLoss(`power loss before ${operation.kind} ${operation.path}`);
     }
     this.#begun++;
     if (this.#keptOperations > 0) this.#keep(operation);
@@ -282,7 +285,7 @@ export class MemoryDisk implements Disk {
   }
 }
 
-/** How much of a write comes through that stops after `length` bytes: a file system gives out whole blocks, or none. */
+/** The bytes that a write stores if it fails after `length` bytes: file systems allocate whole blocks. */
 function wholeSectors(position: number, length: number): number {
   return Math.max(0, length - ((position + length) % SECTOR_BYTES));
 }

@@ -1,21 +1,19 @@
 /**
- * The bytes of one file behind a page cache: what reads see, what the disk has, and which sectors differ because nobody synced them
- * yet. A sync costs what is unsynced, not what the file is long. It knows no names and no directories.
+ * A file of `MemoryDisk`: the page cache, the durable bytes, and the set of unsynced sectors. A sync copies those
+ * sectors, so its cost does not depend on the file's size. A failed sync clears the set without copying, so later syncs
+ * skip those sectors too.
  *
- *   cache:  bytes that were written         sync copies the unsynced sectors down; one that fails forgets which they were,
- *   disk:   bytes that survive for sure     so that later syncs leave them out: the pages are clean, the data is not saved
- *
- * Invariant: both arrays are zeros beyond their size, so that what grows reads as zeros.
+ * Invariant: both arrays are zero beyond their size, so a file that grows reads as zeros.
  */
 import type { Random } from "@quorate/base";
 
-/** What a disk writes at once. */
+/** The unit of atomic writes. */
 export const SECTOR_BYTES = 512;
 
 export type PowerLossOptions = {
   /**
-   * An unsynced sector may be found half new, half old. Off by default: etcd's log, and ours, takes a sector to be written whole or not
-   * at all, and refuses a tail that was not.
+   * An unsynced sector may end up partly written. Off by default: etcd's WAL and ours assume atomic sector writes, and
+   * refuse a tail with a torn sector.
    */
   readonly tornSectors?: boolean;
 };
@@ -23,13 +21,13 @@ export type PowerLossOptions = {
 type Extent = { bytes: Uint8Array; size: number };
 
 export class MemoryFile {
-  /** The name that it has now. */
+  /** The current name. */
   path: string;
   readonly #cache: Extent;
   readonly #disk: Extent;
   /** Sectors of the cache that a sync would write, in the order in which they were first touched. */
   readonly #unsynced = new Set<number>();
-  /** Sectors that the medium gives no more. */
+  /** Bad sectors. */
   readonly #unreadable = new Set<number>();
 
   /** A file that holds a copy of `bytes`, all durable. */
@@ -65,7 +63,7 @@ export class MemoryFile {
     if (this.#unreadable.size > 0) this.#heal(position, end);
   }
 
-  /** What is cut off is unsynced; what grows is zeros in the cache and on the disk alike. */
+  /** Truncated sectors become unsynced. Added bytes are zeros both in the cache and on disk. */
   truncate(size: number): void {
     if (size < this.#cache.size) this.#touch(size, this.#cache.size);
     resize(this.#cache, size);
@@ -78,7 +76,7 @@ export class MemoryFile {
     let end = 0;
     for (const sector of this.#unsynced) {
       const at = sector * SECTOR_BYTES;
-      // Neighbours are copied at once.
+      // Adjacent sectors are copied together.
       if (at !== end) {
         this.#disk.bytes.set(bytes.subarray(start, Math.min(end, size)), start);
         start = Math.min(at, size);
@@ -89,12 +87,12 @@ export class MemoryFile {
     this.#unsynced.clear();
   }
 
-  /** A sync that failed: the cache keeps what it has and calls it clean. */
+  /** A failed sync: marks the cache clean without writing it. */
   forget(): void {
     this.#unsynced.clear();
   }
 
-  /** Puts bytes where they are, in cache and on disk, behind the back of whoever has the file open. */
+  /** Corrupts bytes, in the cache and on disk. */
   overwrite(bytes: Uint8Array, position: number): void {
     for (const extent of [this.#cache, this.#disk]) {
       if (position + bytes.length > extent.size) resize(extent, position + bytes.length);
@@ -112,7 +110,7 @@ export class MemoryFile {
     return this.#next(this.contents());
   }
 
-  /** The file as a power loss leaves it: either size, and in it each unsynced sector as it was or as it was to be. */
+  /** The file after a power loss: it has the old or the new size, and each unsynced sector is old or new. */
   survivor(random: Random, { tornSectors = false }: PowerLossOptions): MemoryFile {
     const isResized = this.#cache.size !== this.#disk.size && random.below(2) === 0;
     const bytes = new Uint8Array(isResized ? this.#cache.size : this.#disk.size);
@@ -143,7 +141,7 @@ export class MemoryFile {
     return false;
   }
 
-  /** A disk puts a sector that is written whole somewhere else. */
+  /** A disk remaps a bad sector when all of it is written. */
   #heal(start: number, end: number): void {
     for (const sector of this.#unreadable)
       if (sector * SECTOR_BYTES >= start && (sector + 1) * SECTOR_BYTES <= end) this.#unreadable.delete(sector);
@@ -156,7 +154,7 @@ function survivingPart(random: Random, isTorn: boolean): number {
   return isTorn && random.below(2) === 0 ? random.below(SECTOR_BYTES) : 0;
 }
 
-/** Cuts or grows; capacity doubles, so that appending costs what is appended. */
+/** The capacity doubles, so that appending takes amortized linear time. */
 function resize(extent: Extent, size: number): void {
   if (size < extent.size) extent.bytes.fill(0, size, extent.size);
   if (size > extent.bytes.length) {

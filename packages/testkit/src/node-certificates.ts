@@ -1,6 +1,6 @@
 /**
- * Certificates for tests, made when they are needed: no private key is ever committed and none expires. A CA, leaves for loopback, and lists of
- * those that are revoked.
+ * Generates certificates for tests, so that no private key is committed and no certificate expires: CAs, leaf
+ * certificates for loopback, and revocation lists.
  */
 import {
   der,
@@ -25,18 +25,18 @@ export type Certificate = { readonly cert: string; readonly key: string };
 export type CertificateAuthority = {
   /** The CA's own certificate, in PEM. */
   readonly ca: string;
-  /** A leaf for 127.0.0.1 and localhost, or other names, good for both ends of a connection. */
+  /** A leaf certificate for 127.0.0.1 and localhost, or other names, valid for both server and client. */
   readonly issue: (name: string, names?: LeafNames, terms?: LeafTerms) => Certificate;
-  /** Another authority, by the word of this one. */
+  /** An intermediate CA, signed by this one. */
   readonly delegate: (name: string) => CertificateAuthority;
   /** A revocation list in PEM, of the certificates with these serial numbers. */
   readonly revoke: (...serials: readonly string[]) => string;
 };
 
-/** Whose a certificate is; with neither it says nothing of that. */
+/** The subject alternative names; both lists may be empty. */
 export type LeafNames = { readonly hosts: readonly string[]; readonly ipv4: readonly string[] };
 
-/** What a certificate is good for: by default everything, and a day from now. */
+/** The key usage and expiry. Default: any usage, for one day. */
 export type LeafTerms = {
   readonly usage?: Purpose;
   readonly untilMs?: number;
@@ -58,7 +58,7 @@ export function createCertificateAuthority(name: string): CertificateAuthority {
   return authorityOf(name, pair, signer(name, pair));
 }
 
-/** @param signedBy who vouches for it. */
+/** @param signedBy signs the CA's own certificate. */
 function authorityOf(name: string, pair: EcPair, signedBy: Signer): CertificateAuthority {
   const issue = signer(name, pair);
   return {

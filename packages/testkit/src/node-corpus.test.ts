@@ -19,7 +19,7 @@ describe("testkit/node-corpus", () => {
     }
   });
 
-  it("tells file, line and first differing line of a transcript that does not fit, and goes on with the next", (t) => {
+  it("reports where a transcript differs, and continues with the next", (t) => {
     const root = mkdtempSync(join(tmpdir(), "corpus-"));
     t.after(() => rmSync(root, { recursive: true }));
     mkdirSync(join(root, "quorum/deeper"), { recursive: true });

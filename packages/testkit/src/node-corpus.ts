@@ -1,6 +1,6 @@
 /**
- * Replays a folder of etcd-io/raft's transcripts: `interaction/`, `quorum/` and `confchange/`. It only reads; where the folder is, and
- * that it may be missing, is known here and nowhere else.
+ * Replays a folder of etcd-io/raft's transcripts: `interaction/`, `quorum/` and `confchange/`. It only reads; where the
+ * folder is, and that it may be missing, is known here and nowhere else.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { Interaction } from "./interaction.ts";
 import { handleInteraction } from "./interaction-commands.ts";
 import { handleQuorum } from "./quorum-script.ts";
 
-/** How one file fared. */
+/** The result of one file. */
 export type CorpusResult = { readonly name: string; readonly directives: number; readonly failure: string | undefined };
 
 /** A fresh handler for each file: state lives as long as the file. */
@@ -65,7 +65,7 @@ function replayFile(path: string, name: string, handle: (d: Directive) => string
   }
 }
 
-/** The first line that differs, with its surroundings. */
+/** The first line that differs, and its position. */
 function describeDifference({ directive, actual }: Difference): string {
   const wanted = directive.expected.split("\n");
   const got = actual.split("\n");

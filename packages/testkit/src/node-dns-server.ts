@@ -1,20 +1,22 @@
-/** A name server on loopback for tests, which never ask a real one. It serves SRV and A records, and can leave names unanswered. */
+/**
+ * A DNS server on loopback, so that tests never query a real one. It serves SRV and A records, and can ignore queries.
+ */
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import type { SrvRecord } from "@quorate/tls";
 
 const HEADER_BYTES = 12;
-/** Type and class after the name that is asked for. */
+/** Type and class after the queried name. */
 const QUESTION_TAIL_BYTES = 4;
 const TYPE_A = 1;
 const TYPE_SRV = 33;
 const CLASS_IN = 1;
 /** Long, so that a test notices a cache. */
 const TTL_SECONDS = 3_600;
-/** An answer, with the bits that the question set. */
+/** The header flags of a response: QR, RD and RA. */
 const ANSWERED = 0x8180;
 const NO_SUCH_NAME = 3;
-/** In place of a name: the one that was asked for. */
+/** A compression pointer to the queried name. */
 const SAME_NAME = 0xc00c;
 
 export class DnsServer {

@@ -1,6 +1,7 @@
 /**
- * A seeded mutation fuzzer for parsers. A parser must accept an input or refuse it with an error of its own, in memory and time that are linear in
- * the input. `npm test` runs a few cases and measures no time; `npm run fuzz` sets FUZZ_CASES.
+ * A seeded mutation fuzzer for parsers. A parser must accept an input or refuse it with an error of its own, in memory
+ * and time that are linear in the input. `npm test` runs a few cases and measures no time; `npm run fuzz` sets
+ * FUZZ_CASES.
  */
 import { getHeapStatistics } from "node:v8";
 import { type Prng, toHex } from "@quorate/base";
@@ -26,12 +27,17 @@ const MAX_TIME_GROWTH = 9;
 /** Shorter times are noise. */
 const MIN_MEASURED_MS = 25;
 const TIMINGS = 3;
-/** Two bytes of input may stand for a message with all its fields. The constant covers compiled code and pooled buffers. */
+/**
+ * Two bytes of input may stand for a message with all its fields. The constant covers compiled code and pooled buffers.
+ */
 const MAX_MEMORY_PER_BYTE = 400;
 const MEMORY_SLACK_BYTES = 16 * 1024 * 1024;
 const SHOWN_BYTES = 200;
 
-/** @param file part of the test file's path, for the command that repeats a failure. @throws Error with the seed and the input. */
+/**
+ * @param file part of the test file's path, for the command that repeats a failure. @throws Error with the seed and the
+ * input.
+ */
 export function fuzz(file: string, target: FuzzTarget): void {
   const wanted = Number(process.env["FUZZ_CASES"] ?? Number.NaN);
   const isFull = Number.isSafeInteger(wanted);
@@ -53,7 +59,10 @@ function shapesOf(prng: Prng, { samples, shapes = [] }: FuzzTarget, cases: numbe
   return [...shapes, ...stretched];
 }
 
-/** Fails only if each of two steps in size is too slow: a single step also is where garbage starts to reach the old heap. */
+/**
+ * Fails only if each of two steps in size is too slow: one step may be slow because garbage starts to reach the old
+ * generation.
+ */
 function checkTime(target: FuzzTarget, shape: (size: number) => Uint8Array): void {
   const large = shape(SMALL_BYTES * GROWTH);
   if (run(target, large) < MIN_MEASURED_MS) return;

@@ -1,9 +1,9 @@
 /**
- * Time as far as the machine gave it to this process: a promise in seconds can be judged by it beside any other work. It goes on by ticks, and one that
- * comes late, because others had the processor, counts no more than one in time.
+ * A clock that leaves out the time for which this process was starved of CPU, so that a test can check a time limit on
+ * a loaded machine. It advances by ticks, and a late tick counts no more than a punctual one.
  */
 const TICK_MS = 5;
-/** Timers of a machine without other work are so late at most. */
+/** The most that a timer is late on an idle machine. */
 const LATE_MS = 2;
 
 export class GivenTime {

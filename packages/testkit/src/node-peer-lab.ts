@@ -1,6 +1,6 @@
 /**
- * Members for tests of the peer transport: a real server on loopback, a real transport, and a raft port that only records. Everything that a
- * test starts ends with `PeerMember.stop`, which also proves that no connection is left.
+ * Members for tests of the peer transport: a real server on loopback, a real transport, and a raft port that only
+ * records. `PeerMember.stop` stops all of it, and checks that no connection is left.
  */
 import { once } from "node:events";
 import * as http from "node:http";
@@ -23,16 +23,16 @@ import { until } from "./node-wait.ts";
 /** The cluster that members of the lab belong to. */
 export const LAB_CLUSTER_ID = 0xcdf818194e3a8c32n;
 
-/** Intervals small enough for tests, with room for a busy machine. */
+/** Intervals small enough for tests, with a margin for a busy machine. */
 export const LAB_LIMITS: Partial<Limits> = { linkHeartbeatMs: 20, redialMs: 5, dialTimeoutMs: 2_000, probeMs: 60_000 };
 
-/** A raft that accepts everything, or what a test lets it, and remembers. */
+/** A fake raft that records all calls. */
 export class RecordingRaft implements Raft {
   readonly messages: Message[] = [];
   readonly unreachable: bigint[] = [];
   readonly snapshots: { readonly id: bigint; readonly status: "finish" | "failure" }[] = [];
   readonly removed: Set<bigint> = new Set();
-  /** Called before a message is taken; throws to refuse it. */
+  /** Called before a message is recorded; throws to reject it. */
   onProcess: (m: Message) => void = () => undefined;
 
   process(m: Message): void {
@@ -155,7 +155,7 @@ export async function startMembers(count: number, options: Omit<MemberOptions, "
   return members;
 }
 
-/** Headers with which the peer `from` would call `member`; `undefined` takes a header away. */
+/** Headers with which the peer `from` would call `member`; `undefined` removes a header. */
 export function peerHeaders(
   member: PeerMember,
   from: bigint,
@@ -171,7 +171,7 @@ export function peerHeaders(
 
 export type RawAnswer = { readonly status: number; readonly headers: http.IncomingHttpHeaders; readonly body: string };
 
-/** One request and its whole answer, on a connection of its own. */
+/** One request and its whole response, on a connection of its own. */
 export function requestOnce(
   url: string,
   options: http.RequestOptions,

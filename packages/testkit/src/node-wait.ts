@@ -3,7 +3,7 @@
  * timeout says what did not happen.
  */
 
-const LOOK_AGAIN_MS = 2;
+const POLL_MS = 2;
 /** Generous, for busy machines; only a failing test waits this long. */
 const DEADLINE_MS = 60_000;
 
@@ -16,8 +16,8 @@ export async function until(
   const endAt = performance.now() + deadlineMs;
   while (!condition()) {
     if (performance.now() > endAt)
-      throw new Error(`waited ${deadlineMs} ms in vain for ${typeof what === "string" ? what : what()}`);
-    await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS));
+      throw new Error(`timed out after ${deadlineMs} ms waiting for ${typeof what === "string" ? what : what()}`);
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Quorum scripts: `committed` and `vote` on given configurations, each case by itself. Every result is computed a second way too; where
- * ways disagree, the output says so.
+ * Runs quorum scripts: `committed` and `vote` on given configurations. Each result is also computed in other ways, and
+ * the output notes any disagreement.
  */
 import { JointConfig, MajorityConfig, voteResultName } from "@quorate/raft";
 import type { Directive } from "./datadriven.ts";
@@ -66,7 +66,7 @@ function describeCommitted({ ids, outgoing, isJoint }: Config, acked: ReadonlyMa
   return `${text}\n`;
 }
 
-/** Lowering what is at or past the committed index, but not below it, must not move it. */
+/** Lowering a voter's index to the committed index must not change the result. */
 function checkLowered(
   ids: readonly bigint[],
   acked: ReadonlyMap<bigint, number>,

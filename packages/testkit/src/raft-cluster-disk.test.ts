@@ -38,14 +38,14 @@ describe("testkit/raft-cluster-disk", () => {
     assert.throws(() => write(disk, 4, 2), /leaves a gap/);
   });
 
-  it("freezes entries, so that whoever changes one after handing it out fails", () => {
+  it("freezes entries, so that changing one after it was written throws", () => {
     const disk = new CrashDisk();
     const entries = run(1, 1);
     disk.write({ hardState: newHardState({ term: 1 }), snapshot: undefined, entries });
     assert.throws(() => Object.assign(entries[0] ?? {}, { term: 2 }), TypeError);
   });
 
-  it("is an interface to the log as raft expects it", () => {
+  it("implements raft's Storage", () => {
     const disk = new CrashDisk();
     write(disk, 1, 1, 1, 2);
     disk.createSnapshot(2, newConfState({ voters: [1n] }), Uint8Array.of(1));

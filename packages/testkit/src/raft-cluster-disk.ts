@@ -1,6 +1,6 @@
 /**
- * The disk of one simulated raft member: it tells what was written from what was synced, and a crash loses any part of the
- * difference. Images are immutable, so a crash is the choice of one of them.
+ * The disk of one simulated raft member: it distinguishes written from synced data, and a crash loses a random suffix
+ * of the unsynced writes. Images are immutable, so a crash picks one of them.
  *
  *   images:  durable | written | written | live      sync: durable = live      crash: one of the four, at random
  */
@@ -16,7 +16,7 @@ import {
 } from "@quorate/proto";
 import { type EntryId, type Index, limitSize, RaftError, type Storage, type Term } from "@quorate/raft";
 
-/** What a disk holds at one moment. `entries[i]` has index `base.index + 1 + i`; `base` stands for what was compacted away. */
+/** What a disk holds at one moment. `entries[i]` has index `base.index + 1 + i`; `base` is the last compacted entry. */
 export type DiskImage = {
   readonly hardState: HardState;
   readonly snapshot: Snapshot;
@@ -24,7 +24,7 @@ export type DiskImage = {
   readonly entries: readonly Entry[];
 };
 
-/** What one write saves, together or not at all. */
+/** What one write saves, atomically. */
 export type DiskWrite = {
   readonly hardState: HardState | undefined;
   readonly snapshot: Snapshot | undefined;
@@ -70,7 +70,7 @@ export class CrashDisk implements Storage {
     this.#images = [this.#images[random.below(this.#images.length)]!];
   }
 
-  /** Entries are frozen: whoever changes an entry after handing it out fails at once. */
+  /** Freezes the entries, so that changing one later throws. */
   write({ hardState, snapshot, entries }: DiskWrite): void {
     let image = this.live;
     if (snapshot !== undefined) {
@@ -136,7 +136,7 @@ function appended(image: DiskImage, entries: readonly Entry[]): readonly Entry[]
   if (first === undefined) return image.entries;
   const at = first.index - image.base.index - 1;
   if (at < 0 || at > image.entries.length)
-    throw new Error(`write at ${first.index} leaves a gap behind ${lastIndexOf(image)}`);
+    throw new Error(`write at ${first.index} leaves a gap after ${lastIndexOf(image)}`);
   return [...image.entries.slice(0, at), ...entries];
 }
 

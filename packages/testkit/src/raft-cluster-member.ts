@@ -1,5 +1,5 @@
 /**
- * One simulated member: a RawNode, its crash-losing disk, its application, and the work between them cut into small stages, so
+ * One simulated member: a RawNode, its `CrashDisk` and its application. The work is split into small stages, so
  * that a schedule can put ticks, messages and crashes between any two of them.
  *
  *   without async storage writes:  take -> save -> sync -> send -> apply -> advance
@@ -31,7 +31,7 @@ import { encodeState, type JointVoters, must, type Oracle, type ShadowLog } from
 export type MemberDeps = {
   readonly oracle: Oracle;
   readonly random: Random;
-  /** Entries of a bootstrapped cluster: their configurations are in force before they are applied. */
+  /** The peers of a bootstrapped cluster, whose configuration entries take effect before they are applied. */
   readonly bootstrapPeers: readonly Peer[];
   readonly config: Omit<Config, "storage" | "applied">;
   /** Whether a member has an entry on its disk, or a snapshot that covers it. */
@@ -50,9 +50,9 @@ export class Member {
   /** Undefined while down. */
   node: RawNode | undefined;
   applied: Index = 0;
-  /** The append thread of asynchronous writes makes no progress, while the member goes on. */
+  /** The append thread of asynchronous writes makes no progress, while the member keeps running. */
   isDiskHung = false;
-  /** How often each kind of thing happened; for the report. */
+  /** Event counts, for the report. */
   readonly counts = { crashes: 0, applied: 0, reads: 0, snapshotsRestored: 0, confChanges: 0, elections: 0 };
   readonly #deps: MemberDeps;
   readonly #async: boolean;
@@ -60,15 +60,15 @@ export class Member {
   /** Index of the last snapshot installed since the start. */
   #restored: Index = 0;
   #shadow: ShadowLog = { base: { term: 0, index: 0 }, entries: [] };
-  #told: HardState = newHardState();
+  #lastHardState: HardState = newHardState();
   #last: BasicStatus | undefined;
-  /** As of the call before. */
+  /** The voters as of the previous call. */
   #voters: JointVoters | undefined;
   #ready: Ready | undefined;
   #stage: Stage = "save";
   #toAppend: Message[] = [];
   #toApply: Message[] = [];
-  /** Responses of synced appends, and of applied entries: each thread's in order, but late. */
+  /** Responses of the append and apply threads; each is delivered in order, with a delay. */
   #appendDone: Message[] = [];
   #applyDone: Message[] = [];
   /** Appends that are written and wait for the sync they share. */
@@ -81,11 +81,11 @@ export class Member {
   }
 
   /** True while the append thread has something that a crash would lose. */
-  get hasToSave(): boolean {
+  get hasUnsavedWrites(): boolean {
     return this.#toAppend.length > 0 || this.#unsynced.length > 0;
   }
 
-  /** Starts from the disk. The application remembers some state between its snapshot and what it had applied. */
+  /** Starts from the disk, with a random applied index between the snapshot and what was applied before. */
   start(): void {
     const { disk } = this;
     const { oracle, random, config, bootstrapPeers } = this.#deps;
@@ -101,13 +101,13 @@ export class Member {
     this.#last = undefined;
     this.node = new RawNode({ ...config, storage: disk, applied });
     const isNew = isEmptyHardState(hardState) && disk.lastIndex() === 0;
-    this.#told = hardState;
+    this.#lastHardState = hardState;
     if (isNew && bootstrapPeers.some((peer) => peer.id === this.id)) this.node.bootstrap(bootstrapPeers);
     this.#deps.trace(`${this.id} starts: applied ${applied}, commit ${hardState.commit}, term ${hardState.term}`);
     this.observe();
   }
 
-  /** Loses everything that was not synced, and some that was on its way. */
+  /** Loses all queued work, and a random suffix of the unsynced writes. */
   crash(): void {
     this.node = undefined;
     this.disk.crash(this.#deps.random);
@@ -122,7 +122,7 @@ export class Member {
     this.#deps.trace(`${this.id} crashes`);
   }
 
-  /** Does something to the node. Refusals that a correct caller must expect are no error; all others are. */
+  /** Calls the node, and ignores the errors that a correct caller must expect. */
   act(action: (node: RawNode) => void): void {
     if (this.node === undefined) return;
     try {
@@ -136,7 +136,7 @@ export class Member {
     this.observe();
   }
 
-  /** One piece of the work between raft, disk and application; false if there is none. */
+  /** Runs one stage of pending work; returns false if there is none. */
   work(): boolean {
     if (this.node === undefined) return false;
     const done = this.#async ? this.#workAsync(this.node) : this.#workInStages(this.node);
@@ -144,7 +144,7 @@ export class Member {
     return done;
   }
 
-  /** Makes a snapshot of the applied state, and perhaps drops log entries that it stands for. */
+  /** Makes a snapshot of the applied state, and perhaps drops log entries that it covers. */
   compact(keep: number): void {
     const { live } = this.disk;
     // What is compacted must be known as committed after a restart.
@@ -157,7 +157,7 @@ export class Member {
     this.#deps.trace(`${this.id} makes a snapshot at ${this.applied}, log starts at ${this.disk.firstIndex()}`);
   }
 
-  /** Checks what can be seen from outside after every call. */
+  /** Checks the invariants on the node's public status. Runs after every call. */
   observe(): void {
     if (this.node === undefined) return;
     const { oracle } = this.#deps;
@@ -229,7 +229,7 @@ export class Member {
     return true;
   }
 
-  /** Takes a Ready and notes what it says about log, commit index and reads. */
+  /** Takes a Ready, and reports its entries, commit index and reads to the oracle. */
   #take(node: RawNode): Ready {
     const { oracle } = this.#deps;
     const peeked = node.readyWithoutAccept();
@@ -241,12 +241,12 @@ export class Member {
     }
     this.#extendShadow(ready.entries);
     if (ready.hardState !== undefined) {
-      oracle.sawHardState(this.id, this.#told, ready.hardState);
-      this.#noteCommitted(this.#told.commit, ready.hardState);
-      this.#told = ready.hardState;
+      oracle.sawHardState(this.id, this.#lastHardState, ready.hardState);
+      this.#noteCommitted(this.#lastHardState.commit, ready.hardState);
+      this.#lastHardState = ready.hardState;
     }
     for (const { index, requestCtx } of ready.readStates) {
-      oracle.answeredRead(new TextDecoder().decode(requestCtx), index);
+      oracle.sawReadState(new TextDecoder().decode(requestCtx), index);
       this.counts.reads++;
     }
     return ready;
@@ -273,17 +273,17 @@ export class Member {
     }
   }
 
-  /** Whoever leads answers for what it commits. */
+  /** Checks that what a leader commits is durable on a quorum. */
   #checkCommitted(node: RawNode, { term, commit }: HardState): void {
     const { oracle, isDurable } = this.#deps;
     const { base, entries } = this.#shadow;
     const entry = entries[commit - base.index - 1];
-    // Entries of earlier terms were committed by another one, or will be with one of this term.
+    // Entries of earlier terms were committed by another leader, or will be with an entry of this term.
     if (entry?.term !== term) return;
     oracle.checkDurable(this.id, entry, this.#recentVoters(node), (voter) => isDurable(voter, { term, index: commit }));
   }
 
-  /** What may have been in force in the call under way. */
+  /** The configurations that may have been in effect during the current call. */
   #recentVoters(node: RawNode): JointVoters[] {
     return [votersOf(node), ...(this.#voters === undefined ? [] : [this.#voters])];
   }
@@ -303,7 +303,7 @@ export class Member {
     this.#unsynced.push(m);
   }
 
-  /** One sync for all that was written; then the answers leave, in order. */
+  /** Syncs all written appends at once, then sends their responses in order. */
   #finishAppends(): void {
     this.#sync();
     for (const m of this.#unsynced) {
@@ -327,12 +327,12 @@ export class Member {
   }
 
   #send(m: Message): void {
-    this.#deps.oracle.checkPromise(m, this.disk.durable);
+    this.#deps.oracle.checkDurableBeforeSend(m, this.disk.durable);
     this.#deps.send(m);
   }
 
   #apply(node: RawNode, entry: Entry): void {
-    // The append thread may have installed a snapshot before the apply thread came to what it stands for.
+    // The append thread may have installed a snapshot before the apply thread reached the entries that it covers.
     if (entry.index <= this.#restored) return;
     must(entry.index === this.applied + 1, `${this.id} applied ${this.applied} and is handed ${entry.index}`);
     this.#state = this.#deps.oracle.sawApplied(entry, this.#state);
@@ -349,7 +349,7 @@ export class Member {
     try {
       confState = node.applyConfChange(confChangeAsV2(change));
     } catch (error) {
-      // A change that no longer fits does nothing, on every member alike.
+      // A change that has become invalid is a no-op on every member.
       if (!hasCode(error, "InvalidConfChange")) throw error;
     }
     this.counts.confChanges++;

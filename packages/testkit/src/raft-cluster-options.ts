@@ -1,15 +1,14 @@
-/** What a seed decides about a random schedule of raft-cluster.ts before its first event. */
+/** Draws the options of a random schedule (raft-cluster.ts) from its seed. */
 import type { Prng } from "@quorate/base";
 import type { Config } from "@quorate/raft";
 
-/** What a seed decides before the first event. */
 export type ScheduleOptions = {
   readonly voters: number;
   readonly learners: number;
   readonly spares: number;
   readonly bootstrap: boolean;
   readonly events: number;
-  /** Chance that a message is lost, that it comes twice, that it overtakes others. */
+  /** The probabilities that a message is lost, duplicated or reordered. */
   readonly loss: number;
   readonly duplicate: number;
   readonly reorder: number;
@@ -35,7 +34,7 @@ export type EventName =
   | "crash"
   /** The disk of one member with asynchronous writes hangs, those of all others work, and it campaigns. */
   | "hang"
-  /** A member whose disk hangs crashes, loses what it had to save, is back at once, and may campaign. */
+  /** A member whose disk hangs crashes, loses its unsaved writes, restarts at once, and may campaign. */
   | "lose"
   | "start"
   | "cut"
@@ -97,8 +96,8 @@ export function drawOptions(random: Prng): ScheduleOptions {
 }
 
 /**
- * Schedules that are hard on asynchronous storage writes: every member writes so, disks hang, and members crash with their work unsaved.
- * Short, so that there can be many.
+ * Schedules that stress asynchronous storage writes: all members use them, disks hang, and members crash with unsaved
+ * writes. They are short, so that many can run.
  */
 export function drawAsyncOptions(random: Prng): ScheduleOptions {
   const options = drawOptions(random);

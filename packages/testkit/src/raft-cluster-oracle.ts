@@ -1,6 +1,6 @@
 /**
- * What must hold in every run of raft, whatever happens to its members (thesis figure 3.2), checked from outside: the oracle
- * sees what members hand out and what their disks hold, never their memory.
+ * Checks raft's safety properties (thesis figure 3.2) from outside: the oracle sees what members output and what their
+ * disks hold, never their memory.
  */
 import {
   type ConfState,
@@ -24,22 +24,21 @@ import {
 } from "@quorate/raft";
 import { type DiskImage, lastIndexOf } from "./raft-cluster-disk.ts";
 
-/** A rule of raft was broken. */
-/** Voters of the configuration in force, and of the one before while both are. */
+/** The voters of a configuration; `outgoing` is empty unless it is joint. */
 export type JointVoters = { readonly incoming: readonly NodeId[]; readonly outgoing: readonly NodeId[] };
 
 export class SafetyViolation extends Error {
   override readonly name = "SafetyViolation";
 }
 
-/** The log of one member as it handed it out, written or not, since its start. */
+/** A member's log as its Readys have shown it since its start, whether saved or not. */
 export type ShadowLog = { base: { readonly term: Term; readonly index: Index }; entries: Entry[] };
 
 type Committed = { readonly entry: Entry; term: Term };
 type Applied = { readonly entry: Entry; readonly state: number };
 
 export class Oracle {
-  /** Highest commit index that any member had at any time: a read asked for now must not see less. */
+  /** The highest commit index that any member ever had: a read that starts now must not see less. */
   highestCommit: Index = 0;
   highestApplied: Index = 0;
   readonly #leaders = new Map<Term, NodeId>();
@@ -52,7 +51,9 @@ export class Oracle {
   readonly #linearizable: boolean;
   readonly #votes = new Map<Term, Map<NodeId, NodeId>>();
 
-  /** @param initial configurations in force before anything is applied; @param linearizable reads are to be checked. */
+  /**
+   * @param initial configurations in effect before anything is applied; @param linearizable reads are to be checked.
+   */
   constructor(initial: readonly { readonly index: Index; readonly confState: ConfState }[], linearizable: boolean) {
     this.#confStates.push(...initial);
     this.#linearizable = linearizable;
@@ -99,8 +100,8 @@ export class Oracle {
   }
 
   /**
-   * What a leader is the first to commit is on the disks of a majority: of both, while two configurations are in force.
-   * @param configs those that may have been in force in the call: it holds under one of them.
+   * A newly committed entry is on the disks of a majority; in a joint configuration, of both majorities.
+   * @param configs those that may have been in effect during the call; one of them must satisfy the check.
    */
   checkDurable(id: NodeId, entry: Entry, configs: readonly JointVoters[], isDurable: (voter: NodeId) => boolean): void {
     must(
@@ -109,7 +110,9 @@ export class Oracle {
     );
   }
 
-  /** A new leader has the votes of a majority: of both, while two configurations are in force. @param configs as of `checkDurable`. */
+  /**
+   * A new leader has the votes of a majority; in a joint configuration, of both. `configs` is as for `checkDurable`.
+   */
   checkElected(id: NodeId, term: Term, configs: readonly JointVoters[]): void {
     const votes = this.#votes.get(term);
     const hasVote = (voter: NodeId): boolean => voter === id || votes?.get(voter) === id;
@@ -159,7 +162,7 @@ export class Oracle {
     );
   }
 
-  /** The configuration that is in force at `index`. */
+  /** The configuration that is in effect at `index`. */
   confStateAt(index: Index): { readonly index: Index; readonly confState: ConfState } {
     const at = this.#confStates.findLast((known) => known.index <= index);
     must(at !== undefined, `no configuration at ${index}`);
@@ -183,17 +186,17 @@ export class Oracle {
     );
   }
 
-  askedRead(context: string): void {
+  sawReadRequest(context: string): void {
     this.#readFloors.set(context, this.highestCommit);
   }
 
-  /** A linearizable read never sees less than what was committed when it was asked for. */
-  answeredRead(context: string, index: Index): void {
+  /** A linearizable read never sees less than what was committed when it was requested. */
+  sawReadState(context: string, index: Index): void {
     const floor = this.#readFloors.get(context);
-    must(floor !== undefined, `a read that nobody asked for was answered: ${context}`);
+    must(floor !== undefined, `a read that nobody requested was answered: ${context}`);
     must(
       index >= floor || !this.#linearizable,
-      `read ${context} was asked for at commit ${floor} and answered at ${index}`,
+      `read ${context} was requested at commit ${floor} and answered at ${index}`,
     );
   }
 
@@ -208,27 +211,27 @@ export class Oracle {
     must(known === undefined || known === vote, `${id} voted for ${known} and for ${vote} in term ${term}`);
   }
 
-  /** The vote is on disk: from here on it binds. */
+  /** Records a vote once it is durable. */
   sawDurableVote(id: NodeId, { term, vote }: HardState): void {
     if (vote !== 0n) this.#votes.get(term)?.set(id, vote);
   }
 
-  /** What a message promises is on disk before it leaves. */
-  checkPromise(m: Message, durable: DiskImage): void {
+  /** A vote or an acknowledgement must be durable before it is sent. */
+  checkDurableBeforeSend(m: Message, durable: DiskImage): void {
     const { hardState } = durable;
     const what = `${messageTypeName(m.type)} of ${m.from} to ${m.to} at term ${m.term}, index ${m.index}`;
     if (m.type === MessageType.MsgVoteResp && !m.reject) {
-      must(hardState.term >= m.term, `${what} left before the term was durable`);
-      must(hardState.term > m.term || hardState.vote === m.to, `${what} left before the vote was durable`);
+      must(hardState.term >= m.term, `${what} was sent before the term was durable`);
+      must(hardState.term > m.term || hardState.vote === m.to, `${what} was sent before the vote was durable`);
       this.#sawVote(m);
     }
     if (m.type === MessageType.MsgAppResp && !m.reject && m.index > 0) {
-      must(hardState.term >= m.term, `${what} left before the term was durable`);
-      must(hardState.term > m.term || lastIndexOf(durable) >= m.index, `${what} left before the entries were durable`);
+      must(hardState.term >= m.term, `${what} was sent before the term was durable`);
+      must(hardState.term > m.term || lastIndexOf(durable) >= m.index, `${what} was sent before the entries were durable`);
     }
   }
 
-  /** A vote that left binds, even if the member is in a later term by now and its disk never heard of the vote. */
+  /** A vote that was sent counts, even if the member has moved to a later term and never saved that vote. */
   #sawVote({ from, to, term }: Message): void {
     const votes = this.#votes.get(term) ?? new Map<NodeId, NodeId>();
     this.#votes.set(term, votes);

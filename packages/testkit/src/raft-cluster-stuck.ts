@@ -1,19 +1,19 @@
 /**
- * Recognises the one way in which etcd's raft may come to rest for ever without a fault: a member takes a configuration when it
- * applies it, not when it appends it (thesis 4.1 does the latter). A leader that applied its own removal may hold entries that
- * nobody else has; once it lost leadership it cannot campaign, and refuses its vote to members that still need it because they
- * have not heard that its removal is committed. An operator would have to step in.
+ * Recognizes the one way in which etcd's raft can get stuck without a fault. A member adopts a configuration when it
+ * applies it, not when it appends it (as thesis 4.1 does). A leader that has applied its own removal may hold entries
+ * that nobody else has. Once it loses leadership it cannot campaign, and it refuses its vote to members that still need
+ * it because they do not know that its removal is committed. An operator has to intervene.
  */
 import { StateType, VoteResult } from "@quorate/raft";
 import { lastIndexOf, termIn } from "./raft-cluster-disk.ts";
 import type { Member } from "./raft-cluster-member.ts";
 
-/** True if nobody leads, nobody can win an election by the rules, and a member that knows itself to be removed is why. */
+/** True if there is no leader, no candidate can win, and the cause is a member that has applied its own removal. */
 export function isBlockedByRemoved(members: readonly Member[]): boolean {
   const running = members.filter(({ node }) => node !== undefined);
   if (running.some(({ node }) => node?.basicStatus().raftState === StateType.Leader)) return false;
-  const candidates = running.filter(isVoterByItself);
-  const removed = running.filter((member) => !isVoterByItself(member));
+  const candidates = running.filter(isVoterInOwnConfig);
+  const removed = running.filter((member) => !isVoterInOwnConfig(member));
   const electorate = [...candidates, ...removed];
   const couldWin = (candidate: Member, voters: readonly Member[]): boolean =>
     candidate.node?.basicStatus().config.voters.voteResult((id) => {
@@ -26,7 +26,7 @@ export function isBlockedByRemoved(members: readonly Member[]): boolean {
   );
 }
 
-function isVoterByItself({ id, node }: Member): boolean {
+function isVoterInOwnConfig({ id, node }: Member): boolean {
   return node?.status().config.voters.has(id) === true;
 }
 

@@ -6,7 +6,7 @@ import { drawSeed, rerun } from "./seed.ts";
 
 /** How many schedules `npm test` runs; SCHEDULES=N overrides it, for one that failed (1) or for a long campaign. */
 const SCHEDULES = 600;
-/** From this many on nothing that is meant to be tested may be missing; fewer are for looking at one. */
+/** With at least this many schedules, the test also checks that every kind of event occurred. */
 const ENOUGH_TO_COUNT = 100;
 
 function schedules(): number {
@@ -15,13 +15,13 @@ function schedules(): number {
 }
 
 describe("testkit/raft-cluster", () => {
-  it("keeps every rule of raft in random schedules, and agrees once the faults stop", () => {
+  it("keeps raft's invariants in random schedules, and converges once the faults stop", () => {
     const seed = drawSeed();
     const prng = new Prng(seed);
     const count = schedules();
     const sum: Record<string, number> = {};
     for (let i = 0; i < count; i++) {
-      // The first schedule has the seed itself, so that the seed of a failed one runs it again.
+      // The first schedule uses the seed itself, so that a failed schedule can be rerun by its seed.
       const own = i === 0 ? seed : prng.uint32();
       let report: ScheduleReport;
       try {
@@ -41,7 +41,7 @@ describe("testkit/raft-cluster", () => {
     );
   });
 
-  it("does the same for the same seed, event by event", () => {
+  it("is deterministic for a seed, event by event", () => {
     const [first, second] = [1, 2].map(() => {
       const lines: string[] = [];
       const report = runSchedule(7, (line) => lines.push(line));
@@ -51,13 +51,13 @@ describe("testkit/raft-cluster", () => {
     assert.deepEqual(second, first);
   });
 
-  /** Seeds of schedules that found something; each ran into it before it was fixed. */
+  /** Seeds that found a bug, and failed before its fix. */
   const regressions: readonly (readonly [number, string])[] = [
     [955, "a single voter answered a read before its first commit in its term"],
     [1665, "a leader outside of the configuration answered a read as if it were the only voter"],
     [501106, "a change overtaken by a snapshot was put on top of the snapshot's configuration"],
-    [7008639, "the same, with a joint configuration"],
-    [175, "a demoted leader at its uncommitted limit is at rest until it hands over"],
+    [7008639, "a change overtaken by a snapshot, with a joint configuration"],
+    [175, "a demoted leader at its uncommitted limit is stuck until it transfers leadership"],
     [
       3252660953,
       "nobody had applied anything yet when the faults stopped, and the harness stopped everybody for being in no configuration",
@@ -65,7 +65,7 @@ describe("testkit/raft-cluster", () => {
     [1061, "a removed member with a longer log keeps the others from electing anyone"],
   ];
   for (const [seed, story] of regressions) {
-    it(`goes well with seed ${seed}: ${story}`, () => {
+    it(`passes seed ${seed}: ${story}`, () => {
       assert.ok(runSchedule(seed).applied > 0);
     });
   }

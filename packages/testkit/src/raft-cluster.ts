@@ -1,7 +1,7 @@
 /**
- * A random schedule over a cluster of raft members: ticks, proposals, reads, membership changes, leadership transfers, snapshots,
- * lost, repeated, late and overtaking messages, partitions, crashes, in an order that one seed decides. What must hold is
- * checked after every event (raft-cluster-oracle.ts); in the end the faults stop, and the cluster must come to agree.
+ * Runs a seeded random schedule on a cluster of raft members: ticks, proposals, reads, membership changes, leadership
+ * transfers, snapshots, partitions, crashes, and lost, duplicated and reordered messages. The invariants are checked
+ * after every event (raft-cluster-oracle.ts). At the end the faults stop, and the cluster must converge.
  */
 import { Prng } from "@quorate/base";
 import {
@@ -23,7 +23,7 @@ import { drawOptions, type EventName, type ScheduleOptions } from "./raft-cluste
 import { must, Oracle } from "./raft-cluster-oracle.ts";
 import { isBlockedByRemoved } from "./raft-cluster-stuck.ts";
 
-/** What happened; the test that runs many schedules checks that nothing it means to test was left out. */
+/** Event counts, with which a test checks that its schedules cover every case. */
 export type ScheduleReport = Record<
   "elections" | "applied" | "reads" | "confChanges" | "snapshotsRestored" | "crashes" | "healRounds" | "blocked",
   number
@@ -68,7 +68,7 @@ export class RaftCluster {
   /** Directed pairs `from>to` over which nothing gets through. */
   readonly #cuts = new Set<string>();
   #faulty = true;
-  /** The cluster came to rest in the one way that is not raft's fault: see raft-cluster-stuck.ts. */
+  /** The cluster is stuck in the known way that raft-cluster-stuck.ts describes. */
   #blocked = false;
   #proposals = 0;
   #reads = 0;
@@ -97,7 +97,7 @@ export class RaftCluster {
   run(): ScheduleReport {
     for (const member of this.#members) member.start();
     for (this.event = 1; this.event <= this.#options.events; this.event++)
-      this.#happen(this.#random.pick(this.#events));
+      this.#runEvent(this.#random.pick(this.#events));
     const healRounds = this.#heal();
     const sum = (what: keyof Member["counts"]): number => this.#members.reduce((n, { counts }) => n + counts[what], 0);
     return {
@@ -136,7 +136,7 @@ export class RaftCluster {
     return member;
   }
 
-  #happen(name: EventName): void {
+  #runEvent(name: EventName): void {
     const random = this.#random;
     const member = random.pick(this.#members);
     switch (name) {
@@ -180,7 +180,7 @@ export class RaftCluster {
   }
 
   #lose(): void {
-    const member = this.#members.find(({ isDiskHung, hasToSave }) => isDiskHung && hasToSave);
+    const member = this.#members.find(({ isDiskHung, hasUnsavedWrites }) => isDiskHung && hasUnsavedWrites);
     member?.crash();
     member?.start();
     if (this.#random.chance(0.7)) member?.act((node) => node.campaign());
@@ -195,7 +195,7 @@ export class RaftCluster {
   #read(member: Member): void {
     if (member.node === undefined) return;
     const context = `${++this.#reads}`;
-    this.#oracle.askedRead(context);
+    this.#oracle.sawReadRequest(context);
     member.act((node) => node.readIndex(new TextEncoder().encode(context)));
   }
 
@@ -207,7 +207,9 @@ export class RaftCluster {
     member.act((node) => node.proposeConfChange(change));
   }
 
-  /** Simple and joint changes, promotions, demotions, removals; leaving a joint configuration; some that are refused. */
+  /**
+   * Simple and joint changes, promotions, demotions, removals; leaving a joint configuration; some that are refused.
+   */
   #drawChange(): ConfChangeAny {
     const random = this.#random;
     const { ConfChangeAddNode, ConfChangeRemoveNode, ConfChangeAddLearnerNode } = ConfChangeType;
@@ -262,7 +264,7 @@ export class RaftCluster {
     member.act((node) => node.step(m));
   }
 
-  /** The sender may learn of it, and learns of every lost snapshot sooner or later. */
+  /** The sender may be notified of a lost message, and is always notified of a lost snapshot eventually. */
   #lost({ from, to, type }: InFlight): void {
     if (type === MessageType.MsgSnap) this.#snapshotReports.push({ from, to, outcome: "failure" });
     else if (this.#random.chance(0.2)) this.#memberOf(from)?.act((node) => node.reportUnreachable(to));
@@ -278,7 +280,7 @@ export class RaftCluster {
     return this.#members.find((member) => member.id === id);
   }
 
-  // ---- the end: no more faults, and the cluster must come to agree ----
+  // ---- the end: no more faults, and the cluster must converge ----
 
   #heal(): number {
     this.#trace("heals");
@@ -311,7 +313,10 @@ export class RaftCluster {
     must(false, `no agreement after ${MAX_HEAL_ROUNDS} ticks without faults:\n${states.join("\n")}`);
   }
 
-  /** Members of the newest configuration run; those that everyone knows to be removed are shut down, as an operator would. */
+  /**
+   * Members of the newest configuration run; those that everyone knows to be removed are shut down, as an operator
+   * would.
+   */
   #startAndStop(): void {
     const { index, confState } = this.#oracle.confStateAt(this.#oracle.highestApplied);
     const { voters, votersOutgoing, learners } = confState;
@@ -329,18 +334,18 @@ export class RaftCluster {
   }
 
   /**
-   * A leader that was demoted leads on, but no longer counts what is acknowledged already; if its limit on uncommitted entries is
-   * reached it takes no new ones, which would make it count. An operator hands leadership to a voter.
+   * A demoted leader keeps leading, but does not recount existing acknowledgements. At its limit of uncommitted entries
+   * it accepts no new ones, which would trigger a recount. So transfer leadership to a voter, as an operator would.
    */
   #moveLeadership(): void {
     const leader = this.#leader();
     const voters = leader?.node?.basicStatus().config.voters;
     if (leader === undefined || voters === undefined || voters.has(leader.id)) return;
-    const heir = voters.ids().find((id) => this.#memberOf(id)?.node !== undefined);
-    if (heir !== undefined) leader.act((node) => node.transferLeader(heir));
+    const successor = voters.ids().find((id) => this.#memberOf(id)?.node !== undefined);
+    if (successor !== undefined) leader.act((node) => node.transferLeader(successor));
   }
 
-  /** Delivers and works until nothing moves. */
+  /** Delivers messages and runs work until the cluster is idle. */
   #settle(): void {
     for (let steps = 0, moved = true; moved && steps < 500; steps++) {
       moved = this.#inFlight.length > 0 || this.#snapshotReports.length > 0;

@@ -1,13 +1,13 @@
 /**
- * A synchronous network of raft members: every message is delivered at once, in the order sent, through the codec, until
- * nobody has anything to say. Links can be cut, types of messages ignored, single messages looked at and lost.
+ * A synchronous network of raft members: messages are delivered in order, through the codec, until there are none left.
+ * A test can cut links, ignore message types, and inspect or drop single messages.
  */
 import { assert, hasCode } from "@quorate/base";
 import { decodeMessage, encodeMessage, type Message, type MessageType, newMessage } from "@quorate/proto";
 import type { NodeId, RawNode } from "@quorate/raft";
 import { type PeerOptions, RaftPeer } from "./raft-peer.ts";
 
-/** More deliveries than this without rest mean that messages go in circles. */
+/** More deliveries than this in one run mean an endless exchange. */
 const MAX_DELIVERIES = 100_000;
 
 export class RaftNetwork {
@@ -15,7 +15,7 @@ export class RaftNetwork {
   /** Directed pairs `from>to` over which nothing gets through. */
   readonly #cuts = new Set<string>();
   readonly #ignored = new Set<MessageType>();
-  /** Sees every message before it is delivered; false loses it. */
+  /** Sees every message before it is delivered; false drops it. */
   hook: ((m: Message) => boolean) | undefined;
 
   /** Messages to members that are not there are lost. */
@@ -63,7 +63,7 @@ export class RaftNetwork {
     this.hook = undefined;
   }
 
-  /** Does something to a member, then lets everybody talk until all is said. */
+  /** Calls a member, then delivers messages until the network is idle. */
   act(id: NodeId, action: (node: RawNode, peer: RaftPeer) => void): void {
     const peer = this.peer(id);
     action(peer.node, peer);
@@ -79,7 +79,7 @@ export class RaftNetwork {
     this.act(id, (_, peer) => peer.propose(payload));
   }
 
-  /** One tick at a time; everybody talks in between. */
+  /** Delivers messages after each tick. */
   tick(id: NodeId, count = 1): void {
     for (let i = 0; i < count; i++) this.act(id, (node) => node.tick());
   }
@@ -90,12 +90,12 @@ export class RaftNetwork {
     this.run();
   }
 
-  /** Delivers until nobody has anything to say. */
+  /** Delivers messages until the network is idle. */
   run(): void {
     const inFlight = this.peers.flatMap((peer) => this.#work(peer));
     let deliveries = 0;
     for (let next = inFlight.shift(); next !== undefined; next = inFlight.shift()) {
-      assert(++deliveries < MAX_DELIVERIES, "the network comes to rest");
+      assert(++deliveries < MAX_DELIVERIES, "the network becomes idle");
       const { sender, m } = next;
       if (!this.#passes(sender, m)) continue;
       this.#deliver(decodeMessage(encodeMessage(m)));
@@ -104,7 +104,7 @@ export class RaftNetwork {
     }
   }
 
-  /** A request that is passed on names the one who asked as its sender; what matters is over which link it comes. */
+  /** A forwarded request keeps its original `from`, so the sender is tracked separately for cut links. */
   #work(peer: RaftPeer): { sender: NodeId; m: Message }[] {
     return peer.work().map((m) => ({ sender: peer.id, m }));
   }
@@ -114,7 +114,7 @@ export class RaftNetwork {
     return this.hook === undefined || this.hook(m);
   }
 
-  /** A request that reaches a member which cannot take it is lost; so is an answer from one that was removed. */
+  /** Ignores dropped proposals, and responses from removed members. */
   #deliver(m: Message): void {
     try {
       this.#peers.get(m.to)?.node.step(m);

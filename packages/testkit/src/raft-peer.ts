@@ -1,6 +1,6 @@
 /**
- * One raft member in a test: a RawNode over a MemoryStorage, whose Readys are worked off by hand or all at once, and whose log
- * lines are kept. Election timeouts are exactly `electionTick` unless a test brings its own randomness.
+ * One raft member in a test: a RawNode over a MemoryStorage, whose Readys are handled one by one or all at once, and
+ * whose log lines are kept. Election timeouts are exactly `electionTick` unless a test brings its own randomness.
  */
 import { assert, type Logger } from "@quorate/base";
 import {
@@ -38,7 +38,7 @@ export type PeerOptions = Partial<Omit<Config, "storage" | "logger">> & {
   readonly learners?: readonly NodeId[];
   /** Replaces `voters` and `learners`. */
   readonly confState?: Partial<ConfState>;
-  /** The log starts behind this entry, which a snapshot stands for. */
+  /** The log starts after a snapshot at this entry. */
   readonly snapshot?: { readonly index: Index; readonly term: Term };
   /** Terms of the entries that the log holds at the start, one after another. */
   readonly log?: readonly Term[];
@@ -46,7 +46,7 @@ export type PeerOptions = Partial<Omit<Config, "storage" | "logger">> & {
   readonly hardState?: Partial<HardState>;
 };
 
-/** More Readys than this in a row mean that raft makes work for itself without end. */
+/** More Readys than this in a row mean an endless loop. */
 const MAX_READYS = 10_000;
 
 export class RaftPeer {
@@ -133,11 +133,11 @@ export class RaftPeer {
     return ready;
   }
 
-  /** Works off all Readys. @returns the messages to others, in order. */
+  /** Handles all Readys. @returns the messages to others, in order. */
   work(): Message[] {
     const sent: Message[] = [];
     for (let i = 0; this.node.hasReady(); i++) {
-      assert(i < MAX_READYS, "raft comes to rest");
+      assert(i < MAX_READYS, "raft becomes idle");
       sent.push(...this.take().messages);
       this.node.advance();
     }

@@ -1,6 +1,6 @@
 /**
- * One raft member with its storage in memory and an application that only remembers: for tests that step messages by hand and look at
- * what one member hands out.
+ * One raft member with in-memory storage and an application that only records, for tests that step messages by hand and
+ * inspect the output.
  */
 import { hasCode, type Logger } from "@quorate/base";
 import {
@@ -31,11 +31,11 @@ export type RawMemberInit = Partial<Omit<Config, "storage" | "logger">> & {
   readonly learners?: readonly NodeId[];
   /** Continues on this storage instead of an empty one. */
   readonly storage?: MemoryStorage;
-  /** The application lets pass what it cannot decode and changes that do not fit, as one must that trusts nobody. */
+  /** Ignores undecodable entries and invalid changes, for tests with hostile input. */
   readonly isTolerant?: boolean;
 };
 
-/** Bound on Readys in a row: a member that never comes to rest fails its test. */
+/** Bound on Readys in a row: a member that never becomes idle fails its test. */
 const MAX_READYS = 1000;
 
 export class RawMember {
@@ -43,10 +43,10 @@ export class RawMember {
   readonly storage: MemoryStorage;
   /** Log lines, with their level. */
   readonly lines: string[] = [];
-  /** What left this member, oldest first. */
+  /** The messages sent, oldest first. */
   readonly sent: Message[] = [];
   readonly applied: Entry[] = [];
-  /** What `applyConfChange` answered, in order. */
+  /** What `applyConfChange` returned, in order. */
   readonly confStates: ConfState[] = [];
   readonly #async: boolean;
   readonly #isTolerant: boolean;
@@ -67,11 +67,11 @@ export class RawMember {
     });
   }
 
-  /** Does everything there is to do; returns the Readys that it took. */
+  /** Handles Readys until the node is idle, and returns them. */
   settle(): Ready[] {
     const readys: Ready[] = [];
     while (this.raw.hasReady()) {
-      if (readys.length === MAX_READYS) throw new Error(`${MAX_READYS} Readys and no end`);
+      if (readys.length === MAX_READYS) throw new Error(`${MAX_READYS} Readys without becoming idle`);
       const ready = this.raw.ready();
       readys.push(ready);
       if (this.#async) for (const m of ready.messages) this.#dispatch(m);
@@ -112,7 +112,7 @@ export class RawMember {
     }
   }
 
-  /** At the very bound of terms and indexes a member refuses its own answers. */
+  /** At the largest terms and indexes, a member rejects its own responses. */
   #stepOwn(response: Message): void {
     try {
       this.raw.step(response);
@@ -140,7 +140,7 @@ export class RawMember {
   }
 }
 
-/** A storage that holds nothing but who takes part. */
+/** A storage with only a configuration. */
 export function storageWith(voters: readonly NodeId[], learners: readonly NodeId[] = []): MemoryStorage {
   const storage = new MemoryStorage();
   const confState = newConfState({ voters: [...voters], learners: [...learners] });

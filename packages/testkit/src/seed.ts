@@ -1,6 +1,6 @@
 /**
- * The one seed of a test: from SEED, or drawn, and told on failure with the command that runs it again. Nothing else in tests
- * may be random.
+ * The seed of a test, from SEED or random. A failure prints it, with the command to rerun the test. Tests must use no
+ * other source of randomness.
  */
 import { Prng } from "@quorate/base";
 
@@ -25,7 +25,7 @@ export function withSeed(file: string, body: (seed: Seed) => void): void {
   }
 }
 
-/** The sentence that tells a seed. */
+/** The failure message: the seed and the command to rerun. */
 export function rerun(file: string, seed: number): string {
   return `seed=${seed}; run again: npm test -- ${file} --seed=${seed}`;
 }

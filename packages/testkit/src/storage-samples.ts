@@ -1,4 +1,4 @@
-/** Entries, HardStates and snapshots with contents that a test can tell apart, equal to what a reader makes of their bytes. */
+/** Distinguishable entries, HardStates and snapshots for tests. Each is equal to its own decoded encoding. */
 import {
   decodeHardState,
   decodeSnapshot,

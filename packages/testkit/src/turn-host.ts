@@ -1,6 +1,6 @@
 /**
- * A host for raft's Node that runs turns when a test says so, saves what it is handed to memory, and keeps all that it sees. Single
- * threaded and without a clock: what happens between two turns is the test's choice.
+ * A host for raft's Node that runs turns when the test asks, saves to memory, and records everything. It has no clock:
+ * the test decides what happens between two turns.
  */
 import type { Logger } from "@quorate/base";
 import type { Message } from "@quorate/proto";
@@ -22,7 +22,7 @@ import { storageWith } from "./raw-member.ts";
 export type TurnHostInit = Partial<Omit<Config, "storage" | "logger">> & {
   readonly voters?: readonly bigint[];
   readonly storage?: MemoryStorage;
-  /** Starts a new cluster of these instead of one that its storage knows. */
+  /** Bootstraps a cluster with these peers, instead of restarting from the storage. */
   readonly peers?: readonly Peer[];
   /** Leaves Readys to the test: nothing is saved, applied or advanced. */
   readonly manual?: boolean;
@@ -37,7 +37,7 @@ export class TurnHost {
   readonly readys: Ready[] = [];
   readonly lines: string[] = [];
   readonly refused: { readonly error: RaftError; readonly m: Message }[] = [];
-  /** How many turns are due; never more than one. */
+  /** The scheduled turns; never more than one. */
   turns: (() => void)[] = [];
 
   /** A host whose node has campaigned and settled. */
@@ -74,7 +74,7 @@ export class TurnHost {
   /** Runs turns until none is due. */
   settle(): void {
     for (let n = 0; this.turns.length > 0; n++) {
-      if (n === MAX_TURNS) throw new Error(`${MAX_TURNS} turns and no end`);
+      if (n === MAX_TURNS) throw new Error(`${MAX_TURNS} turns without becoming idle`);
       for (const turn of this.turns.splice(0)) turn();
     }
   }
