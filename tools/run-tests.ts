@@ -23,7 +23,7 @@ import { parseArgs } from "node:util";
 import { hideExtraCas } from "./extra-cas.ts";
 import { LONG_TESTS } from "./long-tests.ts";
 import { dependsOnNodeVersion } from "./node-version.ts";
-import { Patience } from "./patience.ts";
+import { LoadAwareTimeout } from "./load-aware-timeout.ts";
 import { toSourceLines } from "./source-lines.ts";
 import { CONCURRENCY, type Priority, runInLanes } from "./test-lanes.ts";
 import { TestReport } from "./test-report.ts";
@@ -109,10 +109,10 @@ function needsOwnProcess(path: string): boolean {
 }
 
 async function runFile(file: string, priority: Priority): Promise<void> {
-  const patience = new Patience(priority === "low" ? LOW.timeoutMs : FILE_TIMEOUT_MS);
+  const timeout = new LoadAwareTimeout(priority === "low" ? LOW.timeoutMs : FILE_TIMEOUT_MS);
   const stream = run({
     files: [priority === "low" ? atLowPriority(file) : file],
-    signal: patience.signal,
+    signal: timeout.signal,
     ...(values.name === undefined ? {} : { testNamePatterns: [values.name] }),
   });
   // Node names the file that calls `describe`, which may be a helper.
@@ -123,7 +123,7 @@ async function runFile(file: string, priority: Priority): Promise<void> {
   stream.on("test:stderr", (event) => report.printed(event.message));
   stream.resume();
   await once(stream, "end");
-  patience.stop();
+  timeout.stop();
 }
 
 /** Writes a file that lowers the priority of its process and then imports `file`, and returns its path. */

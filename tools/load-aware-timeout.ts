@@ -4,35 +4,35 @@
  */
 import { availableParallelism, loadavg } from "node:os";
 
-const LOOK_MS = 1_000;
+const TICK_MS = 1_000;
 
 /** Runnable processes per processor; 1 if some are idle, and on systems without a load average. */
-function crowding(): number {
+function loadFactor(): number {
   return Math.max(1, (loadavg()[0] ?? 0) / availableParallelism());
 }
 
 /** The machine's load, and its clock. `everySecond` returns a function that stops the calls. */
-export type Machine = { readonly crowding: () => number; readonly everySecond: (look: () => void) => () => void };
+export type Machine = { readonly loadFactor: () => number; readonly everySecond: (tick: () => void) => () => void };
 
 const THIS_MACHINE: Machine = {
-  crowding,
-  everySecond: (look) => {
-    const timer = setInterval(look, LOOK_MS);
+  loadFactor,
+  everySecond: (tick) => {
+    const timer = setInterval(tick, TICK_MS);
     return () => clearInterval(timer);
   },
 };
 
-export class Patience {
+export class LoadAwareTimeout {
   readonly #end = new AbortController();
   /** To be called when the file has ended. */
   readonly stop: () => void;
 
-  /** @param ms on a machine without other work. */
+  /** @param ms the timeout on an idle machine. */
   constructor(ms: number, machine: Machine = THIS_MACHINE) {
     let leftMs = ms;
     this.stop = machine.everySecond(() => {
-      leftMs -= LOOK_MS / machine.crowding();
-      if (leftMs <= 0) this.#end.abort(new Error(`it hangs: it had ${ms / 1_000} s of this machine's time`));
+      leftMs -= TICK_MS / machine.loadFactor();
+      if (leftMs <= 0) this.#end.abort(new Error(`timed out after ${ms / 1_000} s, adjusted for load`));
     });
   }
 
