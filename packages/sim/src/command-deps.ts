@@ -1,4 +1,4 @@
-/** What the commands are given: the simulator, where to write, and what starts a job. Tests give others. */
+/** The dependencies of the commands, which tests replace. */
 import type { RunPlan } from "./run/run-plan.ts";
 
 export type CommandDeps = {

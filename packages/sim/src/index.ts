@@ -1,6 +1,7 @@
 /**
- * Public surface of sim: a whole cluster under faults, decided by one seed. Start at run/plan.ts. Its clients and checkers work on real
- * clusters too: `createWorkload` on a ClientWorld that is real, `explain` for what its members do not tell, `judgeHistory`.
+ * The simulator: a whole cluster under faults, determined by one seed. Start reading at run/plan.ts. Its clients and
+ * checkers also work on real clusters: run `createWorkload` on a real ClientWorld, infer with `explain` what real
+ * members do not report, and check the history.
  */
 export { LogBook } from "./check/raft-log-book.ts";
 export type {

@@ -1,4 +1,4 @@
-/** The command line of `npm run sim`: read strictly, so that a misspelt option never runs something else. */
+/** The command line of `npm run sim`: parsed strictly, so that a misspelt option never runs something else. */
 import { parseArgs } from "node:util";
 import { CodedError, hasCode, messageOf } from "@quorate/base";
 import { drawnSeed } from "./node-drawn-seed.ts";
@@ -8,7 +8,7 @@ import { parseHint } from "./run/plan-json.ts";
 export const USAGE = `npm run sim -- --seed N [options]      replays the run of one seed
 npm run sim -- --plan FILE [options]   runs a plan from its JSON
 npm run sim -- --seeds N [options]     runs many seeds and prints those that fail
-npm run sim -- --regressions           runs everything that failed once
+npm run sim -- --regressions           reruns the recorded failures
 
 one run
   --quiet          the verdict alone, without a line for each event
@@ -18,22 +18,22 @@ one run
   --hash           prints the hash of the trace
 
 many runs
-  --from S         the first seed; drawn and printed without it
-  --minutes M      no new seed after so long; without --seeds, as many as there is time for
-  --jobs J         processes; as many as there are cores without it
-  --stop-at-first  no new seed after the first that fails
+  --from S         the first seed; default: random, and printed
+  --minutes M      starts no seed after M minutes; without --seeds, runs until then
+  --jobs J         the number of processes; default: one per core
+  --stop-at-first  starts no seed after the first failure
   --quiet          a line of JSON for each seed that fails, and nothing else
   --json           the same, and a last line with the totals
   --ledger         adds the totals to docs/reliability.md
 
 both
   --hint JSON      what the drawn plans must have: {"favour":["crash"],"voters":3}
-  --limits         every drawn plan has rate limits and a quota; a fifth of them without it
-  --out DIR        where a failure leaves its page and its plan; data-sim without it
-  --no-shrink      a failure stays as large as it was
+  --limits         every drawn plan has rate limits and a quota; default: a fifth of the plans
+  --out DIR        the folder for a failure's page and plan; default: data-sim
+  --no-shrink      does not shrink a failing plan
 `;
 
-/** The command line makes no sense; the message says why, in one sentence. */
+/** An invalid command line. */
 export class UsageError extends CodedError<{ readonly code: "USAGE" }> {
   constructor(message: string) {
     super(message, { code: "USAGE" });
@@ -46,7 +46,7 @@ export type OneCommand = {
   readonly source: { readonly kind: "seed"; readonly seed: number } | { readonly kind: "plan"; readonly file: string };
   readonly hint: PlanHint;
   readonly isQuiet: boolean;
-  /** Where the page goes, if there is to be one; UNNAMED: to a file of its own below `out`. */
+  /** The file for the timeline page, if any. UNNAMED: a file below `out`, named after the seed. */
   readonly html: string | undefined;
   readonly ndjson: string | undefined;
   readonly printsHash: boolean;
@@ -56,11 +56,11 @@ export type OneCommand = {
 
 export type ManyCommand = {
   readonly kind: "many";
-  /** Infinity: as many as there is time for. */
+  /** Infinity: until `minutes` have passed. */
   readonly seeds: number;
   /** Undefined: drawn. */
   readonly from: number | undefined;
-  /** Infinity: as long as it takes. */
+  /** Infinity: no limit. */
   readonly minutes: number;
   /** Undefined: the machine's cores. */
   readonly jobs: number | undefined;
@@ -76,7 +76,7 @@ export type ManyCommand = {
 export type Command = OneCommand | ManyCommand | { readonly kind: "help" | "regressions" };
 
 const MAX_JOBS = 256;
-/** What `--html` without a file reads as. */
+/** The value of `--html` without a file. */
 export const UNNAMED = "";
 const FOR_ONE = ["seed", "plan", "html", "ndjson", "hash"] as const;
 const FOR_MANY = ["seeds", "from", "minutes", "jobs", "stop-at-first", "json", "ledger"] as const;
@@ -170,7 +170,7 @@ function read(argv: readonly string[]): {
   }
 }
 
-/** `--html` may stand without a file, which Node's parser does not know: an option or nothing follows then. */
+/** Node's parser has no optional values, so this gives a bare `--html` an empty one. */
 function withUnnamedPage(argv: readonly string[]): string[] {
   return argv.map((word, i) =>
     word === "--html" && (argv[i + 1] ?? "-").startsWith("-") ? `--html=${UNNAMED}` : word,
@@ -190,7 +190,7 @@ const FLAGS = [
   "help",
 ] as const;
 
-/** The first sentence of what Node says. */
+/** The first sentence of Node's error message. */
 function sentence(message: string): string {
   return message.split(/\.\s|\n/)[0] ?? message;
 }

@@ -1,4 +1,4 @@
-/** Where nobody names a seed, one is drawn and told, so that the run can be had again. */
+/** A random seed for runs that are given none. It is printed, so that the run can be repeated. */
 import { randomInt } from "node:crypto";
 
 /** Short enough for people to type. */

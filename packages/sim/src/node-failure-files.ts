@@ -1,4 +1,4 @@
-/** What a failing seed leaves behind: its smallest plan, and the page that tells what happened in it. */
+/** Writes the files of a failing seed: its shrunk plan, and its timeline page. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { sealed } from "./node-sealed-world.ts";
@@ -11,11 +11,11 @@ import { shrink } from "./run/shrink.ts";
 import { TraceRecorder } from "./trace/recorder.ts";
 import { TraceHash } from "./trace/trace-hash.ts";
 
-/** Where it is, and how small it became. */
+/** The paths of the files, and how far the plan shrank. */
 export type FailureFiles = {
   readonly plan: string;
   readonly page: string;
-  /** What was tried to get there; 0 where nothing was to shrink. */
+  /** The number of runs while shrinking; 0 if it was not shrunk. */
   readonly runs: number;
   readonly faultsBefore: number;
   readonly faults: number;

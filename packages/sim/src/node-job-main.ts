@@ -1,4 +1,4 @@
-/** The process of a job of `npm run sim -- --seeds N`. It is started by that command alone. */
+/** The entry point of a worker process of `npm run sim -- --seeds N`. */
 import { serveJob } from "./node-sim-job.ts";
 import { runPlan } from "./run/simulation.ts";
 

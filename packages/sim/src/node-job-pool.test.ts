@@ -12,22 +12,22 @@ type Run = { readonly keys: number; readonly seeds: number; readonly runLimitMs?
 
 async function run({ keys, seeds, runLimitMs = 60_000 }: Run): Promise<readonly Failure[]> {
   const campaign = new Campaign({ from: 1, seeds, stopAtFirst: false, shrinks: false });
-  const told: Failure[] = [];
-  const events = { onFailure: (failure: Failure) => told.push(failure), onShrunk: () => {}, onNotShrunk: () => {} };
+  const reported: Failure[] = [];
+  const events = { onFailure: (failure: Failure) => reported.push(failure), onShrunk: () => {}, onNotShrunk: () => {} };
   const hint = { workload: { keys } };
   await new JobPool({ campaign, jobMain: JOB, jobs: 2, hint, out: "", runLimitMs }, events).run();
   assert.ok(campaign.isOver);
-  assert.deepEqual(told, campaign.failures);
-  return told;
+  assert.deepEqual(reported, campaign.failures);
+  return reported;
 }
 
 describe("sim/node-job-pool", () => {
-  it("ends a run that does not end", async () => {
+  it("kills a run that hangs", async () => {
     const failures = await run({ keys: TOY_KEYS.circles, seeds: 2, runLimitMs: 300 });
     assert.deepEqual(failures.map(({ seed, rule }) => `${seed} ${rule}`).sort(), ["1 process", "2 process"]);
   });
 
-  it("gives up where no process lives long enough", async () => {
+  it("gives up if every process dies", async () => {
     const failures = await run({ keys: TOY_KEYS.dies, seeds: Infinity });
     assert.ok(failures.length >= 10 && failures.length <= 11, `${failures.length} processes`);
     assert.equal(failures[0]?.sentence, "the process of the run ended: SIGKILL");

@@ -1,6 +1,6 @@
 /**
- * The processes of a campaign: keeps each busy with one task at a time, replaces one that dies, and ends those that do not answer. What a
- * task means and what comes next is the campaign's matter.
+ * The worker processes of a campaign: gives each one task at a time, replaces those that die, and kills those that time
+ * out. The campaign decides which task comes next.
  */
 import { type ChildProcess, fork } from "node:child_process";
 import type { FailureFiles } from "./node-failure-files.ts";
@@ -9,10 +9,10 @@ import type { Campaign, Task } from "./run/campaign.ts";
 import type { PlanHint } from "./run/plan-hint.ts";
 import type { Failure } from "./run/run-seed.ts";
 
-/** A run takes less than a second; one of a bug that runs in circles would take for ever. */
+/** A run takes less than a second, unless a bug makes it loop for ever. */
 const RUN_LIMIT_MS = 180_000;
 const SHRINK_LIMIT_MS = 1_200_000;
-/** When no process lives long enough to finish a run, more of them would not either. */
+/** After this many deaths without a finished task, starting more processes is pointless. */
 const MAX_DEATHS_IN_A_ROW = 10;
 
 export type PoolOptions = {
@@ -51,29 +51,29 @@ export class JobPool {
     return this.#cpuMs;
   }
 
-  /** Resolves when the campaign is over and every process has been told to end. */
+  /** Resolves when the campaign is over and every process has been signalled. */
   run(): Promise<void> {
     this.#fill();
     return this.#over.promise;
   }
 
-  /** Ends now: what is under way does not count. */
+  /** Stops at once, and discards the runs in progress. */
   abort(): void {
     this.#options.campaign.stop();
-    for (const job of this.#jobs) this.#end(job, "SIGKILL");
+    for (const job of this.#jobs) this.#kill(job, "SIGKILL");
     this.#over.resolve();
   }
 
   #fill(): void {
     const { campaign, jobs } = this.#options;
-    for (const job of this.#jobs) if (job.task === undefined) this.#give(job, campaign.next());
+    for (const job of this.#jobs) if (job.task === undefined) this.#assign(job, campaign.next());
     while (this.#jobs.size < jobs) {
       const task = campaign.next();
       if (task === undefined) break;
-      this.#give(this.#start(), task);
+      this.#assign(this.#start(), task);
     }
     if (!campaign.isOver) return;
-    for (const job of this.#jobs) this.#end(job, "SIGTERM");
+    for (const job of this.#jobs) this.#kill(job, "SIGTERM");
     this.#over.resolve();
   }
 
@@ -91,7 +91,7 @@ export class JobPool {
     return job;
   }
 
-  #give(job: Job, task: Task | undefined): void {
+  #assign(job: Job, task: Task | undefined): void {
     job.task = task;
     if (task === undefined) return;
     const { hint, out, runLimitMs = RUN_LIMIT_MS } = this.#options;
@@ -100,7 +100,7 @@ export class JobPool {
     const limitMs = task.kind === "run" ? runLimitMs : SHRINK_LIMIT_MS;
     job.timer = setTimeout(() => job.child.kill("SIGKILL"), limitMs);
     job.child.send(message, () => {
-      // A process that is gone says so by its exit.
+      // A failed send is handled by the exit event.
     });
   }
 
@@ -137,7 +137,7 @@ export class JobPool {
     this.#fill();
   }
 
-  #end(job: Job, signal: "SIGTERM" | "SIGKILL"): void {
+  #kill(job: Job, signal: "SIGTERM" | "SIGKILL"): void {
     this.#jobs.delete(job);
     clearTimeout(job.timer);
     job.child.kill(signal);

@@ -1,4 +1,4 @@
-/** Where the commands print: the output of this process. A reader that has seen enough, as `head` has, ends neither run nor verdict. */
+/** Prints to stdout and stderr. A closed pipe, as with `head`, neither stops the run nor changes its exit code. */
 import type { CommandDeps } from "./command-deps.ts";
 
 export function processOutput(): Pick<CommandDeps, "print" | "printError"> {

@@ -11,7 +11,7 @@ import { SealedWorldError, sealed } from "./node-sealed-world.ts";
 const here = import.meta.filename;
 const nothing = (): void => {};
 
-/** Each with the name that the error gives it, and a use that is fine outside. */
+/** Calls that work outside a sealed run, by the name in the error message. */
 const USES: Readonly<Record<string, () => unknown>> = {
   Date: () => new Date(0),
   "Date.now": () => Date.now(),
@@ -35,7 +35,7 @@ const USES: Readonly<Record<string, () => unknown>> = {
   "child_process.spawnSync": () => childProcess.spawnSync(process.execPath, ["--version"]),
 };
 
-/** What an ESM import holds is the same function. */
+/** Named ESM imports are sealed too. */
 const IMPORTED: Readonly<Record<string, () => unknown>> = {
   "fs.existsSync": () => existsSync(here),
   "crypto.randomBytes": () => randomBytes(1),
@@ -44,7 +44,7 @@ const IMPORTED: Readonly<Record<string, () => unknown>> = {
 };
 
 describe("sim/node-sealed-world", () => {
-  for (const [kind, uses] of Object.entries({ "as it stands": USES, imported: IMPORTED })) {
+  for (const [kind, uses] of Object.entries({ "as a property": USES, imported: IMPORTED })) {
     for (const [name, use] of Object.entries(uses)) {
       it(`throws for ${name} ${kind} inside, and not before and after`, () => {
         assert.doesNotThrow(use);
@@ -54,7 +54,7 @@ describe("sim/node-sealed-world", () => {
     }
   }
 
-  it("gives the functions back as they were", () => {
+  it("restores the original functions", () => {
     const before = [Date, setTimeout, fs.readFileSync, performance.now, existsSync] as unknown[];
     sealed(nothing);
     const after = [Date, setTimeout, fs.readFileSync, performance.now, existsSync] as unknown[];
@@ -62,7 +62,7 @@ describe("sim/node-sealed-world", () => {
     assert.ok(!Object.hasOwn(performance, "now"));
   });
 
-  it("returns what the run returns, and lets pass what it throws", () => {
+  it("returns what the run returns, and rethrows what it throws", () => {
     assert.equal(
       sealed(() => 7),
       7,
@@ -77,7 +77,7 @@ describe("sim/node-sealed-world", () => {
     assert.equal(typeof Date.now(), "number");
   });
 
-  it("stays closed around a run inside a run", () => {
+  it("stays sealed after a nested run", () => {
     sealed(() => {
       sealed(nothing);
       assert.throws(() => Date.now(), SealedWorldError);
@@ -85,11 +85,11 @@ describe("sim/node-sealed-world", () => {
     assert.equal(typeof Date.now(), "number");
   });
 
-  it("refuses a run that would go on afterwards", () => {
+  it("refuses an async run", () => {
     assert.throws(() => sealed(() => Promise.resolve(1)), /does not wait/);
   });
 
-  it("lets a function that was taken while it was closed work afterwards", () => {
+  it("lets a function that was captured while sealed work afterwards", () => {
     const taken = sealed(() => fs.existsSync);
     assert.equal(taken(here), true);
   });

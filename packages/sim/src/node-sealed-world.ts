@@ -1,6 +1,6 @@
 /**
- * While simulated code runs, nothing of the real world answers it: clocks, timers, randomness, files, sockets and processes throw. So a
- * run depends on its plan and on nothing else, and whoever breaks that is told at the first call, not by a seed that fails only once.
+ * While simulated code runs, real clocks, timers, randomness, files, sockets and processes throw. So a run depends only
+ * on its plan, and nondeterminism fails at the first call instead of causing a seed that cannot be reproduced.
  */
 import childProcess from "node:child_process";
 import crypto from "node:crypto";
@@ -20,22 +20,22 @@ import timersPromises from "node:timers/promises";
 import tls from "node:tls";
 import { assert, CodedError } from "@quorate/base";
 
-/** Simulated code reached for the real world. */
+/** Simulated code called a real API. */
 export class SealedWorldError extends CodedError<{ readonly code: "SEALED_WORLD"; readonly name: string }> {
   constructor(name: string) {
     super(`the simulated code asked for ${name}`, { code: "SEALED_WORLD", name });
   }
 }
 
-// biome-ignore lint/complexity/noBannedTypes: whatever stands in a module
+// biome-ignore lint/complexity/noBannedTypes: any export of a module
 type Holder = Record<string, Function | unknown>;
 type Sealed = { readonly holder: Holder; readonly key: string; readonly descriptor: PropertyDescriptor | undefined };
 
 let depth = 0;
 
-/** Runs `run` without a real world around it; what was there is there again afterwards, also when it throws. `run` must not be async. */
+/** Runs `run` with the real APIs disabled, and restores them afterwards, even if it throws. `run` must not be async. */
 export function sealed<T>(run: () => T): T {
-  // Node makes these when they are first asked for, and must not do that with a closed file system.
+  // Node creates these streams lazily, which needs the file system.
   void process.stdout.writable;
   void process.stderr.writable;
   const closed: Sealed[] = [];
@@ -51,7 +51,7 @@ export function sealed<T>(run: () => T): T {
   }
 }
 
-/** @param closed gets what was closed, one by one, so that half of it can be opened again. */
+/** @param closed receives each replaced property at once, so that a partial seal can be undone. */
 function close(closed: Sealed[]): void {
   for (const [holder, name, keys] of places()) for (const key of keys) closed.push(closeOne(holder, name, key));
   syncBuiltinESMExports();
@@ -78,7 +78,7 @@ function closeOne(holder: Holder, name: string, key: string): Sealed {
   return { holder, key, descriptor };
 }
 
-/** Throws while the world is sealed. Node keeps some functions when it loads a part of itself late: those work again afterwards. */
+/** Throws only while sealed, because Node may capture the function when it lazily loads one of its modules. */
 function guarded(label: string, original: (...args: unknown[]) => unknown): unknown {
   return function closedFunction(this: unknown, ...args: unknown[]): unknown {
     if (depth > 0) throw new SealedWorldError(label);
@@ -102,7 +102,7 @@ function closedDate(): unknown {
   });
 }
 
-/** What is closed: an object, how people call it, and the names in it. */
+/** What is sealed: an object, its name in errors, and its keys. */
 function places(): (readonly [Holder, string, readonly string[]])[] {
   const random = functionsOf(crypto as unknown as Holder).filter((key) => /^random|^generate/.test(key));
   const modules: Readonly<Record<string, object>> = {

@@ -21,10 +21,10 @@ function spawned(...args: string[]): SpawnSyncReturns<string> {
   return spawnSync(process.execPath, [MAIN, ...args], { cwd: folder, encoding: "utf8", env });
 }
 
-type Said = { readonly status: number; readonly stdout: string; readonly stderr: string };
+type Output = { readonly status: number; readonly stdout: string; readonly stderr: string };
 
-/** In this process, but for its jobs. */
-async function sim(...args: string[]): Promise<Said> {
+/** Runs the command in this process; its jobs are child processes. */
+async function sim(...args: string[]): Promise<Output> {
   const [printed, errors]: [string[], string[]] = [[], []];
   const status = await simCommand(args, {
     runPlan: runToy,
@@ -75,13 +75,13 @@ describe("sim/node-sim-command", () => {
     });
   }
 
-  it("ends with exit code 2 where it refuses", () => {
+  it("exits with code 2 for a usage error", () => {
     const { status, stdout, stderr } = spawned("--seed", "x");
     assert.deepEqual([status, stdout], [2, ""]);
     assert.match(stderr, /^sim: --seed takes/);
   });
 
-  it("prints the plan, a line an event, and the verdict", async () => {
+  it("prints the plan, a line per event, and the verdict", async () => {
     const { status, stdout } = await sim("--seed", "7", "--hash");
     assert.equal(status, 0);
     const plan = drawPlan(7);
@@ -99,7 +99,7 @@ describe("sim/node-sim-command", () => {
     assert.notEqual(hashes[0], hashes[2]);
   });
 
-  it("prints the verdict alone when it is to be quiet", async () => {
+  it("prints only the verdict with --quiet", async () => {
     const { status, stdout } = await sim("--seed", "7", "--quiet", "--hint", keys(TOY_KEYS.breaks));
     assert.equal(status, 1);
     assert.match(stdout, /^seed 7: C0 toy at \d+\.\d{3} s: it crashed\n/);
@@ -125,7 +125,7 @@ describe("sim/node-sim-command", () => {
     assert.deepEqual(JSON.parse(events[0] ?? ""), { tag: "trace", event: { name: faults[0]?.kind, nid: "7" } });
   });
 
-  it("draws a page without being told where, or of which seed, and prints its path instead of every event", async () => {
+  it("picks a file and a seed for a bare --html, and prints its path instead of every event", async () => {
     const named = await sim("--html", "--seed", "7", "--out", at("drawn"));
     assert.equal(named.status, 0);
     assert.match(named.stdout, /^seed 7\n {2}cluster/);
@@ -152,13 +152,13 @@ describe("sim/node-sim-command", () => {
     assert.match(again.stdout, /^seed 3: C0 toy /);
   });
 
-  it("keeps a failure as it is where it is not to shrink", async () => {
+  it("keeps the original plan with --no-shrink", async () => {
     await sim("--seed", "3", "--hint", keys(TOY_KEYS.breaks), "--out", at("large"), "--no-shrink");
     const plan = parsePlan(readFileSync(join(folder, "large/seed-3.plan.json"), "utf8"));
     assert.deepEqual(plan, drawPlan(3, { favour: ["crash"], workload: { keys: TOY_KEYS.breaks } }));
   });
 
-  it("runs many seeds, and says what they came to", async () => {
+  it("runs many seeds, and prints the totals", async () => {
     const { status, stdout } = await sim("--seeds", "25", "--from", "1", "--jobs", "2");
     assert.equal(status, 0);
     assert.match(stdout, /^25 seeds from 1, 2 jobs\n25 seeds, [\d.]+ simulated hours, 250 operations, /);
@@ -188,7 +188,7 @@ describe("sim/node-sim-command", () => {
     assert.match(stdout, /\n4 seeds failed\n$/);
   });
 
-  it("speaks JSON to other programs", async () => {
+  it("prints JSON with --quiet and --json", async () => {
     const args = ["--seeds", "50", "--from", "1", "--quiet", "--stop-at-first", "--jobs", "1"];
     const quiet = await sim(...args, "--hint", keys(TOY_KEYS.breaks));
     assert.equal(quiet.status, 1);
@@ -202,7 +202,7 @@ describe("sim/node-sim-command", () => {
     assert.deepEqual({ summary, seeds, failed }, { summary: true, seeds: 3, failed: 0 });
   });
 
-  it("takes a job that dies for a failure of its seed, and goes on", async () => {
+  it("counts a job that dies as a failure of its seed, and continues", async () => {
     const args = ["--seeds", "3", "--from", "1", "--jobs", "1", "--no-shrink"];
     const { status, stdout } = await sim(...args, "--hint", keys(TOY_KEYS.dies));
     assert.equal(status, 1);
@@ -216,14 +216,14 @@ describe("sim/node-sim-command", () => {
     assert.match(stdout, /the simulated code asked for performance\.now/);
   });
 
-  it("keeps its verdict to itself when nobody reads on", async () => {
+  it("exits cleanly when stdout is closed", async () => {
     const child = spawn(process.execPath, [MAIN, "--seed", "1"], { cwd: folder, env });
     child.stdout.destroy();
     const { code, output } = await ended(child);
     assert.deepEqual({ code, output }, { code: 0, output: "" });
   });
 
-  it("ends well when it is interrupted, or its time is over", async () => {
+  it("prints the totals when it is interrupted, or its time is up", async () => {
     const child = spawn(process.execPath, [MAIN, "--minutes", "10", "--from", "1", "--jobs", "1"], {
       cwd: folder,
       env,
@@ -252,7 +252,7 @@ describe("sim/node-sim-command", () => {
     assert.match((await sim("--seeds", "1", "--ledger")).stderr, /the ledger was not written: ENOENT/);
   });
 
-  it("replays what failed once", async () => {
+  it("replays the regressions", async () => {
     mkdirSync(join(env.REGRESSIONS_FOLDER, "regressions"), { recursive: true });
     const store = (text: string): void => writeFileSync(join(env.REGRESSIONS_FOLDER, "regressions.txt"), text);
     const plan = drawPlan(9, { favour: ["crash"], workload: { keys: TOY_KEYS.breaks } });

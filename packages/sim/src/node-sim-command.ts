@@ -1,4 +1,4 @@
-/** The command line of the simulator, from its words to an exit code. */
+/** Runs the simulator's command line. */
 import { hasCode, messageOf } from "@quorate/base";
 import type { CommandDeps } from "./command-deps.ts";
 import { parseCommand, USAGE } from "./node-cli-options.ts";
@@ -6,7 +6,7 @@ import { runMany } from "./node-sim-many.ts";
 import { runOne } from "./node-sim-one.ts";
 import { runRegressions } from "./node-sim-regressions.ts";
 
-/** @returns 0: all promises kept. 1: one was broken. 2: nothing ran, and a sentence says why. */
+/** @returns the exit code: 0 on success, 1 for a violation, 2 for a usage error. */
 export async function simCommand(argv: readonly string[], deps: CommandDeps): Promise<number> {
   try {
     const command = parseCommand(argv);
@@ -22,7 +22,7 @@ export async function simCommand(argv: readonly string[], deps: CommandDeps): Pr
         return runRegressions(deps);
     }
   } catch (error) {
-    // What cannot be read or written is the caller's mistake as well: a path that leads nowhere.
+    // A file system error is a usage error too: a wrong path.
     if (!hasCode(error, "USAGE") && !(error instanceof Error && "syscall" in error)) throw error;
     deps.printError(`sim: ${messageOf(error)}\n`);
     return 2;

@@ -1,4 +1,7 @@
-/** One process of a campaign: takes a seed at a time from its parent, and says what became of it. It ends when the parent does. */
+/**
+ * A worker process of a campaign: runs one task at a time for its parent, and reports the result. It exits with the
+ * parent.
+ */
 import process from "node:process";
 import { messageOf } from "@quorate/base";
 import { type FailureFiles, keepFailure } from "./node-failure-files.ts";
@@ -21,12 +24,12 @@ export type JobReport =
   | { readonly kind: "notShrunk"; readonly failure: Failure; readonly why: string };
 
 export function serveJob(runPlan: RunPlan): void {
-  // Ctrl-C reaches the whole group: the parent decides when this ends.
+  // Ctrl-C reaches the whole process group; the parent decides when this process exits.
   process.on("SIGINT", () => {});
   // Without a parent nothing keeps the process alive.
   process.on("message", (task) => {
     const report = perform(task as JobTask, runPlan);
-    // A parent that has gone meanwhile is no matter.
+    // The parent may have exited meanwhile.
     if (process.connected) process.send?.(report, () => undefined);
   });
 }

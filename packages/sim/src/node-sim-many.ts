@@ -18,7 +18,7 @@ import { describeTotals, grouped } from "./run/totals.ts";
 
 const PROGRESS_MS = 3_000;
 
-/** @returns the exit code: 1 where a seed failed. */
+/** @returns the exit code: 1 if a seed failed. */
 export async function runMany(command: ManyCommand, deps: CommandDeps): Promise<number> {
   const { seeds, stopAtFirst, hint, out, isQuiet } = command;
   const from = command.from ?? drawnSeed();
@@ -27,7 +27,7 @@ export async function runMany(command: ManyCommand, deps: CommandDeps): Promise<
   const campaign = new Campaign({ from, seeds, stopAtFirst, shrinks });
   const events = isQuiet ? jsonLines(deps) : plainLines(command, deps);
   const pool = new JobPool({ campaign, jobMain: deps.jobMain, jobs, hint, out }, events);
-  const watch = watchOver(command, campaign, pool, deps);
+  const watch = supervise(command, campaign, pool, deps);
   if (!isQuiet) deps.print(`${seeds === Infinity ? "seeds" : `${grouped(seeds)} seeds`} from ${from}, ${jobs} jobs\n`);
   await pool.run();
   watch.end();
@@ -35,8 +35,8 @@ export async function runMany(command: ManyCommand, deps: CommandDeps): Promise<
   return campaign.failures.length === 0 ? 0 : 1;
 }
 
-/** Progress on stderr, the end of the time, and Ctrl-C. */
-function watchOver(command: ManyCommand, campaign: Campaign, pool: JobPool, deps: CommandDeps): { end: () => void } {
+/** Prints progress on stderr, and handles the time limit and Ctrl-C. */
+function supervise(command: ManyCommand, campaign: Campaign, pool: JobPool, deps: CommandDeps): { end: () => void } {
   const begun = performance.now();
   const progress = setInterval(() => {
     if (command.isQuiet) return;

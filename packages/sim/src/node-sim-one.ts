@@ -1,4 +1,4 @@
-/** `npm run sim -- --seed N`: one run, told event by event, and its verdict. */
+/** `npm run sim -- --seed N`: runs one plan, and prints its events and its verdict. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { messageOf } from "@quorate/base";
@@ -20,19 +20,19 @@ import { tee } from "./trace/tee.ts";
 import { silentTraceSink, type TraceSink } from "./trace/trace-event.ts";
 import { TraceHash } from "./trace/trace-hash.ts";
 
-/** Lines are joined to larger texts: a run has some hundred thousand. */
-const LINES_A_TEXT = 1000;
+/** Lines are printed in batches: a run has some hundred thousand. */
+const LINES_PER_WRITE = 1000;
 
-/** Runs and prints. @returns the exit code: 1 where a promise was broken. */
+/** Runs and prints. @returns the exit code: 1 for a violation. */
 export function runOne(command: OneCommand, deps: CommandDeps): number {
   const plan = planOf(command);
   const page = pageOf(command, plan);
-  // The page tells every event better than lines do.
-  const tellsEvents = !command.isQuiet && page === undefined;
+  // The page replaces the event lines.
+  const printsEvents = !command.isQuiet && page === undefined;
   if (!command.isQuiet) deps.print(`${describePlan(plan).join("\n")}\n`);
-  if (tellsEvents) deps.print(`\n${TRACE_HEADER}\n`);
+  if (printsEvents) deps.print(`\n${TRACE_HEADER}\n`);
   const [lines, raftLines]: [string[], string[]] = [[], []];
-  const printer: TraceSink = { active: tellsEvents, emit: (event) => void lines.push(traceLine(event)) };
+  const printer: TraceSink = { active: printsEvents, emit: (event) => void lines.push(traceLine(event)) };
   const recorder = page === undefined ? undefined : new TraceRecorder();
   const hash = command.printsHash ? new TraceHash() : undefined;
   const trace = tee([printer, recorder ?? silentTraceSink, hash ?? silentTraceSink]);
@@ -40,8 +40,8 @@ export function runOne(command: OneCommand, deps: CommandDeps): number {
     void raftLines.push(JSON.stringify({ tag: "trace", event }, withoutBigints));
   const options = command.ndjson === undefined ? { trace } : { trace, onRaftTrace };
   const run = sealed(() => attempt(() => deps.runPlan(plan, options)));
-  // Only now may anything be printed: the world was sealed.
-  for (let i = 0; i < lines.length; i += LINES_A_TEXT) deps.print(textOf(lines.slice(i, i + LINES_A_TEXT)));
+  // Nothing can be printed during the sealed run.
+  for (let i = 0; i < lines.length; i += LINES_PER_WRITE) deps.print(textOf(lines.slice(i, i + LINES_PER_WRITE)));
   if (command.ndjson !== undefined) write(command.ndjson, textOf(raftLines));
   if (page !== undefined && recorder !== undefined)
     writePage({ file: page, plan, run, recorder, replay: replayOf(command) });
@@ -54,7 +54,7 @@ export function runOne(command: OneCommand, deps: CommandDeps): number {
   return 1;
 }
 
-/** Where the page of this run goes, if it is to have one; whole, since npm starts in a folder of its own choice. */
+/** The path of this run's page, if any. It is absolute, because npm changes the working directory. */
 function pageOf({ html, out }: OneCommand, { seed }: Plan): string | undefined {
   return html === undefined ? undefined : resolve(html === UNNAMED ? join(out, `run-${seed}.html`) : html);
 }
@@ -100,7 +100,7 @@ function verdict(plan: Plan, { violations, result }: Attempt): string[] {
 
 function keep(command: OneCommand, plan: Plan, { violations }: Attempt, deps: CommandDeps): void {
   const [first] = violations;
-  // A plan from a file is where a shrunk one was kept; and who asks for the verdict wants nothing else.
+  // A plan file is already shrunk, and --quiet prints only the verdict.
   if (first === undefined || command.isQuiet || command.source.kind === "plan") return;
   const { out, shrinks } = command;
   if (shrinks) deps.printError("looking for a smaller plan that fails in the same way\n");
@@ -114,7 +114,7 @@ function write(file: string, text: string): void {
   writeFileSync(file, text);
 }
 
-/** JSON has no number of that size that everybody reads the same way. */
+/** JSON numbers cannot hold 64 bits portably. */
 function withoutBigints(_key: string, value: unknown): unknown {
   return typeof value === "bigint" ? String(value) : value;
 }

@@ -16,7 +16,7 @@ describe("sim/regressions.txt", () => {
 
   for (const { line, what, plan, story } of readRegressions(FOLDER)) {
     const name = what.kind === "seed" ? `seed ${what.seed}` : what.file;
-    it(`keeps all promises in line ${line}, ${name}: ${story}`, () => {
+    it(`finds no violation in line ${line}, ${name}: ${story}`, () => {
       const { violations } = sealed(() => attempt(() => runPlan(plan, { trace: silentTraceSink })));
       assert.deepEqual(violations, []);
     });

@@ -1,4 +1,4 @@
-/** `npm run sim -- --regressions`: everything that failed once, run again. */
+/** `npm run sim -- --regressions`: reruns the recorded failures. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CommandDeps } from "./command-deps.ts";
@@ -10,7 +10,7 @@ import { parseRegressions, type Regression } from "./run/regressions.ts";
 import { attempt } from "./run/run-plan.ts";
 import { silentTraceSink } from "./trace/trace-event.ts";
 
-/** One that is due, with the plan that its line stands for. */
+/** A regression with its plan. */
 export type StoredFailure = Regression & { readonly plan: Plan };
 
 /**
@@ -25,7 +25,7 @@ export function readRegressions(folder: string): StoredFailure[] {
   });
 }
 
-/** @returns the exit code: 1 where one fails again. */
+/** @returns the exit code: 1 if one fails again. */
 export function runRegressions({ regressionsFolder, runPlan, print }: CommandDeps): number {
   const stored = readRegressions(regressionsFolder);
   let failed = 0;

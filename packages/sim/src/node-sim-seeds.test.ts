@@ -11,7 +11,7 @@ import { TraceHash } from "./trace/trace-hash.ts";
 const SEEDS = rounds(12, 40);
 
 describe("sim/seeds", () => {
-  it(`keeps all promises in ${SEEDS} random runs`, () => {
+  it(`finds no violation in ${SEEDS} random runs`, () => {
     const seed = drawSeed();
     const prng = new Prng(seed);
     const totals = { operations: 0, faults: 0, elections: 0, installs: 0, changes: 0, events: 0 };
@@ -32,7 +32,7 @@ describe("sim/seeds", () => {
       totals.changes += counts.membershipChanges;
       totals.events += counts.watchEvents;
     }
-    // A world in which nothing happens keeps every promise.
+    // A run in which nothing happens would pass trivially.
     for (const [what, n] of Object.entries(totals)) assert.ok(n > 0, `no ${what} in ${SEEDS} runs`);
   });
 });

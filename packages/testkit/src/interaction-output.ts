@@ -1,6 +1,6 @@
 /**
- * The output of an interaction script: what directives write and what raft logs, filtered by a level that scripts may change.
- * At level NONE it swallows everything.
+ * The output of an interaction script: what directives write and what raft logs, filtered by a level that scripts may
+ * change. At level NONE it discards everything.
  */
 import type { Logger } from "@quorate/base";
 

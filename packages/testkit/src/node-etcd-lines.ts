@@ -1,6 +1,6 @@
 /**
- * Finds the binary of a release line of etcd. One that the environment names is used; otherwise one is built once, below node_modules/.cache,
- * by the tools beside this repository.
+ * Finds the binary of a release line of etcd. One that the environment names is used; otherwise one is built once,
+ * below node_modules/.cache, by the tools beside this repository.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";

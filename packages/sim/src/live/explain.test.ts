@@ -1,5 +1,5 @@
 // @ts-nocheck: a test needs no annotations.
-/** Runs of the simulator without what only a simulated member tells: the checkers must come to the same. */
+/** Strips simulated runs of what only simulated members report; the checkers must reach the same verdict. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { minLeaseTtl } from "@quorate/member";
@@ -13,7 +13,7 @@ import { explain } from "./explain.ts";
 
 const NEVER = { ms: Number.NaN, order: Number.NaN };
 
-/** What clients of a real cluster have seen, and what its members' logs say. */
+/** What is available from a real cluster: the clients' history and the members' log. */
 function seenFromOutside(seed, profile) {
   const workload = { profile, users: 0, lockers: 0, candidates: 0 };
   const hint = { workload, member: { clockRates: [1, 1, 1, 1, 1, 1, 1, 1, 1] } };
@@ -30,7 +30,7 @@ function seenFromOutside(seed, profile) {
   };
 }
 
-function judged({ history, log, end, workload, minTtlSeconds }) {
+function violationsOf({ history, log, end, workload, minTtlSeconds }) {
   const explained = explain(history, log, end);
   const leases = { maxClockRate: 1.2, toleranceMs: 5_000, minTtlSeconds, extendMs: 60_000 };
   return judgeHistory(explained.history, explained.replay, { workload, leases });
@@ -39,11 +39,11 @@ function judged({ history, log, end, workload, minTtlSeconds }) {
 describe("sim/explain", () => {
   for (const [i, profile] of PROFILES.entries()) {
     it(`explains what clients of the profile ${profile} saw`, () => {
-      assert.deepEqual(judged(seenFromOutside(100 + i, profile)), []);
+      assert.deepEqual(violationsOf(seenFromOutside(100 + i, profile)), []);
     });
   }
 
-  it("does not take the branch that a refused transaction left out for compacted", () => {
+  it("infers no compaction from the branch that a refused transaction did not take", () => {
     const run = seenFromOutside(7, "uniform");
     const { operations } = run.history;
     const refused = operations.find(({ call, answer }) => call.kind === "range" && /compacted/.test(answer?.message));
@@ -54,10 +54,10 @@ describe("sim/explain", () => {
     const { request } = refused.call;
     const branches = { success: branch(request), failure: branch(newRangeRequest({ ...request, revision })) };
     refused.call = { kind: "txn", request: newTxnRequest(branches) };
-    assert.deepEqual(judged(run), []);
+    assert.deepEqual(violationsOf(run), []);
   });
 
-  it("explains no write that was acknowledged and is not in the log", () => {
+  it("reports an acknowledged write that is not in the log", () => {
     const run = seenFromOutside(7, "uniform");
     const { operations } = run.history;
     const { call, member } = operations.find(({ call: { kind }, answer }) => kind === "put" && answer?.kind === "put");
@@ -68,6 +68,6 @@ describe("sim/explain", () => {
     const lost = { client: 1, member, call: { kind: "put", request }, called, returned, answer, proposals: [] };
     run.history.operations.push(lost);
     run.end = { ...run.end, order: run.end.order + 2 };
-    assert.ok(judged(run).some(({ rule }) => rule === "C1 lost write"));
+    assert.ok(violationsOf(run).some(({ rule }) => rule === "C1 lost write"));
   });
 });

@@ -1,6 +1,7 @@
 /**
- * Makes of a real cluster's history and log what the checkers need: a simulated member tells under which ids it proposed, and when an entry was
- * committed; of a real one both follow from what clients were told. Where nothing fits, it stays so, and the checkers say what is wrong.
+ * Prepares a real cluster's history and log for the checkers. A simulated member reports its proposal ids and commit
+ * times; for a real one, both are inferred from the responses to clients. Operations that match no entry are left as
+ * they are, for the checkers to report.
  */
 import { type Replay, replayLog } from "../check/replay.ts";
 import type { History, LogEntry, Moment, Operation } from "../history/history.ts";

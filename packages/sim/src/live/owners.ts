@@ -1,7 +1,8 @@
 /**
- * Which entry of the log each operation became, where members cannot be asked for the ids of their proposals: the entry asks for the same, was
- * proposed by the member that the client had asked, and came to what the client was told. Clients write no value twice, so most operations
- * have one such entry; of equal ones, whoever was answered first has the first that is not older than what was known when he asked.
+ * Matches operations to log entries, for real members, which do not report their proposal ids. A matching entry has the
+ * same request, was proposed by the member that the client called, and has the result that the client got. Clients
+ * never write a value twice, so most operations have one match. Identical operations are matched in the order of their
+ * responses, each to the first entry that is newer than what had been observed before its call.
  */
 import { latin1FromBytes } from "@quorate/base";
 import { encodeInternalRaftRequest, type InternalRaftRequestBody, newInternalRaftRequest } from "@quorate/proto";
@@ -13,11 +14,11 @@ import type { Answer, Call, LogEntry, Operation } from "../history/history.ts";
 import { bodyOf } from "../history/txn-parts.ts";
 import type { ModelResult } from "../model/model-result.ts";
 
-/** A request id begins with the last bits of the member's. */
+/** A request id begins with the low bits of the member id. */
 const MEMBER_BITS = 16;
 const ID_BITS = 64;
 
-/** Where nothing fits these, the request may have come to nothing. */
+/** A request with one of these outcomes may have no entry. */
 const NO_ENTRY: ReadonlySet<Answer["kind"]> = new Set<Answer["kind"]>(["refused", "unknown"]);
 
 /**
@@ -29,11 +30,11 @@ export function withProposals(
   replay: Replay,
   withMoments: (answered: readonly Operation[]) => readonly LogEntry[],
 ): Operation[] {
-  const free = new FreeEntries(replay);
+  const unmatched = new UnmatchedEntries(replay);
   const floors = floorsOf(operations, replay);
   const found = new Map<Operation, bigint>();
-  const own = (operation: Operation, isPossible: (place: number) => boolean): void => {
-    const id = free.take(operation, isPossible);
+  const match = (operation: Operation, isPossible: (position: number) => boolean): void => {
+    const id = unmatched.take(operation, isPossible);
     if (id !== undefined) found.set(operation, id);
   };
   const named = (): Operation[] =>
@@ -43,16 +44,16 @@ export function withProposals(
     });
   const isKnown = ({ answer }: Operation): boolean => answer !== undefined && answer.kind !== "unknown";
   const known = operations.filter(isKnown).sort((a, b) => (a.returned?.order ?? 0) - (b.returned?.order ?? 0));
-  for (const operation of known) own(operation, (place) => place > (floors.get(operation) ?? -1));
-  // What is left may belong to those that nobody was told of, if it came behind their calls.
+  for (const operation of known) match(operation, (position) => position > (floors.get(operation) ?? -1));
+  // The remaining entries may belong to operations with an unknown outcome that were called before them.
   const log = withMoments(named());
   const unknown = operations.filter((operation) => !isKnown(operation));
-  for (const operation of [...unknown.filter((one) => !isNameless(one)), ...unknown.filter(isNameless)])
-    own(operation, (place) => isBefore(operation.called, log[place]!.proposed));
+  for (const operation of [...unknown.filter((one) => !isGrantWithoutId(one)), ...unknown.filter(isGrantWithoutId)])
+    match(operation, (position) => isBefore(operation.called, log[position]!.proposed));
   return named();
 }
 
-/** By operation: the last place in the log that somebody had been told of before it was called. */
+/** For each operation, the last log position that a client had observed before its call. */
 function floorsOf(operations: readonly Operation[], { makers }: Replay): Map<Operation, number> {
   const floors = new Map<Operation, number>();
   let floor = -1;
@@ -64,65 +65,65 @@ function floorsOf(operations: readonly Operation[], { makers }: Replay): Map<Ope
   return floors;
 }
 
-class FreeEntries {
+class UnmatchedEntries {
   readonly #replay: Replay;
-  /** Places in the log by what was asked for and of whom. */
-  readonly #places = new Map<string, number[]>();
+  /** Log positions, by member and request. */
+  readonly #positions = new Map<string, number[]>();
   readonly #taken = new Set<number>();
 
   constructor(replay: Replay) {
     this.#replay = replay;
-    replay.log.forEach(({ body, requestId }, place) => {
+    replay.log.forEach(({ body, requestId }, position) => {
       if (body === undefined || requestId === 0n) return;
       const member = requestId >> BigInt(ID_BITS - MEMBER_BITS);
-      this.#add(nameOf(member, body), place);
+      this.#add(keyOf(member, body), position);
       // The member may have chosen the id.
-      if (body.kind === "leaseGrant") this.#add(nameOf(member, { ...body, value: { ...body.value, ID: 0n } }), place);
+      if (body.kind === "leaseGrant") this.#add(keyOf(member, { ...body, value: { ...body.value, ID: 0n } }), position);
     });
   }
 
-  #add(name: string, place: number): void {
-    const others = this.#places.get(name);
-    if (others === undefined) this.#places.set(name, [place]);
-    else others.push(place);
+  #add(name: string, position: number): void {
+    const others = this.#positions.get(name);
+    if (others === undefined) this.#positions.set(name, [position]);
+    else others.push(position);
   }
 
-  /** The request id of the operation's entry, which is no other's from here on. */
-  take({ call, answer, member }: Operation, isPossible: (place: number) => boolean): bigint | undefined {
-    const body = askedFor(call, answer);
-    const all = body && this.#places.get(nameOf(BigInt.asUintN(MEMBER_BITS, member), body));
-    const places = (all ?? []).filter((place) => !this.#taken.has(place));
+  /** Claims the operation's entry, and returns its request id. */
+  take({ call, answer, member }: Operation, isPossible: (position: number) => boolean): bigint | undefined {
+    const body = loggedBody(call, answer);
+    const all = body && this.#positions.get(keyOf(BigInt.asUintN(MEMBER_BITS, member), body));
+    const positions = (all ?? []).filter((position) => !this.#taken.has(position));
     const { results, log } = this.#replay;
-    let place = places.find((one) => isPossible(one) && isToldOf(results[one]!, answer));
-    // An answer that is wrong is an answer to its entry all the same.
-    if (answer !== undefined && !NO_ENTRY.has(answer.kind)) place ??= places[0];
-    if (place === undefined) return undefined;
-    this.#taken.add(place);
-    return log[place]!.requestId;
+    let position = positions.find((one) => isPossible(one) && matchesResponse(results[one]!, answer));
+    // A wrong response still belongs to its entry.
+    if (answer !== undefined && !NO_ENTRY.has(answer.kind)) position ??= positions[0];
+    if (position === undefined) return undefined;
+    this.#taken.add(position);
+    return log[position]!.requestId;
   }
 }
 
-/** Asks for a lease without an id: the member chooses one. */
-function isNameless({ call }: Pick<Operation, "call">): boolean {
+/** A lease grant without an id: the member chooses one. */
+function isGrantWithoutId({ call }: Pick<Operation, "call">): boolean {
   return call.kind === "leaseGrant" && call.request.ID === 0n;
 }
 
-/** What stands in the log for a request, as far as its client knows. */
-function askedFor(call: Call, answer: Answer | undefined): InternalRaftRequestBody | undefined {
+/** The log entry's body for a request, as far as its client knows it. */
+function loggedBody(call: Call, answer: Answer | undefined): InternalRaftRequestBody | undefined {
   if (call.kind !== "leaseGrant" || call.request.ID !== 0n || answer?.kind !== "leaseGrant") return bodyOf(call);
   return { kind: "leaseGrant", value: { ...call.request, ID: answer.response.ID } };
 }
 
-function nameOf(member: bigint, body: InternalRaftRequestBody): string {
+function keyOf(member: bigint, body: InternalRaftRequestBody): string {
   return `${member} ${latin1FromBytes(encodeInternalRaftRequest(newInternalRaftRequest({ body })))}`;
 }
 
-/** Whether an entry comes to what a client was told. */
-function isToldOf({ answer: promised, revision }: ModelResult, answer: Answer | undefined): boolean {
+/** Whether an entry's result matches the client's response. */
+function matchesResponse({ answer: expected, revision }: ModelResult, answer: Answer | undefined): boolean {
   if (answer === undefined || answer.kind === "unknown") return true;
-  if (answer.kind === "refused") return promised.kind === "refused" && promised.text === answer.message;
+  if (answer.kind === "refused") return expected.kind === "refused" && expected.text === answer.message;
   // Of two equal deletions the second ends at the revision of the first, with another answer.
-  if (answer.kind === "txn" || answer.kind === "deleteRange") return answerDifference(answer, promised) === undefined;
-  const told = answer.response.header?.revision ?? 0;
-  return promised.kind === answer.kind && (answer.kind === "compact" ? told >= revision : told === revision);
+  if (answer.kind === "txn" || answer.kind === "deleteRange") return answerDifference(answer, expected) === undefined;
+  const reported = answer.response.header?.revision ?? 0;
+  return expected.kind === answer.kind && (answer.kind === "compact" ? reported >= revision : reported === revision);
 }

@@ -1,6 +1,6 @@
 /**
- * How the hunt talks to the processes that run seeds: the command line of one, and what its lines of output mean. This is all that it
- * knows of the simulator's main file; the raft arena follows the same convention.
+ * The interface between the mutant runner and the processes that run seeds: their command line and their output. The
+ * simulator's main file and the raft arena both follow it.
  */
 import type { PlanHint } from "../run/plan-hint.ts";
 
@@ -9,7 +9,7 @@ export type ArenaRun = { readonly from: number; readonly seeds: number; readonly
 /** A seed that failed. */
 export type Finding = { readonly seed: number; readonly rule: string; readonly sentence: string };
 
-/** Exit code of a process in which a seed failed; 0: none did. Anything else is no verdict. */
+/** Exit code of a process in which a seed failed; 0: none did. Any other code is an error. */
 export const EXIT_SEED_FAILED = 1;
 
 export function arenaArguments({ from, seeds, hint }: ArenaRun): string[] {
@@ -17,7 +17,7 @@ export function arenaArguments({ from, seeds, hint }: ArenaRun): string[] {
   return ["--seeds", `${seeds}`, "--from", `${from}`, "--jobs", "1", "--quiet", "--stop-at-first", ...wanted];
 }
 
-/** What a line says of a failed seed; undefined where it says something else. */
+/** Parses a line that reports a failed seed; undefined for any other line. */
 export function findingOf(line: string): Finding | undefined {
   if (!line.startsWith("{")) return undefined;
   let json: unknown;
@@ -31,7 +31,7 @@ export function findingOf(line: string): Finding | undefined {
   return { seed: json.seed, rule: textOf(rule), sentence: textOf(sentence) };
 }
 
-/** A patch that makes nonsense of the code: every seed would find it, and it would prove nothing. */
+/** Whether the patch simply broke the code. Every seed would find that, which proves nothing. */
 export function isBrokenPatch({ rule, sentence }: Finding): boolean {
   return /\b(?:ReferenceError|TypeError|SyntaxError)\b/.test(`${rule} ${sentence}`);
 }

@@ -1,4 +1,4 @@
-/** The closed list of mutants. To add one: a patch in the subject's file, and a look at whether the hunt finds it. */
+/** All mutants. To add one, put a patch in the file of its subject, and check that `npm run sim:mutants` finds it. */
 
 import { BACKEND_MUTANTS } from "./catalogue/backend.ts";
 import { CLIENT_MUTANTS } from "./catalogue/client.ts";

@@ -1,11 +1,11 @@
 /**
- * What a mutant is: a bug that somebody once had, put into our own code on purpose, to see whether the simulator finds it. It is text
- * that is exchanged in a compiled module while a process of the simulator loads it. Nothing of it is in any product: without the hooks of
- * this folder, which no product package may import, it cannot be switched on.
+ * A mutant is a known bug that is injected on purpose, to check that the simulator finds it. It is a text patch,
+ * applied to a compiled module while a simulator process loads it. Mutants are not part of the product: only the loader
+ * hooks in this folder enable them, and no product package may import those.
  */
 import type { PlanHint } from "../run/plan-hint.ts";
 
-/** `find` must occur exactly once in the module; any run of white space in it stands for any other. */
+/** `find` must occur exactly once in the module; differences in white space are ignored. */
 export type Patch = {
   /** A compiled file by package and path: "storage/dist/wal/wal.js". */
   readonly module: string;
@@ -13,10 +13,10 @@ export type Patch = {
   readonly replace: string;
 };
 
-/** Where a mutant is hunted: whole members with disks, clients and networks, or the raft members of testkit alone. */
+/** What a mutant runs in: a whole cluster with disks, clients and network, or only testkit's raft members. */
 export type Arena = "cluster" | "raft";
 
-/** A bug is one patch, and seldom takes more. */
+/** Most mutants are one patch; `also` has any others. */
 export type Mutant = Patch & {
   /** In kebab-case, unique. */
   readonly name: string;
@@ -24,12 +24,12 @@ export type Mutant = Patch & {
   readonly bug: string;
   /** The rule that should catch it, as docs/reliability.md names it. */
   readonly expects: string;
-  /** Where it is hunted: in the cluster, unless the bug needs what members do not do there. */
+  /** Default: "cluster". "raft" is for bugs that need features which whole members do not use. */
   readonly arena?: Arena;
   readonly also?: readonly Patch[];
-  /** What a plan should have so that the bug can show; the rest is drawn as ever. */
+  /** Plan options that expose the bug; the rest is drawn as usual. */
   readonly hint?: PlanHint;
-  /** Where its hunt begins: a seed that has found it, if the first ones do not. Only saves time. */
+  /** The seed to start from, if the first seeds do not find the bug. It only saves time. */
   readonly firstSeed?: number;
 };
 

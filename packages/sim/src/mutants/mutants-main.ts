@@ -1,6 +1,6 @@
 /**
- * `npm run sim:mutants`: switches on each mutant in turn and hunts it. Prints the seed that found it, how many it took and how long, and
- * fails if one survives.
+ * `npm run sim:mutants`: enables each mutant in turn, and runs seeds until one fails. Prints that seed, the number of
+ * seeds and the time. Fails if a mutant survives.
  */
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
@@ -8,15 +8,15 @@ import { messageOf } from "@quorate/base";
 import { processOutput } from "../node-process-output.ts";
 import { MUTANTS } from "./catalogue.ts";
 import type { Mutant } from "./mutant.ts";
-import { type Hunted, hunt } from "./node-hunt.ts";
+import { type MutantResult, runMutant } from "./node-run-mutant.ts";
 
-const HELP = `npm run sim:mutants                           hunts all mutants
-npm run sim:mutants -- wal-cut-unsynced       these
-npm run sim:mutants -- --arena=raft --jobs=2  those of one arena, so many processes at once
-npm run sim:mutants -- --seeds=200 --from=1   other seeds; --patience=60: so many seconds for one mutant
-npm run sim:mutants -- --list                 what there is
+const HELP = `npm run sim:mutants                           runs all mutants
+npm run sim:mutants -- wal-cut-unsynced       runs the named ones
+npm run sim:mutants -- --arena=raft --jobs=2  runs those of one arena, in two processes
+npm run sim:mutants -- --seeds=200 --from=1   runs other seeds; --patience=60 is the timeout per mutant in seconds
+npm run sim:mutants -- --list                 lists the mutants
 
-Exit code: 0 where all were found, 1 where one survived, 2 for a command line that makes no sense.`;
+Exit code: 0 if all were found, 1 if one survived, 2 for a usage error.`;
 
 const output = processOutput();
 const print = (line: string): void => output.print(`${line}\n`);
@@ -32,7 +32,7 @@ else if (values.list) {
       `${name.padEnd(NAME_COLUMNS)}  ${arena.padEnd(7)}  ${bug}\n${" ".repeat(NAME_COLUMNS + 11)}expects ${expects}`,
     );
 } else {
-  process.exitCode = (await huntAll()) ? 0 : 1;
+  process.exitCode = (await runAll()) ? 0 : 1;
 }
 
 function readArguments() {
@@ -51,7 +51,7 @@ function readArguments() {
       },
     });
   } catch (error) {
-    // What node says next is about files whose names begin with a dash.
+    // The rest of Node's message is about file names that begin with a dash.
     return refuse(messageOf(error).split(". ", 1)[0] ?? "");
   }
 }
@@ -66,20 +66,20 @@ function choose(): readonly Mutant[] {
   );
 }
 
-/** So many at once, each in a process of its own. True where all were found. */
-async function huntAll(): Promise<boolean> {
+/** Runs `--jobs` mutants at a time, each in its own process. Returns whether all were found. */
+async function runAll(): Promise<boolean> {
   const from = values.from === undefined ? undefined : wholeNumber("from", values.from);
   const options = {
     seeds: wholeNumber("seeds", values.seeds),
-    patienceSeconds: wholeNumber("patience", values.patience),
+    timeoutSeconds: wholeNumber("patience", values.patience),
   };
   const waiting = [...chosen];
   let found = 0;
   const work = async (): Promise<void> => {
     for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
-      const hunted = await hunt(mutant, { ...options, from: from ?? mutant.firstSeed ?? 1 });
-      if (hunted.verdict.kind === "found") found++;
-      print(describe(mutant, hunted));
+      const result = await runMutant(mutant, { ...options, from: from ?? mutant.firstSeed ?? 1 });
+      if (result.verdict.kind === "found") found++;
+      print(describe(mutant, result));
     }
   };
   await Promise.all(Array.from({ length: wholeNumber("jobs", values.jobs) }, work));
@@ -87,7 +87,7 @@ async function huntAll(): Promise<boolean> {
   return found === chosen.length;
 }
 
-function describe({ name, expects }: Mutant, { verdict, seconds }: Hunted): string {
+function describe({ name, expects }: Mutant, { verdict, seconds }: MutantResult): string {
   const head = `${verdict.kind.padEnd(8)}  ${name.padEnd(NAME_COLUMNS)}  ${seconds.toFixed(1).padStart(7)} s`;
   switch (verdict.kind) {
     case "found": {

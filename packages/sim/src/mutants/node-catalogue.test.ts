@@ -8,7 +8,7 @@ import { patchesOf } from "./mutant.ts";
 import { PatchError, patched } from "./patch.ts";
 
 const PACKAGES = join(import.meta.dirname, "../../..");
-/** What has to be found, by issue: fewer would prove little. */
+/** Fewer would prove little. */
 const LEAST_MUTANTS = 20;
 
 /** Parses modules that come as JSON, without running them. */
@@ -28,14 +28,14 @@ function sourceOf(module: string): string {
 }
 
 describe("sim/mutants/catalogue", () => {
-  it("has mutants enough, each under a name of its own", () => {
+  it("has enough mutants, with unique names", () => {
     const names = MUTANTS.map(({ name }) => name);
     assert.equal(new Set(names).size, names.length);
     assert.ok(names.length >= LEAST_MUTANTS);
     for (const name of names) assert.match(name, /^[a-z][a-z0-9]*(-[a-z0-9]+)*$/);
   });
 
-  it("fits the code: each patch finds its place once, and what comes out is a module", () => {
+  it("applies: each patch matches exactly once, and the result parses", () => {
     const sources: { readonly name: string; readonly source: string }[] = [];
     for (const mutant of MUTANTS) {
       const { name } = mutant;
@@ -63,7 +63,7 @@ describe("sim/mutants/catalogue", () => {
     assert.deepEqual([parser.status, parser.stdout, parser.stderr], [0, "", ""]);
   });
 
-  it("refuses a patch without a place, or with two", () => {
+  it("refuses a patch with no match, or with two", () => {
     const patch = { module: "m.js", find: "a + b", replace: "a - b" };
     assert.equal(patched("return a\n  +  b;", [patch]), "return a - b;");
     for (const source of ["return a * b;", "x = a + b; y = a + b;"])
@@ -72,7 +72,7 @@ describe("sim/mutants/catalogue", () => {
 });
 
 describe("sim/mutants/node-register-mutant", () => {
-  it("switches a mutant on in the process that asks for it, and in no other", () => {
+  it("enables a mutant only in the process that imports it", () => {
     const main = join(import.meta.dirname, "testing/dead-lease-main.js");
     const run = (mutant: string | undefined): string => {
       const hooks =

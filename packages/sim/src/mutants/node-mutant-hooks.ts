@@ -1,16 +1,16 @@
 /**
- * The hook of Node's module loader that puts a mutant into the modules of one process, as they are loaded: the files on disk stay as they
- * are. It runs on the loader's thread and is started by node-register-mutant.ts alone. A patch that does not fit ends the process,
- * because a hunt for a bug that is not there would find nothing and prove nothing.
+ * The module loader hook that patches a mutant into modules as they are loaded; the files on disk do not change. It
+ * runs on the loader's thread, registered by node-register-mutant.ts. A patch that does not apply fails the process,
+ * because a run without the bug would prove nothing.
  */
 import type { InitializeHook, LoadHook } from "node:module";
 import type { Patch } from "./mutant.ts";
 import { patched } from "./patch.ts";
 
-/** What the registering thread tells this one: patches by the URL of their module. */
+/** Passed from the main thread. Both maps are keyed by module URL. */
 export type HookData = {
   readonly patches: ReadonlyMap<string, readonly Patch[]>;
-  /** A statement for the end of each patched module: running it says that the module is in use. */
+  /** A statement that is appended to each patched module, and records that it was loaded. */
   readonly footers: ReadonlyMap<string, string>;
 };
 

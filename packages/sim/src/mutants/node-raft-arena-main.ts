@@ -1,6 +1,7 @@
 /**
- * The arena of raft mutants: random schedules over raft members alone, testkit's and phases, with the command line and the answers of the simulator,
- * so that the hunt needs to know one of them only. Prints a line of JSON for each seed that failed, and one at the end.
+ * The arena for raft mutants: runs testkit's random schedules and raft-phases.ts on raft members alone. It has the
+ * simulator's command line and output, so the mutant runner treats both alike. Prints a line of JSON for each failed
+ * seed, and one at the end.
  *
  *     node packages/sim/dist/mutants/node-raft-arena-main.js --seeds 100 --from 1 --stop-at-first
  */
@@ -14,7 +15,7 @@ const { values } = parseArgs({
     seeds: { type: "string", default: "1" },
     from: { type: "string", default: "1" },
     "stop-at-first": { type: "boolean", default: false },
-    // Of the simulator; here there is nothing to be quiet about and nothing to prefer.
+    // The simulator's options, accepted and ignored.
     quiet: { type: "boolean", default: false },
     hint: { type: "string" },
     jobs: { type: "string" },

@@ -1,10 +1,11 @@
 /**
- * Switches a mutant on in the process that is started with this file, and in nothing else:
+ * Enables a mutant in the process that imports this file:
  *
- *     MUTANT=wal-cut-unsynced node --import ./packages/sim/dist/mutants/node-register-mutant.js packages/sim/dist/sim-main.js --seed 5
+ *     MUTANT=wal-cut-unsynced node --import ./packages/sim/dist/mutants/node-register-mutant.js \
+ *       packages/sim/dist/sim-main.js --seed 5
  *
- * The process fails with its own exit code where the mutant is unknown, does not fit, or was not part of what ran: whatever it found or
- * did not find then says nothing.
+ * The process fails if the mutant is unknown, does not apply, or patches a module that was never loaded, because its
+ * result would then mean nothing.
  */
 import { register } from "node:module";
 import { findMutant } from "./catalogue.ts";
@@ -18,9 +19,9 @@ const name = process.env["MUTANT"] ?? "";
 const mutant = findMutant(name);
 if (mutant === undefined)
   throw new Error(`MUTANT=${name} is none of the mutants in packages/sim/src/mutants/catalogue`);
-switchOn(mutant);
+enable(mutant);
 
-function switchOn(mutant: Mutant): void {
+function enable(mutant: Mutant): void {
   const patches = patchesOf(mutant);
   const data: HookData = { patches: byUrl(patches), footers: footersOf(patches) };
   register(new URL("./node-mutant-hooks.js", import.meta.url), { data });
@@ -43,14 +44,14 @@ function byUrl(patches: readonly Patch[]): Map<string, Patch[]> {
   return found;
 }
 
-/** Modules say for themselves that they run: the loader's thread cannot be asked when the process ends. */
+/** Each module records that it was loaded, because the loader's thread cannot be queried at exit. */
 function footersOf(patches: readonly Patch[]): Map<string, string> {
   const footer = (module: string): string =>
     `globalThis[Symbol.for("quorate.mutated")].add(${JSON.stringify(module)});`;
   return new Map(patches.map((patch) => [urlOf(patch), footer(patch.module)]));
 }
 
-/** The packages lie beside this one, and are loaded from where they lie: links in node_modules are followed. */
+/** The module's real path in its sibling package: Node resolves the links in node_modules. */
 function urlOf({ module }: Patch): string {
   return new URL(`../../../${module}`, import.meta.url).href;
 }

@@ -1,24 +1,24 @@
-/** Exchanges the text of a patch in the source of a module. Pure text: it knows neither files nor modules. */
+/** Applies patches to a module's source text. */
 import type { Patch } from "./mutant.ts";
 
-/** A patch does not fit its module: the code has changed, and the mutant must follow. */
+/** A patch does not apply: the code has changed, and the mutant must be updated. */
 export class PatchError extends Error {
   override readonly name = "PatchError";
 }
 
-/** The source with all patches in it. @throws PatchError where one does not occur exactly once. */
+/** The source with all patches in it. @throws PatchError if one does not occur exactly once. */
 export function patched(source: string, patches: readonly Patch[]): string {
   let text = source;
   for (const { module, find, replace } of patches) {
     const pattern = patternOf(find);
     const count = [...text.matchAll(pattern)].length;
-    if (count !== 1) throw new PatchError(`${module} has ${count} places like: ${find}`);
+    if (count !== 1) throw new PatchError(`${module} has ${count} matches for: ${find}`);
     text = text.replace(pattern, () => replace);
   }
   return text;
 }
 
-/** The compiler decides about lines and indents, so they do not count. */
+/** Ignores differences in white space, which the compiler controls. */
 function patternOf(find: string): RegExp {
   const words = find.trim().split(/\s+/).map(escaped);
   return new RegExp(words.join("\\s+"), "g");

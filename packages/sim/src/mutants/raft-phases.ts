@@ -1,7 +1,8 @@
 /**
- * Raft members in phases: a partition, a few ticks, a proposal, and then so many messages and pieces of work as fit into it. The schedules
- * of testkit spread everything evenly over time; here whole elections fall between two steps of another member, which is what overlapping
- * configurations, old leaders and forgotten tails of the log need to do harm. The rules are testkit's, checked after each step.
+ * Runs raft members in phases: a partition, a few ticks, a proposal, and then bursts of messages and work. testkit's
+ * schedules spread events evenly; here a whole election can happen between two steps of another member. Bugs with
+ * overlapping configurations, old leaders and stale log tails need that. testkit's oracle checks the invariants after
+ * each step.
  */
 import { Prng } from "@quorate/base";
 import {
@@ -23,12 +24,12 @@ const ELECTION_TICKS = 3;
 const MAX_IN_FLIGHT = 300;
 /** Chance that the next message is one that was delayed. */
 const LATE = 0.15;
-/** Chance that a leader is asked for something between two steps: it may be new, and have committed nothing yet. */
-const ASKED = 0.05;
-/** So many messages arrive one after the other, or so many pieces of work are done. */
-const AT_ONCE = [1, 4, 12, 30];
+/** Chance of a proposal between two steps, when the leader may be new and have committed nothing yet. */
+const EXTRA_PROPOSAL = 0.05;
+/** The sizes of a burst of messages or work. */
+const BURSTS = [1, 4, 12, 30];
 
-/** Of what may happen in a phase, or to a message. */
+/** The probabilities of events, per phase or per message. */
 type Chances = Readonly<
   Record<"cut" | "propose" | "change" | "read" | "crash" | "drop" | "duplicate" | "delay" | "simple", number>
 >;
@@ -46,10 +47,10 @@ class PhasedCluster {
   readonly #members: RaftMember[] = [];
   readonly #side = new Map<bigint, number>();
   readonly #chances: Chances;
-  /** They campaign more often than others, so that leadership comes back to whoever had it. */
+  /** These campaign more often than the others, so that former leaders are re-elected. */
   readonly #rivals: readonly RaftMember[];
   readonly #inFlight: InFlight[] = [];
-  /** Held back for some phases: they arrive in other terms than they left in. */
+  /** Held back for some phases, so that they arrive in a later term. */
   readonly #delayed: InFlight[] = [];
   #proposals = 0;
   #reads = 0;
@@ -93,20 +94,20 @@ class PhasedCluster {
     const chances = this.#chances;
     if (random.chance(chances.cut)) this.#cut();
     const campaigner = random.pick(random.chance(0.5) ? this.#rivals : this.#members);
-    // It campaigns before it has applied again what it had.
+    // It then campaigns before it has reapplied its log.
     if (random.chance(chances.crash)) this.#crash(campaigner);
     this.#tick(campaigner);
-    this.#ask();
+    this.#maybePropose();
     for (let steps = random.pick([2, 5, 20, 60, 100]); steps > 0; steps--) {
-      if (random.chance(ASKED)) this.#ask();
+      if (random.chance(EXTRA_PROPOSAL)) this.#maybePropose();
       if (random.chance(chances.read)) this.#read(random.chance(0.7) ? this.#someLeader() : random.pick(this.#members));
-      else if (random.chance(0.4)) this.#deliver(random.pick(AT_ONCE));
-      else this.#work(random.pick(this.#members), random.pick(AT_ONCE));
+      else if (random.chance(0.4)) this.#deliver(random.pick(BURSTS));
+      else this.#work(random.pick(this.#members), random.pick(BURSTS));
     }
   }
 
-  /** Proposals of a leader, changes of the configuration among them: several may come before the first is committed. */
-  #ask(): void {
+  /** Proposes entries and configuration changes on a leader, possibly several before the first is committed. */
+  #maybePropose(): void {
     const random = this.#random;
     const leader = this.#someLeader();
     if (leader === undefined) return;
@@ -130,7 +131,7 @@ class PhasedCluster {
     member.start();
   }
 
-  /** One member alone, up to its election; or all a little. */
+  /** Ticks all members once, or one member up to its election timeout, or both. */
   #tick(campaigner: RaftMember): void {
     const random = this.#random;
     if (random.chance(0.4)) for (const member of this.#members) member.act((node) => node.tick());
@@ -138,7 +139,7 @@ class PhasedCluster {
     for (let ticks = 1 + random.below(2 * ELECTION_TICKS); ticks > 0; ticks--) campaigner.act((node) => node.tick());
   }
 
-  /** Whoever believes to lead; there may be several. */
+  /** One of the members that consider themselves leader. */
   #someLeader(): RaftMember | undefined {
     const leaders = this.#members.filter(({ node }) => node?.basicStatus().raftState === StateType.Leader);
     return leaders.length === 0 ? undefined : this.#random.pick(leaders);
@@ -153,7 +154,7 @@ class PhasedCluster {
   #read(member: RaftMember | undefined): void {
     if (member?.node === undefined) return;
     const context = `${++this.#reads}`;
-    this.#oracle.askedRead(context);
+    this.#oracle.sawReadRequest(context);
     member.act((node) => node.readIndex(new TextEncoder().encode(context)));
   }
 
@@ -162,7 +163,7 @@ class PhasedCluster {
     member.act((node) => node.proposeConfChange(change));
   }
 
-  /** One, or a few at once, which takes a joint configuration; and the leaving of one. */
+  /** A simple change, a joint change, or leaving a joint configuration. */
   #drawChange(): ConfChangeAny {
     const random = this.#random;
     if (random.chance(this.#chances.simple))
@@ -200,7 +201,7 @@ class PhasedCluster {
     for (let n = messages; n > 0; n--) this.#deliverOne();
   }
 
-  /** A message that cannot get through waits for better times, or is lost. */
+  /** A message across the partition is delayed or dropped. */
   #deliverOne(): void {
     const random = this.#random;
     const queue = random.chance(LATE) ? this.#delayed : this.#inFlight;
@@ -221,7 +222,7 @@ function enqueue(queue: InFlight[], message: InFlight): void {
   if (queue.length > MAX_IN_FLIGHT) queue.shift();
 }
 
-/** Drawn once: what is rare in one seed is common in another. */
+/** Drawn once per seed, so that what is rare in one seed is common in another. */
 function drawChances(random: Prng): Chances {
   return {
     cut: random.pick([0.3, 0.6]),

@@ -1,12 +1,10 @@
 /**
- * Schedules for the arena of raft mutants. Those of testkit change the network so often that a partition seldom lasts for an election;
- * in most of the schedules here it lasts for several, because old leaders, overlapping configurations and forgotten tails of the log
- * show only then.
+ * Schedules for the raft arena. In testkit's, a partition seldom lasts for a whole election. In most of these it lasts
+ * for several, which bugs with old leaders, overlapping configurations and stale log tails need.
  */
 import { Prng } from "@quorate/base";
 import { drawOptions, type ScheduleOptions } from "@quorate/testkit";
 
-/** What a seed decides before the first event. */
 export function drawRaftSchedule(seed: number): ScheduleOptions {
   const options = drawOptions(new Prng(seed).fork("options"));
   const random = new Prng(seed).fork("long partitions");

@@ -1,15 +1,15 @@
-/** From the clients' history to what was asked of whom, from call to return, what watches were told, and what shows a broken promise. */
+/** Turns the clients' history into timeline items: requests, watch deliveries, and the evidence of violations. */
 import { idFromHex } from "@quorate/base";
 import { describeAnswer, describeCall, isWrite } from "../history/describe-call.ts";
 import type { History, Operation, Violation, WatchDelivery } from "../history/history.ts";
 import type { Lane, TraceEvent } from "../trace/trace-event.ts";
 import type { Item, ItemOf, RequestData } from "./page-data.ts";
 
-/** Of the latest watches: a run may have as many deliveries as writes times watches. */
+/** Only the latest watches are shown: a run may have as many deliveries as writes times watches. */
 const MAX_DELIVERIES = 20_000;
 const ROWS = 3;
 
-/** The lane of a member's id, as its start tells it; -1: it never started. */
+/** The lane of a member's id, from its start event; -1 if it never started. */
 export type LaneOf = (member: bigint) => number;
 
 export function lanesOfIds(names: readonly Lane[], events: readonly TraceEvent[]): LaneOf {
@@ -82,7 +82,7 @@ function describe(delivery: WatchDelivery): string {
     case "events":
       return `gets ${delivery.events.length} events up to revision ${delivery.revision}`;
     case "progress":
-      return `is told of revision ${delivery.revision}`;
+      return `gets progress at revision ${delivery.revision}`;
     case "canceled":
       return `canceled${delivery.reason === "" ? "" : `: ${delivery.reason}`}`;
     default:

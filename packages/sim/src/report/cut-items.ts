@@ -1,6 +1,7 @@
 /**
- * From "cut" and "join" to the members that could not talk with others, and with whom. Both name their sides in the same text: "m1,m2 and
- * m3", "m1 to m3" if only what m1 sends is lost, "m4 for good". A join of "all" ends all cuts but those for good.
+ * Turns "cut" and "join" events into timeline items. Both name their sides in the same format: "m1,m2 and m3"; "m1 to
+ * m3" if only what m1 sends is lost; "m4 for good" if it is permanent. A join of "all" ends all cuts except the
+ * permanent ones.
  */
 import type { Lane, TraceEvent } from "../trace/trace-event.ts";
 import type { Item } from "./page-data.ts";
@@ -34,7 +35,7 @@ function shades(names: readonly Lane[], { fromMs, text }: Cut, toMs: number): It
   const isNear = word === "for" || near.length <= far.length;
   const others = (isNear ? far : near).replaceAll(",", ", ");
   const says = { for: "cut off for good", and: `cut off from ${others}` };
-  const oneWay = isNear ? `what it sends to ${others} is lost` : `hears nothing from ${others}`;
+  const oneWay = isNear ? `what it sends to ${others} is lost` : `receives nothing from ${others}`;
   const what = word === "for" || word === "and" ? says[word] : oneWay;
   return (isNear ? near : far).split(",").map((name) => {
     return { shape: "shade", kind: "cut", lane: names.indexOf(name), fromMs, toMs, text: what };

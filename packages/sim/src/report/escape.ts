@@ -1,4 +1,4 @@
-/** Text of clients in a page: keys and values are chosen by whoever writes them, and must stay text. */
+/** Escapes text for the page: keys and values come from clients, and must never become markup. */
 
 /** For an element's content and for attributes in double quotes. */
 export function escapeHtml(text: string): string {
@@ -12,7 +12,7 @@ export function embeddedJson(value: unknown): string {
   });
 }
 
-/** Microseconds are as fine as anybody looks, and half as long. */
+/** Microseconds are precise enough, and halve the size. */
 function round(_key: string, value: unknown): unknown {
   return typeof value === "number" && !Number.isInteger(value) ? Math.round(value * 1000) / 1000 : value;
 }

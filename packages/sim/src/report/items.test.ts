@@ -14,19 +14,19 @@ function event(ms: number, kind: TraceKind, text: string, more: Partial<TraceEve
 
 describe("sim/message-items", () => {
   const send = event(1, "send", "MsgApp", { to: "m2", id: 7, term: 3, index: 9 });
-  const told = (...events: TraceEvent[]) =>
+  const described = (...events: TraceEvent[]) =>
     messageItems(NAMES, events, END_MS).map(({ fromMs, toMs, fate, text }) => `${fromMs}-${toMs} ${fate} ${text}`);
 
-  it("joins what was sent with what became of it", () => {
-    assert.deepEqual(told(send), ["1-100 underway MsgApp, term 3, index 9"]);
-    assert.deepEqual(told(send, event(3, "arrive", "MsgApp", { id: 7 })), ["1-3 arrived MsgApp, term 3, index 9"]);
+  it("pairs a send with its arrival or loss", () => {
+    assert.deepEqual(described(send), ["1-100 underway MsgApp, term 3, index 9"]);
+    assert.deepEqual(described(send, event(3, "arrive", "MsgApp", { id: 7 })), ["1-3 arrived MsgApp, term 3, index 9"]);
     const lost = event(3, "lose", "MsgApp: cut off", { id: 7 });
-    assert.deepEqual(told(send, lost), ["1-3 lost MsgApp, term 3, index 9 (cut off)"]);
+    assert.deepEqual(described(send, lost), ["1-3 lost MsgApp, term 3, index 9 (cut off)"]);
   });
 
-  it("draws a second arrival as a message of its own, and drops a lost copy and what has no beginning", () => {
+  it("draws a second arrival as a message of its own, and drops a lost copy and an arrival without a send", () => {
     const [arrive, lose] = [event(3, "arrive", "MsgApp", { id: 7 }), event(9, "lose", "MsgApp: by chance", { id: 7 })];
-    const again = told(send, arrive, { ...arrive, ms: 30 }, lose, { ...arrive, id: 8 });
+    const again = described(send, arrive, { ...arrive, ms: 30 }, lose, { ...arrive, id: 8 });
     assert.deepEqual(again, ["1-3 arrived MsgApp, term 3, index 9", "1-30 again MsgApp, term 3, index 9"]);
   });
 
@@ -39,23 +39,23 @@ describe("sim/message-items", () => {
 });
 
 describe("sim/cut-items", () => {
-  const told = (...events: TraceEvent[]) =>
+  const described = (...events: TraceEvent[]) =>
     cutItems(NAMES, events, END_MS).map(({ lane, fromMs, toMs, text }) => `${lane} ${fromMs}-${toMs} ${text}`);
 
   it("shades the smaller side, until its own cut ends", () => {
     const [cut, other] = ["m1,m2,m3 and m4", "m2 and m1,m3,m4"];
     const events = [event(10, "cut", cut), event(20, "cut", other), event(30, "join", cut), event(40, "join", other)];
-    assert.deepEqual(told(...events), ["3 10-30 cut off from m1, m2, m3", "1 20-40 cut off from m1, m3, m4"]);
+    assert.deepEqual(described(...events), ["3 10-30 cut off from m1, m2, m3", "1 20-40 cut off from m1, m3, m4"]);
   });
 
   it("says which way is cut", () => {
-    assert.deepEqual(told(event(1, "cut", "m1 to m2,m3")), ["0 1-100 what it sends to m2, m3 is lost"]);
-    assert.deepEqual(told(event(1, "cut", "m1,m2,m3 to m4")), ["3 1-100 hears nothing from m1, m2, m3"]);
+    assert.deepEqual(described(event(1, "cut", "m1 to m2,m3")), ["0 1-100 what it sends to m2, m3 is lost"]);
+    assert.deepEqual(described(event(1, "cut", "m1,m2,m3 to m4")), ["3 1-100 receives nothing from m1, m2, m3"]);
   });
 
   it("ends all but what is cut for good", () => {
     const events = [event(1, "cut", "m4 for good"), event(2, "cut", "m1 and m2"), event(9, "join", "all")];
-    assert.deepEqual(told(...events), ["0 2-9 cut off from m2", "3 1-100 cut off for good"]);
+    assert.deepEqual(described(...events), ["0 2-9 cut off from m2", "3 1-100 cut off for good"]);
   });
 });
 
@@ -74,7 +74,7 @@ describe("sim/member-items", () => {
     ]);
   });
 
-  it("ends a pause with the process, and tells the first of two reasons to be down", () => {
+  it("ends a pause with the process, and shows the first of two reasons to be down", () => {
     const events = [event(60, "pause", ""), event(70, "stop", "cannot go on"), event(70, "crash", "is killed")];
     assert.deepEqual(itemsOf(...events), ["pause 60-70", "down 70-100"]);
     assert.equal(memberItems("m1", 0, events, END_MS).items[1]?.text, "down: cannot go on");

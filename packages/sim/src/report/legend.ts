@@ -1,4 +1,7 @@
-/** "How to read it": a small picture and a sentence for everything that the timeline draws. Pictures have the classes of what they show. */
+/**
+ * "How to read it": a small picture and a sentence for everything that the timeline draws. The pictures use the
+ * timeline's CSS classes.
+ */
 
 const ROWS: readonly (readonly [picture: string, name: string, meaning: string])[] = [
   [
@@ -19,7 +22,7 @@ const ROWS: readonly (readonly [picture: string, name: string, meaning: string])
   [
     `<g class="shade pause"><rect width="64" height="22"/></g>`,
     "Paused.",
-    "The process stood still and did not know it.",
+    "The process was suspended, as by SIGSTOP.",
   ],
   [
     `<g class="shade" style="--colour: var(--slow)"><rect width="64" height="22"/></g>`,

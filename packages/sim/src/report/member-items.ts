@@ -1,4 +1,4 @@
-/** From a member's events to its lane: its roles, when it was down, paused or slow, its commit and applied index. */
+/** Turns a member's events into its lane: its roles, when it was down, paused or slow, its commit and applied index. */
 import type { Lane, TraceEvent } from "../trace/trace-event.ts";
 import type { Item, LaneData, RoleKind } from "./page-data.ts";
 
@@ -16,7 +16,7 @@ export function memberItems(name: Lane, lane: number, events: readonly TraceEven
   const end = (ms: number, ...what: readonly Lasting[]): void => {
     for (const key of what) {
       const item = open.get(key);
-      // What lasted no time was a step on the way to something else.
+      // Skips transient states of zero duration.
       if (item !== undefined && item.fromMs < ms) items.push({ ...item, toMs: ms });
       open.delete(key);
     }

@@ -1,13 +1,13 @@
 /**
- * From "send", "arrive" and "lose" to messages: records with the same id are one message. A message that arrives twice is two, one whose
- * sending is not in the trace is none.
+ * Turns "send", "arrive" and "lose" events into messages, matched by id. A message that arrives twice is shown twice;
+ * one without a "send" in the trace is left out.
  */
 import type { Lane, TraceEvent } from "../trace/trace-event.ts";
 import type { ItemOf, MessageKind } from "./page-data.ts";
 
 type Message = ItemOf<"arrow">;
 
-/** Between members that have a lane. What is under way at the end ends there. */
+/** Only messages between members that have a lane. Those still in flight end at `endMs`. */
 export function messageItems(names: readonly Lane[], events: readonly TraceEvent[], endMs: number): Message[] {
   const again: Message[] = [];
   const byId = new Map<number, Message>();
@@ -17,7 +17,7 @@ export function messageItems(names: readonly Lane[], events: readonly TraceEvent
     const message = byId.get(id);
     if (message === undefined || (kind !== "arrive" && kind !== "lose")) continue;
     if (message.fate === "underway") byId.set(id, ended(message, event));
-    // A lost copy of what has arrived is nothing to look at.
+    // A lost duplicate of a message that has arrived is not shown.
     else if (kind === "arrive") again.push({ ...message, fate: "again", toMs: ms });
   }
   return [...byId.values(), ...again].filter(({ lane, to }) => lane >= 0 && to >= 0);
@@ -42,7 +42,7 @@ function ended(message: Message, { kind, ms, text }: TraceEvent): Message {
   return { ...message, toMs: ms, fate: "lost", text: `${message.text} (${why})` };
 }
 
-/** Raft's message types, as far as a reader wants to tell them apart. */
+/** Groups raft's message types for display. */
 export function messageKind(type: string): MessageKind {
   if (/^Msg(App|AppResp)$/.test(type)) return "append";
   if (/^Msg((Pre)?Vote|TimeoutNow)/.test(type)) return "vote";

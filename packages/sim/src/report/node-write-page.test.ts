@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { readPageScript } from "./node-write-page.ts";
 
 describe("sim/node-write-page", () => {
-  it("makes of the page's script one that parses, without a module left over", () => {
+  it("bundles the page's script without imports or exports", () => {
     const { text, sha256 } = readPageScript();
     assert.doesNotMatch(text, /^\s*(import|export)\b/m);
     assert.doesNotThrow(() => new Function(text));

@@ -1,4 +1,4 @@
-/** Writes the page of a run to disk. It owns how the page's compiled script becomes one file and nothing of what the page says. */
+/** Bundles the page's script, and writes the page of a run to disk. */
 import { createHash } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -18,7 +18,7 @@ export type RunPage = {
   readonly replay: string;
 };
 
-/** Writes the page to `file`, and over what is there. Throws the error of the file system. */
+/** Writes the page to `file`, replacing any existing file. Throws the error of the file system. */
 export function writePage({ file, plan, run, recorder, replay }: RunPage): void {
   const { violations, result } = run;
   const [first] = violations;

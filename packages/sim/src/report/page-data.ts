@@ -1,9 +1,9 @@
 /**
- * What a timeline page shows: plain data, embedded as JSON and read by the page's script. Times are simulated milliseconds, and members
- * are named by their place in `lanes`.
+ * What a timeline page shows: plain data, embedded as JSON and read by the page's script. Times are simulated
+ * milliseconds, and members are identified by their position in `lanes`.
  */
 
-/** A moment has the same end as its beginning. */
+/** For an instant, both are equal. */
 export type Span = { readonly fromMs: number; readonly toMs: number };
 
 export type MessageKind = "append" | "vote" | "heartbeat" | "snap" | "read" | "other";
@@ -36,7 +36,7 @@ export type RequestData = {
   readonly isWrite: boolean;
   readonly outcome: "ok" | "refused" | "unknown" | "pending";
   readonly answer: string;
-  /** Its number among the operations that show a broken promise, from 1; 0: it is none of them. */
+  /** Its number among the operations that are evidence of a violation, from 1; 0: it is none of them. */
   readonly evidence: number;
   /** Requests of one lane that overlap are drawn in different rows, as far as there are rows. */
   readonly row: number;
@@ -66,7 +66,7 @@ export function covers({ fromMs, toMs }: Span, ms: number): boolean {
   return fromMs <= ms && ms <= toMs;
 }
 
-/** The index in force at a moment; 0 before the first. */
+/** The index in effect at a moment; 0 before the first. */
 export function indexAt(steps: Steps, ms: number): number {
   return steps.index[steps.ms.findLastIndex((at) => at <= ms)] ?? 0;
 }

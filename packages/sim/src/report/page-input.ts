@@ -12,6 +12,6 @@ export type PageInput = {
   readonly history: History;
   /** The command that shows the same run again. */
   readonly replay: string;
-  /** How many ordinary events the recorder let go of. */
+  /** How many ordinary events the recorder dropped. */
   readonly dropped: number;
 };

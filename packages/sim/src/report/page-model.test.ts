@@ -29,7 +29,7 @@ describe("sim/page-model", () => {
     assert.ok(opening.toMs - opening.fromMs < endMs / 2);
   });
 
-  it("draws each request at the member that was asked", () => {
+  it("draws each request at the member that received it", () => {
     const requests = of("bar");
     assert.equal(requests.length, healthy.history.operations.length);
     for (const { lane, fromMs, client } of requests) {
@@ -50,7 +50,7 @@ describe("sim/page-model", () => {
     assert.equal(of("sign").filter(({ kind }) => kind === "crash").length, 1);
   });
 
-  it("has every kind of the rest: watches, the disk, phases, messages that were lost", () => {
+  it("has the other kinds: watches, the disk, phases, messages that were lost", () => {
     for (const kind of ["watch", "disk", "phase"])
       assert.ok(
         data.items.some((item) => item.kind === kind),
@@ -73,14 +73,14 @@ describe("sim/page-model", () => {
     assert.ok(keptFromMs > 3000 && keptFromMs < 3200, `${keptFromMs}`);
   });
 
-  it("names who led, who still believed to, and who was cut off", () => {
+  it("names the leader and the member that was cut off", () => {
     const isolated = data.items.find(({ kind }) => kind === "cut")!;
     const story = clusterAt(data, isolated.toMs - 1).join("\n");
     assert.match(story, /m\d was the leader of term \d+; it had committed up to index \d+/);
     assert.match(story, new RegExp(`m${isolated.lane + 1} since 4.000 s: cut off from m\\d, m\\d, m\\d, m\\d`));
   });
 
-  it("places a broken promise without a moment at its last operation", () => {
+  it("places a violation without a moment at its last operation", () => {
     const [violation] = failing.violations;
     const { violations } = pageModel({ ...failing, violations: [{ ...violation!, at: undefined }] });
     assert.equal(violations[0]?.ms, violation?.at?.ms);

@@ -1,6 +1,6 @@
 /**
- * From a run to what the page shows. Pure, and the only place that knows both the trace and the page: the script in the browser sees
- * nothing but `PageData`.
+ * Turns a run into the page's data. Pure, and the only place that knows both the trace and the page: the script in the
+ * browser sees nothing but `PageData`.
  */
 import type { Violation } from "../history/history.ts";
 import type { Lane, TraceEvent, TraceKind } from "../trace/trace-event.ts";
@@ -11,7 +11,7 @@ import { messageItems } from "./message-items.ts";
 import type { Item, ItemOf, PageData, Span, ViolationNote } from "./page-data.ts";
 import type { PageInput } from "./page-input.ts";
 
-/** A failure opens on so much before the first thing that shows it, and after the moment at which it shows. */
+/** The initial view of a failure starts this long before its first evidence, and ends this long after it. */
 const OPENING_BEFORE_MS = 1000;
 const OPENING_AFTER_MS = 500;
 /** Operations that show a failure may be far apart: the opening view is never wider. */
@@ -88,13 +88,13 @@ function lastMoment({ events, history, violations }: PageInput): number {
 function markItems(names: readonly Lane[], events: readonly TraceEvent[]): Item[] {
   return events.flatMap(({ kind, lane, ms, text }): Item[] => {
     const mark = MARKS[kind];
-    // What the network did is drawn at the member that its text begins with.
+    // A network event is drawn at the member that its text begins with.
     const member = lane === "net" ? text.slice(0, 2) : lane;
     return mark === undefined ? [] : [{ ...mark, lane: names.indexOf(member), fromMs: ms, toMs: ms, text }];
   });
 }
 
-/** A promise without a moment shows where its last operation ended. */
+/** A violation without a time is shown where its last operation ended. */
 function violationNote(
   { rule, sentence, operations, at }: Violation,
   requests: readonly Item[],

@@ -1,6 +1,6 @@
 /**
- * How the timeline page looks. All colours stand here as custom properties, for light and for dark. Colours of messages are told apart by
- * people who see few colours, and a broken promise has one that nothing else has.
+ * The style sheet of the timeline page. All colours are custom properties, for light and dark mode. Message colours are
+ * distinguishable with colour blindness, and violations have a colour of their own.
  */
 
 const LIGHT = `
@@ -17,7 +17,7 @@ const DARK = `
   --append: #5aa9f0; --vote: #ffab45; --heartbeat: #66717f; --snap: #dd86e8; --read: #35c79d; --other: #b8a58f;
   --request: #b6c2d4; --cut: #f0b04a;`;
 
-/** Of kinds that share a colour with something else. */
+/** Kinds that reuse another colour. */
 const SHARED = `
   --start: var(--good); --crash: var(--ink); --stop: var(--ink); --snapshot: var(--snap); --damage: var(--request);
   --network: var(--request); --clock: var(--request); --member: var(--request); --disk: var(--soft); --watch: var(--good);

@@ -10,7 +10,7 @@ const SCRIPT: PageScript = { text: "start();", sha256: "abc=" };
 const failing = failingInput();
 
 describe("sim/timeline-page", () => {
-  it("lets nothing that a run says become markup", () => {
+  it("escapes all text from a run", () => {
     const page = timelinePage(evilInput(), SCRIPT);
     assert.ok(!page.includes("<img"));
     assert.equal(page.match(/<\/script>/g)?.length, 2);
@@ -30,7 +30,7 @@ describe("sim/timeline-page", () => {
     assert.equal(/https?:\/\/(?!m\d)|\bsrc=|\bhref=|@import|\burl\((?!#)/.exec(page)?.[0], undefined);
   });
 
-  it("tells the story of a failure, and how to replay it", () => {
+  it("summarizes a failure, and how to replay it", () => {
     const page = timelinePage(failing, SCRIPT);
     for (const part of ["C1 stale read", "1 promise broken", "npm run sim", "agrees with real time"])
       assert.ok(page.includes(part), part);
@@ -39,7 +39,7 @@ describe("sim/timeline-page", () => {
     assert.match(page, /4\.000 s<\/b><span>the leader \(m\d\) alone for 2\.5 s/);
   });
 
-  it("has no story where all promises were kept", () => {
+  it("has no summary without a violation", () => {
     const page = timelinePage({ ...failing, violations: [] }, SCRIPT);
     assert.ok(/all promises kept/.test(page));
     assert.ok(!page.includes("What was promised"));

@@ -1,5 +1,5 @@
 /**
- * The timeline page: one HTML file that needs nothing else, not even a network, and that may be mailed. Every text in it that came from
+ * The timeline page: one HTML file that is self-contained and works offline. Every text in it that came from
  * a run is escaped, and the page's policy lets no other script run.
  */
 import { assert } from "@quorate/base";
@@ -12,12 +12,12 @@ import { covers, type Item, type ItemOf, type PageData } from "./page-data.ts";
 import type { PageInput } from "./page-input.ts";
 import { pageModel } from "./page-model.ts";
 import { PAGE_STYLE } from "./page-style.ts";
-import { clusterAt, promiseOf } from "./story.ts";
+import { clusterAt, guaranteeOf } from "./story.ts";
 
-/** The script of the page, and its SHA-256 in base64, by which the page's policy knows it. */
+/** The script of the page, and its SHA-256 in base64, for the Content-Security-Policy. */
 export type PageScript = { readonly text: string; readonly sha256: string };
 
-/** Of many broken promises, the first tells the story, and these are named. */
+/** The first violation is explained in full; up to this many are listed. */
 const MAX_STORIES = 8;
 
 /** What can be switched off, and what is off at first. */
@@ -90,7 +90,7 @@ function stories(data: PageData): string {
   const around = clusterAt(data, first.ms).map((line) => `<li>${escapeHtml(line)}</li>`);
   return `<section class="story" aria-label="What went wrong"><article>
 <h2>${escapeHtml(first.rule)}<button type="button" data-ms="${first.ms}">show ${clock(first.ms)}</button></h2>
-<div><h3>What was promised</h3><p>${escapeHtml(promiseOf(first.rule))}</p>
+<div><h3>What was promised</h3><p>${escapeHtml(guaranteeOf(first.rule))}</p>
 <h3>What happened</h3><p>${escapeHtml(first.sentence)}</p>
 <h3>The cluster at that moment</h3><ul>${around.join("")}</ul></div>
 ${evidenceList(data)}
@@ -147,7 +147,7 @@ function faultList(faults: readonly Fault[], data: PageData): string {
   return `<ol>${rows.join("")}</ol>`;
 }
 
-/** Of several who take themselves for it, the one of the newest term. */
+/** Names the leader with the highest term. */
 function leaderAt({ items, lanes }: PageData, ms: number): string {
   const leaders = items.filter((item): item is ItemOf<"band"> => item.kind === "leader" && covers(item, ms));
   const newest = leaders.sort((a, b) => b.term - a.term)[0];

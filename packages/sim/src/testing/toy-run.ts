@@ -1,10 +1,10 @@
-/** A simulation of nothing, for tests of what stands around it: it tells of each fault of the plan, and fails where the plan says so. */
+/** A fake simulation for tests of the command line: it emits an event for each fault, and fails if the plan says so. */
 import type { Violation } from "../history/history.ts";
 import type { FaultKind, Plan } from "../run/plan.ts";
 import type { RunOptions } from "../run/run-plan.ts";
 import type { RunResult } from "../run/run-result.ts";
 
-/** Workloads of so many keys make the toy fail, in the way that stands here. No drawn plan has as many. */
+/** A workload with one of these key counts makes the toy fail in that way. No drawn plan has so many keys. */
 export const TOY_KEYS = { breaks: 101, throws: 102, dies: 103, drifts: 104, asksTheTime: 105, circles: 106 } as const;
 
 let drift = 0;

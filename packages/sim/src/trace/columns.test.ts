@@ -11,7 +11,7 @@ describe("sim/columns", () => {
     assert.equal(line.indexOf("m1"), TRACE_HEADER.indexOf("lane"));
   });
 
-  it("takes the middle out of a long text and keeps both ends", () => {
+  it("elides the middle of a long text and keeps both ends", () => {
     const line = traceLine({ ms: 1, lane: "c12", kind: "return", text: `begin${"x".repeat(500)}end` });
     assert.equal(line.length, MAX_COLUMNS);
     assert.match(line, /begin.*\.\.\..*end$/);

@@ -4,7 +4,7 @@
  *         seconds lane kind      text
  *       12.345678 m1   send      MsgApp to m2: 3 entries after 4/17
  *
- * It owns how a line looks and nothing else: whoever calls it writes the lines.
+ * It only formats; the caller prints the lines.
  */
 import type { TraceEvent } from "./trace-event.ts";
 

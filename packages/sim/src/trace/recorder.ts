@@ -1,10 +1,11 @@
 /**
- * Keeps what the timeline page needs of a run that may be much longer than a page can hold: the latest events of every kind, and the
- * important ones (roles, crashes, cuts, violations, ...) from its beginning. Both are bounded; it counts what it let go.
+ * Keeps what the timeline page needs of a run that may be much longer than a page can hold: the latest events of every
+ * kind, and the important ones (roles, crashes, cuts, violations, ...) from its beginning. Both are bounded; it counts
+ * what it drops.
  */
 import type { TraceEvent, TraceKind, TraceSink } from "./trace-event.ts";
 
-/** Few, and a picture without them would lie. */
+/** Rare events, without which the timeline would mislead. */
 const IMPORTANT: ReadonlySet<TraceKind> = new Set<TraceKind>([
   "role",
   "install",
@@ -51,11 +52,11 @@ export class TraceRecorder implements TraceSink {
     const isImportant = IMPORTANT.has(event.kind);
     const kept = isImportant ? this.#important : this.#ordinary;
     kept.push({ order: this.#count++, event });
-    // Not with each event: moving all the others takes time.
+    // Trims in batches, because it copies the array.
     if (kept.length > 2 * (isImportant ? this.#limits.maxImportant : this.#limits.maxOrdinary)) this.#trim();
   }
 
-  /** Events that were let go of. */
+  /** The number of dropped events. */
   get dropped(): number {
     this.#trim();
     return this.#count - this.#ordinary.length - this.#important.length;

@@ -16,7 +16,7 @@ describe("sim/tee", () => {
     assert.deepEqual([first.events(), second.events()], [[EVENT], [EVENT]]);
   });
 
-  it("is silent with nobody who reads, and the sink itself with one", () => {
+  it("is inactive without an active sink, and returns a single one as it is", () => {
     const only = new TraceRecorder();
     assert.equal(tee([]).active, false);
     assert.equal(tee([silentTraceSink]).active, false);

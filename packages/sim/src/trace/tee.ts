@@ -1,4 +1,4 @@
-/** Several readers of one trace. A sink that is not active gets nothing, and with none that is, the trace costs nothing. */
+/** Sends one trace to several sinks. Inactive sinks are skipped, so without an active one the trace costs nothing. */
 import { silentTraceSink, type TraceSink } from "./trace-event.ts";
 
 /** Hands every event to all active sinks, in their order. */

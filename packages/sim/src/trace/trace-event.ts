@@ -1,6 +1,6 @@
 /**
- * What happens in a simulated world, as a closed set of records: printed in fixed columns, hashed to compare two runs, drawn as a
- * timeline. Whoever emits asks `active` first, so that a run that nobody watches pays nothing.
+ * What happens in a simulated world, as a closed set of records: printed in fixed columns, hashed to compare two runs,
+ * drawn as a timeline. Emitters check `active` first, so an untraced run pays nothing.
  */
 
 /** Members are lanes "m1".."m9" by slot, clients "c1"..; "net", "sim" for the rest. */
@@ -34,7 +34,7 @@ export type TraceKind =
   | "join"
   | "clog"
   | "reset"
-  /** Membership in force, and automatic transfers of the leadership. */
+  /** Membership changes, and automatic transfers of the leadership. */
   | "member"
   /** Clients: a request, its answer, a watch's delivery. */
   | "call"
@@ -52,11 +52,11 @@ export type TraceEvent = {
   readonly text: string;
   /** The other end of a message. */
   readonly to?: Lane;
-  /** Of a message or an operation: ties its records together. */
+  /** Links the events of one message or operation. */
   readonly id?: number;
   readonly term?: number;
   readonly index?: number;
-  /** Of a message: its type, as raft names it. Of a role: the role. Of a fault: its kind. */
+  /** A message's raft type, a role, or a fault's kind. */
   readonly what?: string;
 };
 

@@ -11,7 +11,7 @@ describe("sim/trace-hash", () => {
     assert.match(hashOf([SEND]), /^[0-9a-f]{16}$/);
   });
 
-  it("differs when any field differs, is missing, or stands elsewhere", () => {
+  it("differs when any field differs, is missing, or is swapped", () => {
     const variants: TraceEvent[] = [
       SEND,
       { ...SEND, ms: 1.5000000000000002 },

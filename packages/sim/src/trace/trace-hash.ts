@@ -1,13 +1,13 @@
 /**
- * A number for a whole run: two runs are the same, event by event, exactly if their hashes are equal (up to chance of one in 2^64). Every
- * field of every event counts, and their order. It guards against accidents, not against somebody who wants a collision.
+ * A 64-bit hash of a run's trace, to check that two runs are identical. It covers every field of every event, and their
+ * order. It is not cryptographic.
  */
 import type { TraceEvent, TraceSink } from "./trace-event.ts";
 
 const PRIME_A = 0x9e3779b1;
 const PRIME_B = 0x85ebca77;
 const PRIME_C = 0xc2b2ae3d;
-/** Stands for a field that is not there; no length and no number begins like it. */
+/** Hashed in place of a missing field; no length or number begins with this word. */
 const ABSENT = 0x5bd1e995;
 
 const double = new Float64Array(1);
@@ -19,7 +19,7 @@ export class TraceHash implements TraceSink {
   #b = PRIME_C;
   #events = 0;
 
-  /** Events taken so far. */
+  /** The number of events so far. */
   get events(): number {
     return this.#events;
   }
@@ -37,7 +37,7 @@ export class TraceHash implements TraceSink {
     this.#text(event.what);
   }
 
-  /** 16 hexadecimal digits of what came so far; more may follow. */
+  /** The hash so far, as 16 hex digits; more events may follow. */
   digest(): string {
     const a = avalanche(this.#a ^ Math.imul(this.#events, PRIME_A));
     const b = avalanche(this.#b ^ a);

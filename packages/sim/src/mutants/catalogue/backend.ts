@@ -1,4 +1,4 @@
-/** Bugs between the log and the backend: what is applied, how far that is on disk, and what a snapshot puts in its place. */
+/** Bugs between the log and the backend: applying entries, saving the applied index, and installing snapshots. */
 import type { Mutant } from "../mutant.ts";
 
 const MANY_SNAPSHOTS = { snapshotCount: 10, catchUpEntries: 2 };
@@ -48,7 +48,7 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "commits-while-installing",
-    bug: "etcd #13933: while a snapshot was put in place, the old backend was committed at the position of the new one.",
+    bug: "etcd #13933: while a snapshot was being installed, the old backend was committed with the index of the new one.",
     expects: "C6 equal hashes; C5 durability",
     module: "member/dist/applier.js",
     find: "get isInstalling() { return this.#installing !== undefined; }",
@@ -83,7 +83,7 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "acknowledged-to-raft-before-applied",
-    bug: "etcd-io/raft, async storage writes: entries were reported as applied while they waited to be, so changes of membership overlapped.",
+    bug: "etcd-io/raft, async storage writes: entries were reported as applied while they were still queued, so membership changes overlapped.",
     expects: "C9 one configuration change at a time; raft's applied index is never beyond the machine's",
     module: "member/dist/ready-loop.js",
     find: "applier.add(update.committed);",
@@ -97,7 +97,7 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "half-an-entry-committed",
-    bug: "A danger of ours, who apply long entries in slices: the backend committed between two of them, and after a crash the entry was applied over its own half.",
+    bug: "Long entries are applied in slices: the backend committed between two, and after a crash half of the entry was applied twice.",
     expects: "C6 rebuilding from the log gives the live state; equal hashes",
     module: "member/dist/maintenance.js",
     find: "if (applier.isMidEntry) return undefined;",
@@ -106,7 +106,7 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "half-a-transaction-read",
-    bug: "A danger of ours, who apply long entries in slices: a range between two of them saw the changes that were there already.",
+    bug: "Long entries are applied in slices: a range between two saw half of a transaction.",
     expects: "C1 a transaction has its whole effect or none",
     module: "mvcc/dist/store.js",
     find: "return { rows, index, currentRev, compactRev };",
@@ -133,7 +133,7 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
   {
     name: "rows-share-memory",
     bug: "etcd #17247: rows in a cache shared the memory of a buffer that was written again.",
-    expects: "C1 every answer as the model's; C6 equal hashes",
+    expects: "C1 every response matches the model; C6 equal hashes",
     module: "base/dist/memory-backend.js",
     find: "rows.set(name, { key: slab.copy(key), value: slab.copy(value) })",
     replace: "rows.set(name, { key: slab.copy(key), value })",

@@ -1,4 +1,4 @@
-/** Bugs of raft itself, hunted among the raft members of testkit: elections, the log, the commit index. */
+/** Bugs in raft itself, run on testkit's raft members: elections, the log, the commit index. */
 import type { Mutant } from "../mutant.ts";
 
 const MUTANTS: readonly Mutant[] = [
@@ -13,7 +13,7 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "vote-twice-in-a-term",
-    bug: "raft figure 3.1, RequestVote: a member gave its vote to whoever asked last.",
+    bug: "raft figure 3.1, RequestVote: a member granted its vote to every candidate of a term.",
     expects: "C9 election safety; one vote in a term",
     module: "raft/dist/election.js",
     find: "r.vote === m.from || (r.vote === 0n && r.lead === 0n) ||",
@@ -22,7 +22,7 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: "vote-not-persisted",
     bug: "raft thesis 3.8 and issues of raft implementations: term and vote needed no sync, and a restart forgot them.",
-    expects: "C9 term and vote durable before a message that depends on them leaves",
+    expects: "C9 term and vote durable before a message that depends on them is sent",
     module: "raft/dist/ready.js",
     find: "return entryCount !== 0 || state.vote !== previous.vote || state.term !== previous.term;",
     replace: "return entryCount !== 0;",
@@ -30,14 +30,14 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: "promises-leave-at-once",
     bug: "etcd-io/raft, MustSync and async storage writes: acknowledgements and votes were sent along with the entries they depend on, not after them.",
-    expects: "C9 nothing acknowledged that is not durable on the acker",
+    expects: "C9 nothing acknowledged that is not durable on that member",
     module: "raft/dist/outbox.js",
     find: "if (leavesAfterAppend(r, m.type)) {",
     replace: "if (leavesAfterAppend(r, m.type) && (m.to === r.id || m.reject)) {",
   },
   {
     name: "election-restriction-missing",
-    bug: "raft thesis 3.6.1: votes went to candidates whose log lacked what the voter's held.",
+    bug: "raft thesis 3.6.1: a member voted for a candidate whose log was less up to date than its own.",
     expects: "C9 leader completeness",
     module: "raft/dist/log.js",
     find: "return other.term > last.term || (other.term === last.term && other.index >= last.index);",
@@ -63,7 +63,7 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: "truncates-for-an-old-append",
     bug: "raft figure 3.1, AppendEntries step 3, misread: an old append that came late cut off newer entries that agree with it.",
-    expects: "C9 leader completeness; nothing acknowledged that is not durable on the acker",
+    expects: "C9 leader completeness; nothing acknowledged that is not durable on that member",
     module: "raft/dist/log.js",
     find: "const conflict = this.findConflict(slice.entries);",
     replace:
@@ -71,7 +71,7 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "consistency-check-missing",
-    bug: "raft thesis 3.5: a follower took entries behind any entry at the right index, of whatever term.",
+    bug: "raft thesis 3.5: a follower appended after any entry at the previous index, whatever its term.",
     expects: "C9 log matching",
     module: "raft/dist/log.js",
     find: "if (!this.matchTerm(slice.prev)) return undefined;",
@@ -112,8 +112,8 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "snapshot-replaces-newer-log",
-    bug: "etcd-io/raft, restore: a snapshot that came late replaced a log that held it and more, acknowledged entries with it.",
-    expects: "C9 nothing acknowledged that is not durable on the acker; leader completeness",
+    bug: "etcd-io/raft, restore: a late snapshot replaced a log that extended beyond it, and acknowledged entries were lost.",
+    expects: "C9 nothing acknowledged that is not durable on that member; leader completeness",
     module: "raft/dist/snapshot.js",
     find: "if (r.log.matchTerm({ term, index })) {",
     replace: "if (r.term < 0 && r.log.matchTerm({ term, index })) {",

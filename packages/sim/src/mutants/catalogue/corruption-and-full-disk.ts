@@ -13,7 +13,7 @@ export const CORRUPTION_AND_FULL_DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "trusts-own-hash",
-    bug: "The member that compared took its own hash for the right one, so a corrupt leader blamed its followers.",
+    bug: "The comparing member assumed that its own hash was right, so a corrupt leader blamed its followers.",
     expects: "C15 the alarm names the member that diverged",
     module: "control/dist/corruption/verdict.js",
     find: "const right = found.find(",

@@ -1,9 +1,15 @@
-/** Bugs between a promise and the disk: something is said or deleted before what it rests on is durable, or damage is not seen. */
+/**
+ * Durability bugs: something is acknowledged or deleted before what it depends on is durable, or damage goes
+ * undetected.
+ */
 import type { Mutant } from "../mutant.ts";
 
 const SMALL_SEGMENTS = { segmentBytes: 16 * 1024 };
 
-/** Applies what is committed without waiting for this member's own disk: half of the bug of a leader that answers too soon. */
+/**
+ * Applies what is committed without waiting for this member's own disk: half of the bug of a leader that answers too
+ * soon.
+ */
 const APPLIES_UNSTABLE = [
   {
     module: "raft/dist/ready.js",
@@ -26,7 +32,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   {
     name: "leader-acks-before-sync",
     bug: "etcd #14370: a leader counted its own entries, and answered its clients, before they were synced.",
-    expects: "C5 durability; C9 nothing acknowledged that is not durable on the acker",
+    expects: "C5 durability; C9 nothing acknowledged that is not durable on that member",
     module: "member/dist/raft-driver.js",
     find: "effects.appends.push(append);",
     replace: `
@@ -39,8 +45,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "follower-acks-before-sync",
-    bug: "etcd #14143: an acknowledgement left a follower before the entries were synced, and a power loss took them back.",
-    expects: "C9 nothing acknowledged that is not durable on the acker",
+    bug: "etcd #14143: a follower acknowledged entries before it synced them, and a power loss dropped them.",
+    expects: "C9 nothing acknowledged that is not durable on that member",
     module: "member/dist/raft-driver.js",
     find: "effects.appends.push(append);",
     replace: `
@@ -52,8 +58,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "votes-unsynced",
-    bug: "Jepsen etcd, raft thesis 3.8: term and vote were written but not synced before the vote was told, so a member voted twice.",
-    expects: "C9 term and vote durable before a message that depends on them leaves",
+    bug: "Jepsen etcd, raft thesis 3.8: term and vote were written but not synced before the vote was sent, so a member voted twice.",
+    expects: "C9 term and vote durable before a message that depends on them is sent",
     module: "raft/dist/split-ready.js",
     find: "return { hardState, entries, snapshot, mustSync, responses:",
     replace:
@@ -63,7 +69,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   {
     name: "votes-asked-for-before-sync",
     bug: "etcd-io/raft with asynchronous writes, and ours: a candidate asked for votes before its own vote was durable, and could lead twice in one term.",
-    expects: "C9 term and vote durable before a message that depends on them leaves",
+    expects: "C9 term and vote durable before a message that depends on them is sent",
     module: "raft/dist/outbox.js",
     find: "return config.asyncStorageWrites && !config.unsafeEarlyVoteRequests;",
     replace: "return false;",
@@ -71,8 +77,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "wal-append-unsynced",
-    bug: "etcd #14143: what was written to the log was taken for durable without a sync.",
-    expects: "C5 durability; C9 nothing acknowledged that is not durable on the acker",
+    bug: "etcd #14143: writes to the WAL counted as durable without a sync.",
+    expects: "C5 durability; C9 nothing acknowledged that is not durable on that member",
     module: "storage/dist/wal/wal.js",
     find: "sync() { this.#guard(() => this.#datasync()); }",
     replace: "sync() { this.#durableIndex = this.#lastIndex; }",
@@ -80,8 +86,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "wal-cut-unsynced",
-    bug: "etcd #14143: a full segment of the log was left behind without the sync that its last entries waited for.",
-    expects: "C5 durability; C9 nothing acknowledged that is not durable on the acker",
+    bug: "etcd #14143: the WAL moved to a new segment without syncing the last entries of the full one.",
+    expects: "C5 durability; C9 nothing acknowledged that is not durable on that member",
     module: "storage/dist/wal/wal.js",
     find: "full.truncate(this.#offset); full.sync();",
     replace: "full.truncate(this.#offset);",
@@ -89,8 +95,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "wal-segment-name-unsynced",
-    bug: "etcd #14143: a new segment got its name without a sync of the directory, so a power loss took the file with all in it.",
-    expects: "C5 durability; C9 nothing acknowledged that is not durable on the acker",
+    bug: "etcd #14143: a new segment was renamed without a sync of the directory, so a power loss dropped the file.",
+    expects: "C5 durability; C9 nothing acknowledged that is not durable on that member",
     module: "storage/dist/wal/spare.js",
     find: "this.#disk.rename(this.#path, path); this.#disk.syncDir(this.#dir);",
     replace: "this.#disk.rename(this.#path, path);",
@@ -117,7 +123,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "snapshot-name-unsynced",
-    bug: "etcd #14143: a snapshot file got its name without a sync of the directory, and the log vouched for a file that was gone.",
+    bug: "etcd #14143: a snapshot file was renamed without a sync of the directory, so the WAL referred to a missing file.",
     expects: "C5 a member starts again after a power loss",
     module: "storage/dist/snap/snapshot-writer.js",
     find: ".tmp`, this.#path); this.#disk.syncDir(this.#dir);",
@@ -126,7 +132,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "checksum-unchecked",
-    bug: "etcd #11924: a record of the log was believed without a look at its checksum.",
+    bug: "etcd #11924: the checksum of a WAL record was not verified.",
     expects: "C5 damage is detected, never served; C6 equal hashes",
     module: "storage/dist/wal/decoder.js",
     find: "return sum === record.crc ? undefined :",

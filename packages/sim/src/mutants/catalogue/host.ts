@@ -1,14 +1,14 @@
-/** Bugs in the order of a step's effects: what is saved, said and put in place when. */
+/** Bugs in the order in which the host saves, sends and installs the effects of a step. */
 import type { Mutant } from "../mutant.ts";
 
-/** So many snapshots that some come while one is being put in place. */
+/** Frequent enough that a snapshot arrives while another is being installed. */
 const MANY_SNAPSHOTS = { snapshotCount: 5, catchUpEntries: 1 };
 
 export const HOST_MUTANTS: readonly Mutant[] = [
   {
     name: "speaks-before-append",
-    bug: "A host: what an append may say once it is durable was said when it was handed to the log.",
-    expects: "C9 nothing acknowledged that is not durable on the acker",
+    bug: "The host sent an append's responses when it passed the append to the log, before it was durable.",
+    expects: "C9 nothing acknowledged that is not durable on that member",
     module: "host/dist/member-host.js",
     find: 'this.push({ kind: "appended", append });',
     replace: "",
@@ -26,7 +26,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "appends-out-of-order",
-    bug: "A host: a write reached the log behind the next one.",
+    bug: "The host passed an append to the log after the next one.",
     expects: "C9 no gaps in a log; C13 no member fails",
     module: "host/dist/member-host.js",
     find: "for (const append of effects.appends) this.#appends.add(append);",
@@ -38,8 +38,8 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "install-forgets-watchers",
-    bug: "A host: who waited for events when a snapshot was put in place waited on.",
-    expects: "C11 a watch comes to the last revision",
+    bug: "The host left watchers on the old store when it installed a snapshot.",
+    expects: "C11 a watch reaches the last revision",
     module: "host/dist/member-host.js",
     find: "this.watchable.replaceStore(machine.parts.store);",
     replace: "",

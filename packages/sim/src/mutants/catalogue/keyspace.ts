@@ -44,7 +44,7 @@ export const KEYSPACE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "scheduled-compaction-forgotten",
-    bug: "etcd #17780: a compaction that a crash had interrupted was not taken up again, so a member knew an older compacted revision than the others.",
+    bug: "etcd #17780: a compaction that a crash had interrupted was not resumed, so a member had an older compacted revision than the others.",
     expects: "C6 equal compacted revisions; C1 reads below the compacted revision are refused",
     module: "mvcc/dist/restore.js",
     find: "const compactRev = Math.max(finished, readCompaction(this.#backend, META_SCHEDULED_COMPACT));",
@@ -53,7 +53,7 @@ export const KEYSPACE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "tombstone-dropped-by-compaction",
-    bug: "etcd #18089, #19179: compacting at the very revision of a deletion removed it, and watches from there never heard of it.",
+    bug: "etcd #18089, #19179: compacting at the revision of a deletion removed it, and watches from that revision missed it.",
     expects: "C4 reliable: no gap within the history",
     module: "mvcc/dist/key-index.js",
     find: "if (this.tombstoneAt(newest) && this.mainAt(newest) < rev)",
@@ -71,7 +71,7 @@ export const KEYSPACE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "compaction-judged-locally",
-    bug: "etcd PR 21432: whether a revision counted as compacted hung on how far each member had come with removing rows.",
+    bug: "etcd PR 21432: whether a revision counted as compacted depended on each member's progress in removing rows.",
     expects: "C1 reads below the compacted revision are refused; C6 equal hashes",
     module: "mvcc/dist/range-run.js",
     find: "if (rev < view.compactRev)",
@@ -92,7 +92,7 @@ export const KEYSPACE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "txn-range-checked-late",
-    bug: "etcd #18667: a range at a compacted revision failed in the middle of a transaction, on the member where somebody waited, and left half of it.",
+    bug: "etcd #18667: a range at a compacted revision failed in the middle of a transaction, only on the member that had the caller, and left half of it applied.",
     expects: "C1 a transaction has its whole effect or none; C6 equal hashes",
     module: "machine/dist/kv/txn.js",
     find: "checkRanges(store, path); const txn = store.write(); const outcome = yield* executing(txn, path, context);",
@@ -105,7 +105,7 @@ export const KEYSPACE_MUTANTS: readonly Mutant[] = [
         throw error;
     }`,
     also: [
-      // etcd let the API judge, on the member that was asked; ours does so too, and would let hardly any of them through.
+      // As in etcd, the API layer checks ranges first on the member that gets the request, which would hide the bug.
       {
         module: "api/dist/kv/kv-service.js",
         find: "if (!isReadOnly && !readsRevisions(request) &&",
@@ -115,16 +115,16 @@ export const KEYSPACE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "compare-greater-or-equal",
-    bug: "A gap of etcd's own model, which knows no GREATER: a condition of a transaction held at its very edge, where it must not.",
-    expects: "C1 every answer as the model's",
+    bug: "A GREATER comparison also held for equal values; etcd's own model does not cover GREATER.",
+    expects: "C1 every response matches the model",
     module: "machine/dist/kv/compare.js",
     find: "case CompareResult.GREATER: return order > 0;",
     replace: "case CompareResult.GREATER: return order >= 0;",
   },
   {
     name: "range-more-at-limit",
-    bug: "A gap of etcd's own model, which knows no limits: a range that ended exactly at its limit claimed that there was more.",
-    expects: "C1 every answer as the model's",
+    bug: "A range that ended exactly at its limit set `more`; etcd's own model does not cover limits.",
+    expects: "C1 every response matches the model",
     module: "mvcc/dist/range-run.js",
     find: "return this.#passed > this.#limit;",
     replace: "return this.#passed >= this.#limit;",

@@ -1,16 +1,16 @@
-/** Bugs of leases: keys that go too early, or by halves, and clients that are told that a lease lives which does not. */
+/** Lease bugs: keys that are deleted too early or partially, and dead leases that are reported as alive. */
 import type { Mutant } from "../mutant.ts";
 
 const LEASES = { workload: { profile: "leaseStorm" } } as const;
 
-/** No part of the lease's clock: time in which the process did not run counts like any other. */
+/** Makes the lease clock count time in which the process did not run. */
 const CLOCK_COUNTS_GAPS = {
   module: "machine/dist/lease/lease-clock.js",
   find: "this.#nowMs += Math.min(step, this.#maxStepMs);",
   replace: "this.#nowMs += step;",
 } as const;
 
-/** A replaced leader stays in office for long, and impatient clients reach both it and its successor. */
+/** A replaced leader takes long to step down, and clients with short timeouts reach both it and its successor. */
 const TWO_LEADERS = {
   only: ["refuse"],
   favour: ["refuse"],
@@ -66,7 +66,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "renewed-without-confirmation",
-    bug: "etcd PR 16822: a leader that had been deposed without knowing it went on renewing leases, and its successor let them expire.",
+    bug: "etcd PR 16822: a leader that had been deposed without knowing it kept renewing leases, and its successor let them expire.",
     expects: "C7 a keep-alive that succeeded holds for the TTL",
     module: "api/dist/lease/keeper.js",
     find: IS_CONFIRMED,
@@ -75,7 +75,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "renewed-on-a-recent-confirmation",
-    bug: "Ours: a confirmation of leadership counted for a quarter of an election timeout, in which a leader whose port refused connections was replaced and answered for leases that its successor had revoked or granted.",
+    bug: "Once in Quorate: a confirmation of leadership counted for a quarter of an election timeout, in which a leader whose port refused connections was replaced and answered for leases that its successor had revoked or granted.",
     expects: "C7 dead lease, lease not found, time to live",
     module: "api/dist/lease/keeper.js",
     find: IS_CONFIRMED,
@@ -86,7 +86,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "lease-renewed-on-an-old-clock",
-    bug: "Ours: a keep-alive between two steps of the member was counted from the step before, so that the lease ended up to a tick too early.",
+    bug: "Once in Quorate: a keep-alive between two steps of the member was counted from the step before, so that the lease ended up to a tick too early.",
     expects: "C7 early expiry",
     module: "api/dist/lease/keeper.js",
     find: "lessor.advance(this.#server.now()); const renewal",
@@ -103,7 +103,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "checkpoint-lost-at-restart",
-    bug: "Ours, and etcd #13508 seen from the other side: a leader that had lost a checkpoint at its start renewed without clearing it, and the next one cut the lease short.",
+    bug: "Once in Quorate, related to etcd #13508: a leader that had lost a checkpoint at its start renewed without clearing it, and the next one cut the lease short.",
     expects: "C7 early expiry",
     module: "machine/dist/lease/lessor.js",
     find: "for (const lease of long) lease.mayBeCheckpointed = true;",
@@ -130,7 +130,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "lease-runs-on-after-demotion",
-    bug: "etcd #17704: a member that led again went on with the times of its first leadership, and did not give leases their whole TTL anew.",
+    bug: "etcd #17704: a re-elected leader kept the expiry times of its earlier term instead of restarting each TTL.",
     expects: "C7 a lease lives for its TTL after the last keep-alive",
     module: "member/dist/ready-loop.js",
     find: "if (!leadership.isLeader) applier.machine.parts.lessor.demote();",
@@ -139,7 +139,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "checkpoint-survives-renewal",
-    bug: "etcd #13508, #14253: after a renewal the last checkpoint stood, and the next leader cut the lease short.",
+    bug: "etcd #13508, #14253: after a renewal the last checkpoint remained, and the next leader cut the lease short.",
     expects: "C7 a lease lives for its TTL after the last keep-alive",
     module: "machine/dist/lease/lessor.js",
     find: "const clearsCheckpoint = lease.remainingSeconds > 0 || lease.mayBeCheckpointed;",
@@ -148,8 +148,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "grant-not-saved",
-    bug: "etcd's lessor, leases lost at restart: a grant stayed in memory, and a member that had started again knew nothing of it.",
-    expects: "C6 full dumps equal; C1 a put with a lease that lives succeeds",
+    bug: "etcd's lessor, leases lost at restart: a grant stayed in memory, and a restart lost it.",
+    expects: "C6 full dumps equal; C1 a put with a live lease succeeds",
     module: "machine/dist/lease/lessor.js",
     find: "this.#leases.set(id, lease); this.#save(lease);",
     replace: "this.#leases.set(id, lease);",
@@ -166,7 +166,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "lease-not-detached",
-    bug: "etcd's lease detach: a key that was put again under another lease still went with its first one.",
+    bug: "etcd's lease detach: a key that was put again under another lease was still deleted with its first one.",
     expects: "C1 a revocation deletes the keys of its lease and no others",
     module: "mvcc/dist/lease-index.js",
     find: "else if (this.#seekPair(before, bytes, start, end)) this.#byLease.remove();",
@@ -182,7 +182,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "lease-revoked-key-by-key",
-    bug: "etcd, lease revocation before it was one transaction: its keys went one by one, each in a revision of its own.",
+    bug: "etcd, lease revocation before it was one transaction: its keys were deleted one by one, each in a revision of its own.",
     expects: "C1 a revocation is one revision",
     module: "machine/dist/kv/kv.js",
     find: "const txn = store.write(); for (const key of keys) {",
@@ -198,8 +198,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "put-with-dead-lease",
-    bug: "etcd, keys that outlive their lease: a put named a lease that was gone and was taken all the same.",
-    expects: "C1 a put with a lease that does not live is refused",
+    bug: "etcd, keys that outlive their lease: a put with a revoked lease was accepted.",
+    expects: "C1 a put with a dead lease is refused",
     module: "machine/dist/kv/kv.js",
     find: 'if (lease !== 0n && !leases.has(lease)) throw new MachineError("LeaseNotFound");',
     replace: "",

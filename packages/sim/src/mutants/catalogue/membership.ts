@@ -1,4 +1,4 @@
-/** Bugs of the configuration: quorums that are none, changes that overlap, members that count though they must not. */
+/** Membership bugs: wrong quorums, overlapping changes, and members that count although they must not. */
 import type { Mutant } from "../mutant.ts";
 
 export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
@@ -14,7 +14,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   {
     name: "removed-member-counts",
     bug: "etcd #20995: a member that was removed stayed a voter of raft, and quorums were counted with it.",
-    expects: "C9 the configuration is what the log says; C11 a healed core goes on",
+    expects: "C9 the configuration is what the log says; C11 a healed majority makes progress",
     module: "member/dist/conf-changes.js",
     find: "const effective = isApplied ? change : { ...change, nodeId: NONE };",
     replace: 'const effective = isApplied && outcome.change !== "remove" ? change : { ...change, nodeId: NONE };',
@@ -22,7 +22,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "joint-quorum-ignored",
-    bug: "raft thesis 4.3: while two configurations were in force, the new one alone decided what is committed.",
+    bug: "raft thesis 4.3: in a joint configuration, the new one alone decided what is committed.",
     expects: "C9 leader completeness; state machine safety",
     arena: "raft",
     module: "raft/dist/quorum/joint.js",
@@ -31,7 +31,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "joint-vote-ignored",
-    bug: "raft thesis 4.3: while two configurations were in force, the votes of the new one alone made a leader.",
+    bug: "raft thesis 4.3: in a joint configuration, the votes of the new one alone made a leader.",
     expects: "C9 election safety; leader completeness",
     arena: "raft",
     module: "raft/dist/quorum/joint.js",
@@ -52,7 +52,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "changes-overlap",
-    bug: "raft thesis 4.1: a leader took a change of the configuration while the one before was still on its way.",
+    bug: "raft thesis 4.1: a leader accepted a configuration change while the previous one was still pending.",
     expects: "C9 leader completeness; election safety",
     arena: "raft",
     module: "raft/dist/conf-change-admission.js",

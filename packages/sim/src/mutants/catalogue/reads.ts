@@ -1,10 +1,10 @@
-/** Bugs that let a read see the past, or several moments at once. */
+/** Bugs that cause stale or inconsistent reads. */
 import type { Mutant } from "../mutant.ts";
 
 export const READ_MUTANTS: readonly Mutant[] = [
   {
     name: "linearizable-read-unconfirmed",
-    bug: "Jepsen etcd 2014: reads were answered from the local store by default, whoever led.",
+    bug: "Jepsen etcd 2014: reads were answered from the local store by default, without confirming the leader.",
     expects: "C1 stale read",
     module: "api/dist/kv/kv-service.js",
     find: "if (request.serializable) return this.#readRange(request, call);",
@@ -21,7 +21,7 @@ export const READ_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "read-before-applied",
-    bug: "etcd's linearizableReadLoop without its wait: a read went on as soon as the leader had named an index, applied or not.",
+    bug: "etcd's linearizableReadLoop without its wait: a read was served before its read index was applied.",
     expects: "C1 stale read",
     module: "member/dist/reads.js",
     find: "if (round?.index === undefined || index < round.index) return NO_READS;",
@@ -29,7 +29,7 @@ export const READ_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "read-index-without-quorum",
-    bug: "etcd #20418: a leader that had been stopped answered reads without asking whether it still led.",
+    bug: "etcd #20418: a leader that had been stopped answered reads without confirming its leadership.",
     expects: "C1 stale read",
     module: "raft/dist/read-index.js",
     find: 'if (r.config.readOnlyOption === "leaseBased" || isOnlyVoter(r)) {',
@@ -38,8 +38,8 @@ export const READ_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "slices-of-many-revisions",
-    bug: "A danger of ours, who read long ranges in slices: each slice saw what was newest in its turn, and the answer was the state of no moment.",
-    expects: "C1 every answer as the model's",
+    bug: "Long ranges are read in slices: each slice read the newest revision, so the response mixed several.",
+    expects: "C1 every response matches the model",
     module: "mvcc/dist/range-run.js",
     find: "const at = key.find(this.#rev);",
     replace: "const at = key.find(this.#query.revision > 0 ? this.#rev : key.modMain);",
@@ -47,7 +47,7 @@ export const READ_MUTANTS: readonly Mutant[] = [
   {
     name: "raft-read-without-quorum",
     bug: "raft thesis 6.4: a leader answered reads without a round of heartbeats.",
-    expects: "C1 stale read: a read sees what was committed when it was asked for",
+    expects: "C1 stale read: a read sees what was committed when it was requested",
     arena: "raft",
     module: "raft/dist/read-index.js",
     find: 'if (r.config.readOnlyOption === "leaseBased" || isOnlyVoter(r)) {',
@@ -55,8 +55,8 @@ export const READ_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "read-before-first-commit",
-    bug: "etcd #14258: a new leader answered reads before it had committed anything in its term, with the commit index of its past.",
-    expects: "C1 stale read: a read sees what was committed when it was asked for",
+    bug: "etcd #14258: a new leader answered reads before it had committed anything in its term, with a stale commit index.",
+    expects: "C1 stale read: a read sees what was committed when it was requested",
     arena: "raft",
     module: "raft/dist/read-index.js",
     find: "if (!committedEntryInCurrentTerm(r)) { if (r.pendingReadIndexMessages.length",
@@ -65,7 +65,7 @@ export const READ_MUTANTS: readonly Mutant[] = [
   {
     name: "read-context-reused",
     bug: "etcd #20418: an answer to an old round of heartbeats confirmed the reads of a later one.",
-    expects: "C1 stale read: a read sees what was committed when it was asked for",
+    expects: "C1 stale read: a read sees what was committed when it was requested",
     arena: "raft",
     module: "raft/dist/read-only.js",
     find: "this.#acks.set(from, Math.max(this.#acks.get(from) ?? 0, number));",

@@ -1,4 +1,6 @@
-/** Bugs in users, permissions, locks and elections. Their hints only turn on the clients that some seeds have anyway. */
+/**
+ * Bugs in users, permissions, locks and elections. Their hints only turn on the clients that some seeds have anyway.
+ */
 import type { Mutant } from "../mutant.ts";
 
 const USERS = { workload: { users: 4 } };

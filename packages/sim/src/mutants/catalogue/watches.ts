@@ -1,11 +1,11 @@
-/** Bugs of watches: events that are lost, come twice, come from the wrong time, and notices of progress that are not true. */
+/** Watch bugs: lost, duplicated or misordered events, and wrong progress notifications. */
 import type { Mutant } from "../mutant.ts";
 
 const WATCHED = { workload: { profile: "kubernetes", watchers: 8 } } as const;
 
 /**
- * Right code may have any queue and any slice: with small ones it often has to do what it else does only for the slowest clients. A full
- * queue here stays full until the turn is over.
+ * Correct code works with any queue and slice size. Small ones exercise the paths that otherwise only the slowest
+ * clients reach. Here a full queue stays full until the end of the turn.
  */
 const SMALL_QUEUE = [
   { module: "mvcc/dist/watch-stream.js", find: "maxQueuedEvents: 8_192,", replace: "maxQueuedEvents: 1," },
@@ -19,7 +19,7 @@ const SMALL_SLICES = [
 export const WATCH_MUTANTS: readonly Mutant[] = [
   {
     name: "watch-back-in-time",
-    bug: "etcd #15271: after a snapshot was installed watches began again where they had first begun.",
+    bug: "etcd #15271: after a snapshot was installed watches restarted from their start revision.",
     expects: "C4 ordered, unique",
     module: "mvcc/dist/watchable-store.js",
     find: "watcher.minRev = Math.max(watcher.minRev, lastRev + 1);",
@@ -28,7 +28,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "watch-loses-history-of-snapshot",
-    bug: "etcd #15271's other side: watches of a member that got a snapshot went on at its revision, without what lies between.",
+    bug: "Related to etcd #15271: after a snapshot was installed, watches skipped to its revision.",
     expects: "C4 reliable: no gap within the history",
     module: "mvcc/dist/watchable-store.js",
     find: "watcher.minRev = Math.max(watcher.minRev, lastRev + 1);",
@@ -56,7 +56,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "full-queue-loses-events",
-    bug: "etcd #17529: what a slow watcher had no room for was dropped, and the watch went on behind it.",
+    bug: "etcd #17529: events that did not fit in a slow watcher's queue were dropped, and the watch continued after them.",
     expects: "C4 reliable: no gap within the history",
     module: "mvcc/dist/watchable-store.js",
     find: "if (!deliver(watcher, batches, revision)) continue;",
@@ -66,7 +66,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "catch-up-skips-a-revision",
-    bug: "etcd #18089: a watcher that read history in slices missed what lay at the edge of one.",
+    bug: "etcd #18089: a watcher that read history in slices missed the revision at a boundary.",
     expects: "C4 reliable: no gap within the history",
     module: "mvcc/dist/watch-history.js",
     find: "last = rowMain - 1;",
@@ -76,7 +76,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "catch-up-without-room",
-    bug: "etcd #17529: history that found no room in the queue of a watcher counted as delivered.",
+    bug: "etcd #17529: history that did not fit in the queue of a watcher counted as delivered.",
     expects: "C4 reliable: no gap within the history",
     module: "mvcc/dist/watch-catch-up.js",
     find: "if (!page.holds(watcher.minRev) || !watcher.stream.hasRoomForHistory) continue;",
@@ -94,7 +94,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "compacted-watcher-skips",
-    bug: "etcd #17529, #18089: a watcher that fell behind a compaction was moved past it without a word.",
+    bug: "etcd #17529, #18089: a watcher that fell behind a compaction was moved past it without being cancelled.",
     expects: "C4 reliable: cancelled with the compacted revision where history is gone",
     module: "mvcc/dist/watchable-store.js",
     find: "if (watcher.minRev < this.#store.compactRev) this.#compacted(watcher);",
@@ -112,7 +112,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "event-delivered-twice",
-    bug: "etcd #17247: a watcher that had waited for room got the event that it had waited with once more from history.",
+    bug: "etcd #17247: a watcher that was blocked on a full queue got its pending event again from history.",
     expects: "C4 unique",
     module: "mvcc/dist/watchable-store.js",
     find: "watcher.minRev = revision + 1; if (!deliver(",
@@ -122,7 +122,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "revision-split",
-    bug: "etcd's promise of atomic watches: a slice of history ended inside a transaction, whose events then came in two responses.",
+    bug: "etcd's guarantee of atomic watches: a slice of history ended inside a transaction, whose events then came in two responses.",
     expects: "C4 atomic, unique",
     module: "mvcc/dist/watch-history.js",
     find: "if (rowMain !== main || revisions === 0) {",
@@ -132,7 +132,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "previous-row-is-the-present-one",
-    bug: "etcd, prev_kv of watches: an event carried as its previous row what it had just written.",
+    bug: "etcd, prev_kv of watches: an event carried the new value as its previous one.",
     expects: "C4 prev_kv equals the state one revision before",
     module: "mvcc/dist/watchable-store.js",
     find: "const before = change.main - 1;",

@@ -1,4 +1,4 @@
-/** A process that shows one behaviour which a mutant changes: what comes of a put that names a lease which nobody granted. */
+/** Prints a result that a mutant changes: that of a put with a lease that was never granted. */
 import { MemoryBackend } from "@quorate/base";
 import { openMachine } from "@quorate/machine";
 import {
@@ -9,7 +9,7 @@ import {
   newRequestHeader,
 } from "@quorate/proto";
 
-/** What the put comes to: "put", or the code of its refusal. */
+/** Returns "put", or the error code. */
 function outcomeOfDeadLease(): string {
   const value = newPutRequest({ key: encodeUtf8("k"), value: encodeUtf8("v"), lease: 7n });
   const request = newInternalRaftRequest({ header: newRequestHeader({ ID: 1n }), body: { kind: "put", value } });

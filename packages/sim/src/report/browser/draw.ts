@@ -1,11 +1,11 @@
-/** Draws items as SVG: where they stand and what is written on them. How they look is up to the style sheet, by their shape and kind. */
+/** Draws items as SVG: their positions and labels. The style sheet sets their look, by shape and kind. */
 import { type Item, type ItemOf, indexAt, type LaneData, type Span, type Steps } from "../page-data.ts";
 import { svg } from "./elements.ts";
 
 /** A window of time, and the pixels that it takes. */
 export type View = Span & { readonly width: number };
 
-/** Above the lanes: the moments, phases, and broken promises. */
+/** The axis above the lanes shows times, phases and violations. */
 export const AXIS_HEIGHT = 44;
 export const LANE_HEIGHT = 114;
 /** In a lane, from its top. */
@@ -52,7 +52,7 @@ export function drawItem(item: Item, view: View): SVGElement {
 }
 
 function partsOf(item: Item, view: View): SVGElement[] {
-  // What reaches far beyond the window would cost time.
+  // Clipped, because shapes that reach far beyond the window are slow to draw.
   const x = Math.max(xAt(view, item.fromMs), -20);
   const width = Math.max(Math.min(xAt(view, item.toMs), view.width + 20) - x, 2);
   const top = topOf(item.lane);
@@ -106,7 +106,7 @@ function arrow({ lane, to, fromMs, toMs, fate, text }: ItemOf<"arrow">, view: Vi
 
 type BarPlace = { readonly x: number; readonly width: number; readonly top: number; readonly viewWidth: number };
 
-/** What shows a broken promise is written out in full, whatever the length of its bar. */
+/** A request that is evidence of a violation is labelled in full, however short its bar. */
 function request(item: ItemOf<"bar">, { x, width, top, viewWidth }: BarPlace): SVGElement[] {
   const { isWrite, outcome, evidence, client, text, answer } = item;
   const bar = svg("rect", {
@@ -121,12 +121,12 @@ function request(item: ItemOf<"bar">, { x, width, top, viewWidth }: BarPlace): S
   const at = { x: Math.max(x, 0) + 2, y: top - 2 };
   if (evidence === 0) return [bar, ...label(says, at, x + width)];
   bar.classList.add("evidence");
-  // Written towards the side that has room.
+  // Written towards the side that has space.
   const anchor = x > viewWidth / 2 ? { x: x + width, "text-anchor": "end" } : {};
   return [bar, svg("text", { ...at, ...anchor, class: "evidence" }, `${evidence}  c${client}: ${says}`)];
 }
 
-/** What fits between a place and `right`; nothing where that is next to nothing. */
+/** A label, truncated to end before `right`; none if hardly any text fits. */
 function label(text: string, at: { readonly x: number; readonly y: number }, right: number): SVGElement[] {
   const shown = fitted(text, right - at.x);
   return shown === "" ? [] : [svg("text", at, shown)];
@@ -138,7 +138,7 @@ function fitted(text: string, pixels: number): string {
   return chars < 5 ? "" : `${text.slice(0, chars - 1)}\u2026`;
 }
 
-/** The rising indexes of all lanes on one scale, so that a member that lags is seen to. */
+/** Draws the commit and applied indexes of all lanes on one scale, so that a lagging member stands out. */
 export function drawSteps(lanes: readonly LaneData[], view: View): SVGElement[] {
   const high = Math.max(1, ...lanes.map(({ commits }) => indexAt(commits, view.toMs)));
   const low = Math.min(high - 1, ...lanes.map(({ applies }) => indexAt(applies, view.fromMs)));
@@ -163,7 +163,7 @@ export function drawSteps(lanes: readonly LaneData[], view: View): SVGElement[] 
 
 type StepPoint = readonly [x: number, index: number];
 
-/** The last step of each pixel; what is in force at the left edge stands there. */
+/** The last step in each pixel. The index at the left edge starts at 0 pixels. */
 function stepPoints({ ms, index }: Steps, view: View): StepPoint[] {
   const last = new Map<number, number>();
   ms.forEach((at, i) => {

@@ -1,7 +1,7 @@
 /** Elements of the page. Text of a run is set as text and never becomes markup. */
 
-/** An element that stands in timeline-page.ts; one that is missing is a bug there. */
-export function found(id: string): HTMLElement {
+/** Returns an element that timeline-page.ts defines; a missing one is a bug there. */
+export function byId(id: string): HTMLElement {
   const element = document.getElementById(id);
   if (element === null) throw new Error(`the page has no element ${id}`);
   return element;

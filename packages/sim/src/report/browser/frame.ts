@@ -1,10 +1,10 @@
-/** What lies around and behind the items: the axis with its moments, the strip of the whole run, and how arrows are thinned out. */
+/** Draws the time axis and the overview of the whole run, and thins out dense arrows. */
 import type { Item, PageData } from "../page-data.ts";
 import { AXIS_HEIGHT, colourOf, LANE_HEIGHT, topOf, type View, xAt } from "./draw.ts";
-import { found, svg } from "./elements.ts";
+import { byId, svg } from "./elements.ts";
 import { seconds } from "./words.ts";
 
-/** Up to so many, each can be seen. More fade; many more are thinned out, as nobody could tell them apart. */
+/** Beyond FEW_ARROWS, arrows are drawn faintly; beyond MAX_ARROWS they are thinned out. */
 export const FEW_ARROWS = 250;
 const MAX_ARROWS = 1500;
 const TICK_PIXELS = 110;
@@ -45,7 +45,7 @@ export function axis(view: View, { lanes, keptFromMs }: PageData): SVGElement[] 
 }
 
 export function drawOverview({ items, lanes, endMs }: PageData): void {
-  const overview = found("overview");
+  const overview = byId("overview");
   overview.setAttribute("viewBox", `0 0 100 ${lanes.length}`);
   const parts = items.flatMap((item) => {
     const { shape, kind, lane, fromMs, toMs } = item;

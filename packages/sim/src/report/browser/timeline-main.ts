@@ -1,17 +1,17 @@
-/** The script of a timeline page: takes the data that is embedded in it, and tells the timeline what its reader does. */
+/** The script of a timeline page: reads the embedded data, and passes the user's input to the timeline. */
 import type { PageData } from "../page-data.ts";
-import { found } from "./elements.ts";
+import { byId } from "./elements.ts";
 import { Timeline } from "./timeline.ts";
 
 const ZOOM = 1.6;
 /** A press that moves less is a click. */
 const CLICK_PIXELS = 4;
 
-const timeline = new Timeline(JSON.parse(found("data").textContent ?? "") as PageData);
-const svg = found("timeline");
-const overview = found("overview");
+const timeline = new Timeline(JSON.parse(byId("data").textContent ?? "") as PageData);
+const svg = byId("timeline");
+const overview = byId("overview");
 
-/** By key; buttons stand for one of them. */
+/** By key; each toolbar button triggers one of them. */
 const ACTIONS: Readonly<Record<string, () => void>> = {
   "+": () => timeline.zoom(1 / ZOOM),
   "=": () => timeline.zoom(1 / ZOOM),
@@ -86,10 +86,10 @@ for (const button of document.querySelectorAll<HTMLElement>("button[data-key], b
   });
 }
 
-/** Where the browser does not let a page copy, the reader can. */
-found("copy").addEventListener("click", () => {
-  getSelection()?.selectAllChildren(found("replay"));
-  void navigator.clipboard?.writeText(found("replay").textContent ?? "");
+/** Also selects the text, in case the browser denies access to the clipboard. */
+byId("copy").addEventListener("click", () => {
+  getSelection()?.selectAllChildren(byId("replay"));
+  void navigator.clipboard?.writeText(byId("replay").textContent ?? "");
 });
 
 const boxes = [...document.querySelectorAll<HTMLInputElement>(".toolbar input")];

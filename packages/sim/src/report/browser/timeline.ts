@@ -1,20 +1,20 @@
 /**
- * The timeline of a page: the one owner of what is shown (the window of time, the chosen moment, what is switched off). Every change goes
- * through it, and it draws at most once a frame.
+ * Owns the view state of a timeline page: the time window, the selected moment and the hidden kinds. It redraws at most
+ * once per frame.
  */
 import { covers, type Item, indexAt, type PageData, type Span } from "../page-data.ts";
 import { drawItem, drawSteps, topOf, xAt } from "./draw.ts";
-import { found, html, svg } from "./elements.ts";
+import { byId, html, svg } from "./elements.ts";
 import { axis, drawOverview, FEW_ARROWS, thinned } from "./frame.ts";
 import { roleOf, seconds, textOf } from "./words.ts";
 
 /** From the back to the front. */
 const LAYERS: readonly Item["shape"][] = ["shade", "arrow", "band", "bar", "tick", "sign", "line"];
-/** Below this there is nothing more to see: messages take longer. */
+/** The narrowest window; messages take longer than this. */
 const MIN_SPAN_MS = 2;
-/** A jump to a moment from far away shows at most so much around it. */
+/** The widest window after a jump to a moment. */
 const JUMP_SPAN_MS = 2500;
-/** Of the run, on both sides of it: the first and the last event do not stick to the edge. */
+/** The margin on both sides, as a fraction of the run. */
 const MARGIN = 0.01;
 /** Lines of the list before and after the chosen moment. */
 const LOG_EACH = 30;
@@ -23,7 +23,7 @@ const REACH = [0, -4, 4];
 
 export class Timeline {
   readonly #data: PageData;
-  readonly #svg = found("timeline");
+  readonly #svg = byId("timeline");
   readonly #drawn = new Map<Element, Item>();
   #hidden: ReadonlySet<string> = new Set();
   /** What is not hidden, in order of time. */
@@ -71,7 +71,7 @@ export class Timeline {
     this.choose(this.#data.violations[0]?.ms ?? this.#data.endMs);
   }
 
-  /** The middle of the window goes to a part of the whole run, 0 to 1. */
+  /** Centres the window on a fraction of the run, from 0 to 1. */
   showShare(share: number): void {
     this.#centre(share * this.#data.endMs);
   }
@@ -84,7 +84,7 @@ export class Timeline {
     this.choose(fromMs);
   }
 
-  /** To the next or the previous thing that matters. */
+  /** Goes to the next or previous milestone. */
   step(isForward: boolean): void {
     const milestones = this.#items.filter(isMilestone);
     const next = isForward
@@ -102,14 +102,14 @@ export class Timeline {
     this.refresh();
   }
 
-  /** Chooses what stands at a place of the window, or the moment there. */
+  /** Selects the item under the pointer, or the moment there. */
   chooseAt(event: PointerEvent): void {
     this.choose(this.#itemAt(event)?.fromMs ?? this.#msAt(event));
   }
 
-  /** The pointer is there; undefined: it left. */
+  /** Updates the tooltip; undefined means that the pointer has left. */
   point(event: PointerEvent | undefined): void {
-    const tip = found("tip");
+    const tip = byId("tip");
     const item = event === undefined ? undefined : this.#itemAt(event);
     this.#showLanes(event === undefined ? this.#chosenMs : this.#msAt(event));
     tip.hidden = item === undefined;
@@ -133,7 +133,7 @@ export class Timeline {
     this.#show({ fromMs: ms - half, toMs: ms + half });
   }
 
-  /** Inside the run, and neither too narrow nor wider than it. */
+  /** Shows a span, clamped to the run and to the minimum width. */
   #show({ fromMs, toMs }: Span): void {
     const { endMs } = this.#data;
     const margin = endMs * MARGIN;
@@ -162,7 +162,7 @@ export class Timeline {
     const chosen = svg("line", { class: "chosen", x1: x, x2: x, y1: 0, y2: "100%" });
     this.#svg.replaceChildren(...axis(view, this.#data), ...drawSteps(this.#data.lanes, view), ...groups, chosen);
     const part = 100 / this.#data.endMs;
-    const frame = found("window");
+    const frame = byId("window");
     frame.setAttribute("x", `${view.fromMs * part}`);
     frame.setAttribute("width", `${(view.toMs - view.fromMs) * part}`);
     this.#showLanes(this.#chosenMs);
@@ -173,7 +173,7 @@ export class Timeline {
     return fromMs + (offsetX / this.#svg.clientWidth) * (toMs - fromMs);
   }
 
-  /** Of what is near, the item that lies on top. */
+  /** The topmost item near the pointer. */
   #itemAt({ clientX, clientY }: PointerEvent): Item | undefined {
     const near = REACH.flatMap((dy) => {
       const group = document.elementFromPoint(clientX, clientY + dy)?.closest("g");
@@ -182,7 +182,7 @@ export class Timeline {
     return near.sort((a, b) => layerOf(b) - layerOf(a))[0];
   }
 
-  /** Who is what at a moment, beside each lane. */
+  /** Shows each member's state at a moment, beside its lane. */
   #showLanes(ms: number): void {
     const now = this.#data.items.filter(
       (item) => (item.shape === "band" || item.shape === "shade") && covers(item, ms),
@@ -195,7 +195,7 @@ export class Timeline {
       row.append(html("span", `commit ${indexAt(commits, ms)}`), html("span", `applied ${indexAt(applies, ms)}`));
       return row;
     });
-    found("lanes").replaceChildren(...rows);
+    byId("lanes").replaceChildren(...rows);
   }
 
   #showLog(): void {
@@ -209,8 +209,8 @@ export class Timeline {
       row.append(button);
       return row;
     });
-    const log = found("log");
-    found("around").textContent = `Events around ${seconds(this.#chosenMs, 3)}`;
+    const log = byId("log");
+    byId("around").textContent = `Events around ${seconds(this.#chosenMs, 3)}`;
     log.replaceChildren(...rows);
     const row = rows[now - first];
     if (row !== undefined) log.scrollTop = row.offsetTop - log.offsetTop - log.clientHeight / 2;

@@ -1,4 +1,4 @@
-/** Items in words, for the list of events and for the tip at the pointer. */
+/** Describes items, for the event list and the tooltip. */
 import type { Item } from "../page-data.ts";
 
 export function textOf(item: Item): string {

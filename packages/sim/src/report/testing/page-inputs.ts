@@ -1,4 +1,4 @@
-/** Pages for tests: of a real run with the faults that a page shows, and of the same run with a promise that it is said to have broken. */
+/** Page inputs for tests: a real run with the faults that a page shows, and the same run with a made-up violation. */
 import type { Operation } from "../../history/history.ts";
 import { drawPlan } from "../../run/draw-plan.ts";
 import { runPlan } from "../../run/simulation.ts";

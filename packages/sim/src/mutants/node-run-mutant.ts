@@ -1,41 +1,38 @@
-/**
- * Hunts one mutant: a process of its own runs seed after seed with the mutant in its code, until one fails or all have passed. It
- * ends no process but that one.
- */
+/** Runs one mutant: a child process runs seeds with the mutant enabled, until one fails or all have passed. */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { arenaArguments, EXIT_SEED_FAILED, type Finding, findingOf, isBrokenPatch } from "./arena-command.ts";
 import type { Arena, Mutant } from "./mutant.ts";
 
-export type HuntOptions = {
+export type MutantRunOptions = {
   readonly from: number;
-  /** No more than so many. */
+  /** The maximum number of seeds. */
   readonly seeds: number;
-  /** Whole seconds for all of them. */
-  readonly patienceSeconds: number;
+  /** The timeout for all seeds together. */
+  readonly timeoutSeconds: number;
 };
 
 export type Verdict =
   | { readonly kind: "found"; readonly finding: Finding; readonly seeds: number }
   | { readonly kind: "survived"; readonly seeds: number }
-  /** Nothing can be said of the mutant: `problem` is for people. */
+  /** The run gave no verdict; `problem` says why. */
   | { readonly kind: "broken"; readonly problem: string };
 
-export type Hunted = { readonly verdict: Verdict; readonly seconds: number };
+export type MutantResult = { readonly verdict: Verdict; readonly seconds: number };
 
 const REGISTER = new URL("./node-register-mutant.js", import.meta.url);
 const MAIN: Readonly<Record<Arena, URL>> = {
   cluster: new URL("../sim-main.js", import.meta.url),
   raft: new URL("./node-raft-arena-main.js", import.meta.url),
 };
-/** Of what a process said last, for a verdict that is none. */
+/** How much of a process's last output is kept, to explain a broken run. */
 const MAX_KEPT_CHARACTERS = 2_000;
 const MS = 1_000;
 
-type Ended = { readonly code: number | null; readonly findings: readonly Finding[]; readonly said: string };
+type Ended = { readonly code: number | null; readonly findings: readonly Finding[]; readonly output: string };
 
-export async function hunt(mutant: Mutant, options: HuntOptions): Promise<Hunted> {
+export async function runMutant(mutant: Mutant, options: MutantRunOptions): Promise<MutantResult> {
   const startedMs = performance.now();
   const verdict = verdictOf(await runArena(mutant, options, ["--import", REGISTER.href]), options);
   const problem = verdict.kind === "found" ? await controlProblem(mutant, verdict.finding, options) : undefined;
@@ -43,24 +40,24 @@ export async function hunt(mutant: Mutant, options: HuntOptions): Promise<Hunted
   return { verdict: problem === undefined ? verdict : { kind: "broken", problem }, seconds };
 }
 
-/** A seed counts only if it passes without the mutant. With a hint it is a run that no other suite makes. */
-async function controlProblem(mutant: Mutant, { seed }: Finding, options: HuntOptions): Promise<string | undefined> {
-  const { code, findings, said } = await runArena(mutant, { ...options, from: seed, seeds: 1 }, []);
-  return code === 0 ? undefined : `seed ${seed} also fails without the mutant: ${findings[0]?.sentence ?? said.trim()}`;
+/** A seed counts only if it passes without the mutant. No other suite runs it with this hint. */
+async function controlProblem(mutant: Mutant, { seed }: Finding, options: MutantRunOptions): Promise<string | undefined> {
+  const { code, findings, output } = await runArena(mutant, { ...options, from: seed, seeds: 1 }, []);
+  return code === 0 ? undefined : `seed ${seed} also fails without the mutant: ${findings[0]?.sentence ?? output.trim()}`;
 }
 
-function verdictOf({ code, findings, said }: Ended, { from, seeds }: HuntOptions): Verdict {
+function verdictOf({ code, findings, output }: Ended, { from, seeds }: MutantRunOptions): Verdict {
   const finding = findings[0];
   if (code === 0 && finding === undefined) return { kind: "survived", seeds };
   if (code !== EXIT_SEED_FAILED || finding === undefined)
-    return { kind: "broken", problem: `the process ended with ${code ?? "a signal"}: ${said.trim()}` };
+    return { kind: "broken", problem: `the process exited with ${code ?? "a signal"}: ${output.trim()}` };
   if (isBrokenPatch(finding)) return { kind: "broken", problem: `seed ${finding.seed}: ${finding.sentence}` };
   return { kind: "found", finding, seeds: finding.seed - from + 1 };
 }
 
 function runArena(
   { name, arena = "cluster", hint }: Mutant,
-  { from, seeds, patienceSeconds }: HuntOptions,
+  { from, seeds, timeoutSeconds }: MutantRunOptions,
   nodeFlags: readonly string[],
 ): Promise<Ended> {
   const main = fileURLToPath(MAIN[arena]);
@@ -70,9 +67,9 @@ function runArena(
     { env: { ...process.env, MUTANT: name }, stdio: ["ignore", "pipe", "pipe"] },
   );
   const findings: Finding[] = [];
-  let said = "";
+  let output = "";
   const keep = (text: string): void => {
-    said = `${said}${text}\n`.slice(-MAX_KEPT_CHARACTERS);
+    output = `${output}${text}\n`.slice(-MAX_KEPT_CHARACTERS);
   };
   createInterface({ input: child.stdout }).on("line", (line) => {
     const finding = findingOf(line);
@@ -81,14 +78,14 @@ function runArena(
   });
   createInterface({ input: child.stderr }).on("line", keep);
   const timer = setTimeout(() => {
-    keep(`it had not ended after ${patienceSeconds} s`);
+    keep(`timed out after ${timeoutSeconds} s`);
     child.kill("SIGKILL");
-  }, patienceSeconds * MS);
+  }, timeoutSeconds * MS);
   return new Promise((resolve, reject) => {
     child.on("error", reject);
     child.on("close", (code) => {
       clearTimeout(timer);
-      resolve({ code, findings, said });
+      resolve({ code, findings, output });
     });
   });
 }
