@@ -25,7 +25,8 @@ export function checkConditions({ version }: Conditions, deps: VersionGateDeps):
     if (record?.isLegacy) problem = "runs a release of quorate without command ids and versions";
     else if (record !== undefined && record.version < version)
       problem = `has version ${record.version}, not ${version}`;
-    else if (record === undefined && version > 0 && !members.learners.has(id)) problem = "has not reported its version yet";
+    else if (record === undefined && version > 0 && !members.learners.has(id))
+      problem = "has not reported its version yet";
     if (problem === undefined) continue;
     return hasWaited && new ReplicaError("Refused", `member ${id} ${problem}; the command was not proposed`);
   }

@@ -63,8 +63,14 @@ describe("testkit/raft-cluster-oracle", () => {
     each.checkComplete(1n, 3, { base, entries: [entry(1, 1), entry(2, 2)] });
     each.checkComplete(1n, 3, { base: { term: 2, index: 2 }, entries: [] });
     each.checkComplete(1n, 2, { base, entries: [] });
-    assertViolation(() => each.checkComplete(1n, 3, { base, entries: [entry(1, 1)] }), /leader 1 of term 3 lacks committed 2\/2/);
-    assertViolation(() => each.checkComplete(1n, 3, { base, entries: [entry(1, 1), entry(3, 2)] }), /lacks committed 2\/2/);
+    assertViolation(
+      () => each.checkComplete(1n, 3, { base, entries: [entry(1, 1)] }),
+      /leader 1 of term 3 lacks committed 2\/2/,
+    );
+    assertViolation(
+      () => each.checkComplete(1n, 3, { base, entries: [entry(1, 1), entry(3, 2)] }),
+      /lacks committed 2\/2/,
+    );
   });
 
   it("detects another entry, or another state, at an applied index", () => {
@@ -122,7 +128,10 @@ describe("testkit/raft-cluster-oracle", () => {
       () => each.sawHardState(1n, before, newHardState({ term: 2, vote: 2n, commit: 3 })),
       /1 voted for 3 and for 2 in term 2/,
     );
-    assertViolation(() => each.sawHardState(1n, before, newHardState({ term: 1, commit: 3 })), /term of 1 falls from 2 to 1/);
+    assertViolation(
+      () => each.sawHardState(1n, before, newHardState({ term: 1, commit: 3 })),
+      /term of 1 falls from 2 to 1/,
+    );
     assertViolation(
       () => each.sawHardState(1n, before, newHardState({ term: 2, commit: 2 })),
       /commit index of 1 falls from 3 to 2/,
@@ -139,7 +148,10 @@ describe("testkit/raft-cluster-oracle", () => {
     const entry = newEntry({ term: 2, index: 7 });
     oracle().checkDurable(1n, entry, [joint], holds(1n, 3n, 4n));
     oracle().checkDurable(1n, entry, [joint, alone], holds(1n, 2n));
-    assertViolation(() => oracle().checkDurable(1n, entry, [joint], holds(1n, 2n, 3n)), /not on the disks of a majority/);
+    assertViolation(
+      () => oracle().checkDurable(1n, entry, [joint], holds(1n, 2n, 3n)),
+      /not on the disks of a majority/,
+    );
     assertViolation(() => oracle().checkDurable(1n, entry, [alone], holds(1n, 4n)), /not on the disks of a majority/);
     const each = oracle();
     for (const id of [1n, 2n]) {
@@ -161,7 +173,10 @@ describe("testkit/raft-cluster-oracle", () => {
     assertViolation(() => each.checkElected(1n, 2, [voters]), /no majority of votes/);
     each.checkDurableBeforeSend(vote, disk.durable);
     each.checkElected(1n, 2, [voters]);
-    assertViolation(() => each.checkDurableBeforeSend({ ...vote, to: 3n }, disk.durable), /2 voted for 1 and for 3 in term 2/);
+    assertViolation(
+      () => each.checkDurableBeforeSend({ ...vote, to: 3n }, disk.durable),
+      /2 voted for 1 and for 3 in term 2/,
+    );
   });
 
   it("detects a vote or acknowledgement that is sent before it was durable", () => {
@@ -171,11 +186,17 @@ describe("testkit/raft-cluster-oracle", () => {
     const acknowledgement = newMessage({ type: MessageType.MsgAppResp, from: 1n, to: 3n, term: 2, index: 1 });
     disk.write({ hardState, snapshot: undefined, entries: [entry(2, 1)] });
     assertViolation(() => oracle().checkDurableBeforeSend(vote, disk.durable), /was sent before the term was durable/);
-    assertViolation(() => oracle().checkDurableBeforeSend(acknowledgement, disk.durable), /was sent before the term was durable/);
+    assertViolation(
+      () => oracle().checkDurableBeforeSend(acknowledgement, disk.durable),
+      /was sent before the term was durable/,
+    );
     disk.sync();
     oracle().checkDurableBeforeSend(vote, disk.durable);
     oracle().checkDurableBeforeSend(acknowledgement, disk.durable);
-    assertViolation(() => oracle().checkDurableBeforeSend({ ...vote, to: 2n }, disk.durable), /was sent before the vote was durable/);
+    assertViolation(
+      () => oracle().checkDurableBeforeSend({ ...vote, to: 2n }, disk.durable),
+      /was sent before the vote was durable/,
+    );
     assertViolation(
       () => oracle().checkDurableBeforeSend({ ...acknowledgement, index: 2 }, disk.durable),
       /was sent before the entries were durable/,

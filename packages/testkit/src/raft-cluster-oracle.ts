@@ -227,7 +227,10 @@ export class Oracle {
     }
     if (m.type === MessageType.MsgAppResp && !m.reject && m.index > 0) {
       must(hardState.term >= m.term, `${what} was sent before the term was durable`);
-      must(hardState.term > m.term || lastIndexOf(durable) >= m.index, `${what} was sent before the entries were durable`);
+      must(
+        hardState.term > m.term || lastIndexOf(durable) >= m.index,
+        `${what} was sent before the entries were durable`,
+      );
     }
   }
 

@@ -65,7 +65,12 @@ export class PeerStore {
     while (this.#hasChanged) {
       this.#hasChanged = false;
       const { disk, startedEmpty } = this;
-      const stored: Stored = { disk, startedEmpty, peers: withStringKeys(this.peers), differences: withStringKeys(this.differences) };
+      const stored: Stored = {
+        disk,
+        startedEmpty,
+        peers: withStringKeys(this.peers),
+        differences: withStringKeys(this.differences),
+      };
       await this.#storage.savePeerInfo?.(toJson(stored));
     }
     this.#saving = undefined;

@@ -14,7 +14,7 @@ import { type Members, votersOf } from "../members.ts";
 import type { Host, ReplicaStorage } from "../ports.ts";
 import { contradictsFirstMembers, firstMembersIn, listOf } from "./first-members.ts";
 import { type Difference, Outcomes } from "./outcomes.ts";
-import { withStringKeys, PeerStore } from "./peer-store.ts";
+import { PeerStore, withStringKeys } from "./peer-store.ts";
 import { isFromLegacy, type PeerRecord, type PeerStatus, type StartCheck, statusIn, statusMessage } from "./status.ts";
 
 /** Senders that are tracked, members or not. */

@@ -27,7 +27,11 @@ export function withMoments(history: History, replay: Replay, end: Moment): LogE
     if (known !== undefined && known.order < latest.order) latest = known;
     const order = latest.order - JUST_BEFORE;
     const proposed = { ms: latest.ms, order };
-    entries.push({ ...replay.log[position]!, proposed, committed: { ms: Math.min(called[position]!, latest.ms), order } });
+    entries.push({
+      ...replay.log[position]!,
+      proposed,
+      committed: { ms: Math.min(called[position]!, latest.ms), order },
+    });
   }
   return entries.reverse();
 }
@@ -57,7 +61,9 @@ class Observations {
   constructor({ operations }: History, replay: Replay) {
     this.#replay = replay;
     const revokes = operations.filter(({ call }) => call.kind === "leaseRevoke");
-    this.#revokeCalls = new Map(revokes.flatMap(({ proposals, called }) => proposals.map((id) => [id, called] as const)));
+    this.#revokeCalls = new Map(
+      revokes.flatMap(({ proposals, called }) => proposals.map((id) => [id, called] as const)),
+    );
     this.#positions = new Map(replay.log.map((entry, position) => [entry, position]));
     replay.log.forEach(({ body }, position) => {
       if (body?.kind !== "leaseRevoke" || replay.results[position]!.answer.kind === "refused") return;

@@ -41,9 +41,15 @@ export async function runMutant(mutant: Mutant, options: MutantRunOptions): Prom
 }
 
 /** A seed counts only if it passes without the mutant. No other suite runs it with this hint. */
-async function controlProblem(mutant: Mutant, { seed }: Finding, options: MutantRunOptions): Promise<string | undefined> {
+async function controlProblem(
+  mutant: Mutant,
+  { seed }: Finding,
+  options: MutantRunOptions,
+): Promise<string | undefined> {
   const { code, findings, output } = await runArena(mutant, { ...options, from: seed, seeds: 1 }, []);
-  return code === 0 ? undefined : `seed ${seed} also fails without the mutant: ${findings[0]?.sentence ?? output.trim()}`;
+  return code === 0
+    ? undefined
+    : `seed ${seed} also fails without the mutant: ${findings[0]?.sentence ?? output.trim()}`;
 }
 
 function verdictOf({ code, findings, output }: Ended, { from, seeds }: MutantRunOptions): Verdict {

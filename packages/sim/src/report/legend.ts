@@ -19,11 +19,7 @@ const ROWS: readonly (readonly [picture: string, name: string, meaning: string])
     "Down.",
     "A crash or a stop, and the next start.",
   ],
-  [
-    `<g class="shade pause"><rect width="64" height="22"/></g>`,
-    "Paused.",
-    "The process was suspended, as by SIGSTOP.",
-  ],
+  [`<g class="shade pause"><rect width="64" height="22"/></g>`, "Paused.", "The process was suspended, as by SIGSTOP."],
   [
     `<g class="shade" style="--colour: var(--slow)"><rect width="64" height="22"/></g>`,
     "Slow.",
