@@ -18,7 +18,7 @@ import { type AuthState, INITIAL_AUTH, type Need, needsOf, permits } from "../mo
 import { intervalOf } from "../model/model-range.ts";
 import { AUTH_REFUSALS } from "../model/model-result.ts";
 import { Findings } from "./findings.ts";
-import { headerRevision, mannerOf } from "./reads.ts";
+import { classOf, headerRevision } from "./reads.ts";
 import { proposedAs, type Replay } from "./replay.ts";
 import { committedBefore, reportCall } from "./service-findings.ts";
 
@@ -44,12 +44,12 @@ export function checkAuth(history: History, replay: Replay): Violation[] {
     const report: Report = (rule, predicate) => findings.about(at, rule, predicate);
     const error = answer?.kind === "refused" ? answer.message : undefined;
     const revision = headerRevision(answer);
-    const manner = mannerOf(call);
+    const operationClass = classOf(call);
     const places = proposedAs(replay, proposals);
     for (const place of places) check.entry(place, { login, isAcknowledged: revision !== undefined, error }, report);
     if (login === undefined || returned === undefined || places.length > 0) return;
     const needs = needsOf({ kind: call.kind, value: call.request } as InternalRaftRequestBody);
-    const since = manner === "serializable" ? undefined : called;
+    const since = operationClass === "serializable" ? undefined : called;
     check.attempt({ login, needs, called: since, returned, revision, error }, report);
   });
   for (const call of history.serviceCalls ?? []) {

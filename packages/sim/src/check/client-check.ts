@@ -16,7 +16,7 @@ import { AUTH_REFUSALS } from "../model/model-result.ts";
 import { showKv } from "./describe.ts";
 import { isSameKv } from "./difference.ts";
 import { Findings } from "./findings.ts";
-import { type Case, proposedAs, type Replay } from "./replay.ts";
+import { type CheckContext, proposedAs, type Replay } from "./replay.ts";
 
 const STALE_TOKEN: ReadonlySet<string> = new Set([AUTH_REFUSALS.oldRevision, "etcdserver: invalid auth token"]);
 
@@ -37,7 +37,7 @@ export function checkClient(history: History, replay: Replay): Violation[] {
 }
 
 /** A write is applied at most once, and not at all if it fails with anything but OutcomeUnknown. */
-function checkOutcome({ history, replay, findings }: Case, { attempts, error }: UserCall): void {
+function checkOutcome({ history, replay, findings }: CheckContext, { attempts, error }: UserCall): void {
   const [first, second] = attempts.filter((at) => isApplied(history.operations[at]!, replay));
   if (first === undefined) return;
   if (second !== undefined) findings.about(second, "write repeated", "repeats a write that was applied.", [first]);
@@ -52,7 +52,7 @@ function isApplied({ call, proposals }: Operation, replay: Replay): boolean {
 }
 
 /** A call does not send a token again that a member has rejected. */
-function checkToken({ history: { operations }, findings }: Case, { attempts }: UserCall): void {
+function checkToken({ history: { operations }, findings }: CheckContext, { attempts }: UserCall): void {
   attempts.slice(1).forEach((at, i) => {
     const { login, answer } = operations[attempts[i]!]!;
     const isRejected = answer?.kind === "refused" && STALE_TOKEN.has(answer.message);
@@ -62,7 +62,7 @@ function checkToken({ history: { operations }, findings }: Case, { attempts }: U
 }
 
 function checkListing(
-  { replay, findings }: Case,
+  { replay, findings }: CheckContext,
   { client, source, key, rangeEnd, revision, rows, at }: Listing,
 ): void {
   const { kvs } = replay.model.range(newRangeRequest({ key, rangeEnd }), revision);

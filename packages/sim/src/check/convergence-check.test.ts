@@ -54,7 +54,7 @@ const ROWS = dumpOf(filled().backend);
 const rulesOf = (violations: readonly { readonly rule: string }[]): string[] => violations.map(({ rule }) => rule);
 
 describe("sim/check/convergence-check", () => {
-  it("accepts members that are equal, wherever their backends and their compactions stand", () => {
+  it("accepts equal members, whatever the progress of their commits and compactions", () => {
     for (const steps of [0, 1, 3, 100]) {
       const other = dumpOf(filled(steps).backend);
       assert.deepEqual(checkConvergence([member("m1", ROWS), member("m2", other)]), [], `after ${steps} slices`);
@@ -62,7 +62,7 @@ describe("sim/check/convergence-check", () => {
     }
   });
 
-  it("compares only members that have applied the same", () => {
+  it("compares only members at the same applied index", () => {
     const behind = member("m2", changed("alarm", "a", ""), { appliedIndex: 29, hashKv: { ...HASH, revision: 8 } });
     assert.deepEqual(checkConvergence([member("m1", ROWS), behind]), []);
     assert.deepEqual(rulesOf(checkCaughtUp([member("m1", ROWS), behind], 30)), ["C6 behind"]);
@@ -79,14 +79,14 @@ describe("sim/check/convergence-check", () => {
     ["the auth revision", "auth", "authRevision", "\x02"],
   ];
   for (const [what, bucket, key, value] of bad) {
-    it(`refuses members that differ in ${what}`, () => {
+    it(`rejects members that differ in ${what}`, () => {
       assert.deepEqual(rulesOf(checkConvergence([member("m1", ROWS), member("m2", changed(bucket, key, value))])), [
         "C6 members differ",
       ]);
     });
   }
 
-  it("refuses members that differ in a key's row, in either direction, and says which", () => {
+  it("rejects members that differ in a key's row, in either direction, and says which", () => {
     const { backend, store } = filled();
     put(store, "k4", "only here");
     const more = member("m2", dumpOf(backend));
@@ -98,12 +98,12 @@ describe("sim/check/convergence-check", () => {
     assert.deepEqual(rulesOf(checkConvergence([more, member("m1", ROWS)])), ["C6 members differ"]);
   });
 
-  it("refuses different hashes of the same history", () => {
+  it("rejects different hashes of the same history", () => {
     const other = member("m2", ROWS, { appliedIndex: 31, hashKv: { ...HASH, hash: 2 } });
     assert.deepEqual(rulesOf(checkConvergence([member("m1", ROWS), other])), ["C6 hash"]);
   });
 
-  it("refuses a state that the log does not give again", () => {
+  it("rejects a state that rebuilding from the log does not reproduce", () => {
     const live = member("m1", ROWS);
     const rebuilt = (more: Partial<MemberDump>, rows: Rows = ROWS): MemberDump => member("m1 rebuilt", rows, more);
     assert.deepEqual(rulesOf(sameAsRebuilt(live, rebuilt({ appliedIndex: 29 }))), ["C6 rebuilt differs"]);

@@ -1,6 +1,6 @@
 /**
- * Whether members that have applied the same entries are the same (C6): by etcd's hash of the keyspace and by every row of the state machine;
- * and whether the log alone gives the state that a live member came to.
+ * C6: members that have applied the same entries must have the same state, by etcd's keyspace hash and by every row of
+ * the state machine. Replaying the log must also reproduce a live member's state.
  */
 import { BUCKETS, type BucketName, compareBytes, equalBytes } from "@quorate/base";
 import { decodeRevision, isTombstone } from "@quorate/mvcc";
@@ -8,18 +8,18 @@ import type { Violation } from "../history/history.ts";
 import type { Row, Rows } from "./convergence-dump.ts";
 import { showBytes } from "./describe.ts";
 
-/** Of a row: longer ones are cut. */
+/** Longer rows are truncated in messages. */
 const MAX_SHOWN_BYTES = 64;
 
 export type MemberDump = {
-  /** As people call it: "m1", or "m1 rebuilt". */
+  /** For messages: "m1", or "m1 rebuilt". */
   readonly name: string;
   readonly appliedIndex: number;
   readonly hashKv: { readonly hash: number; readonly revision: number; readonly compactRevision: number };
   readonly rows: Rows;
 };
 
-/** Each member with the first one that has applied as much. Members that are behind are not wrong: whether they may be is up to the caller. */
+/** Compares each member with the first one at the same applied index. The caller decides whether members may lag. */
 export function checkConvergence(dumps: readonly MemberDump[]): Violation[] {
   const firsts = new Map<number, MemberDump>();
   const violations: Violation[] = [];
@@ -32,7 +32,7 @@ export function checkConvergence(dumps: readonly MemberDump[]): Violation[] {
   return violations;
 }
 
-/** All members must have applied the same. @param wanted the index that they must have come to. */
+/** Reports the members that have not applied the index `wanted`. */
 export function checkCaughtUp(dumps: readonly MemberDump[], wanted: number): Violation[] {
   return dumps
     .filter(({ appliedIndex }) => appliedIndex < wanted)
@@ -41,10 +41,10 @@ export function checkCaughtUp(dumps: readonly MemberDump[], wanted: number): Vio
     );
 }
 
-/** Rebuilding from the log gives the live state. */
+/** Checks that rebuilding from the log gives the live state. */
 export function sameAsRebuilt(live: MemberDump, rebuilt: MemberDump): Violation[] {
   if (live.appliedIndex !== rebuilt.appliedIndex) {
-    const sentence = `${live.name} has applied entry ${live.appliedIndex}, and ${rebuilt.name} comes to ${rebuilt.appliedIndex}`;
+    const sentence = `${live.name} has applied entry ${live.appliedIndex}, and ${rebuilt.name} has applied ${rebuilt.appliedIndex}`;
     return [violation("C6 rebuilt differs", sentence)];
   }
   const hashes = sameHash(live, rebuilt) ? [] : [violation("C6 rebuilt differs", hashSentence(live, rebuilt))];
@@ -82,7 +82,7 @@ function firstDifference(a: readonly Row[], b: readonly Row[]): Difference | und
   return undefined;
 }
 
-/** Hashes of the same revision over the same history are equal, however far the members have applied. */
+/** Hashes at the same revision and compact revision must be equal, whatever the applied index. */
 function compareHashes(dumps: readonly MemberDump[]): Violation[] {
   const firsts = new Map<string, MemberDump>();
   const violations: Violation[] = [];

@@ -1,7 +1,7 @@
 /**
- * All rows of a member's backend that are the state machine's, as data to compare. Left out, because they may differ between members that
- * agree: how far a backend had been committed (`consistent_index`, `term`), how far the rows of a compaction had been removed
- * (`finishedCompactRev`), and rows that the compaction asked for will remove.
+ * Dumps the state machine's rows from a backend, for comparison. It omits what may differ between members that agree:
+ * the backend's commit position (`consistent_index`, `term`), the progress of a compaction (`finishedCompactRev`), and
+ * the rows that a scheduled compaction will remove.
  */
 import {
   type BackendReader,
@@ -22,7 +22,7 @@ export type Rows = Readonly<Record<BucketName, readonly Row[]>>;
 const OWN_ROWS: ReadonlySet<string> = new Set(["consistent_index", "term", "finishedCompactRev"]);
 const SCHEDULED_COMPACTION = bytesFromLatin1("scheduledCompactRev");
 
-/** Reads what is to be compared; the arrays are the backend's own. */
+/** The returned byte arrays are shared with the backend. */
 export function dumpOf(reader: BackendReader): Rows {
   const rows = Object.fromEntries(BUCKETS.map((bucket) => [bucket, rowsOf(reader, bucket)])) as Record<
     BucketName,
@@ -43,7 +43,10 @@ function rowsOf(reader: BackendReader, bucket: BucketName): Row[] {
   return rows;
 }
 
-/** What is left once a compaction has removed all that it will: each key's last row up to it, unless that deleted the key before. */
+/**
+ * The rows left after a compaction has finished: the later ones, and each key's last row up to it, unless that is a
+ * tombstone from before it.
+ */
 function compactedRows(rows: readonly Row[], compactRev: number): Row[] {
   const last = new Map<string, Row>();
   for (const row of rows) {

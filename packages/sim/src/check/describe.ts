@@ -1,10 +1,13 @@
-/** Operations, keys and values in words, for sentences that explain a violation to someone who wrote neither checker nor workload. */
+/**
+ * Formats operations, keys and values for violation messages, whose readers may know neither the checker nor the
+ * workload.
+ */
 import { idToHex } from "@quorate/base";
 import type { KeyValue } from "@quorate/proto";
 import { describeCall } from "../history/describe-call.ts";
 import type { History } from "../history/history.ts";
 
-/** Bytes as a person reads them: text where they are text, else hex. @param most longer ones are cut. */
+/** Quotes bytes, with escapes for the unprintable ones. @param most longer input is truncated. */
 export function showBytes(bytes: Uint8Array, most = 32): string {
   const shown = bytes.subarray(0, most);
   const rest = bytes.length > shown.length ? `... (${bytes.length} bytes)` : "";
@@ -24,15 +27,15 @@ export function showKv(kv: KeyValue | undefined): string {
   return `${showBytes(kv.key)} = ${showBytes(kv.value)} (${revisions}${lease})`;
 }
 
-/** The operation as the subject of a sentence. @param at its place in the history. */
+/** Describes an operation, as the subject of a sentence. @param at its index in the history. */
 export function nameOperation({ operations }: History, at: number): string {
   const { call, client, member, called, returned } = operations[at]!;
   const end = returned === undefined ? "and that never ended" : `and that ended at ${showMs(returned.ms)}`;
-  return `operation #${at} (${describeCall(call)}), which client ${client} asked of member ${idToHex(member)} at ${showMs(called.ms)} ${end}`;
+  return `operation #${at} (${describeCall(call)}), which client ${client} sent to member ${idToHex(member)} at ${showMs(called.ms)} ${end}`;
 }
 
-/** The shortest way to point at an operation. */
-export function pointAt({ operations }: History, at: number): string {
+/** A short reference to an operation. */
+export function shortName({ operations }: History, at: number): string {
   return `operation #${at} of client ${operations[at]!.client}`;
 }
 

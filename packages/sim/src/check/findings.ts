@@ -1,8 +1,10 @@
-/** Violations as one checker collects them. A run that goes wrong goes wrong all over: the first ones tell the story, so there is a bound. */
+/**
+ * Collects the violations of one checker. One bug causes many, and the first ones explain it, so their number is
+ * bounded.
+ */
 import type { History, Moment, Violation } from "../history/history.ts";
 import { nameOperation } from "./describe.ts";
 
-/** What is beyond it is not collected. */
 const MAX_VIOLATIONS = 200;
 
 export class Findings {
@@ -10,13 +12,15 @@ export class Findings {
   readonly #history: History;
   readonly violations: Violation[] = [];
 
-  /** @param checker the first word of its rules. */
+  /** @param checker the prefix of its rule names. */
   constructor(checker: string, history: History) {
     this.#checker = checker;
     this.#history = history;
   }
 
-  /** @param operations that show it. @param at when it shows: when the first of them ended, if nothing is said. */
+  /**
+   * @param operations the operations that show it. @param at when it shows; by default the end of the first of them.
+   */
   add(
     rule: string,
     sentence: string,
@@ -27,7 +31,7 @@ export class Findings {
     this.violations.push({ rule: `${this.#checker} ${rule}`, sentence, at, operations });
   }
 
-  /** @param predicate what is wrong with an operation: the rest of a sentence that begins with it. */
+  /** Reports a violation by one operation. `predicate` is the rest of a sentence whose subject is the operation. */
   about(at: number, rule: string, predicate: string, others: readonly number[] = []): void {
     const name = nameOperation(this.#history, at);
     this.add(rule, `O${name.slice(1)}, ${predicate}`, [at, ...others]);

@@ -6,9 +6,9 @@
 import { latin1FromBytes } from "@quorate/base";
 import type { History, LockHold, Moment, Violation } from "../history/history.ts";
 import { Findings } from "./findings.ts";
-import { type Case, isBefore, makerOf, type Replay } from "./replay.ts";
+import { type CheckContext, entryOfRevision, isBefore, type Replay } from "./replay.ts";
 
-/** @param toleranceMs what a lease may lose by jumps of the members' clocks. */
+/** @param toleranceMs the time that a lease may lose to jumps of the members' clocks. */
 export function checkHolders(history: History, replay: Replay, toleranceMs: number): Violation[] {
   const run = { history, replay, findings: new Findings("client", history) };
   const holds = withoutEvicted(history);
@@ -32,7 +32,7 @@ export function withoutEvicted({ holds, operations }: History): LockHold[] {
   return holds.filter(({ lock, lease }) => !deleted.has(`${lock}/${lease.toString(16)}`));
 }
 
-function checkTurns({ history, replay, findings }: Case, lock: string): void {
+function checkTurns({ history, replay, findings }: CheckContext, lock: string): void {
   const holds = history.holds.filter((hold) => hold.lock === lock);
   const oldestSince = oldestKeys(replay, `${lock}/`, holds[0]?.limit ?? 1);
   for (const { client, token, acquired } of holds) {
@@ -54,13 +54,13 @@ function oldestKeys(replay: Replay, prefix: string, limit: number): Map<number, 
       else if (key.startsWith(prefix)) queue.set(key, kv.createRevision);
     }
     for (const oldest of [...queue.values()].slice(0, limit))
-      if (!since.has(oldest)) since.set(oldest, makerOf(replay, revision)!.committed);
+      if (!since.has(oldest)) since.set(oldest, entryOfRevision(replay, revision)!.committed);
   }
   return since;
 }
 
 /** @param holds in the order in which they were acquired. */
-function checkOverlap({ findings }: Case, holds: readonly LockHold[], toleranceMs: number): void {
+function checkOverlap({ findings }: CheckContext, holds: readonly LockHold[], toleranceMs: number): void {
   let others: LockHold[] = [];
   for (const hold of holds) {
     const { client, lock, acquired, limit = 1 } = hold;
@@ -80,7 +80,11 @@ function endMs({ released }: LockHold): number {
 }
 
 /** A member may have granted or renewed the lease as soon as the request was sent. */
-function checkSession({ history, findings }: Case, { client, lease, released }: LockHold, toleranceMs: number): void {
+function checkSession(
+  { history, findings }: CheckContext,
+  { client, lease, released }: LockHold,
+  toleranceMs: number,
+): void {
   if (released === undefined) return;
   let safeMs = 0;
   for (const { call, answer, called, returned } of history.operations) {
@@ -92,6 +96,6 @@ function checkSession({ history, findings }: Case, { client, lease, released }: 
     if (ttl > 0) safeMs = Math.max(safeMs, called.ms + ttl * 1_000);
   }
   if (released.ms <= safeMs + toleranceMs) return;
-  const sentence = `client ${client} relied on lease ${lease.toString(16)} for ${Math.ceil(released.ms - safeMs)} ms longer than it was promised`;
+  const sentence = `client ${client} relied on lease ${lease.toString(16)} for ${Math.ceil(released.ms - safeMs)} ms longer than it was guaranteed`;
   findings.add("session too long", sentence, [], released);
 }

@@ -1,7 +1,7 @@
-/** Calls and returns of all operations in the order of time. */
+/** Sorts the calls and returns of all operations by time. */
 import type { Operation } from "../history/history.ts";
 
-/** `at`: the operation's place in the history. */
+/** `at` is the operation's index in the history. */
 export type Step = { readonly at: number; readonly order: number; readonly isReturn: boolean };
 
 export function inTime(operations: readonly Operation[]): Step[] {

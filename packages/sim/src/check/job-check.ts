@@ -1,10 +1,10 @@
 /**
  * What the client's queue promises: a pushed job stays until a consumer that has claimed it acknowledges it, it has one
- * consumer at a time, and no consumer passes over a free job that was pushed earlier.
+ * consumer at a time, and no consumer skips a free job that was pushed earlier.
  */
 import { latin1FromBytes } from "@quorate/base";
 import { callsOf, QUEUE_NAME, type RecipeCallOf } from "../history/recipe-call.ts";
-import { type Case, changesUnder, isBefore } from "./replay.ts";
+import { type CheckContext, changesUnder, isBefore } from "./replay.ts";
 import { revisionBefore } from "./service-findings.ts";
 
 const JOBS = `${QUEUE_NAME}/jobs/`;
@@ -13,8 +13,8 @@ const CLAIMS = `${QUEUE_NAME}/claims/`;
 type Push = RecipeCallOf<"push">;
 type Take = RecipeCallOf<"take">;
 
-/** @param toleranceMs what a lease may lose by jumps of the members' clocks. */
-export function checkJobs(run: Case, toleranceMs: number): void {
+/** @param toleranceMs the time that a lease may lose to jumps of the members' clocks. */
+export function checkJobs(run: CheckContext, toleranceMs: number): void {
   const { history, replay, findings } = run;
   const pushes = new Map(callsOf(history, "push").map((push) => [push.value, push]));
   const stored = checkStored(run);
@@ -44,7 +44,7 @@ function endMs({ released }: Take): number {
 }
 
 /** Returns where each value was first stored. A repeated push may bring an acknowledged job back, with the same ID. */
-function checkStored({ history, replay, findings }: Case): Map<string, { id: string; revision: number }> {
+function checkStored({ history, replay, findings }: CheckContext): Map<string, { id: string; revision: number }> {
   const acks = new Map(callsOf(history, "ack").map((ack) => [ack.token, ack]));
   const stored = new Map<string, { id: string; revision: number }>();
   for (const { key, kv, before, revision, entry } of changesUnder(replay, JOBS)) {
@@ -64,7 +64,10 @@ function checkStored({ history, replay, findings }: Case): Map<string, { id: str
   return stored;
 }
 
-function checkClaim({ replay: { model }, findings }: Case, { client, id, value, token, lease, returned }: Take): void {
+function checkClaim(
+  { replay: { model }, findings }: CheckContext,
+  { client, id, value, token, lease, returned }: Take,
+): void {
   const [job, claim] = [model.valueAt(JOBS + id, token), model.valueAt(CLAIMS + id, token)];
   if (job === undefined || latin1FromBytes(job.value) !== value)
     findings.add("wrong job", `client ${client} took job ${id}, which was not in the queue like that`, [], returned);
@@ -72,8 +75,13 @@ function checkClaim({ replay: { model }, findings }: Case, { client, id, value, 
     findings.add("two consumers", `client ${client} took job ${id} without a claim of its own`, [], returned);
 }
 
-/** An earlier job may be passed over only if it was missing or claimed at a revision that the consumer can have seen. */
-function checkOrder({ replay, findings }: Case, take: Take, pushes: ReadonlyMap<string, Push>, storedAt: number): void {
+/** An earlier job may be skipped only if it was missing or claimed at a revision that the consumer can have seen. */
+function checkOrder(
+  { replay, findings }: CheckContext,
+  take: Take,
+  pushes: ReadonlyMap<string, Push>,
+  storedAt: number,
+): void {
   const { model } = replay;
   const own = pushes.get(take.value);
   if (own === undefined) return;
@@ -93,7 +101,7 @@ function checkOrder({ replay, findings }: Case, take: Take, pushes: ReadonlyMap<
 }
 
 /** An acknowledgement succeeds also if another consumer has finished the job. */
-function checkAcks({ history, replay, findings }: Case): void {
+function checkAcks({ history, replay, findings }: CheckContext): void {
   for (const { client, id, token, error, returned } of callsOf(history, "ack")) {
     if (error !== undefined) continue;
     let revision = revisionBefore(replay, returned);

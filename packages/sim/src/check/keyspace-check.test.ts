@@ -12,28 +12,28 @@ import {
 import { REFUSALS } from "../model/model-result.ts";
 import { checkKeyspace } from "./keyspace-check.ts";
 import { replayLog } from "./replay.ts";
-import { judged } from "./testing/judged.ts";
+import { violationsOf } from "./testing/anomalies.ts";
 import {
   b,
   compact,
   del,
   get,
   grant,
+  HistoryBuilder,
   hasValue,
   list,
   put,
-  revised,
   revoke,
-  Story,
-  saying,
   txn,
   wasModifiedAt,
-} from "./testing/story.ts";
+  withFields,
+  withRevision,
+} from "./testing/history-builder.ts";
 
 const STALE = { serializable: true };
 
-/** Histories that keep all promises, each near to one that does not. */
-const GOOD: Readonly<Record<string, (story: Story) => void>> = {
+/** Correct histories, each close to an incorrect one. */
+const GOOD: Readonly<Record<string, (builder: HistoryBuilder) => void>> = {
   "one client after the other": (s) => {
     s.get("a");
     s.ask(list());
@@ -42,7 +42,7 @@ const GOOD: Readonly<Record<string, (story: Story) => void>> = {
     s.put("a", "3", { prevKv: true });
     s.get("a");
   },
-  "reads on both sides of a write that is under way": (s) => {
+  "reads on both sides of a write that is in progress": (s) => {
     const slow = s.call(put("a", "3"), 2);
     s.ask(get("a"));
     slow.commit();
@@ -125,7 +125,7 @@ const GOOD: Readonly<Record<string, (story: Story) => void>> = {
     s.call(put("", "1")).refuse("etcdserver: key is not provided");
     s.get("a");
   },
-  "a member without space that did what the log says": (s) => {
+  "NOSPACE for a write that was applied": (s) => {
     s.call(put("a", "3")).commit().refuse(REFUSALS.noSpace);
     s.get("a");
     s.append({ kind: "alarm", value: { action: AlarmAction.ACTIVATE, memberID: 1n, alarm: AlarmType.NOSPACE } });
@@ -133,7 +133,7 @@ const GOOD: Readonly<Record<string, (story: Story) => void>> = {
     s.do(grant(7n));
     s.do(del("a"));
   },
-  "serializable reads that are as old as can be": (s) => {
+  "arbitrarily stale serializable reads": (s) => {
     s.ask(list(STALE), { as: 1 });
     s.ask(list(STALE), { as: 3 });
     s.ask(txn([], []), { as: 2 });
@@ -156,10 +156,10 @@ const GOOD: Readonly<Record<string, (story: Story) => void>> = {
   "a compaction that is answered late, with a later revision": (s) => {
     const slow = s.call(compact(3), 2).commit();
     s.put("a", "3");
-    slow.answer({ forge: revised(6) });
+    slow.answer({ forge: withRevision(6) });
   },
   "leases: granted, attached, moved, and gone with their keys": (s) => {
-    s.do(grant(7n, 1), saying({ TTL: 2 }));
+    s.do(grant(7n, 1), withFields({ TTL: 2 }));
     s.do(grant(8n, 60));
     s.do(grant(7n, 60));
     s.put("a", "3", { lease: 7n });
@@ -183,7 +183,7 @@ const GOOD: Readonly<Record<string, (story: Story) => void>> = {
     s.ask(list({ sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.VALUE, limit: 2 }));
     for (const key of ["a", "b", "c", "d"]) s.get(key);
   },
-  "more at once than the search can follow": (s) => {
+  "twenty concurrent writes": (s) => {
     const writers = Array.from({ length: 20 }, (_, i) => s.call(put("a", `${i}`), i));
     for (const writer of writers) writer.commit();
     for (const writer of writers.reverse()) writer.answer();
@@ -194,27 +194,27 @@ const GOOD: Readonly<Record<string, (story: Story) => void>> = {
 };
 
 describe("sim/check/keyspace-check", () => {
-  for (const [name, tell] of Object.entries(GOOD)) {
+  for (const [name, build] of Object.entries(GOOD)) {
     it(`accepts ${name}`, () => {
-      assert.deepEqual(judged(tell), []);
+      assert.deepEqual(violationsOf(build), []);
     });
   }
 
-  it("explains itself", () => {
-    const story = new Story().begin();
-    story.put("a", "3");
-    story.ask(get("a"), { as: 5 });
-    const [first, second] = checkKeyspace(story.history, replayLog(story.log));
+  it("explains a violation in its message", () => {
+    const builder = new HistoryBuilder().begin();
+    builder.put("a", "3");
+    builder.ask(get("a"), { as: 5 });
+    const [first, second] = checkKeyspace(builder.history, replayLog(builder.log));
     assert.equal(
       first?.sentence,
-      "Operation #5 (get a), which client 1 asked of member 8e9e05c52164694d at 21 ms and that ended at 22 ms, was answered as of " +
+      "Operation #5 (get a), which client 1 sent to member 8e9e05c52164694d at 21 ms and that ended at 22 ms, was answered as of " +
         "revision 5, by a member that had seen nothing beyond log index 4; but operation #4 of client 1 had shown before it was " +
         "called that log index 5 was done. A linearizable read may not be older than what was known when it was called.",
     );
     assert.deepEqual(first.operations, [5, 4]);
     assert.equal(
       second?.sentence,
-      'No order of what was done to key "a" explains the answer to operation #5 (get a), which client 1 asked of member ' +
+      'No order of what was done to key "a" explains the answer to operation #5 (get a), which client 1 sent to member ' +
         "8e9e05c52164694d at 21 ms and that ended at 22 ms: by all other answers, the key was " +
         '"3", modified at 6 as of revision 6, and nothing without an answer could come before it.',
     );

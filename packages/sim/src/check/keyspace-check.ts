@@ -1,4 +1,4 @@
-/** All checkers of what clients saw of keys: C1, C2 and C3. */
+/** Runs the checkers of key-value operations: C1, C2 and C3. */
 import type { History, Violation } from "../history/history.ts";
 import { checkLinearizable } from "./linear-check.ts";
 import { checkReads } from "./read-check.ts";

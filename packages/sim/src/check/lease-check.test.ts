@@ -76,17 +76,17 @@ function check(
 }
 
 describe("sim/check/lease-check", () => {
-  it("accepts an expiry after the TTL, and after the last keep-alive that was answered", () => {
+  it("accepts an expiry one TTL after the grant or the last acknowledged keep-alive", () => {
     assert.deepEqual(check([], [grant(100), revoke(2_110)]), []);
     assert.deepEqual(check([keepAlive(1_000, 1_050)], [grant(100), revoke(3_000)]), []);
     assert.deepEqual(check([], [grant(100), revoke(2_110)], { liveness: LIVENESS }), []);
   });
 
-  it("accepts that a client revokes whenever it wants", () => {
+  it("accepts a revocation by a client at any time", () => {
     assert.deepEqual(check([askedRevoke(150, 300, 9n), keepAlive(140, 160)], [grant(100), revoke(200, 9n)]), []);
   });
 
-  it("counts nothing that the state machine refuses", () => {
+  it("ignores entries that the state machine rejects", () => {
     assert.deepEqual(check([], [grant(100), grant(1_500), revoke(2_110), revoke(2_200)]), []);
     const { ACTIVATE, DEACTIVATE } = AlarmAction;
     const log = [
@@ -101,14 +101,14 @@ describe("sim/check/lease-check", () => {
     assert.deepEqual(check([], [...log, grant(3_400), revoke(3_500)]), ["C7 early expiry"]);
   });
 
-  it("accepts a fast clock and a jump where the options say that they may be", () => {
+  it("accepts a fast clock and a jump if the options allow them", () => {
     const log = [grant(100), revoke(1_900)];
     assert.deepEqual(check([], log), ["C7 early expiry"]);
     assert.deepEqual(check([], log, { maxClockRate: 1.2 }), []);
     assert.deepEqual(check([], log, { toleranceMs: 300 }), []);
   });
 
-  it("knows which lease a revocation meant whose number was given away again while it was on its way", () => {
+  it("attributes a revocation to the old lease if its id was granted again while the entry was in flight", () => {
     const stalled = (granted: number): LogEntry[] => [
       grant(granted),
       { ...revoke(2_300, 9n), committed: at(6_001) },
@@ -120,11 +120,11 @@ describe("sim/check/lease-check", () => {
     assert.deepEqual(check(asked, stalled(1_500)), ["C7 early expiry"]);
   });
 
-  it("accepts answers of keep-alives at the edges of a life", () => {
+  it("accepts keep-alive responses around the grant and the revocation", () => {
     const log = [grant(100), revoke(3_000)];
     const good = [keepAlive(50, 120), keepAlive(3_005, 3_100, 0), keepAlive(4_000, 4_100, 0), keepAlive(10, 90, 0)];
     assert.deepEqual(check(good, log), []);
-    // It has run out, and the revocation is on its way.
+    // It has expired, and the revocation is in flight.
     assert.deepEqual(check([keepAlive(2_500, 2_600, 0)], log), []);
     assert.deepEqual(
       check([timeToLive(1_000, 1_100, 1), timeToLive(2_000, 2_100, 0), timeToLive(4_000, 4_100, -1)], log),
@@ -134,7 +134,7 @@ describe("sim/check/lease-check", () => {
     assert.deepEqual(check([timeToLive(1_000, 1_100, 3)], log), []);
   });
 
-  it("accepts that a lease lives on while somebody renews it, or may have", () => {
+  it("accepts a lease that stays alive while it is, or may have been, renewed", () => {
     const renewed = [10_000, 20_000, 58_000].map((ms) => keepAlive(ms, ms + 100));
     assert.deepEqual(check(renewed, [grant(100)], { liveness: LIVENESS }), []);
     assert.deepEqual(check([keepAlive(5_000)], [grant(100)], { liveness: LIVENESS }), []);
@@ -181,7 +181,7 @@ describe("sim/check/lease-check", () => {
       [askedRevoke(190, 300, 9n), keepAlive(400, 500)],
       [grant(100), revoke(200, 9n)],
     ],
-    ["a keep-alive of a lease that never was", "C7 dead lease", [keepAlive(300, 400)], []],
+    ["a keep-alive of a lease that never existed", "C7 dead lease", [keepAlive(300, 400)], []],
     ["a keep-alive before the grant", "C7 dead lease", [keepAlive(50, 90)], [grant(100)]],
     [
       "a keep-alive that does not find a living lease",
@@ -213,7 +213,7 @@ describe("sim/check/lease-check", () => {
     ["another granted TTL", "C7 other ttl", [timeToLive(500, 600, 1, 9)], [grant(100)]],
   ];
   for (const [what, rule, operations, log, options] of bad) {
-    it(`refuses ${what}`, () => {
+    it(`rejects ${what}`, () => {
       assert.deepEqual(check(operations, log, options), [rule]);
     });
   }
@@ -222,7 +222,7 @@ describe("sim/check/lease-check", () => {
     assert.deepEqual(check([timeToLive(3_000, 3_500, 8, 9)], [grant(100), revoke(2_200), grant(3_100, 9)]), []);
   });
 
-  it("refuses a lease that is not found by its status too", () => {
+  it("rejects a NotFound status for a live lease", () => {
     const { call } = keepAlive(500);
     const answer: Answer = { kind: "refused", code: 5, message: "etcdserver: requested lease not found" };
     assert.deepEqual(check([operation(call, answer, { called: 500, returned: 600 })], [grant(100)]), [

@@ -1,7 +1,7 @@
 /**
- * What leases promise (C7): a TTL is a minimum, counted from the last keep-alive that was answered; what has expired goes in the end; a
- * keep-alive succeeds only for a lease that exists, and fails only for one that may be gone. Times are the world's: a member's own
- * clock may run faster by what the options say.
+ * C7, leases. A lease lives for at least its TTL after the last acknowledged keep-alive, and an expired one is
+ * eventually revoked. A keep-alive succeeds only if the lease exists, and fails only if it may be gone. Times are
+ * simulated time; the options say how much faster a member's clock may run.
  */
 import { LEARNER_LEASE_SECONDS } from "@quorate/control";
 import type { Call, History, LogEntry, Moment, Operation, Violation } from "../history/history.ts";
@@ -11,25 +11,25 @@ import { type LeaseLife, LeaseLives } from "./lease-lives.ts";
 import type { Replay } from "./replay.ts";
 
 const MS = 1000;
-/** gRPC's status of an answer "requested lease not found". */
+/** The gRPC status of "requested lease not found". */
 const NOT_FOUND = 5;
 
 export type LeaseCheckOptions = {
-  /** How much faster than the world the fastest clock of a member runs; at least 1. */
+  /** The rate of the fastest member clock; at least 1. */
   readonly maxClockRate: number;
-  /** What a lease may lose by jumps of clocks, milliseconds. */
+  /** The time that a lease may lose to clock jumps. */
   readonly toleranceMs: number;
   /** Members raise shorter TTLs to this. */
   readonly minTtlSeconds: number;
   /** What a new leader adds to every lease: an election timeout. */
   readonly extendMs: number;
-  /** Where the run ended with a healthy cluster. */
+  /** Set if the run ended with a healthy cluster. */
   readonly liveness?: {
     readonly healedAtMs: number;
     readonly endMs: number;
     /** How late an expired lease may be revoked. */
     readonly boundMs: number;
-    /** How much slower than the world the slowest clock runs; at most 1. */
+    /** The rate of the slowest member clock; at most 1. */
     readonly minClockRate: number;
   };
 };
@@ -41,7 +41,7 @@ export function checkLeases(history: History, replay: Replay, options: LeaseChec
   return check.findings.violations;
 }
 
-/** A keep-alive, and its place in the history. */
+/** A keep-alive, with its index in the history. */
 type KeepAlive = { readonly at: number; readonly operation: Operation };
 
 class LeaseCheck {
@@ -49,9 +49,9 @@ class LeaseCheck {
   readonly findings: Findings;
   readonly #history: History;
   readonly #options: LeaseCheckOptions;
-  /** Of each lease, in the order in which they were called. */
+  /** By lease, in call order. */
   readonly #keepAlives = new Map<bigint, KeepAlive[]>();
-  /** Request ids under which clients asked for revocations. */
+  /** The request ids of the revocations that clients requested. */
   readonly #asked = new Set<bigint>();
 
   constructor(history: History, replay: Replay, options: LeaseCheckOptions) {
@@ -71,7 +71,7 @@ class LeaseCheck {
     }
   }
 
-  /** Judges when a lease ended: neither before its time, nor long after it. */
+  /** Checks that a lease ended neither early nor much too late. */
   end(life: LeaseLife): void {
     const { id, revoke } = life;
     // The calls of --join, which revokes its own lease, are not in the history.
@@ -88,7 +88,7 @@ class LeaseCheck {
     this.#checkLiveness(life);
   }
 
-  /** Judges what a client was told of a lease. */
+  /** Checks the response to a keep-alive or a TimeToLive call. */
   operation(at: number): void {
     const { call, answer, returned } = this.#history.operations[at]!;
     if (returned === undefined || answer === undefined || answer.kind === "unknown") return;
@@ -108,13 +108,13 @@ class LeaseCheck {
     return Math.max(ttlSeconds, this.#options.minTtlSeconds) * MS;
   }
 
-  /** Before this the lease cannot have run out. */
+  /** The earliest time at which the lease can have expired. */
   #earliestEndMs(life: LeaseLife, renewal: KeepAlive | undefined): number {
     const { maxClockRate, toleranceMs } = this.#options;
     return startMs(life, renewal) + this.#ttlMs(life) / maxClockRate - toleranceMs;
   }
 
-  /** Of the keep-alives that were answered with a TTL, the last for which `is` holds. */
+  /** The last successful keep-alive for which `is` holds. */
   #lastRenewal(id: bigint, is: (called: Moment, returned: Moment) => boolean): KeepAlive | undefined {
     return this.#keepAlives.get(id)?.findLast(({ operation: { answer, called, returned } }) => {
       const isRenewal = answer?.kind === "leaseKeepAlive" && answer.response.TTL > 0;
@@ -127,8 +127,8 @@ class LeaseCheck {
   }
 
   /**
-   * The lease that the leader held to have run out. A revocation names a number: if that was given away again while the entry was on its
-   * way, it takes the new lease (as with etcd).
+   * The lease that the leader considered expired. A revocation names only an id: if that is granted again while the
+   * entry is in flight, it revokes the new lease, as in etcd.
    */
   #meantBy(life: LeaseLife, revoke: LogEntry): { readonly due: LeaseLife; readonly renewal: KeepAlive | undefined } {
     const { proposed, committed } = revoke;
@@ -141,7 +141,7 @@ class LeaseCheck {
     const { liveness, extendMs } = this.#options;
     if (liveness === undefined) return;
     const { id, revoke, grant } = life;
-    // Answered or not, a keep-alive may have had its effect until it ended.
+    // Even without a response, a keep-alive may have taken effect at any time until it returned.
     const touches = (this.#keepAlives.get(id) ?? [])
       .filter(({ operation }) => operation.answer?.kind !== "refused")
       .map(({ operation }) => operation.returned?.ms ?? Number.POSITIVE_INFINITY);
@@ -154,7 +154,7 @@ class LeaseCheck {
     this.findings.add("late expiry", sentence, [], revoke?.committed);
   }
 
-  /** The lease must have existed at some point of the call. @param ttlSeconds the TTL that the answer says it has. */
+  /** The lease must have existed at some point of the call. @param ttlSeconds the TTL in the response. */
   #found(at: number, { kind, request }: LeaseCall, ttlSeconds: number): boolean {
     const { called, returned } = this.#history.operations[at]!;
     const name = `lease ${hex(request.ID)}`;
@@ -171,19 +171,21 @@ class LeaseCheck {
     return false;
   }
 
-  /** The lease must have been gone, or may have run out, at some point of the call. */
+  /** The lease must have been gone, or possibly expired, at some point of the call. */
   #notFound(at: number, { kind, request: { ID } }: LeaseCall): void {
     const { called, returned } = this.#history.operations[at]!;
     const life = this.lives.begunBefore(ID, called);
     if (life === undefined) return;
     if (life.revoke !== undefined && life.revoke.committed.order < returned!.order) return;
-    // What is left of a lease is told until it is revoked; it is renewed only until it runs out.
+    // TimeToLive finds a lease until it is revoked, but a keep-alive only until it expires.
     const endMs = this.#earliestEndMs(life, this.#renewalAnsweredBefore(ID, called));
     if (kind === "leaseKeepAlive" && endMs <= returned!.ms) return;
     this.findings.add("lease not found", `a ${kind} did not find lease ${hex(ID)}, which existed all the time`, [at]);
   }
 
-  /** What is left is neither more than a leader gives nor less than what it must have been given. */
+  /**
+   * The remaining TTL is at most the TTL plus a new leader's extension, and at least the TTL minus the elapsed time.
+   */
   #checkLeft(at: number, { request: { ID } }: LeaseCall, leftSeconds: number): void {
     const { maxClockRate, toleranceMs, extendMs } = this.#options;
     const { called, returned } = this.#history.operations[at]!;
@@ -204,7 +206,7 @@ class LeaseCheck {
 
 type LeaseCall = Extract<Call, { readonly kind: "leaseKeepAlive" | "leaseTimeToLive" }>;
 
-/** When its time began to run for the last time, at the earliest: no leader lets a lease run before it is committed. */
+/** The earliest time at which the TTL last started to run. It never starts before the grant is committed. */
 function startMs({ grant }: LeaseLife, renewal: KeepAlive | undefined): number {
   return Math.max(grant.committed.ms, renewal?.operation.called.ms ?? Number.NEGATIVE_INFINITY);
 }

@@ -1,13 +1,13 @@
-/** Lives of leases as the replayed log has them: each from the entry that granted it to the one that revoked it. */
+/** The lifetimes of leases in the replayed log, each from its grant entry to its revoke entry. */
 import type { LogEntry, Moment } from "../history/history.ts";
 import type { Replay } from "./replay.ts";
 
 export type LeaseLife = {
   readonly id: bigint;
   readonly grant: LogEntry;
-  /** What was asked for; members may give more. */
+  /** The requested TTL. Members may grant a longer one. */
   readonly ttlSeconds: number;
-  /** Undefined where it lives at the end of the log. */
+  /** Undefined if it is still alive at the end of the log. */
   revoke: LogEntry | undefined;
 };
 
@@ -17,7 +17,7 @@ export class LeaseLives {
 
   constructor({ log, results }: Replay) {
     log.forEach((entry, at) => {
-      // What the state machine refuses has no effect.
+      // A rejected entry has no effect.
       if (results[at]!.answer.kind === "refused") return;
       if (entry.body?.kind === "leaseGrant") {
         const { ID: id, TTL: ttlSeconds } = entry.body.value;
@@ -29,12 +29,11 @@ export class LeaseLives {
     });
   }
 
-  /** The last life of an id that had begun before a moment. */
+  /** The last lifetime of this id whose grant was committed before a moment. */
   begunBefore(wanted: bigint, { order }: Moment): LeaseLife | undefined {
     return this.all.findLast(({ id, grant }) => id === wanted && grant.committed.order < order);
   }
 
-  /** Whether a lease lived at a moment. */
   isAlive(id: bigint, at: Moment): boolean {
     const life = this.begunBefore(id, at);
     return life !== undefined && (life.revoke === undefined || life.revoke.committed.order > at.order);

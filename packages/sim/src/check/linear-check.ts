@@ -1,46 +1,48 @@
 /**
- * C2, the second opinion: whether the answers explain each other, key by key, without a look at the log, so that an error in the log, in
- * the model's keyspace or in C1 does not go unseen. Nothing has to be searched for: each answer names a revision, and revisions are the
- * order. Time must not speak against it: nobody is told of less than what was known when he called.
+ * C2: checks that the responses are consistent with each other, key by key, without the log. This catches errors in the
+ * log, in the model's keyspace and in C1. It needs no search, because the revisions in the responses give the order.
+ * That order must respect real time: no response has a lower revision than one that was returned before its call.
  */
 import type { History, Violation } from "../history/history.ts";
 import { partsOf } from "../history/txn-parts.ts";
 import { Findings } from "./findings.ts";
 import { inTime } from "./in-time.ts";
-import { headerRevision, mannerOf } from "./reads.ts";
-import { type Told, ToldKeys } from "./told-keys.ts";
+import { type Observation, ObservedKeys } from "./observed-keys.ts";
+import { classOf, headerRevision } from "./reads.ts";
 
-/** Finds the first answer that contradicts others. It ends there, because a wrong answer proves nothing about the next one. */
+/**
+ * Reports only the first response that contradicts the others, because later ones would be compared with wrong data.
+ */
 export function checkLinearizable(history: History): Violation[] {
   const findings = new Findings("C2", history);
-  const keys = new ToldKeys(history);
-  for (const told of inToldOrder(history)) {
-    const contradiction = keys.take(told);
+  const keys = new ObservedKeys(history);
+  for (const observation of sortedObservations(history)) {
+    const contradiction = keys.take(observation);
     if (contradiction === undefined) continue;
-    findings.add("not linearizable", contradiction, [told.at]);
+    findings.add("not linearizable", contradiction, [observation.at]);
     break;
   }
   return findings.violations;
 }
 
-/** By revision, whoever made a revision before those who saw it. */
-function inToldOrder({ operations }: History): Told[] {
-  const told: (Told & { readonly place: number })[] = [];
+/** Sorts by revision, with the write that created a revision before the operations that saw it. */
+function sortedObservations({ operations }: History): Observation[] {
+  const observation: (Observation & { readonly place: number })[] = [];
   let known = 0;
   for (const { at, isReturn } of inTime(operations)) {
     const operation = operations[at]!;
     const revision = headerRevision(operation.answer);
-    const manner = mannerOf(operation.call);
+    const operationClass = classOf(operation.call);
     if (revision === undefined || operation.returned === undefined) continue;
     if (isReturn) known = Math.max(known, revision);
-    else if (manner === "write" || manner === "linearizable") {
+    else if (operationClass === "write" || operationClass === "linearizable") {
       const isChange = partsOf(operation).some(isChangeOf);
       const isStale = isChange ? revision <= known : revision < known;
       const place = isStale ? 2 * known + 1 : 2 * revision + (isChange ? 0 : 1);
-      told.push({ at, operation, revision, isChange, isStale, place });
+      observation.push({ at, operation, revision, isChange, isStale, place });
     }
   }
-  return told.sort((a, b) => a.place - b.place);
+  return observation.sort((a, b) => a.place - b.place);
 }
 
 function isChangeOf({ call, answer }: ReturnType<typeof partsOf>[number]): boolean {

@@ -41,7 +41,7 @@ describe("sim/check/lock-check", () => {
     );
   });
 
-  it("accepts an answer that comes when the lease has ended and another one holds the lock", () => {
+  it("accepts a late response after the lease has ended and another client holds the lock", () => {
     assert.deepEqual(check([hold(2, 12, 30, 90), hold(1, 11, 40, 50)], [...LIVING, revoke(25, 1n)]), []);
   });
 
@@ -64,7 +64,7 @@ describe("sim/check/lock-check", () => {
       [...LIVING, revoke(25, 2n)],
     ],
     ["two holders", ["C8 two holders"], [hold(1, 11, 10, 50), hold(2, 12, 30, 40)]],
-    ["two holders of whom one never lets go", ["C8 two holders"], [hold(1, 11, 10), hold(2, 12, 30)]],
+    ["two holders, one of which never releases", ["C8 two holders"], [hold(1, 11, 10), hold(2, 12, 30)]],
     [
       "two holders while the lease of the first ends only later",
       ["C8 two holders"],
@@ -87,7 +87,7 @@ describe("sim/check/lock-check", () => {
     ],
   ];
   for (const [what, rules, holds, log] of bad) {
-    it(`refuses ${what}`, () => {
+    it(`rejects ${what}`, () => {
       assert.deepEqual(check(holds, log), rules);
     });
   }

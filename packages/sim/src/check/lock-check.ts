@@ -1,6 +1,7 @@
 /**
- * What locks promise (C8): fencing tokens rise from holder to holder, and while a lease lives nobody else holds what its client holds. A
- * client whose lease has ended may go on believing for a while: the token is what protects the resource then.
+ * C8, locks: fencing tokens increase from holder to holder, and nobody else holds a lock while its holder's lease is
+ * alive. A client may believe for a while after its lease has ended that it holds the lock; then the token protects the
+ * resource.
  */
 import type { History, LockHold, Violation } from "../history/history.ts";
 import { Findings } from "./findings.ts";
@@ -30,7 +31,7 @@ function checkTokens(holds: readonly LockHold[], lives: LeaseLives, findings: Fi
       newest = hold;
       continue;
     }
-    // The answer came late: its lease had ended, and the resource, which has seen the newer token, refuses this one.
+    // A late response: its lease had ended, and the resource, which has seen the newer token, rejects this one.
     if (token < newest.token && !isAlive(hold, lives, acquired)) continue;
     const sentence = `client ${hold.client} took lock ${hold.lock} with token ${token}, after client ${newest.client} with ${newest.token}`;
     findings.add("token order", sentence, [], acquired);
@@ -38,7 +39,7 @@ function checkTokens(holds: readonly LockHold[], lives: LeaseLives, findings: Fi
 }
 
 function checkOverlap(holds: readonly LockHold[], lives: LeaseLives, findings: Findings): void {
-  /** Holders, of whom all but the last few have let go; each is looked at until it does, or its lease has ended. */
+  /** Earlier holders. Each is tracked until it releases the lock or its lease ends. */
   let holding: LockHold[] = [];
   for (const hold of holds) {
     const { acquired } = hold;
@@ -46,7 +47,7 @@ function checkOverlap(holds: readonly LockHold[], lives: LeaseLives, findings: F
       (other) =>
         (other.released === undefined || other.released.order > acquired.order) && isAlive(other, lives, acquired),
     );
-    // Without a lease of its own that lives it holds nothing: it only does not know yet.
+    // With a dead lease the client holds nothing, although it does not know that yet.
     if (!isAlive(hold, lives, acquired)) {
       holding = others;
       continue;

@@ -67,7 +67,7 @@ class QueueCheck {
     else if (call.kind === "leader" || call.kind === "observe") this.#observed(call);
   }
 
-  /** A member deletes a key in its own name only for a waiter that failed. Otherwise a holder would lose it unawares. */
+  /** A member deletes a key on its own only for a waiter that failed. Otherwise a holder would lose it silently. */
   cleanups(calls: readonly ServiceCall[]): void {
     const requested = new Set(calls.flatMap(({ proposals }) => proposals));
     const failed = calls.filter(isWaiter).filter(({ responses }) => responses.length === 0);
@@ -96,9 +96,9 @@ class QueueCheck {
       const rule = call.kind === "lock" ? "two holders" : "two leaders";
       return this.#report(call, rule, `succeeded with ${showKv(own)}, but the first key was ${showKv(owners.at(-1))}.`);
     }
-    const told = call.kind === "lock" ? call.responses[0]!.response : call.responses[0]!.response.leader;
-    const isOwn = told !== undefined && latin1FromBytes(told.key) === key;
-    if (!isOwn || ("rev" in told && told.rev !== own.createRevision))
+    const returned = call.kind === "lock" ? call.responses[0]!.response : call.responses[0]!.response.leader;
+    const isOwn = returned !== undefined && latin1FromBytes(returned.key) === key;
+    if (!isOwn || ("rev" in returned && returned.rev !== own.createRevision))
       this.#report(call, "wrong key", `returned another key than ${showKv(own)}.`);
     if (call.kind === "campaign" && !hasValue(model.valueAt(key, entries.at(-1)!), call.request.value))
       this.#report(call, "wrong value", "succeeded without storing its value.");
@@ -134,7 +134,9 @@ class QueueCheck {
       this.#report(call, "key not lost", `failed with "${NOT_LEADER}", but its key was still in the queue.`);
   }
 
-  /** Leader is linearizable. Observe reports real leaders in order, and skips no value of one but after a compaction. */
+  /**
+   * Leader is linearizable. Observe reports real leaders in order, and skips no value of one but after a compaction.
+   */
   #observed(call: ServiceCallOf<"leader"> | ServiceCallOf<"observe">): void {
     const { request, called, responses, failure } = call;
     const low = revisionBefore(this.#replay, called);

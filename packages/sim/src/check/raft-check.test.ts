@@ -61,8 +61,8 @@ function append(parts: {
   };
 }
 
-/** A cluster of three that does what a test says, with nothing but the checker in it. */
-class Story {
+/** A scripted cluster of three, with only the checker in it. */
+class Scenario {
   readonly check: RaftCheck;
   readonly #views = new Map<bigint, RaftView>();
   #order = 0;
@@ -84,7 +84,7 @@ class Story {
     return this;
   }
 
-  /** A step after which the member stands there, and otherwise as before. */
+  /** A step that changes these fields of the member's state. */
   step(id: bigint, view: Partial<RaftView>, ...appends: readonly Append[]): this {
     const next = { ...this.#views.get(id)!, ...view };
     this.#views.set(id, next);
@@ -109,15 +109,15 @@ class Story {
     return this;
   }
 
-  says(id: bigint, m: Partial<Message>): this {
+  send(id: bigint, m: Partial<Message>): this {
     this.check.messageLeft(id, newMessage({ from: id, to: 1n, ...m }));
     return this;
   }
 
-  /** The voter's vote is durable, and leaves. */
+  /** Makes a vote durable, and sends it. */
   vote(voter: bigint, term: number, to: bigint): this {
     this.write(voter, { term }, append({ term, vote: to }));
-    return voter === to ? this : this.says(voter, { type: MessageType.MsgVoteResp, term, to });
+    return voter === to ? this : this.send(voter, { type: MessageType.MsgVoteResp, term, to });
   }
 
   /** A member becomes leader by its own vote and another one. */
@@ -125,7 +125,7 @@ class Story {
     return this.vote(id, term, id).vote(by, term, id).write(id, { isLeader: true });
   }
 
-  /** Entries go to the disks of these members. */
+  /** Writes entries to the disks of these members. */
   replicate(first: number, texts: readonly string[], ...ids: readonly bigint[]): this {
     const entries = entriesOf(first, texts);
     for (const id of ids) this.write(id, {}, append({ entries }));
@@ -134,11 +134,11 @@ class Story {
 }
 
 /** Member 1 leads in term 2, with three entries of which two are committed; 3 has seen nothing. */
-function healthy(): Story {
-  return new Story()
+function healthy(): Scenario {
+  return new Scenario()
     .elect(1n, 2, 2n)
     .replicate(1, ["2", "2 a", "2 b"], 1n, 2n)
-    .says(2n, { type: MessageType.MsgAppResp, term: 2, index: 3 })
+    .send(2n, { type: MessageType.MsgAppResp, term: 2, index: 3 })
     .step(1n, { commitIndex: 2, appliedIndex: 2 })
     .step(2n, { commitIndex: 2, appliedIndex: 1 });
 }
@@ -159,57 +159,57 @@ const JOINT = newConfState({ voters: [1n, 2n, 3n], votersOutgoing: [4n, 5n, 6n] 
 
 describe("sim/check/raft-check", () => {
   it("accepts elections, replication, a change of leader, and a restart", () => {
-    const story = healthy();
+    const scenario = healthy();
     // 3 votes for 2, which leads with all that is committed and replaces nothing.
-    story
+    scenario
       .elect(2n, 3, 3n)
       .replicate(4, ["3"], 2n)
       .write(3n, {}, append({ entries: entriesOf(1, ["2", "2 a", "2 b", "3"]) }));
-    story.says(3n, { type: ACK, to: 2n, term: 3, index: 4 }).step(2n, { commitIndex: 4, appliedIndex: 4 });
-    story.check.crashed(1n);
+    scenario.send(3n, { type: ACK, to: 2n, term: 3, index: 4 }).step(2n, { commitIndex: 4, appliedIndex: 4 });
+    scenario.check.crashed(1n);
     const entries = entriesOf(1, ["2", "2 a", "2 b"]);
-    story.start(1n, { hardState: { term: 2, vote: 1n }, entries });
-    story.write(1n, { term: 3, commitIndex: 2, appliedIndex: 2 }, append({ term: 3, entries: entriesOf(4, ["3"]) }));
-    story.step(1n, { commitIndex: 4, appliedIndex: 4 });
-    assert.equal(story.check.committedIndex, 4);
-    assert.equal(story.check.elections, 2);
+    scenario.start(1n, { hardState: { term: 2, vote: 1n }, entries });
+    scenario.write(1n, { term: 3, commitIndex: 2, appliedIndex: 2 }, append({ term: 3, entries: entriesOf(4, ["3"]) }));
+    scenario.step(1n, { commitIndex: 4, appliedIndex: 4 });
+    assert.equal(scenario.check.committedIndex, 4);
+    assert.equal(scenario.check.elections, 2);
   });
 
-  it("accepts that entries nobody has committed are replaced, and late answers of an old term", () => {
-    const story = healthy().replicate(4, ["2 x"], 1n).elect(2n, 3, 3n).replicate(4, ["3"], 2n);
-    story.write(1n, { term: 3, isLeader: false }, append({ term: 3, entries: entriesOf(4, ["3"]) }));
-    story.says(1n, { type: ACK, to: 1n, term: 2, index: 9 });
+  it("accepts the replacement of uncommitted entries, and late responses of an old term", () => {
+    const scenario = healthy().replicate(4, ["2 x"], 1n).elect(2n, 3, 3n).replicate(4, ["3"], 2n);
+    scenario.write(1n, { term: 3, isLeader: false }, append({ term: 3, entries: entriesOf(4, ["3"]) }));
+    scenario.send(1n, { type: ACK, to: 1n, term: 2, index: 9 });
   });
 
-  it("accepts a snapshot of what is committed, and goes on behind it", () => {
-    const story = healthy().write(3n, { term: 2 }, append({ term: 2, snapshot: { index: 2, term: 2 } }));
-    story.step(3n, { commitIndex: 2, appliedIndex: 2 }).replicate(3, ["2 b"], 3n);
-    story.says(3n, { type: ACK, term: 2, index: 3 });
-    story.check.crashed(3n);
-    story.start(3n, {
+  it("accepts a snapshot of committed entries, and appends after it", () => {
+    const scenario = healthy().write(3n, { term: 2 }, append({ term: 2, snapshot: { index: 2, term: 2 } }));
+    scenario.step(3n, { commitIndex: 2, appliedIndex: 2 }).replicate(3, ["2 b"], 3n);
+    scenario.send(3n, { type: ACK, term: 2, index: 3 });
+    scenario.check.crashed(3n);
+    scenario.start(3n, {
       hardState: { term: 2, vote: 0n },
       snapshot: { index: 2, term: 2 },
       entries: entriesOf(3, ["2 b"]),
     });
   });
 
-  it("accepts that of what was not durable any first part survives a crash", () => {
+  it("accepts that any prefix of the pending writes survives a crash", () => {
     for (const kept of [
       ["2", "2 a", "2 b"],
       ["2", "2 a", "2 b", "2 c"],
       ["2", "2 a", "2 b", "2 c", "2 d"],
     ]) {
-      const story = healthy().step(2n, {}, append({ entries: entriesOf(4, ["2 c", "2 d"]) }));
-      story.check.crashed(2n);
-      story.start(2n, { hardState: { term: 2, vote: 1n }, entries: entriesOf(1, kept) });
+      const scenario = healthy().step(2n, {}, append({ entries: entriesOf(4, ["2 c", "2 d"]) }));
+      scenario.check.crashed(2n);
+      scenario.start(2n, { hardState: { term: 2, vote: 1n }, entries: entriesOf(1, kept) });
     }
   });
 
-  it("accepts that a disk loses what a fault takes away", () => {
-    const story = healthy();
-    story.check.crashed(2n);
-    story.start(2n, { isExcused: true });
-    story.step(1n, { commitIndex: 3 });
+  it("accepts data loss that an injected fault explains", () => {
+    const scenario = healthy();
+    scenario.check.crashed(2n);
+    scenario.start(2n, { isExcused: true });
+    scenario.step(1n, { commitIndex: 3 });
   });
 
   it("collects the committed log, with moments and requests", () => {
@@ -226,9 +226,12 @@ describe("sim/check/raft-check", () => {
       confEntry(4, 2),
       newEntry({ index: 5, term: 2 }),
     ];
-    const story = new Story().elect(1n, 2, 2n).write(1n, {}, append({ entries })).write(2n, {}, append({ entries }));
-    story.step(1n, { commitIndex: 4 });
-    const log = story.check.log();
+    const scenario = new Scenario()
+      .elect(1n, 2, 2n)
+      .write(1n, {}, append({ entries }))
+      .write(2n, {}, append({ entries }));
+    scenario.step(1n, { commitIndex: 4 });
+    const log = scenario.check.log();
     assert.deepEqual(
       log.map(({ index, term, requestId, body }) => [index, term, requestId, body?.kind]),
       [
@@ -243,26 +246,26 @@ describe("sim/check/raft-check", () => {
 
   const bad: readonly (readonly [what: string, rule: string, run: () => unknown])[] = [
     [
-      "a candidate that asks before its term is durable",
+      "a candidate that requests votes before its term is durable",
       "C9 term not persisted",
       () =>
-        new Story()
+        new Scenario()
           .step(1n, { term: 2 }, append({ term: 2, vote: 1n }))
-          .says(1n, { type: MessageType.MsgVote, term: 2, to: 2n }),
+          .send(1n, { type: MessageType.MsgVote, term: 2, to: 2n }),
     ],
     ["two leaders in a term", "C9 two leaders", () => healthy().vote(3n, 2, 3n).step(3n, { isLeader: true })],
     [
       "a member that leads twice in a term, as two processes",
       "C9 two leaders",
       () => {
-        const story = new Story().elect(1n, 2, 2n);
-        story.check.crashed(1n);
-        story.start(1n, { hardState: { term: 2, vote: 1n } }).step(1n, { term: 2, isLeader: true });
+        const scenario = new Scenario().elect(1n, 2, 2n);
+        scenario.check.crashed(1n);
+        scenario.start(1n, { hardState: { term: 2, vote: 1n } }).step(1n, { term: 2, isLeader: true });
       },
     ],
     ["a leader without a committed entry", "C9 leader completeness", () => healthy().elect(3n, 3, 2n)],
     [
-      "an entry that is committed behind a later leader's back",
+      "an entry that is committed without a later leader having it",
       "C9 leader completeness",
       () =>
         healthy()
@@ -275,13 +278,13 @@ describe("sim/check/raft-check", () => {
     [
       "a leader without votes",
       "C9 elected without a quorum",
-      () => new Story().vote(1n, 2, 1n).step(1n, { isLeader: true }),
+      () => new Scenario().vote(1n, 2, 1n).step(1n, { isLeader: true }),
     ],
     [
       "a leader whose own vote is not durable",
       "C9 elected without a quorum",
       () =>
-        new Story()
+        new Scenario()
           .step(1n, { term: 2 }, append({ term: 2, vote: 1n }))
           .vote(2n, 2, 1n)
           .step(1n, { isLeader: true }),
@@ -290,50 +293,51 @@ describe("sim/check/raft-check", () => {
       "a leader of one half of a joint configuration",
       "C9 elected without a quorum",
       () => {
-        const story = new Story();
-        for (const id of [1n, 2n]) story.step(id, { confState: JOINT });
-        story.elect(1n, 2, 2n);
+        const scenario = new Scenario();
+        for (const id of [1n, 2n]) scenario.step(id, { confState: JOINT });
+        scenario.elect(1n, 2, 2n);
       },
     ],
     [
       "two votes in a term, on the disk",
       "C9 two votes",
-      () => new Story().vote(3n, 2, 1n).write(3n, {}, append({ term: 2, vote: 2n })),
+      () => new Scenario().vote(3n, 2, 1n).write(3n, {}, append({ term: 2, vote: 2n })),
     ],
     [
       "two votes in a term, to candidates",
       "C9 two votes",
-      () => new Story().vote(3n, 2, 1n).says(3n, { type: VOTE, term: 2, to: 2n }),
+      () => new Scenario().vote(3n, 2, 1n).send(3n, { type: VOTE, term: 2, to: 2n }),
     ],
     [
       "a vote that is forgotten and given again",
       "C9 vote lost",
       () => {
-        const story = new Story().vote(3n, 2, 1n);
-        story.check.crashed(3n);
-        story.start(3n, { hardState: { term: 2, vote: 0n } });
+        const scenario = new Scenario().vote(3n, 2, 1n);
+        scenario.check.crashed(3n);
+        scenario.start(3n, { hardState: { term: 2, vote: 0n } });
       },
     ],
     [
-      "a vote that leaves before it is durable",
+      "a vote that is sent before it is durable",
       "C9 vote not persisted",
-      () => new Story().step(3n, { term: 2 }, append({ term: 2, vote: 1n })).says(3n, { type: VOTE, term: 2, to: 1n }),
+      () =>
+        new Scenario().step(3n, { term: 2 }, append({ term: 2, vote: 1n })).send(3n, { type: VOTE, term: 2, to: 1n }),
     ],
     [
-      "a leader that speaks in a term that is not durable",
+      "a leader that sends in a term that is not durable",
       "C9 term not persisted",
       () =>
-        new Story()
+        new Scenario()
           .step(1n, { term: 2 }, append({ term: 2, vote: 1n }))
           .vote(2n, 2, 1n)
           .vote(3n, 2, 1n)
           .step(1n, { isLeader: true })
-          .says(1n, { type: MessageType.MsgApp, term: 2, to: 2n }),
+          .send(1n, { type: MessageType.MsgApp, term: 2, to: 2n }),
     ],
     [
       "an answer in a term that is not durable",
       "C9 term not persisted",
-      () => new Story().step(3n, { term: 2 }, append({ term: 2 })).says(3n, { type: ACK, term: 2, index: 0 }),
+      () => new Scenario().step(3n, { term: 2 }, append({ term: 2 })).send(3n, { type: ACK, term: 2, index: 0 }),
     ],
     [
       "an acknowledgement before the entry is durable",
@@ -341,45 +345,45 @@ describe("sim/check/raft-check", () => {
       () =>
         healthy()
           .step(2n, {}, append({ entries: entriesOf(4, ["2 c"]) }))
-          .says(2n, { type: ACK, term: 2, index: 4 }),
+          .send(2n, { type: ACK, term: 2, index: 4 }),
     ],
     [
       "an acknowledgement of another entry than the leader's",
       "C9 ack of another entry",
       () => {
-        const story = new Story().write(3n, { term: 1 }, append({ term: 1, entries: entriesOf(1, ["1"]) }));
-        story
+        const scenario = new Scenario().write(3n, { term: 1 }, append({ term: 1, entries: entriesOf(1, ["1"]) }));
+        scenario
           .elect(1n, 2, 2n)
           .replicate(1, ["2"], 1n)
           .write(3n, { term: 2 }, append({ term: 2 }));
-        story.says(3n, { type: ACK, term: 2, index: 1 });
+        scenario.send(3n, { type: ACK, term: 2, index: 1 });
       },
     ],
     [
       "an acknowledged entry that is lost in a restart",
       "C9 durable entry lost",
       () => {
-        const story = healthy();
-        story.check.crashed(2n);
-        story.start(2n, { hardState: { term: 2, vote: 1n }, entries: entriesOf(1, ["2", "2 a"]) });
+        const scenario = healthy();
+        scenario.check.crashed(2n);
+        scenario.start(2n, { hardState: { term: 2, vote: 1n }, entries: entriesOf(1, ["2", "2 a"]) });
       },
     ],
     [
       "a term that is lost in a restart",
       "C9 term lost",
       () => {
-        const story = healthy();
-        story.check.crashed(2n);
-        story.start(2n, { hardState: { term: 1, vote: 0n }, entries: entriesOf(1, ["2", "2 a", "2 b"]) });
+        const scenario = healthy();
+        scenario.check.crashed(2n);
+        scenario.start(2n, { hardState: { term: 1, vote: 0n }, entries: entriesOf(1, ["2", "2 a", "2 b"]) });
       },
     ],
     [
       "an entry that is damaged on the disk",
       "C9 log matching",
       () => {
-        const story = healthy();
-        story.check.crashed(2n);
-        story.start(2n, { hardState: { term: 2, vote: 1n }, entries: entriesOf(1, ["2", "2 A", "2 b"]) });
+        const scenario = healthy();
+        scenario.check.crashed(2n);
+        scenario.start(2n, { hardState: { term: 2, vote: 1n }, entries: entriesOf(1, ["2", "2 A", "2 b"]) });
       },
     ],
     [
@@ -400,7 +404,7 @@ describe("sim/check/raft-check", () => {
     ],
     ["a commit index that goes back", "C9 commit back", () => healthy().step(2n, { commitIndex: 1, appliedIndex: 1 })],
     [
-      "a commit index behind the end of the log",
+      "a commit index beyond the end of the log",
       "C9 commit beyond the log",
       () => healthy().step(2n, { commitIndex: 4 }),
     ],
@@ -420,7 +424,7 @@ describe("sim/check/raft-check", () => {
     ["a leader that replaces its own entries", "C9 leader append-only", () => leaderReplaces()],
     ["different content in one term", "C9 log matching", () => healthy().replicate(1, ["2", "2 A"], 3n)],
     [
-      "the same entry behind different ones",
+      "the same entry after different ones",
       "C9 log matching",
       () => healthy().write(3n, { term: 2 }, append({ term: 2, entries: entriesOf(1, ["1", "2 a"]) })),
     ],
@@ -431,7 +435,7 @@ describe("sim/check/raft-check", () => {
       () => healthy().write(3n, {}, append({ snapshot: { index: 3, term: 2 } })),
     ],
     [
-      "an applied index behind the commit index",
+      "an applied index beyond the commit index",
       "C9 applied beyond commit",
       () => healthy().step(2n, { appliedIndex: 3 }),
     ],
@@ -467,22 +471,26 @@ describe("sim/check/raft-check", () => {
       "members with different configurations",
       "C9 different configurations",
       () => {
-        const story = oneChange();
-        story.step(1n, { commitIndex: 4, appliedIndex: 4, confState: newConfState({ voters: [1n, 2n, 3n, 4n] }) });
-        story.step(2n, { commitIndex: 4, appliedIndex: 4, confState: newConfState({ voters: [1n, 2n, 3n, 5n] }) });
+        const scenario = oneChange();
+        scenario.step(1n, { commitIndex: 4, appliedIndex: 4, confState: newConfState({ voters: [1n, 2n, 3n, 4n] }) });
+        scenario.step(2n, { commitIndex: 4, appliedIndex: 4, confState: newConfState({ voters: [1n, 2n, 3n, 5n] }) });
       },
     ],
   ];
   for (const [what, rule, run] of bad) {
-    it(`refuses ${what}`, () => {
+    it(`rejects ${what}`, () => {
       assert.equal(ruleOf(run), rule);
     });
   }
 
   it("lets a change of membership be proposed in the step that commits the one before", () => {
-    const story = oneChange();
+    const scenario = oneChange();
     const second = append({ entries: [confEntry(5, 2)] });
-    story.step(1n, { commitIndex: 4, appliedIndex: 4, confState: newConfState({ voters: [1n, 2n, 3n, 4n] }) }, second);
+    scenario.step(
+      1n,
+      { commitIndex: 4, appliedIndex: 4, confState: newConfState({ voters: [1n, 2n, 3n, 4n] }) },
+      second,
+    );
   });
 
   it("names the member, the rule and the moment", () => {
@@ -500,18 +508,18 @@ describe("sim/check/raft-check", () => {
 });
 
 /** In a joint configuration, with entry 5 on a quorum of the new half alone. */
-function jointCommit(): Story {
-  const story = oneChange().step(1n, { commitIndex: 4, appliedIndex: 4, confState: JOINT });
-  return story.replicate(5, ["2 d"], 1n, 2n).step(1n, { commitIndex: 5 });
+function jointCommit(): Scenario {
+  const scenario = oneChange().step(1n, { commitIndex: 4, appliedIndex: 4, confState: JOINT });
+  return scenario.replicate(5, ["2 d"], 1n, 2n).step(1n, { commitIndex: 5 });
 }
 
 /** The leader replaces an entry of its own term by another of that term. */
-function leaderReplaces(): Story {
-  const story = new Story().write(1n, { term: 1 }, append({ term: 1, entries: entriesOf(1, ["1"]) }));
-  return story.elect(1n, 2, 2n).write(1n, {}, append({ entries: entriesOf(1, ["2"]) }));
+function leaderReplaces(): Scenario {
+  const scenario = new Scenario().write(1n, { term: 1 }, append({ term: 1, entries: entriesOf(1, ["1"]) }));
+  return scenario.elect(1n, 2, 2n).write(1n, {}, append({ entries: entriesOf(1, ["2"]) }));
 }
 
 /** Entry 4 is a change of membership, on the disks of a quorum. */
-function oneChange(): Story {
+function oneChange(): Scenario {
   return healthy().replicate(4, ["2 conf"], 1n, 2n);
 }

@@ -1,7 +1,7 @@
 /**
- * Raft's own promises, checked at every event of a run (C9): what a member hands to its disk, what the disk reports, what leaves the
- * member, where it stands after each step. It sees members only through what it is told, never stops to search, and costs the same however
- * long a run is. On the way it collects the canonical log. A broken rule is thrown as `RuleBroken`.
+ * C9: raft's safety properties, checked at every event of a run: what a member writes, what becomes durable, what it
+ * sends, and its state after each step. The checker sees only the calls below, and its cost per event does not grow
+ * with the run. It also collects the canonical log. A violation is thrown as `RuleBroken`.
  *
  *     member.step --> afterStep(view, effects.appends) --> messageLeft(each message) --> the network, the clients
  *     disk: append durable --> appendDurable --> member.step([appended])
@@ -17,13 +17,13 @@ import { type LoadedLog, RaftProcess } from "./raft-process.ts";
 import { confText, isQuorum, votersApart } from "./raft-quorum.ts";
 import { writeAppend, writeEntry } from "./raft-writes.ts";
 
-/** Where a member stands after a step: a `Member` is one. */
+/** A member's state after a step. `Member` satisfies it. */
 export type RaftView = {
   readonly term: number;
   readonly isLeader: boolean;
   readonly commitIndex: number;
   readonly appliedIndex: number;
-  /** In force as of the applied index. */
+  /** The configuration at the applied index. */
   readonly confState: ConfState;
 };
 
@@ -33,12 +33,12 @@ export class RaftCheck {
   readonly #elections = new Elections(this.#book);
   /** The newest process of each member. */
   readonly #processes = new Map<bigint, RaftProcess>();
-  /** The configuration as of each change of membership, by its index. */
+  /** The configuration after each membership change, by the change's index. */
   readonly #confs = new Map<number, string>();
-  /** Of the call under way; made when it is first needed. */
+  /** The moment of the current call, created on first use. */
   #moment: Moment | undefined;
 
-  /** @param newMoment makes one that is later than all before it. */
+  /** @param newMoment returns a moment that is later than all earlier ones. */
   constructor(newMoment: () => Moment) {
     this.#newMoment = newMoment;
   }
@@ -48,21 +48,21 @@ export class RaftCheck {
     return this.#book.committed;
   }
 
-  /** Terms that had a leader, for the ledger. */
+  /** The number of terms that had a leader. */
   get elections(): number {
     return this.#elections.count;
   }
 
-  /** What was committed, decoded; costs a pass over all of it. */
+  /** Decodes the whole committed log. */
   log(): LogEntry[] {
     return this.#book.log();
   }
 
-  /** A process starts with what it found on its disk, also for the first time, before its first step. */
+  /** Call it at every start of a process, before its first step, with what it loaded from disk. */
   started(id: bigint, loaded: LoadedLog & { readonly entries: readonly Entry[] }): void {
     this.#moment = undefined;
     const before = this.#processes.get(id);
-    assert(before?.isRunning !== true, "a member runs once");
+    assert(before?.isRunning !== true, "a member has one process at a time");
     const { hardState, snapshot, entries } = loaded;
     if (!loaded.isExcused) before?.checkRestart(hardState, entries[entries.length - 1] ?? snapshot);
     const process = new RaftProcess(id, loaded, { before, now: () => this.#now() });
@@ -74,7 +74,7 @@ export class RaftCheck {
     this.#book.newConfs.length = 0;
   }
 
-  /** The process is gone, by whatever end. */
+  /** The process has exited, for any reason. */
   crashed(id: bigint): void {
     const process = this.#processes.get(id);
     if (process !== undefined) process.isRunning = false;
@@ -87,40 +87,41 @@ export class RaftCheck {
       ?.pending.push({ snapshot, hardState: undefined, entries: [], mustSync: true, responses: [] });
   }
 
-  /** After each step of a member, before anything that comes of it leaves. @param appends those of this step's effects. */
+  /** Call it after each step, before any of its effects is carried out. @param appends the appends of this step. */
   afterStep(id: bigint, view: RaftView, appends: readonly Append[]): void {
     this.#moment = undefined;
     const process = this.#running(id);
     const { term, isLeader, commitIndex } = view;
     const wasLeader = process.isLeader && process.term === term;
     for (const append of appends) writeAppend(process, append, this.#book);
-    if (term < process.term) process.broke("term back", `from term ${process.term} to ${term}`);
+    if (term < process.term) process.violate("term back", `from term ${process.term} to ${term}`);
     process.term = term;
     process.isLeader = isLeader;
     if (isLeader && !wasLeader) this.#elected(process, view);
     if (commitIndex !== process.commit) this.#advanceCommit(process, view, wasLeader);
     this.#advanceApplied(process, view);
-    // Now, because what was committed in this step may have let its leader propose it.
+    // Checked last, because a commit in this step may have allowed the leader to propose the change.
     for (const { index, prevTerm } of this.#book.newConfs.splice(0)) this.#checkConfAlone(process, index, prevTerm);
   }
 
-  /** Raft was told that entries up to here are applied: from then on it lets the next change of membership come. */
+  /** Raft has been notified that entries up to `index` are applied, so it may accept the next membership change. */
   reportedApplied(id: bigint, index: number): void {
     const process = this.#running(id);
     const { applied } = process;
-    if (index > applied) process.broke("reported before applied", `raft heard of ${index}, and ${applied} is applied`);
+    if (index > applied)
+      process.violate("reported before applied", `raft was notified of ${index}, and ${applied} is applied`);
   }
 
-  /** The disk reports an append of this process as durable, in order; before the member hears of it. */
+  /** An append is durable. Call it in order, before the member is notified. */
   appendDurable(id: bigint, append: Append): void {
     const process = this.#running(id);
     const at = process.pending.indexOf(append);
-    assert(at >= 0, "the disk reports what it was handed, once");
-    // What needs no report may have been passed over.
+    assert(at >= 0, "a durable append was pending");
+    // Earlier appends that need no notification may have been skipped.
     for (const done of process.pending.splice(0, at + 1)) process.makeDurable(done);
   }
 
-  /** A message to another member leaves. */
+  /** The member sends a message to a peer. */
   messageLeft(id: bigint, message: Message): void {
     this.#moment = undefined;
     checkMessage(this.#running(id), message, this.#elections);
@@ -133,40 +134,45 @@ export class RaftCheck {
 
   #running(id: bigint): RaftProcess {
     const process = this.#processes.get(id);
-    assert(process?.isRunning === true, "only what runs does anything");
+    assert(process?.isRunning === true, "the member is running");
     return process;
   }
 
   /**
-   * The change of membership before a new one must be committed when that is proposed: only then can the quorum of one meet that of the
-   * other.
+   * The previous membership change must be committed when a new one is proposed. Otherwise their quorums might not
+   * intersect.
    */
   #checkConfAlone(process: RaftProcess, index: number, prevTerm: number): void {
     const last = this.#book.find(index - 1, prevTerm)?.lastConf ?? 0;
-    // The first members of a cluster come as changes that are committed from the start.
+    // The initial members are added by changes that are committed from the start.
     if (last <= this.#book.committed || prevTerm <= 1) return;
-    process.broke("two changes at once", `a change of membership at ${index}, and the one at ${last} is not committed`);
+    process.violate(
+      "two changes at once",
+      `a change of membership at ${index}, and the one at ${last} is not committed`,
+    );
   }
 
   #elected(process: RaftProcess, view: RaftView): void {
     this.#elections.elected(process);
     const { term } = view;
     if (this.#isQuorumOf(process, view, (voter) => this.#elections.hasVote(process, term, voter))) return;
-    process.broke("elected without a quorum", `it leads in term ${term} by too few votes`);
+    process.violate("elected without a quorum", `it leads in term ${term} by too few votes`);
   }
 
-  /** Under any configuration that may have been in force in the step; true where that is not known. */
-  #isQuorumOf(process: RaftProcess, view: RaftView, saysYes: (voter: bigint) => boolean): boolean {
+  /**
+   * Whether there is a quorum in any configuration that may have been active during the step. True if that is unknown.
+   */
+  #isQuorumOf(process: RaftProcess, view: RaftView, agrees: (voter: bigint) => boolean): boolean {
     const inForce = [process.conf, view.confState, process.snapshotConf].filter((conf) => conf !== undefined);
-    return inForce.some((conf) => conf.voters.length === 0 || isQuorum(conf, saysYes));
+    return inForce.some((conf) => conf.voters.length === 0 || isQuorum(conf, agrees));
   }
 
   #advanceCommit(process: RaftProcess, view: RaftView, wasLeader: boolean): void {
     const { lastIndex } = process.image;
     const { commitIndex, term } = view;
-    if (commitIndex < process.commit) process.broke("commit back", `from ${process.commit} to ${commitIndex}`);
+    if (commitIndex < process.commit) process.violate("commit back", `from ${process.commit} to ${commitIndex}`);
     if (commitIndex > lastIndex)
-      process.broke("commit beyond the log", `${commitIndex}, where the log ends at ${lastIndex}`);
+      process.violate("commit beyond the log", `${commitIndex}, where the log ends at ${lastIndex}`);
     const known = this.#book.committed;
     this.#checkSameCommitted(process, Math.min(known, commitIndex));
     process.commit = commitIndex;
@@ -180,16 +186,16 @@ export class RaftCheck {
     const committed = this.#book.canonical(index);
     if (committed === undefined || process.image.holds(index, committed.term)) return;
     const sentence = `it commits entry ${index} of term ${process.image.termAt(index)}, where term ${committed.term} is committed`;
-    process.broke("state machine safety", sentence);
+    process.violate("state machine safety", sentence);
   }
 
-  /** What a leader is the first to commit is of its own term, and durable on a quorum. */
+  /** An index that a leader newly commits must be from its own term, and durable on a quorum. */
   #checkLeaderCommit(process: RaftProcess, view: RaftView): void {
     const { term, commitIndex } = view;
     const entryTerm = process.image.termAt(commitIndex);
     if (entryTerm !== term) {
       const sentence = `it leads in term ${term} and commits up to entry ${commitIndex} of term ${entryTerm}`;
-      process.broke("commit of an older term", sentence);
+      process.violate("commit of an older term", sentence);
     }
     const isDurable = (voter: bigint): boolean => {
       const other = this.#processes.get(voter);
@@ -197,15 +203,15 @@ export class RaftCheck {
     };
     if (this.#isQuorumOf(process, view, isDurable)) return;
     const sentence = `it commits entry ${commitIndex}, which is not on the disks of a quorum`;
-    process.broke("commit not durable", sentence);
+    process.violate("commit not durable", sentence);
   }
 
   #advanceApplied(process: RaftProcess, view: RaftView): void {
     const { appliedIndex, confState, commitIndex } = view;
     const before = process.applied;
-    if (appliedIndex < before) process.broke("applied back", `from ${before} to ${appliedIndex}`);
+    if (appliedIndex < before) process.violate("applied back", `from ${before} to ${appliedIndex}`);
     if (appliedIndex > commitIndex)
-      process.broke("applied beyond commit", `${appliedIndex}, where ${commitIndex} is committed`);
+      process.violate("applied beyond commit", `${appliedIndex}, where ${commitIndex} is committed`);
     process.applied = appliedIndex;
     if (confState === process.conf) return;
     this.#checkConf(process, view, before);
@@ -220,12 +226,12 @@ export class RaftCheck {
     if (known === undefined) this.#confs.set(place, text);
     else if (known !== text) {
       const sentence = `as of entry ${place} it has ${text}, and another member ${known}`;
-      process.broke("different configurations", sentence);
+      process.violate("different configurations", sentence);
     }
     if (process.conf === undefined) return;
     const changes = (now?.confCount ?? 0) - (this.#book.canonical(before)?.confCount ?? 0);
     if (votersApart(process.conf, confState) <= changes) return;
     const sentence = `from ${confText(process.conf)} to ${text} by ${changes} entries`;
-    process.broke("two changes at once", sentence);
+    process.violate("two changes at once", sentence);
   }
 }

@@ -1,13 +1,13 @@
-/** Who leads in which term, by whose votes, and what leaders of each term have committed. It owns these books and judges new leaders. */
+/** Tracks the leader, the votes and the commits of each term, and validates new leaders. */
 import type { LogBook } from "./raft-log-book.ts";
 import type { RaftProcess } from "./raft-process.ts";
 
 export class Elections {
   readonly #book: LogBook;
   readonly #leaders = new Map<number, RaftProcess>();
-  /** Votes that left their voters, by term and candidate. */
+  /** Votes that have been sent, by term and candidate. */
   readonly #granted = new Map<string, Set<bigint>>();
-  /** Up to where entries were committed in each term, terms ascending. */
+  /** The last index committed in each term, in term order. */
   readonly #commits: { readonly term: number; last: number }[] = [];
   #topTerm = 0;
 
@@ -15,12 +15,12 @@ export class Elections {
     this.#book = book;
   }
 
-  /** Terms that had a leader. */
+  /** The number of terms that had a leader. */
   get count(): number {
     return this.#leaders.size;
   }
 
-  /** A vote leaves its voter. */
+  /** Records a vote that has been sent. */
   granted(voter: bigint, vote: { readonly term: number; readonly to: bigint }): void {
     const key = `${vote.term}/${vote.to}`;
     const voters = this.#granted.get(key);
@@ -28,30 +28,32 @@ export class Elections {
     else voters.add(voter);
   }
 
-  /** Whether a voter's voice can have been counted: a vote that left it, or the candidate's own once that is durable. */
+  /** Whether a vote can have been counted: it was sent, or it is the candidate's own and durable. */
   hasVote(candidate: RaftProcess, term: number, voter: bigint): boolean {
     if (voter === candidate.id) return candidate.votes.get(term) === candidate.id;
     return this.#granted.get(`${term}/${candidate.id}`)?.has(voter) === true;
   }
 
-  /** Who leads in this term and is still there. */
+  /** The leader of this term, if its process is still running. */
   leaderOf(term: number): RaftProcess | undefined {
     const leader = this.#leaders.get(term);
     return leader?.isRunning === true ? leader : undefined;
   }
 
-  /** A member has come to lead in its term. */
+  /** A member has become the leader of its term. */
   elected(leader: RaftProcess): void {
     const { term, id } = leader;
     const known = this.#leaders.get(term) ?? leader;
     const who = known.id === id ? "the process before it" : `member ${known.id.toString(16)}`;
-    if (known !== leader) leader.broke("two leaders", `it leads in term ${term}, as ${who} did`);
+    if (known !== leader) leader.violate("two leaders", `it leads in term ${term}, as ${who} did`);
     this.#leaders.set(term, leader);
     this.#topTerm = Math.max(this.#topTerm, term);
     this.#checkComplete(leader, this.#committedBefore(term));
   }
 
-  /** A member in `term` was the first to commit up to `index`: a leader of a later term must have that already. */
+  /**
+   * A member in `term` was the first to commit up to `index`. A leader of a later term must already have that entry.
+   */
   committed(term: number, index: number): void {
     const newest = this.#commits[this.#commits.length - 1];
     if (newest !== undefined && newest.term >= term) newest.last = index;
@@ -64,7 +66,7 @@ export class Elections {
     const entry = this.#book.canonical(index);
     if (entry === undefined || leader.image.holds(index, entry.term)) return;
     const sentence = `it leads in term ${leader.term} without entry ${index} (term ${entry.term}), which is committed`;
-    leader.broke("leader completeness", sentence);
+    leader.violate("leader completeness", sentence);
   }
 
   /** The last index that was committed in earlier terms. */

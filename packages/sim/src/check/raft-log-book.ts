@@ -1,7 +1,7 @@
 /**
- * Every entry that was ever put into any log, once, and which of them are committed. It owns the canonical log of a run. By comparing each
- * entry with the first one of its index and term, and with what stood before that one, it sees whether two logs that agree at
- * one place agree everywhere before it.
+ * Records every entry that was ever appended to any log, and which of them are committed: the canonical log of a run.
+ * It checks raft's log matching property by comparing each entry, and the term before it, with the first one seen at
+ * the same index and term.
  */
 import { assert, EMPTY_BYTES, equalBytes } from "@quorate/base";
 import { isV2Request } from "@quorate/machine";
@@ -12,27 +12,27 @@ import type { LogEntry, Moment } from "../history/history.ts";
 export type LogRecord = {
   readonly index: number;
   readonly term: number;
-  /** Term of the entry before it. */
+  /** The term of the previous entry. */
   readonly prevTerm: number;
   readonly type: EntryType;
-  /** The entry's own array, shared. */
+  /** Shared with the entry, not copied. */
   readonly data: Uint8Array | undefined;
-  /** Changes of membership up to here: how many, and where the last one is; 0 for none. */
+  /** The number of membership changes up to this entry, and the index of the last one, or 0. */
   readonly confCount: number;
   readonly lastConf: number;
   readonly proposed: Moment;
   committed: Moment | undefined;
-  /** Another entry that stood at this index in some log, of another term. */
+  /** The next record at this index, which has another term. */
   readonly other: LogRecord | undefined;
 };
 
 export class LogBook {
-  /** By index, the newest first: a chain over terms. */
+  /** By index: a linked list of the records of different terms, newest first. */
   readonly #records: (LogRecord | undefined)[] = [];
-  /** By index, from 1 on; [0] is never there. */
+  /** By index. Element 0 is unused. */
   readonly #canonical: (LogRecord | undefined)[] = [undefined];
   readonly #now: () => Moment;
-  /** Changes of membership that were in no log before; whoever judges them takes them out. */
+  /** Membership changes that are in a log for the first time. The checker removes them. */
   readonly newConfs: LogRecord[] = [];
 
   constructor(now: () => Moment) {
@@ -55,7 +55,9 @@ export class LogBook {
     return record;
   }
 
-  /** Takes note of an entry that stands in a log behind an entry of `prevTerm`. Says why it cannot be what it says that it is. */
+  /**
+   * Records an entry that follows an entry of `prevTerm`. Returns how it conflicts with an earlier record, if it does.
+   */
   see(entry: Entry, prevTerm: number): "other content" | "other history" | undefined {
     const { index, term, type, data } = entry;
     const known = this.find(index, term);
@@ -82,15 +84,15 @@ export class LogBook {
     return undefined;
   }
 
-  /** The entry behind the last committed one is committed too. */
+  /** Commits the next index, with the entry of this term. */
   commit(term: number | undefined): void {
     const record = term === undefined ? undefined : this.find(this.#canonical.length, term);
-    assert(record !== undefined, "what is in a log was put into it");
+    assert(record !== undefined, "a committed entry has been recorded");
     record.committed = this.#now();
     this.#canonical.push(record);
   }
 
-  /** What was committed, decoded. @throws ProtoError where an entry holds no request. */
+  /** Decodes the committed log. @throws ProtoError if an entry is not a request. */
   log(): LogEntry[] {
     return this.#canonical.slice(1).map((record) => toLogEntry(record!));
   }

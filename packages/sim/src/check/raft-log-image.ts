@@ -1,13 +1,16 @@
-/** What one member's log holds, as terms by index: enough to compare it with any other log, because one index and term are one entry. */
+/**
+ * One member's log, reduced to the term at each index. That suffices to compare logs, because an index and a term
+ * identify an entry.
+ */
 import { assert } from "@quorate/base";
 
 export class LogImage {
   #baseIndex: number;
   #baseTerm: number;
-  /** Of the entries after the base. */
+  /** The terms of the entries after the base. */
   #terms: number[] = [];
 
-  /** @param base the entry before the first one: what the snapshot below the log covers. */
+  /** @param base the last entry that the snapshot covers. */
   constructor(base: { readonly index: number; readonly term: number }) {
     this.#baseIndex = base.index;
     this.#baseTerm = base.term;
@@ -25,17 +28,17 @@ export class LogImage {
     return this.#terms.length === 0 ? this.#baseTerm : this.#terms[this.#terms.length - 1]!;
   }
 
-  /** Undefined before the base and behind the end. */
+  /** Undefined before the base and after the last entry. */
   termAt(index: number): number | undefined {
     return index === this.#baseIndex ? this.#baseTerm : this.#terms[index - this.#baseIndex - 1];
   }
 
-  /** Whether the entry is there, or is covered by the snapshot below the log. */
+  /** Whether the log has the entry, or its snapshot covers the index. */
   holds(index: number, term: number): boolean {
     return index < this.#baseIndex || this.termAt(index) === term;
   }
 
-  /** Appends an entry; one that is in its place goes, with all behind it. */
+  /** Appends an entry, after truncating the log at its index. */
   append(index: number, term: number): void {
     assert(index > this.#baseIndex, "what a snapshot covers is not written again");
     assert(index <= this.lastIndex + 1, "a log has no gaps");
@@ -43,7 +46,7 @@ export class LogImage {
     this.#terms.push(term);
   }
 
-  /** A snapshot takes the place of everything. */
+  /** Replaces the whole log with a snapshot. */
   reset(index: number, term: number): void {
     this.#baseIndex = index;
     this.#baseTerm = term;

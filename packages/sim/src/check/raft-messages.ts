@@ -1,10 +1,16 @@
-/** What must be durable before a message leaves: the term that it names, the vote that it gives, the entries that it acknowledges. */
+/**
+ * Checks what must be durable before a message is sent: its term, the vote that it grants, and the entries that it
+ * acknowledges.
+ */
 import { type Message, MessageType } from "@quorate/proto";
 import type { Elections } from "./raft-elections.ts";
 import type { RaftProcess } from "./raft-process.ts";
 
-/** Who asks for votes in a term that is not durable, or leads in it, may lead in it once more after a crash, with other entries. */
-const NAMES_ITS_TERM: ReadonlySet<MessageType> = new Set<MessageType>([
+/**
+ * A member that campaigns or leads in a term that is not durable could lead in it again after a crash, with other
+ * entries.
+ */
+const NEEDS_DURABLE_TERM: ReadonlySet<MessageType> = new Set<MessageType>([
   MessageType.MsgVote,
   MessageType.MsgApp,
   MessageType.MsgHeartbeat,
@@ -12,7 +18,7 @@ const NAMES_ITS_TERM: ReadonlySet<MessageType> = new Set<MessageType>([
 ]);
 
 export function checkMessage(sender: RaftProcess, m: Message, elections: Elections): void {
-  if (NAMES_ITS_TERM.has(m.type)) checkTerm(sender, m.term);
+  if (NEEDS_DURABLE_TERM.has(m.type)) checkTerm(sender, m.term);
   else if (m.type === MessageType.MsgVoteResp && !m.reject) checkVote(sender, m, elections);
   else if (m.type === MessageType.MsgAppResp && !m.reject) checkAck(sender, m, elections);
 }
@@ -20,20 +26,21 @@ export function checkMessage(sender: RaftProcess, m: Message, elections: Electio
 function checkVote(voter: RaftProcess, { term, to }: Message, elections: Elections): void {
   const given = voter.given.get(term) ?? to;
   if (given !== to)
-    voter.broke("two votes", `it gives its vote of term ${term} to ${to.toString(16)}, after ${given.toString(16)}`);
-  // Once a later term is durable no other vote can follow in this one.
+    voter.violate("two votes", `it gives its vote of term ${term} to ${to.toString(16)}, after ${given.toString(16)}`);
+  // Once a later term is durable, the member cannot vote in this one again.
   if (term >= voter.saved.term && voter.votes.get(term) !== to)
-    voter.broke("vote not persisted", `its vote of term ${term} for ${to.toString(16)} leaves before it is durable`);
+    voter.violate("vote not persisted", `its vote of term ${term} for ${to.toString(16)} is sent before it is durable`);
   voter.given.set(term, to);
   elections.granted(voter.id, { term, to });
 }
 
 function checkAck(sender: RaftProcess, { term, index }: Message, elections: Elections): void {
   const { durable, saved } = sender;
-  // An answer to a leader whose term is over: its entries may have been replaced before they were written, and it counts for nothing.
+  // A response to the leader of an old term has no effect, and its entries may have been replaced before they were
+  // written.
   if (term !== saved.term) return checkTerm(sender, term);
   if (index > durable.lastIndex)
-    sender.broke(
+    sender.violate(
       "ack not durable",
       `it acknowledges entry ${index}, and its disk holds entries up to ${durable.lastIndex}`,
     );
@@ -41,7 +48,7 @@ function checkAck(sender: RaftProcess, { term, index }: Message, elections: Elec
   const own = durable.termAt(index);
   const wanted = leader?.term === term ? leader.image.termAt(index) : undefined;
   if (own !== undefined && wanted !== undefined && own !== wanted)
-    sender.broke(
+    sender.violate(
       "ack of another entry",
       `it acknowledges entry ${index} with term ${own}, and the leader's is of term ${wanted}`,
     );
@@ -50,5 +57,5 @@ function checkAck(sender: RaftProcess, { term, index }: Message, elections: Elec
 function checkTerm(sender: RaftProcess, term: number): void {
   const { saved } = sender;
   if (term > saved.term)
-    sender.broke("term not persisted", `a message of term ${term} leaves, and term ${saved.term} is durable`);
+    sender.violate("term not persisted", `a message of term ${term} is sent, but only term ${saved.term} is durable`);
 }

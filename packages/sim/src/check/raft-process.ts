@@ -1,6 +1,6 @@
 /**
- * What the raft checker knows of one process of a member, and of the disk that it writes: a record that ends with the process. What the
- * next one may find on the disk is judged here: all that was durable, and of what was on its way any first part.
+ * The raft checker's state for one process of a member, and for its disk. It also checks what the next process loads:
+ * everything that was durable, plus any prefix of the pending writes.
  */
 import type { Append } from "@quorate/member";
 import type { ConfState, SnapshotMetadata } from "@quorate/proto";
@@ -10,12 +10,12 @@ import { RuleBroken } from "./raft-rule-broken.ts";
 
 type TermAndVote = { readonly term: number; readonly vote: bigint };
 
-/** What a process finds on its disk when it starts. */
+/** What a process loads from disk when it starts. */
 export type LoadedLog = {
   readonly hardState: TermAndVote;
-  /** The snapshot below the entries; index 0 for none. */
+  /** The snapshot before the entries. Its index is 0 if there is none. */
   readonly snapshot: Pick<SnapshotMetadata, "index" | "term">;
-  /** A fault took away what the disk had promised to keep (a wiped directory, an old copy, damage): nothing is held against it. */
+  /** A fault has destroyed durable data (a wiped directory, an old copy, damage), so such a loss is not a violation. */
   readonly isExcused: boolean;
 };
 
@@ -31,22 +31,22 @@ export class RaftProcess {
   applied: number = 0;
   /** Undefined before its first step. */
   conf: ConfState | undefined;
-  /** Of the last snapshot that was handed to the disk: raft has it in force before the member does. */
+  /** The configuration of the last snapshot written. Raft uses it before the member has applied it. */
   snapshotConf: ConfState | undefined;
-  /** What raft believes that its log is: everything handed to the disk. */
+  /** Raft's view of its log: everything that was passed to the disk. */
   readonly image: LogImage;
-  /** What the disk holds for sure. */
+  /** The part that is known to be durable. */
   readonly durable: LogImage;
-  /** Term and vote that were handed to the disk, and those that are durable. */
-  handed: TermAndVote;
+  /** The term and vote that were last passed to the disk, and those that are durable. */
+  submitted: TermAndVote;
   saved: TermAndVote;
-  /** Handed out and not durable, in order. */
+  /** Appends that are not durable yet, in order. */
   readonly pending: Append[] = [];
-  /** Votes of the member that were durable, and votes that it gave to others in a message, by term. */
+  /** By term: the member's durable votes, and the votes that it has sent to others. */
   readonly votes: Map<number, bigint>;
   readonly given: Map<number, bigint>;
 
-  /** The images are empty above the snapshot: the caller fills them. @param before the process before it. */
+  /** The images start empty after the snapshot, and the caller fills them. @param before the previous process. */
   constructor(
     id: bigint,
     { hardState, snapshot, isExcused }: LoadedLog,
@@ -58,20 +58,20 @@ export class RaftProcess {
     this.term = hardState.term;
     this.image = new LogImage(snapshot);
     this.durable = new LogImage(snapshot);
-    this.handed = hardState;
+    this.submitted = hardState;
     this.saved = hardState;
     this.votes = before?.votes ?? new Map<number, bigint>();
     this.given = before?.given ?? new Map<number, bigint>();
     this.#noteVote(hardState);
   }
 
-  /** Ends the run: the member has broken a rule. */
-  broke(rule: string, sentence: string): never {
+  /** Ends the run with a violation by this member. */
+  violate(rule: string, sentence: string): never {
     const text = `member ${this.id.toString(16)}: ${sentence}`;
     throw new RuleBroken({ rule: `C9 ${rule}`, sentence: text, at: this.#now(), operations: [] });
   }
 
-  /** The disk reports an append, and with it all before it. */
+  /** Records an append as durable. Call it in order. */
   makeDurable({ hardState, snapshot, entries }: Append): void {
     const { durable } = this;
     if (hardState !== undefined) {
@@ -82,16 +82,16 @@ export class RaftProcess {
     for (const { index, term } of entries) if (index > durable.baseIndex) durable.append(index, term);
   }
 
-  /** Compares what the next process found with what this one left. @param last the end of its log. */
+  /** Compares what the next process loaded with what this one left. @param last the end of the loaded log. */
   checkRestart({ term, vote }: TermAndVote, last: { readonly index: number; readonly term: number }): void {
     const { saved, durable, pending } = this;
-    if (term < saved.term) this.broke("term lost", `term ${saved.term} was durable, and it starts again in ${term}`);
+    if (term < saved.term) this.violate("term lost", `term ${saved.term} was durable, and it starts again in ${term}`);
     const isPendingVote = pending.some(({ hardState }) => hardState?.term === term && hardState.vote === vote);
     if (term === saved.term && vote !== saved.vote && !isPendingVote) {
       const votes = `durable for ${saved.vote.toString(16)}, and is now ${vote.toString(16)}`;
-      this.broke("vote lost", `its vote in term ${term} was ${votes}`);
+      this.violate("vote lost", `its vote in term ${term} was ${votes}`);
     }
-    // One index and term are one entry in one history, so two logs with the same end are the same log.
+    // By log matching, two logs that end with the same index and term are equal.
     const ends = pending.flatMap(({ entries, snapshot }) => [
       ...entries,
       ...(snapshot === undefined ? [] : [snapshot.metadata]),
@@ -100,7 +100,7 @@ export class RaftProcess {
       end.index === last.index && end.term === last.term;
     if (isLast({ index: durable.lastIndex, term: durable.lastTerm }) || ends.some(isLast)) return;
     const before = `its log was durable up to ${durable.lastIndex} (term ${durable.lastTerm})`;
-    this.broke("durable entry lost", `${before}, and ends at ${last.index} (term ${last.term}) now`);
+    this.violate("durable entry lost", `${before}, and ends at ${last.index} (term ${last.term}) now`);
   }
 
   #noteVote({ term, vote }: TermAndVote): void {

@@ -1,4 +1,4 @@
-/** The error with which a rule that is checked at every event ends a run at once. */
+/** Thrown by the checks that run during a simulation, to end it at once. */
 import { CodedError } from "@quorate/base";
 import type { Violation } from "../history/history.ts";
 

@@ -1,36 +1,47 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { REFUSALS } from "../model/model-result.ts";
-import { type Museum, saidUnder } from "./testing/judged.ts";
-import { b, compact, del, get, hasValue, list, put, revised, saying, sayingOfFirst, txn } from "./testing/story.ts";
+import { type Anomalies, messagesOf } from "./testing/anomalies.ts";
+import {
+  b,
+  compact,
+  del,
+  get,
+  hasValue,
+  list,
+  put,
+  txn,
+  withFields,
+  withFirstKv,
+  withRevision,
+} from "./testing/history-builder.ts";
 
 const STALE = { serializable: true };
 
-/** Reads that may be stale, and reads of the past, that break a promise: KV4, KV7. */
-const BAD: Museum = {
+/** Serializable and historical reads that violate KV4 or KV7. */
+const BAD: Anomalies = {
   "C3 wrong read": {
-    "a serializable read of a fork": (s) =>
-      s.ask(get("a", STALE), { as: 3, forge: sayingOfFirst({ value: b("fork") }) }),
+    "a serializable read of a fork": (s) => s.ask(get("a", STALE), { as: 3, forge: withFirstKv({ value: b("fork") }) }),
     "a serializable read that mixes two revisions": (s) =>
       s.ask(list(STALE), { as: 3, forge: ({ kvs }) => void kvs.splice(1, 1, s.kv("b", 5)) }),
     "a serializable transaction that takes the wrong branch": (s) =>
       s.ask(txn([hasValue("a", "2")], [get("a", STALE)], [get("b", STALE)]), {
         as: 3,
-        forge: saying({ succeeded: true }),
+        forge: withFields({ succeeded: true }),
       }),
     "a historic read of another revision": (s) =>
-      s.ask(get("a", { revision: 3 }), { forge: saying({ kvs: [s.kv("a", 4)] }) }),
+      s.ask(get("a", { revision: 3 }), { forge: withFields({ kvs: [s.kv("a", 4)] }) }),
     "a historic read that leaves out what was deleted later": (s) => {
       s.do(del("a"));
-      s.ask(get("a", { revision: 4 }), { forge: saying({ kvs: [], count: 0 }) });
+      s.ask(get("a", { revision: 4 }), { forge: withFields({ kvs: [], count: 0 }) });
     },
     "a historic read that has lost a version to a compaction": (s) => {
       s.do(compact(4));
-      s.ask(get("a", { revision: 4 }), { forge: saying({ kvs: [], count: 0 }) });
+      s.ask(get("a", { revision: 4 }), { forge: withFields({ kvs: [], count: 0 }) });
     },
   },
   "C3 revision from nowhere": {
-    "a serializable read of a revision that never was": (s) => s.ask(get("a", STALE), { forge: revised(6) }),
+    "a serializable read of a revision that never existed": (s) => s.ask(get("a", STALE), { forge: withRevision(6) }),
   },
   "C3 dirty read": {
     "a serializable read of what is not committed": (s) => s.askUncommitted(get("a", STALE)),
@@ -53,7 +64,7 @@ const BAD: Museum = {
     },
   },
   "C1 stale read": {
-    "a historic read that has not heard of the compaction before it": (s) => {
+    "a historic read that misses the compaction before it": (s) => {
       s.do(compact(4));
       s.ask(get("a", { revision: 3 }));
     },
@@ -92,10 +103,10 @@ const BAD: Museum = {
 };
 
 describe("sim/check/read-check", () => {
-  for (const [rule, tales] of Object.entries(BAD)) {
-    for (const [anomaly, tell] of Object.entries(tales)) {
-      it(`refuses ${anomaly}`, () => {
-        for (const sentence of saidUnder(rule, tell)) assert.match(sentence, /^[A-Z].{20,}\.$/);
+  for (const [rule, anomalies] of Object.entries(BAD)) {
+    for (const [anomaly, build] of Object.entries(anomalies)) {
+      it(`rejects ${anomaly}`, () => {
+        for (const sentence of messagesOf(rule, build)) assert.match(sentence, /^[A-Z].{20,}\.$/);
       });
     }
   }

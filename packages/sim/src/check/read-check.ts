@@ -1,20 +1,19 @@
 /**
- * C3: reads that name a revision, and reads that may be stale, still tell the truth of one revision of the one history (KV4, KV7). A
- * serializable read is judged at the revision in its header, whichever that is; a historic one at the revision that it asked for.
- * Refusals are judged too: a revision is only compacted after a compaction, and only in the future before it was made.
+ * C3: historical and serializable reads must still return the exact state at one revision (KV4, KV7). A serializable
+ * read is checked at the revision in its header, and a historical one at the requested revision. Errors are checked
+ * too: "compacted" needs an earlier compaction, and "future revision" a revision that may not exist yet.
  */
 import type { History, Violation } from "../history/history.ts";
 import { Findings } from "./findings.ts";
-import { compareRead, readerPlace, wasThere } from "./read-judge.ts";
-import { askedRevisions, headerRevision, isPresent, isRefused, mannerOf } from "./reads.ts";
-import { type Case, compactorOf, isBefore, type Replay } from "./replay.ts";
+import { checkRevisionExists, compareRead, readablePositions } from "./read-compare.ts";
+import { askedRevisions, classOf, headerRevision, isPresent, isRefused } from "./reads.ts";
+import { type CheckContext, compactorOf, isBefore, type Replay } from "./replay.ts";
 
-/** Checks serializable and historic reads. */
 export function checkReads(history: History, replay: Replay): Violation[] {
   const run = { history, replay, findings: new Findings("C3", history) };
   history.operations.forEach((operation, at) => {
-    const manner = mannerOf(operation.call);
-    if (manner === "write" || manner === "lease" || operation.returned === undefined) return;
+    const operationClass = classOf(operation.call);
+    if (operationClass === "write" || operationClass === "lease" || operation.returned === undefined) return;
     const revision = headerRevision(operation.answer);
     if (revision !== undefined) checkAnswer(run, at, revision);
     else if (isRefused(operation, "compacted")) checkCompacted(run, at);
@@ -23,13 +22,13 @@ export function checkReads(history: History, replay: Replay): Violation[] {
   return run.findings.violations;
 }
 
-function checkAnswer(run: Case, at: number, revision: number): void {
+function checkAnswer(run: CheckContext, at: number, revision: number): void {
   const { history, replay, findings } = run;
   const operation = history.operations[at]!;
   const { call } = operation;
-  const isStale = mannerOf(call) === "serializable";
-  // C1 asks this of all others.
-  if (isStale && !wasThere(run, at, revision)) return;
+  const isStale = classOf(call) === "serializable";
+  // C1 checks this for all other reads.
+  if (isStale && !checkRevisionExists(run, at, revision)) return;
   if (revision > replay.model.revision) return;
   const asked = askedRevisions(operation);
   const future = asked.find((one) => one > revision);
@@ -38,16 +37,16 @@ function checkAnswer(run: Case, at: number, revision: number): void {
     findings.about(at, "future revision answered", text);
     return;
   }
-  if (readerPlace(replay, operation, revision) === undefined) {
+  if (readablePositions(replay, operation, revision) === undefined) {
     const which = asked.filter((one) => compactorOf(replay, one) !== undefined).join(", ");
-    const text = `was answered as of revision ${revision}, but revision ${which} had been compacted before that came to be.`;
+    const text = `was answered as of revision ${revision}, but revision ${which} had been compacted before that revision was created.`;
     findings.about(at, "compacted revision answered", text);
   }
   const isHistoric = call.kind === "range" && !isPresent(call.request);
   if (isStale || isHistoric) compareRead(run, at, revision);
 }
 
-function checkCompacted({ history, replay, findings }: Case, at: number): void {
+function checkCompacted({ history, replay, findings }: CheckContext, at: number): void {
   const operation = history.operations[at]!;
   const asked = askedRevisions(operation);
   const isTrue = asked.some((revision) => {
@@ -59,8 +58,8 @@ function checkCompacted({ history, replay, findings }: Case, at: number): void {
   findings.about(at, "compacted without reason", text);
 }
 
-/** A member may lag behind for ever, so for a stale read every revision but the first can be in the future. */
-function checkFuture({ history, findings }: Case, at: number): void {
+/** A member may lag indefinitely, so for a stale read any revision but the first can be in the future. */
+function checkFuture({ history, findings }: CheckContext, at: number): void {
   const asked = askedRevisions(history.operations[at]!);
   if (asked.some((revision) => revision > 1)) return;
   const text = `was refused because its revision is in the future, but it asked for ${asked.join(", ") || "the newest"}.`;

@@ -1,6 +1,6 @@
 /**
- * What kind of read an operation is, and of which revisions it speaks. Reads need no entry in the log: what they may say follows from
- * the revision in the header of their answer.
+ * Classifies operations, and finds the revisions that a read refers to. Reads have no log entry, so their expected
+ * result follows from the revision in the response header.
  */
 import type { RangeRequest, RequestOp } from "@quorate/proto";
 import type { Answer, Call, Operation } from "../history/history.ts";
@@ -8,12 +8,12 @@ import { isReadOnly, isSerializable } from "../model/model-path.ts";
 import { REFUSALS } from "../model/model-result.ts";
 
 /**
- * `linearizable` reads must be as new as anything that anybody knew when they were called; `serializable` ones may be older; `write`
- * goes through the log; `lease` is answered by what the leader knows of leases.
+ * A `linearizable` read must reflect everything that completed before its call, and a `serializable` one may be stale.
+ * A `write` goes through the log. A `lease` call is served from the leader's lease state.
  */
-export type Manner = "linearizable" | "serializable" | "write" | "lease";
+export type OperationClass = "linearizable" | "serializable" | "write" | "lease";
 
-export function mannerOf(call: Call): Manner {
+export function classOf(call: Call): OperationClass {
   switch (call.kind) {
     case "range":
       return call.request.serializable ? "serializable" : "linearizable";
@@ -28,13 +28,15 @@ export function mannerOf(call: Call): Manner {
   }
 }
 
-/** The revision in an answer's header; undefined where there is no such answer. */
+/** The revision in the response header; undefined unless the call succeeded. */
 export function headerRevision(answer: Answer | undefined): number | undefined {
   if (answer === undefined || answer.kind === "refused" || answer.kind === "unknown") return undefined;
   return answer.response.header?.revision ?? 0;
 }
 
-/** Revisions that a read asks for by number. Of an answered transaction: in the branch that it says it took. */
+/**
+ * The revisions that a read requests explicitly. For a successful transaction, only those in the branch that it took.
+ */
 export function askedRevisions({ call, answer }: Operation): readonly number[] {
   if (call.kind === "range") return isPresent(call.request) ? [] : [call.request.revision];
   if (call.kind !== "txn") return [];
@@ -43,13 +45,13 @@ export function askedRevisions({ call, answer }: Operation): readonly number[] {
   return numbered(answer.response.succeeded ? success : failure);
 }
 
-/** Inside a transaction every number but 0 is taken at its word. */
+/** In a transaction, any revision except 0 is taken literally. */
 function numbered(ops: readonly RequestOp[]): number[] {
   const revisions = ops.map(({ request }) => (request?.kind === "requestRange" ? request.value.revision : 0));
   return revisions.filter((revision) => revision !== 0);
 }
 
-/** Whether a range reads the present. */
+/** Whether a range reads at the current revision. */
 export function isPresent({ revision }: RangeRequest): boolean {
   return revision <= 0;
 }

@@ -1,50 +1,50 @@
 /**
- * Real time: what was complete before an operation was called comes before it in the log too (KV3). Each operation has a place in the
- * log, or, if it is a read, an interval of places. The moments of all calls and returns are swept once: the floor is the earliest place
- * that everything complete so far allows for, and an operation that is called may not have to be below it.
+ * Real-time order (KV3): an operation that completed before another was called must precede it in the log. A write has
+ * one log position, and a read has an interval of them. One sweep over all calls and returns maintains the floor, the
+ * lowest position that the completed operations allow. No operation may be entirely below the floor at its call.
  *
- *     put at index 5   |---|                         place 10: floor 10 from its return on
- *     read                     |-----|               may be at 9..9 (it saw revision before index 5): below the floor, stale
+ *     put at index 5   |---|                  position 10: the floor is 10 from its return on
+ *     read                     |-----|        positions 9..9 (a revision before index 5): below the floor, so stale
  */
-import { pointAt } from "./describe.ts";
+import { shortName } from "./describe.ts";
 import { inTime } from "./in-time.ts";
-import { headerRevision, mannerOf } from "./reads.ts";
-import { type Case, type Place, reignPlace } from "./replay.ts";
+import { classOf, headerRevision } from "./reads.ts";
+import { type CheckContext, type Positions, positionsAtRevision } from "./replay.ts";
 
-/** What everything complete so far allows for, and the operation that showed it. */
-type Floor = { readonly place: number; readonly witness: number };
+/** The lowest allowed position, and the operation that proves it. */
+type Floor = { readonly position: number; readonly witness: number };
 
-/** @param places of the operations, where they are known. */
-export function checkRealTime(run: Case, places: readonly (Place | undefined)[]): void {
+/** @param positions the log positions of the operations, where they are known. */
+export function checkRealTime(run: CheckContext, positions: readonly (Positions | undefined)[]): void {
   const { history, replay } = run;
-  /** The earliest place that each operation can have, from its call on. */
+  /** The lowest position that each operation can have, given the floor at its call. */
   const earliest: number[] = [];
-  let floor: Floor = { place: 0, witness: -1 };
+  let floor: Floor = { position: 0, witness: -1 };
   for (const { at, isReturn } of inTime(history.operations)) {
     const { answer } = history.operations[at]!;
-    const own = places[at];
+    const own = positions[at];
     if (isReturn) {
       if (answer === undefined || answer.kind === "unknown") continue;
-      // Whoever was told of a revision knows it, whatever it was an answer to.
-      const known = reignPlace(replay, headerRevision(answer) ?? 0);
-      const place = Math.max(earliest[at] ?? 0, known?.low ?? 0);
-      if (place > floor.place) floor = { place, witness: at };
+      // The revision in any response proves that the log has reached it.
+      const known = positionsAtRevision(replay, headerRevision(answer) ?? 0);
+      const position = Math.max(earliest[at] ?? 0, known?.low ?? 0);
+      if (position > floor.position) floor = { position, witness: at };
     } else if (own !== undefined) {
-      earliest[at] = Math.max(own.low, floor.place);
-      if (floor.place > own.high) tell(run, at, { own, floor });
+      earliest[at] = Math.max(own.low, floor.position);
+      if (floor.position > own.high) report(run, at, { own, floor });
     }
   }
 }
 
-function tell(
-  { history, findings }: Case,
+function report(
+  { history, findings }: CheckContext,
   at: number,
-  { own, floor }: { readonly own: Place; readonly floor: Floor },
+  { own, floor }: { readonly own: Positions; readonly floor: Floor },
 ): void {
   const { call, answer } = history.operations[at]!;
-  const witness = `${pointAt(history, floor.witness)} had shown before it was called that log index ${Math.floor(floor.place / 2)} was done`;
-  if (mannerOf(call) === "write") {
-    const text = `took effect at log index ${own.high / 2}; but ${witness}, so it comes before what it was called after.`;
+  const witness = `${shortName(history, floor.witness)} had shown before it was called that log index ${Math.floor(floor.position / 2)} was done`;
+  if (classOf(call) === "write") {
+    const text = `took effect at log index ${own.high / 2}; but ${witness}, so the log's order contradicts real time.`;
     findings.about(at, "real-time order", text, [floor.witness]);
     return;
   }

@@ -10,7 +10,7 @@ import { isSameKv } from "./difference.ts";
 import { Findings } from "./findings.ts";
 import { checkJobs } from "./job-check.ts";
 import type { LeaseCheckOptions } from "./lease-check.ts";
-import { type Case, changesUnder, isBefore, type Replay } from "./replay.ts";
+import { type CheckContext, changesUnder, isBefore, type Replay } from "./replay.ts";
 import { revisionBefore } from "./service-findings.ts";
 
 export function checkRecipes(history: History, replay: Replay, leases: LeaseCheckOptions): Violation[] {
@@ -31,7 +31,7 @@ export function checkRecipes(history: History, replay: Replay, leases: LeaseChec
  * counts from when it was sent, because it may be applied much later. The value identifies a registration, which may
  * move its own key off a lease that has expired and is not revoked yet.
  */
-function checkRegistrations({ history, replay, findings }: Case): void {
+function checkRegistrations({ history, replay, findings }: CheckContext): void {
   const closed = new Map(callsOf(history, "unregister").map(({ value, returned }) => [value, returned]));
   const senders = new Map(history.operations.flatMap(({ proposals }, at) => proposals.map((id) => [id, at] as const)));
   for (const { key, kv, before, entry } of changesUnder(replay, REGISTRY_PREFIX)) {
@@ -54,8 +54,8 @@ function hasValue({ success: [first] }: TxnRequest, value: Uint8Array): boolean 
   return first?.request?.kind === "requestPut" && equalBytes(first.request.value.value, value);
 }
 
-/** All amounts are positive, so each increment has a stretch of the numbers to itself. */
-function checkCounter({ history, replay: { model }, findings }: Case): void {
+/** All amounts are positive, so the increments cover disjoint intervals of the counter's values. */
+function checkCounter({ history, replay: { model }, findings }: CheckContext): void {
   const calls = callsOf(history, "increment");
   const acknowledged = calls.filter(({ count }) => count !== undefined).sort((a, b) => a.count! - b.count!);
   let last = 0;
@@ -73,7 +73,10 @@ function checkCounter({ history, replay: { model }, findings }: Case): void {
 }
 
 /** The TTL counts from the call, because the lease is granted before the put. */
-function checkExpiry({ history, replay, findings }: Case, { maxClockRate, toleranceMs }: LeaseCheckOptions): void {
+function checkExpiry(
+  { history, replay, findings }: CheckContext,
+  { maxClockRate, toleranceMs }: LeaseCheckOptions,
+): void {
   const puts = new Map(callsOf(history, "expiringPut").map((call) => [call.value, call]));
   for (const { key, kv, before, entry } of changesUnder(replay, EXPIRING_PREFIX)) {
     if (kv?.lease === 0n) findings.add("key without ttl", `${key} was put without a lease`, [], entry.committed);
@@ -85,7 +88,7 @@ function checkExpiry({ history, replay, findings }: Case, { maxClockRate, tolera
   }
 }
 
-function checkGetMany({ history, replay, findings }: Case): void {
+function checkGetMany({ history, replay, findings }: CheckContext): void {
   for (const { client, keys, rows, called, returned } of callsOf(history, "getMany")) {
     const fits = (revision: number): boolean =>
       keys.every((key, i) => {

@@ -1,8 +1,9 @@
 /**
- * The canonical log run through the reference model: what each entry must have come to, and when each revision and each compaction came
- * to be. Made once for all checkers of a run.
+ * Replays the canonical log through the reference model, once for all checkers of a run. The result has the expected
+ * outcome of each entry, and the entry of each revision and compaction.
  *
- * Checkers reason about places in the log: a write at index i has place 2i, a reader that has seen it and not the next one 2i + 1.
+ * Checkers use log positions: the write at index i has position 2i, and a read between it and the next entry has 2i +
+ * 1.
  */
 import type { KeyValue } from "@quorate/proto";
 import type { History, LogEntry, Moment } from "../history/history.ts";
@@ -12,28 +13,28 @@ import type { ModelResult } from "../model/model-result.ts";
 import { ReferenceModel } from "../model/reference-model.ts";
 import type { Findings } from "./findings.ts";
 
-/** Where in the log an operation may have taken effect: from `low` to `high`. */
-export type Place = { readonly low: number; readonly high: number };
+/** The log positions at which an operation may have taken effect, from `low` to `high`. */
+export type Positions = { readonly low: number; readonly high: number };
 
 export type Replay = {
   readonly model: ReferenceModel;
-  /** As far as it is in order. */
+  /** The log up to the first entry that is out of order. */
   readonly log: readonly LogEntry[];
-  /** By the entry's place in `log`. */
+  /** Parallel to `log`. */
   readonly results: readonly ModelResult[];
-  /** By the entry's place in `log`: users and roles after it. */
+  /** Parallel to `log`: the users and roles after each entry. */
   readonly authStates: readonly AuthState[];
-  /** The first entry that is not in order; undefined where all are. */
+  /** The first entry that is out of order, if any. */
   readonly disorder: LogEntry | undefined;
-  /** Places in `log` of the entries with a request id. */
+  /** By request id: the offsets of its entries in `log`. */
   readonly byRequest: ReadonlyMap<bigint, readonly number[]>;
-  /** By revision: the place in `log` of the entry that made it, -1 for revision 1. */
+  /** By revision: the offset in `log` of the entry that created it; -1 for revision 1. */
   readonly makers: readonly number[];
-  /** Those that took effect: their revisions rise. */
+  /** The successful compactions, whose revisions increase. */
   readonly compactions: readonly Compaction[];
 };
 
-/** Revisions below `revision` may not be read any more. */
+/** Revisions below `revision` are no longer readable. */
 export type Compaction = {
   readonly revision: number;
   readonly entry: LogEntry;
@@ -41,8 +42,8 @@ export type Compaction = {
   readonly storeRevision: number;
 };
 
-/** What a checker of keys works with: what clients saw, what the log says, and where it puts what does not fit. */
-export type Case = { readonly history: History; readonly replay: Replay; readonly findings: Findings };
+/** What a checker works with: the client history, the replayed log, and the collector of its violations. */
+export type CheckContext = { readonly history: History; readonly replay: Replay; readonly findings: Findings };
 
 export function replayLog(log: readonly LogEntry[]): Replay {
   const model = new ReferenceModel();
@@ -72,13 +73,13 @@ export function replayLog(log: readonly LogEntry[]): Replay {
   return { ...replay, log, disorder: undefined };
 }
 
-/** Places in the log of everything that was proposed under these ids. */
+/** The offsets in `log` of the entries with these request ids. */
 export function proposedAs({ byRequest }: Replay, proposals: readonly bigint[]): readonly number[] {
   return [...new Set(proposals)].flatMap((id) => byRequest.get(id) ?? []);
 }
 
-/** The entry that made a revision; undefined for revision 1, and for one that never was. */
-export function makerOf({ log, makers }: Replay, revision: number): LogEntry | undefined {
+/** The entry that created a revision; undefined for revision 1 and for one that does not exist. */
+export function entryOfRevision({ log, makers }: Replay, revision: number): LogEntry | undefined {
   return log[makers[revision] ?? -1];
 }
 
@@ -97,15 +98,15 @@ export function* changesUnder(replay: Replay, prefix: string): Generator<KeyChan
   for (let revision = 2; revision <= model.revision; revision++) {
     for (const { key, kv } of model.changesOf(revision)) {
       if (!key.startsWith(prefix)) continue;
-      yield { key, kv, before: model.valueAt(key, revision - 1), revision, entry: makerOf(replay, revision)! };
+      yield { key, kv, before: model.valueAt(key, revision - 1), revision, entry: entryOfRevision(replay, revision)! };
     }
   }
 }
 
-/** Where a reader stands for whom a revision is current; undefined where the log has not made it. */
-export function reignPlace(replay: Replay, revision: number): Place | undefined {
-  const first = revision === 1 ? 0 : makerOf(replay, revision)?.index;
-  const next = makerOf(replay, revision + 1)?.index ?? Number.POSITIVE_INFINITY;
+/** The read positions at which a revision is current; undefined if it does not exist. */
+export function positionsAtRevision(replay: Replay, revision: number): Positions | undefined {
+  const first = revision === 1 ? 0 : entryOfRevision(replay, revision)?.index;
+  const next = entryOfRevision(replay, revision + 1)?.index ?? Number.POSITIVE_INFINITY;
   return first === undefined ? undefined : { low: 2 * first + 1, high: 2 * next - 1 };
 }
 

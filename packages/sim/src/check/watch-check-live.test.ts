@@ -14,14 +14,14 @@ import { FilterType, newWatchCreateRequest, type WatchCreateRequest } from "@quo
 import { drawSeed, rerun } from "@quorate/testkit";
 import type { Call, LogEntry, Moment, WatchDelivery, WatchRecord } from "../history/history.ts";
 import { type Replay, replayLog } from "./replay.ts";
-import { compact, del, put, toBody, txn } from "./testing/story.ts";
+import { compact, del, put, toBody, txn } from "./testing/history-builder.ts";
 import { checkWatches } from "./watch-check.ts";
 
 const RUNS = 20;
 const STEPS = 300;
 const KEYS = ["a", "b", "c", "d"];
 
-/** The real store with watchers on one stream, driven at random; what it tells is recorded as a client would. */
+/** Drives the real store at random, with watchers on one stream, and records the responses as a client would. */
 class LiveStore {
   readonly watches: WatchRecord[] = [];
   readonly #random: Prng;
@@ -37,7 +37,7 @@ class LiveStore {
   constructor(seed: number) {
     this.#random = new Prng(seed);
     this.#watchable = new WatchableStore(this.#store);
-    // With so little room watchers are overtaken all the time.
+    // With such a small queue, watchers fall behind all the time.
     this.#stream = this.#watchable.openStream({
       maxQueuedEvents: 2,
       maxQueuedBytes: 1_000_000,
@@ -154,8 +154,8 @@ class LiveStore {
       this.#open.set(reply.watchId, record);
       this.watches.push(record);
     }
-    const told = reply.watchId === -1 ? [...this.#open.values()] : [this.#open.get(reply.watchId)!];
-    for (const record of told) record.deliveries.push(this.#delivery(reply));
+    const actual = reply.watchId === -1 ? [...this.#open.values()] : [this.#open.get(reply.watchId)!];
+    for (const record of actual) record.deliveries.push(this.#delivery(reply));
     if (reply.canceled) this.#open.delete(reply.watchId);
   }
 
@@ -169,7 +169,7 @@ class LiveStore {
 }
 
 describe("sim/check/watch-check with the real store", () => {
-  it("accepts what the real store tells", () => {
+  it("accepts the real store's responses", () => {
     const seed = drawSeed();
     let delivered = 0;
     let compacted = 0;
@@ -186,7 +186,7 @@ describe("sim/check/watch-check with the real store", () => {
         if (kind === "canceled" && "compactRevision" in rest && rest.compactRevision > 0) compacted++;
       }
     }
-    assert.ok(delivered > RUNS, "events are told");
+    assert.ok(delivered > RUNS, "events are delivered");
     assert.ok(compacted > 0, "watchers fall behind compactions");
   });
 });

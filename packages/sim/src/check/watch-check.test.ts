@@ -12,7 +12,7 @@ import {
 } from "@quorate/proto";
 import type { Call, History, LogEntry, Moment, WatchDelivery, WatchRecord } from "../history/history.ts";
 import { type Replay, replayLog } from "./replay.ts";
-import { compact, del, put, toBody, txn } from "./testing/story.ts";
+import { compact, del, put, toBody, txn } from "./testing/history-builder.ts";
 import { checkWatches, type WatchCheckOptions } from "./watch-check.ts";
 import { WatchHistory } from "./watch-history.ts";
 
@@ -22,7 +22,7 @@ const LATE = 1000;
 let clock = LATE;
 const later = (): Moment => at(clock++);
 
-/** What happens to a store, one entry of the log for each. */
+/** Replays these calls, one log entry each. */
 function replay(calls: readonly Call[]): Replay {
   const log = calls.map((call, i): LogEntry => {
     const moments = { proposed: at(10 * i + 5), committed: at(10 * i + 10) };
@@ -45,12 +45,12 @@ const CALLS: readonly Call[] = [
   del("b"),
 ];
 
-const TRUTH = replay(CALLS);
+const REPLAYED = replay(CALLS);
 /** The same, with a compaction to 5 in the end, at moment 80. */
 const COMPACTED = replay([...CALLS, compact(5)]);
-const { events: EVENTS } = new WatchHistory(TRUTH);
+const { events: EVENTS } = new WatchHistory(REPLAYED);
 
-/** The true event of a key at a revision: "a@4". */
+/** The correct event of a key at a revision: "a@4". */
 function event(name: string, change: Partial<KeyValue> = {}): Event {
   const { type, kv } = EVENTS.find(({ key, revision }) => `${key}@${revision}` === name)!;
   return newEvent({ type, kv: { ...kv, ...change } });
@@ -100,15 +100,19 @@ function watch(
   };
 }
 
-function check(watches: readonly WatchRecord[], truth: Replay = TRUTH, options: WatchCheckOptions = {}): string[] {
+function check(
+  watches: readonly WatchRecord[],
+  replayed: Replay = REPLAYED,
+  options: WatchCheckOptions = {},
+): string[] {
   const history: History = { operations: [], watches, holds: [] };
-  return checkWatches(history, truth, options).map(({ rule }) => rule);
+  return checkWatches(history, replayed, options).map(({ rule }) => rule);
 }
 
 const EVERYTHING = ["a@2", "b@3", "a@4", "b@4", "a@5", "a@6", "c@7", "b@8"];
 
 describe("sim/check/watch-check", () => {
-  it("accepts a watch that tells everything, in any portions of whole revisions", () => {
+  it("accepts a complete watch, in any batches of whole revisions", () => {
     assert.deepEqual(check([watch({}, [created(8), events(...EVERYTHING), progress(8)])]), []);
     const portions = [
       created(8),
@@ -120,7 +124,7 @@ describe("sim/check/watch-check", () => {
     assert.deepEqual(check([watch({}, portions)]), []);
   });
 
-  it("accepts watches of one key, with filters, from the present, from the future, and with what was there before", () => {
+  it("accepts watches of one key, with filters, from the current or a future revision, and with prevKv", () => {
     const key = { key: bytesFromLatin1("a"), rangeEnd: new Uint8Array(0) };
     const good = [
       watch(key, [created(8), events("a@2", "a@4", "a@5", "a@6")]),
@@ -134,7 +138,7 @@ describe("sim/check/watch-check", () => {
     assert.deepEqual(check(good), []);
   });
 
-  it("accepts a stream that breaks anywhere, and another one that goes on", () => {
+  it("accepts a stream that breaks anywhere and is resumed on another", () => {
     const first = watch({}, [created(8), events("a@2", "b@3"), lost()]);
     const second = watch({ startRevision: 4 }, [created(4), eventsAt(4, "a@4", "b@4"), progress(4)], {
       stream: 2,
@@ -144,7 +148,7 @@ describe("sim/check/watch-check", () => {
     assert.deepEqual(check([first, second, third]), []);
   });
 
-  it("accepts the news that history is missing, and a watch from the compacted revision itself", () => {
+  it("accepts a cancellation by compaction, and a watch from the compact revision itself", () => {
     const good = [
       watch({ startRevision: 3 }, [created(8), compacted(5)]),
       watch({ startRevision: 5 }, [created(8), events("a@5", "a@6")], { watchId: 1 }),
@@ -154,15 +158,15 @@ describe("sim/check/watch-check", () => {
     assert.deepEqual(check(good, COMPACTED), []);
   });
 
-  it("accepts that the whole history came to everybody who had the time", () => {
+  it("accepts finished watches that have received the whole history", () => {
     const both = [1, 2].map((stream) =>
       watch({}, [created(8), events(...EVERYTHING)], { stream, member: BigInt(stream) }),
     );
-    assert.deepEqual(check(both, TRUTH, { finished: { watches: [0, 1], revision: 8 } }), []);
+    assert.deepEqual(check(both, REPLAYED, { finished: { watches: [0, 1], revision: 8 } }), []);
   });
 
   const open = created(8);
-  const bad: readonly (readonly [what: string, rule: string, record: WatchRecord, truth?: Replay])[] = [
+  const bad: readonly (readonly [what: string, rule: string, record: WatchRecord, replayed?: Replay])[] = [
     ["a gap", "C4 reliable", watch({}, [open, events("a@2", "a@4", "b@4")])],
     ["a gap between responses", "C4 reliable", watch({}, [open, events("a@2"), events("a@5")])],
     ["a missing deletion", "C4 reliable", watch({}, [open, events("a@2", "b@3", "a@4", "b@4", "a@6")])],
@@ -230,15 +234,19 @@ describe("sim/check/watch-check", () => {
       watch({ startRevision: 4 }, [open, events(event("a@4", { version: 1 }), "b@4")]),
     ],
     [
-      "a creation that claims to be none",
+      "a creation that looks like an update",
       "C4 is create",
       watch({ startRevision: 6 }, [open, events(event("a@6", { createRevision: 2, version: 3 }))]),
     ],
     ["another value", "C4 content", watch({}, [open, events(event("a@2", { value: bytesFromLatin1("2") }))])],
     ["another lease", "C4 content", watch({}, [open, events(event("a@2", { lease: 5n }))])],
-    ["a put told as a deletion", "C4 content", watch({}, [open, events({ ...event("a@2"), type: EventType.DELETE })])],
     [
-      "an event of nothing",
+      "a put delivered as a deletion",
+      "C4 content",
+      watch({}, [open, events({ ...event("a@2"), type: EventType.DELETE })]),
+    ],
+    [
+      "an event without a change",
       "C4 invented",
       watch({}, [open, events(event("a@2", { modRevision: 3, createRevision: 3 }))]),
     ],
@@ -265,7 +273,7 @@ describe("sim/check/watch-check", () => {
       "C4 header",
       watch({}, [created(1), { kind: "events", at: later(), revision: 1, events: [event("a@2")] }]),
     ],
-    ["a compaction that there was not", "C4 gap", watch({ startRevision: 3 }, [open, compacted(5)])],
+    ["a compaction that never happened", "C4 gap", watch({ startRevision: 3 }, [open, compacted(5)])],
     [
       "a compaction that was not committed yet",
       "C4 gap",
@@ -294,13 +302,13 @@ describe("sim/check/watch-check", () => {
     ["an event before it was created", "C4 created", watch({}, [events("a@2")])],
     ["an event after the end", "C4 after the end", watch({}, [open, lost(), events("a@2")])],
   ];
-  for (const [what, rule, record, truth] of bad) {
-    it(`refuses ${what}`, () => {
-      assert.deepEqual(check([record], truth ?? TRUTH), [rule]);
+  for (const [what, rule, record, replayed] of bad) {
+    it(`rejects ${what}`, () => {
+      assert.deepEqual(check([record], replayed ?? REPLAYED), [rule]);
     });
   }
 
-  it("refuses a watch that goes on and leaves out, or repeats, a revision", () => {
+  it("rejects a resumed watch that skips or repeats a revision", () => {
     const first = watch({}, [created(8), events("a@2", "b@3"), lost()]);
     for (const startRevision of [3, 5]) {
       const second = watch({ startRevision }, [created(8)], { stream: 2, resumes: 0 });
@@ -308,16 +316,16 @@ describe("sim/check/watch-check", () => {
     }
   });
 
-  it("refuses a member whose watch of everything ends early, and one that tells something else", () => {
+  it("rejects a finished watch that is incomplete, and one with different content", () => {
     const whole = watch({}, [created(8), events(...EVERYTHING)]);
     const short = watch({}, [created(8), events("a@2", "b@3")], { stream: 2 });
     const options = { finished: { watches: [0, 1], revision: 8 } };
-    assert.deepEqual(check([whole, short], TRUTH, options), ["C4 reliable"]);
+    assert.deepEqual(check([whole, short], REPLAYED, options), ["C4 reliable"]);
     const other = watch({}, [created(8), events(event("a@2", { value: bytesFromLatin1("9") }))], { stream: 2 });
-    assert.deepEqual(check([whole, other], TRUTH, options), ["C4 content"]);
+    assert.deepEqual(check([whole, other], REPLAYED, options), ["C4 content"]);
   });
 
-  it("refuses two open watches with one id on one stream, and takes the id again after the end", () => {
+  it("rejects two open watches with one id on one stream, but allows reuse after the end", () => {
     const one = watch({ startRevision: 0 }, [created(8)]);
     const two = watch({ startRevision: 0 }, [created(8)]);
     assert.deepEqual(check([one, two]), ["C4 watch id"]);
@@ -325,9 +333,9 @@ describe("sim/check/watch-check", () => {
     assert.deepEqual(check([ended, watch({ startRevision: 0 }, [created(8)])]), []);
   });
 
-  it("says who saw what", () => {
+  it("names the watch and the event in its message", () => {
     const history: History = { operations: [], watches: [watch({}, [created(8), events("b@3")])], holds: [] };
-    const [violation] = checkWatches(history, TRUTH);
+    const [violation] = checkWatches(history, REPLAYED);
     const sentence = 'watch 0 of client 1 at member 7: "b" at revision 3 came next, and revision 2 never did';
     assert.equal(violation?.sentence, sentence);
   });

@@ -1,70 +1,71 @@
 /**
- * What watches promise (C4): every change of their keys once, in order, whole revisions at a time and without a gap, or the news that
- * history is missing. Each watch is compared with the log, so watches that pass have seen the same, on whatever members.
+ * C4, watches: each change of the watched keys is delivered once, in order, in whole revisions and without gaps, unless
+ * the watch is canceled by a compaction. Each watch is compared with the log, so watches that pass agree with each
+ * other on any member.
  */
 import { ANY_MEMBER, type History, type Moment, type Violation, type WatchRecord } from "../history/history.ts";
 import { Findings } from "./findings.ts";
 import type { Replay } from "./replay.ts";
 import { problem, type WatchProblem } from "./watch-events.ts";
 import { WatchHistory } from "./watch-history.ts";
-import { WatchWalk } from "./watch-walk.ts";
+import { WatchValidator } from "./watch-validator.ts";
 
 export type WatchCheckOptions = {
-  /** Watches, as indexes into History.watches, that had all the time they needed: they must have come to this revision. */
+  /** Watches (indexes into History.watches) that had enough time, and must have reached this revision. */
   readonly finished?: { readonly watches: readonly number[]; readonly revision: number };
 };
 
-/** The first problem of each watch, in the order of the watches. */
+/** Returns the first problem of each watch. */
 export function checkWatches(history: History, replay: Replay, { finished }: WatchCheckOptions = {}): Violation[] {
   const { watches } = history;
   const findings = new Findings("C4", history);
-  const tell = (number: number, { rule, sentence, at }: WatchProblem): void => {
+  const report = (number: number, { rule, sentence, at }: WatchProblem): void => {
     const { client, member } = watches[number]!;
     const where = member === ANY_MEMBER ? "across members" : `at member ${member.toString(16)}`;
     const who = `watch ${number} of client ${client} ${where}`;
     findings.add(rule, `${who}: ${sentence}`, [], at);
   };
-  const truth = new WatchHistory(replay);
-  const walks: (WatchWalk | undefined)[] = [];
+  const expected = new WatchHistory(replay);
+  const validators: (WatchValidator | undefined)[] = [];
   watches.forEach((record, number) => {
-    const walk = new WatchWalk(record, truth);
-    const wrong = resumeProblem(walk, walks[record.resumes ?? -1]) ?? walk.run();
-    if (wrong === undefined) walks[number] = walk;
-    else tell(number, wrong);
+    const validator = new WatchValidator(record, expected);
+    const wrong = resumeProblem(validator, validators[record.resumes ?? -1]) ?? validator.run();
+    if (wrong === undefined) validators[number] = validator;
+    else report(number, wrong);
   });
   for (const number of finished?.watches ?? []) {
-    const walk = walks[number];
-    const late = walk && finishProblem(walk, truth, finished!.revision);
-    if (late !== undefined) tell(number, late);
+    const validator = validators[number];
+    const late = validator && finishProblem(validator, expected, finished!.revision);
+    if (late !== undefined) report(number, late);
   }
   for (const { number, other, at } of sameIds(watches)) {
     const sentence = `its id ${watches[number]!.watchId} is that of watch ${other}, which is open on the same stream`;
-    tell(number, { ...problem("watch id", sentence), at });
+    report(number, { ...problem("watch id", sentence), at });
   }
   return findings.violations;
 }
 
-/** A watch that goes on where another ended sees what that one had not, and nothing else. */
-function resumeProblem(walk: WatchWalk, resumed: WatchWalk | undefined): WatchProblem | undefined {
-  if (resumed === undefined || resumed.isCompacted || resumed.places !== walk.places) return undefined;
+/** A resumed watch must start exactly where its predecessor ended. */
+function resumeProblem(validator: WatchValidator, resumed: WatchValidator | undefined): WatchProblem | undefined {
+  if (resumed === undefined || resumed.isCompacted || resumed.indexes !== validator.indexes) return undefined;
   const { next: end } = resumed;
-  const { next: start } = walk;
+  const { next: start } = validator;
   if (end === undefined || start === undefined || end === start) return undefined;
   const what = start > end ? `leaves out ${start - end} of its` : `repeats ${end - start} of its`;
-  return problem("resumable", `going on, it ${what} changes`);
+  return problem("resumable", `after resuming, it ${what} changes`);
 }
 
-/** A watch that had all the time it needed has come to a revision. */
-function finishProblem(walk: WatchWalk, truth: WatchHistory, revision: number): WatchProblem | undefined {
-  const missing = truth.countBelow(walk.places, revision + 1) - (walk.next ?? 0);
-  if (walk.phase === "open" && missing <= 0) return undefined;
+/** A watch that had enough time must have reached `revision`. */
+function finishProblem(validator: WatchValidator, expected: WatchHistory, revision: number): WatchProblem | undefined {
+  const missing = expected.countBelow(validator.indexes, revision + 1) - (validator.next ?? 0);
+  if (validator.phase === "open" && missing <= 0) return undefined;
   return problem(
     "reliable",
     `it had all the time it needed, and ${missing} changes up to revision ${revision} did not come`,
   );
 }
 
-/** Watches that were created with the id of another one that is still open on their stream. */
+/** Finds watches that were created with the id of another one that is still open on their stream. */
 function sameIds(
   watches: readonly WatchRecord[],
 ): { readonly number: number; readonly other: number; readonly at: Moment }[] {

@@ -1,11 +1,11 @@
-/** Whether one event says what the log says: its content, whether it created the key, what the key held before. */
+/** Compares one event with the log: its content, whether it creates the key, and the previous value. */
 import { type Event, EventType, type KeyValue } from "@quorate/proto";
 import type { Moment } from "../history/history.ts";
 import { showKv } from "./describe.ts";
 import { isSameKv } from "./difference.ts";
-import type { TrueEvent } from "./watch-history.ts";
+import type { ExpectedEvent } from "./watch-history.ts";
 
-/** What is wrong with a watch, before anybody knows whose. */
+/** A violation that is not yet attributed to a watch. */
 export type WatchProblem = { readonly rule: string; readonly sentence: string; readonly at?: Moment };
 
 export function problem(rule: string, sentence: string): WatchProblem {
@@ -13,43 +13,46 @@ export function problem(rule: string, sentence: string): WatchProblem {
 }
 
 /**
- * Compares an event with what it must be.
- * @param expected `compacted`: what a member may have compacted by then. `wantsPrev`: the watch asked for what was there before.
+ * @param expected `compacted` is the revision up to which a member may have compacted by then, and `wantsPrev` is the
+ * watch's `prevKv` option.
  */
 export function eventProblem(
   { type, kv, prevKv }: Event,
-  truth: TrueEvent,
+  logged: ExpectedEvent,
   expected: { readonly compacted: number; readonly wantsPrev: boolean },
 ): WatchProblem | undefined {
-  const { revision } = truth;
-  if (kv === undefined || type !== truth.type)
-    return problem("content", `revision ${revision} is a ${nameOf(truth.type)}, and was told as a ${nameOf(type)}`);
-  const creates = truth.kv.createRevision === revision;
+  const { revision } = logged;
+  if (kv === undefined || type !== logged.type)
+    return problem(
+      "content",
+      `revision ${revision} is a ${nameOf(logged.type)}, but was delivered as a ${nameOf(type)}`,
+    );
+  const creates = logged.kv.createRevision === revision;
   if (type === EventType.PUT && ((kv.createRevision === revision) !== creates || (kv.version === 1) !== creates)) {
-    const told = `create revision ${kv.createRevision} and version ${kv.version}`;
+    const actual = `create revision ${kv.createRevision} and version ${kv.version}`;
     return problem(
       "is create",
-      `revision ${revision} ${creates ? "creates" : "does not create"} its key, and was told with ${told}`,
+      `revision ${revision} ${creates ? "creates" : "does not create"} its key, but was delivered with ${actual}`,
     );
   }
-  if (!isSameKv(kv, truth.kv))
-    return problem("content", `revision ${revision} is ${showKv(truth.kv)}, and was told as ${showKv(kv)}`);
-  return prevProblem(prevKv, truth, expected);
+  if (!isSameKv(kv, logged.kv))
+    return problem("content", `revision ${revision} is ${showKv(logged.kv)}, but was delivered as ${showKv(kv)}`);
+  return prevProblem(prevKv, logged, expected);
 }
 
 function prevProblem(
-  told: KeyValue | undefined,
-  { prevKv, revision }: TrueEvent,
+  actual: KeyValue | undefined,
+  { prevKv, revision }: ExpectedEvent,
   { compacted, wantsPrev }: { readonly compacted: number; readonly wantsPrev: boolean },
 ): WatchProblem | undefined {
-  // The state before is readable up to the compaction of this very revision.
-  if (told === undefined && (!wantsPrev || prevKv === undefined || revision - 1 < compacted)) return undefined;
-  if (told !== undefined && !wantsPrev)
-    return problem("prev kv", `revision ${revision} came with what was there before, and nobody asked`);
-  if (told !== undefined && prevKv !== undefined && isSameKv(told, prevKv)) return undefined;
+  // The previous value is readable until the store is compacted to the event's revision.
+  if (actual === undefined && (!wantsPrev || prevKv === undefined || revision - 1 < compacted)) return undefined;
+  if (actual !== undefined && !wantsPrev)
+    return problem("prev kv", `revision ${revision} has a previous value that was not requested`);
+  if (actual !== undefined && prevKv !== undefined && isSameKv(actual, prevKv)) return undefined;
   return problem(
     "prev kv",
-    `before revision ${revision} there was ${showKv(prevKv)}, and it was told with ${showKv(told)}`,
+    `before revision ${revision} there was ${showKv(prevKv)}, but the event has ${showKv(actual)}`,
   );
 }
 

@@ -1,6 +1,6 @@
 /**
- * What watches should have told, from the replayed log: each change as the event that it must come as, when it was committed, and what was
- * compacted when. Questions cost a binary search; the changes of one range are gathered once, however many watches look at it.
+ * What watches should deliver, from the replayed log: the event of each change, when it was committed, and when each
+ * compaction happened. Lookups are binary searches, and the events of a range are collected once for all its watches.
  */
 import { bytesFromLatin1 } from "@quorate/base";
 import {
@@ -16,19 +16,19 @@ import type { Moment } from "../history/history.ts";
 import { firstIndex } from "../model/first-index.ts";
 import type { Interval } from "../model/keyspace.ts";
 import { intervalOf, isWithin } from "../model/model-range.ts";
-import { type Compaction, makerOf, type Replay } from "./replay.ts";
+import { type Compaction, entryOfRevision, type Replay } from "./replay.ts";
 
-/** A change of a key as everybody must be told of it, with what was there before. */
-export type TrueEvent = Event & {
+/** The event that a change must be delivered as, with the previous value. */
+export type ExpectedEvent = Event & {
   /** As a latin1 string. */
   readonly key: string;
   readonly kv: KeyValue;
   readonly revision: number;
-  /** When its entry was committed: nobody may be told of it before. */
+  /** When its entry was committed. It must not be delivered earlier. */
   readonly committed: Moment;
 };
 
-/** What a request watches. Without a key it begins at the first one. */
+/** The range of a request. An empty key means the smallest key. */
 export function watchedRange({ key, rangeEnd }: WatchCreateRequest): Interval {
   return intervalOf(key.length === 0 ? Uint8Array.of(0) : key, rangeEnd);
 }
@@ -38,44 +38,44 @@ export function isWanted({ filters }: WatchCreateRequest, { type }: Pick<Event, 
 }
 
 export class WatchHistory {
-  /** All of them, in order. */
-  readonly events: readonly TrueEvent[];
+  /** In revision order. */
+  readonly events: readonly ExpectedEvent[];
   readonly #compactions: readonly Compaction[];
-  /** Places of the events of each key. */
-  readonly #placesOf = new Map<string, number[]>();
+  /** By key: the indexes of its events in `events`. */
+  readonly #indexesOf = new Map<string, number[]>();
   readonly #matching = new Map<string, readonly number[]>();
 
   constructor(replay: Replay) {
     this.events = replay.makers.flatMap((_, revision) => eventsOf(replay, revision));
     this.#compactions = replay.compactions;
-    this.events.forEach(({ key }, place) => {
-      const places = this.#placesOf.get(key);
-      if (places === undefined) this.#placesOf.set(key, [place]);
-      else places.push(place);
+    this.events.forEach(({ key }, index) => {
+      const indexes = this.#indexesOf.get(key);
+      if (indexes === undefined) this.#indexesOf.set(key, [index]);
+      else indexes.push(index);
     });
   }
 
-  /** Where the event of a key in a revision stands, the first of them; undefined where there is none. */
-  placeOf(key: string, revision: number): number | undefined {
-    return this.#placesOf.get(key)?.find((place) => this.events[place]!.revision === revision);
+  /** The index of a key's first event in a revision, if any. */
+  indexOf(key: string, revision: number): number | undefined {
+    return this.#indexesOf.get(key)?.find((index) => this.events[index]!.revision === revision);
   }
 
-  /** The places of all events that a watch with this request is about, in order, from the first revision on. */
+  /** The sorted indexes of all events that match a request's range and filters, whatever its start revision. */
   matching(request: WatchCreateRequest): readonly number[] {
     const range = watchedRange(request);
     const name = JSON.stringify([range.from, range.to, [...request.filters].sort()]);
-    let places = this.#matching.get(name);
-    if (places === undefined) {
-      const watched = [...this.#placesOf].filter(([key]) => isWithin(range, key)).flatMap(([, own]) => own);
-      places = watched.filter((place) => isWanted(request, this.events[place]!)).sort((a, b) => a - b);
-      this.#matching.set(name, places);
+    let indexes = this.#matching.get(name);
+    if (indexes === undefined) {
+      const watched = [...this.#indexesOf].filter(([key]) => isWithin(range, key)).flatMap(([, own]) => own);
+      indexes = watched.filter((index) => isWanted(request, this.events[index]!)).sort((a, b) => a - b);
+      this.#matching.set(name, indexes);
     }
-    return places;
+    return indexes;
   }
 
-  /** Of places in order: how many are of revisions below this one. */
-  countBelow(places: readonly number[], revision: number): number {
-    return firstIndex(places.length, (i) => this.events[places[i]!]!.revision >= revision);
+  /** How many of these sorted events are before `revision`. */
+  countBelow(indexes: readonly number[], revision: number): number {
+    return firstIndex(indexes.length, (i) => this.events[indexes[i]!]!.revision >= revision);
   }
 
   /** The newest revision that was committed before a moment. */
@@ -84,12 +84,12 @@ export class WatchHistory {
     return events[firstIndex(events.length, (i) => events[i]!.committed.order >= order) - 1]?.revision ?? 1;
   }
 
-  /** The compaction in force at a moment, for whoever had applied all that was committed; 0 for none. */
+  /** The revision of the last compaction committed before a moment, or 0. */
   compactedBefore({ order }: Moment): number {
     return this.#lastCompaction(({ entry }) => entry.committed.order < order);
   }
 
-  /** The compaction that a member has certainly applied whose store stands at a revision; 0 for none. */
+  /** The last compaction that a member at this store revision has certainly applied, or 0. */
   compactedAt(revision: number): number {
     return this.#lastCompaction(({ storeRevision }) => storeRevision < revision);
   }
@@ -105,14 +105,14 @@ export class WatchHistory {
   }
 }
 
-function eventsOf(replay: Replay, revision: number): TrueEvent[] {
-  const committed = makerOf(replay, revision)?.committed;
+function eventsOf(replay: Replay, revision: number): ExpectedEvent[] {
+  const committed = entryOfRevision(replay, revision)?.committed;
   if (committed === undefined) return [];
   return replay.model.changesOf(revision).map(({ key, kv }) => {
-    // A creation has nothing before it, even where its own transaction had deleted the key (etcd: IsCreateEvent).
+    // A creation has no previous value, even if its own transaction deleted the key first (etcd: IsCreateEvent).
     const prevKv = kv?.createRevision === revision ? undefined : replay.model.valueAt(key, revision - 1);
     const event = newEvent({ type: kv === undefined ? EventType.DELETE : EventType.PUT, prevKv });
-    // Of a deletion key and revision are told.
+    // A delete event has only the key and the revision.
     return {
       ...event,
       key,

@@ -28,7 +28,7 @@ export type Attempt = {
   readonly proposals: readonly bigint[];
 };
 
-/** Takes the end of a unary attempt, or the responses and the error of a stream. */
+/** Receives the end of a unary attempt, or the responses and the error of a stream. */
 export type Outcomes = (end: UnaryEnd<unknown>) => void;
 
 export const CALL_METHODS: Readonly<Record<Call["kind"], { readonly path: string }>> = {

@@ -56,7 +56,7 @@ function faults(...operations: readonly Operation[]): number[] {
 }
 
 describe("sim/client/bank-check", () => {
-  test("is content with sums that are right, and with a bank that is not open yet", () => {
+  test("accepts correct totals, and reads before the accounts exist", () => {
     assert.deepEqual(faults(read(1, []), read(5, accounts(100, 100, 100)), read(7, accounts(0, 250, 50))), []);
   });
 
@@ -65,7 +65,7 @@ describe("sim/client/bank-check", () => {
     assert.deepEqual(faults(readInTxn(5, accounts(100, 100, 100)), readInTxn(7, accounts(110, 100, 100))), [1]);
   });
 
-  test("finds accounts that are missing, or gone, or no balance", () => {
+  test("finds missing accounts and invalid balances", () => {
     assert.deepEqual(faults(read(5, accounts(200, 100))), [0]);
     assert.deepEqual(faults(read(5, accounts(100, 100, 100)), read(9, [])), [1]);
     assert.deepEqual(faults(read(5, accounts(100, 100, 100)), read(9, [], { revision: 6 })), [1]);
@@ -73,13 +73,13 @@ describe("sim/client/bank-check", () => {
     assert.deepEqual(faults(read(5, [...accounts(100, 200), newKeyValue({ value: encodeUtf8("?") })])), [0]);
   });
 
-  test("leaves out reads of a part", () => {
+  test("ignores partial reads", () => {
     assert.deepEqual(faults(read(5, accounts(1), { limit: 1 }), read(5, accounts(0, 0, 0), { keysOnly: true })), []);
     assert.deepEqual(faults(read(5, accounts(1), { minModRevision: 4 }), read(5, [], { countOnly: true })), []);
     assert.deepEqual(faults(read(5, accounts(1), { rangeEnd: undefined })), []);
   });
 
-  test("says what was found, and where", () => {
+  test("reports the total and the revision", () => {
     const [violation] = checkBank({ operations: [read(7, accounts(90, 100, 100))] }, BANK);
     assert.equal(violation?.rule, "C1 bank sum");
     assert.deepEqual(violation?.at, { ms: 1, order: 1 });

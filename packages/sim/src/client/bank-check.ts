@@ -1,6 +1,6 @@
 /**
- * The checker of the bank: every read of all accounts comes to the sum, whether it was linearizable, serializable, of the past, or inside a
- * transaction; and once there are accounts there are never fewer. It reads the history and nothing else.
+ * Checks the "bank" profile from the history alone. Every read of all accounts must add up to the total, whether it is
+ * linearizable, serializable, historical or in a transaction. Once the accounts exist, none may be missing.
  */
 import { equalBytes } from "@quorate/base";
 import type {
@@ -20,19 +20,19 @@ const RULE = "C1 bank sum";
 
 type Reading = { readonly operation: number; readonly revision: number; readonly kvs: readonly KeyValue[] };
 
-/** What is wrong with reads of all accounts, in the order of the operations. */
+/** Returns the violations in the order of the operations. */
 export function checkBank(history: Pick<History, "operations">, bank: Bank): Violation[] {
   const readings = history.operations.flatMap((operation, index) => readingsOf(operation, index, bank));
   let opened = Number.POSITIVE_INFINITY;
   for (const { kvs, revision } of readings) if (kvs.length > 0) opened = Math.min(opened, revision);
   return readings.flatMap((reading) => {
-    const sentence = faultOf(reading, bank, opened);
+    const sentence = problemOf(reading, bank, opened);
     const at = history.operations[reading.operation]?.returned;
     return sentence === undefined ? [] : [{ rule: RULE, sentence, at, operations: [reading.operation] }];
   });
 }
 
-function faultOf({ kvs, revision }: Reading, bank: Bank, opened: number): string | undefined {
+function problemOf({ kvs, revision }: Reading, bank: Bank, opened: number): string | undefined {
   if (kvs.length === 0 && revision < opened) return undefined;
   const sum = kvs.reduce((total, { value }) => total + balanceOf(value), 0);
   if (kvs.length === bank.accounts && sum === bank.total) return undefined;
@@ -63,7 +63,7 @@ function visitTxn({ success, failure }: TxnRequest, { succeeded, responses }: Tx
   });
 }
 
-/** True for a range of all accounts with everything that they hold. */
+/** Whether the request reads all accounts with their values. */
 function isWhole(request: RangeRequest, { prefix }: Bank): boolean {
   const { key, rangeEnd } = prefixed(prefix);
   if (!equalBytes(request.key, key) || request.rangeEnd === undefined || !equalBytes(request.rangeEnd, rangeEnd)) {

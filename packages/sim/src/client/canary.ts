@@ -3,11 +3,11 @@ import { grantLease, LeaseSession } from "@quorate/client";
 import { encodeUtf8, newPutRequest } from "@quorate/proto";
 import type { ClientWorld } from "./client-world.ts";
 import { EtcdClient } from "./etcd-client.ts";
-import { FINISHED } from "./profiles/me.ts";
+import { FINISHED } from "./profiles/context.ts";
 import { Values } from "./requests/values.ts";
 import { ask, run, type Script, sleep, tolerate } from "./script.ts";
 
-const HOME = 991;
+const CLIENT_ID = 991;
 const KEY = encodeUtf8("zz/canary");
 const PAUSE_MS = 500;
 
@@ -24,7 +24,7 @@ export class Canary {
   /** Starts at once. */
   constructor(world: ClientWorld, { timeoutMs, ttlSeconds }: CanaryOptions) {
     const counts = { called: 0, answered: 0, unknown: 0 };
-    this.#client = new EtcdClient(world, { home: HOME, timeoutMs, random: world.random(HOME), counts });
+    this.#client = new EtcdClient(world, { clientId: CLIENT_ID, timeoutMs, random: world.random(CLIENT_ID), counts });
     this.wroteMs = world.nowMs;
     run(this.#work(ttlSeconds), world);
   }
@@ -35,7 +35,7 @@ export class Canary {
 
   *#work(ttlSeconds: number): Script {
     const client = this.#client;
-    const values = new Values(HOME);
+    const values = new Values(CLIENT_ID);
     let session: LeaseSession | undefined;
     while (!this.#isStopped) {
       session ??= yield* this.#openSession(ttlSeconds);

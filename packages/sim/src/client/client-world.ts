@@ -1,5 +1,6 @@
 /**
- * What simulated clients see of the world: time, members to talk to, and a place to record what happened. Clients never touch a member.
+ * The clients' view of the world: time, connections to members, and the history recorder. Clients never access a member
+ * directly.
  */
 import type { Cancel, Prng } from "@quorate/base";
 import type { CallHeaders, RpcMethod, UnaryEnd } from "@quorate/client";
@@ -9,12 +10,11 @@ import type { ServiceCall } from "../history/service-call.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
 import type { Timeline } from "../world/event-queue.ts";
 
-/** A call under way. The world fills `proposals` with the request ids under which the member proposed it. */
+/** A call in progress. The world fills `proposals` with the request ids under which the member proposed it. */
 export type UnaryCall = { readonly proposals: readonly bigint[]; readonly cancel: Cancel };
 
 export interface SimStream<Req> {
   send(request: Req): void;
-  /** The client leaves. */
   cancel(): void;
 }
 
@@ -59,9 +59,9 @@ export type ConnectOptions = {
   readonly onLost?: (why: string) => void;
 };
 
-/** Where clients record what they saw. */
+/** Records what clients observe. */
 export interface HistoryRecorder {
-  /** A new moment: strictly after every earlier one. */
+  /** Returns a moment that is strictly after all earlier ones. */
   now(): Moment;
   operation(operation: Operation): number;
   watch(record: WatchRecord): number;
@@ -73,7 +73,7 @@ export interface HistoryRecorder {
 }
 
 export interface ClientWorld extends Timeline {
-  /** A stream of its own for one client. */
+  /** A separate random stream for one client. */
   random(client: number): Prng;
   /** The members that the protocol-level watchers use, in a fixed order. While healing, only the healthy ones. */
   members(): readonly bigint[];
@@ -87,19 +87,19 @@ export interface ClientWorld extends Timeline {
 
 /** The clients of one run, driven by the world's timeline. */
 export interface Workload {
-  /** Begins to ask; everything else happens by itself. */
+  /** Starts all clients. */
   start(): void;
-  /** Takes no new work: what is pending goes on. */
+  /** Starts no new work. Pending operations continue. */
   stop(): void;
   /** True once nothing is pending. */
   readonly isIdle: boolean;
-  /** Whether who watches everything on this member has not come to `revision`. */
+  /** Whether the watcher of all keys on this member has not reached `revision`. */
   isWatchBehind(member: bigint, revision: number): boolean;
   /**
    * Names a client that has not made progress since the first call of this: each must get a response to a new
    * linearizable read, and its watches and views must reach `revision`.
    */
   findStuck(revision: number): string | undefined;
-  /** Operations that were begun and answered, for the ledger and for the liveness phase. */
+  /** Operation counts, for the ledger and the recovery phase. */
   readonly counts: { readonly called: number; readonly answered: number; readonly unknown: number };
 }

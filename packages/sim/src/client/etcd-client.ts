@@ -23,13 +23,13 @@ import { Seen } from "./seen.ts";
 
 /** How often the operator brings the configured endpoints up to date. */
 const RECONFIGURE_MS = 1_000;
-/** Every so many clients, one also syncs its endpoints with the member list. */
+/** One in this many clients also syncs its endpoints with the member list. */
 const SYNCING_EVERY = 4;
 const SYNC = { intervalMs: 4_000, mode: "replace" } as const;
 
 export type EtcdClientOptions = {
   /** Its number in the history, and its lane in the trace. */
-  readonly home: number;
+  readonly clientId: number;
   readonly timeoutMs: number;
   readonly random: Prng;
   readonly counts: Counts;
@@ -38,7 +38,7 @@ export type EtcdClientOptions = {
 };
 
 export class EtcdClient {
-  readonly home: number;
+  readonly clientId: number;
   readonly host: Host;
   readonly seen: Seen = new Seen();
   readonly link: ClientLink = { lagMs: 0, stalledUntilMs: 0 };
@@ -53,13 +53,16 @@ export class EtcdClient {
   #core: ClientCore | undefined;
   #stopReconfiguring: Cancel = ignore;
 
-  constructor(world: ClientWorld, { home, timeoutMs, random, counts, omitsLeaderHeader = false }: EtcdClientOptions) {
-    this.home = home;
+  constructor(
+    world: ClientWorld,
+    { clientId, timeoutMs, random, counts, omitsLeaderHeader = false }: EtcdClientOptions,
+  ) {
+    this.clientId = clientId;
     this.host = { now: () => world.nowMs, after: (ms, wake) => world.after(ms, wake), random };
     this.#world = world;
     this.#timeoutMs = timeoutMs;
     this.#omitsLeaderHeader = omitsLeaderHeader;
-    this.#attempts = new AttemptLog(world, home, counts);
+    this.#attempts = new AttemptLog(world, clientId, counts);
   }
 
   /** Connects when it is first used. */
@@ -107,10 +110,10 @@ export class EtcdClient {
 
   #connect(): ClientCore {
     const world = this.#world;
-    const { home, link } = this;
+    const { clientId, link } = this;
     const deps = { world, link, attempts: this.#attempts, omitsLeaderHeader: this.#omitsLeaderHeader };
     const endpoints = world.endpoints();
-    const sync = home % SYNCING_EVERY === 0 ? SYNC : undefined;
+    const sync = clientId % SYNCING_EVERY === 0 ? SYNC : undefined;
     const core = new ClientCore(
       { endpoints, credentials: this.#credentials, timeoutMs: this.#timeoutMs, sync },
       this.host,

@@ -53,15 +53,15 @@ export class Follower {
     this.#isStopped = true;
   }
 
-  /** What has not reached `revision`. */
+  /** Describes the watch or the view if it has not reached `revision`. */
   findBehind(revision: number): string | undefined {
     const behind = this.#watchRevision < revision ? "watch" : this.#viewRevision < revision ? "view" : undefined;
-    return behind && `the ${behind} of client ${this.client.home} has not reached revision ${revision}`;
+    return behind && `the ${behind} of client ${this.client.clientId} has not reached revision ${revision}`;
   }
 
   #startWatch(request: WatchCreateRequest): void {
     const { history } = this.#world;
-    const { home: client, core } = this.client;
+    const { clientId: client, core } = this.client;
     const deliveries: WatchDelivery[] = [];
     const place = { client, member: ANY_MEMBER, stream: client * STREAM_STRIDE + this.#watches++, watchId: 0 };
     const record: WatchRecord = { ...place, request, created: history.now(), resumes: undefined, deliveries };
@@ -106,7 +106,7 @@ export class Follower {
     }
     const { history } = this.#world;
     const { revision } = mirror;
-    const listing = { client: this.client.home, ...this.#range, revision, at: history.now() };
+    const listing = { client: this.client.clientId, ...this.#range, revision, at: history.now() };
     history.listing({ ...listing, source: "view", rows: mirror.rows() });
     history.listing({
       ...listing,

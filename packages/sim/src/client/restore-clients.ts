@@ -1,4 +1,7 @@
-/** The clients of the fault `restore`: a watch, a view, registrations, and contenders for one lock, all on the product's core. */
+/**
+ * The clients of the fault `restore`: a watch, a view, registrations, and contenders for one lock, all on the product's
+ * core.
+ */
 import { fail, type Prng } from "@quorate/base";
 import {
   acquireLock,
@@ -63,9 +66,13 @@ export class RestoreClients {
   /** A new client. @param worldOf default: that of all clients. */
   connect(worldOf: () => ClientWorld = () => this.world): ClientCore {
     const { world } = this;
-    const home = this.#cores++;
-    const host = { now: () => world.nowMs, after: world.after.bind(world), random: this.#random.fork(`core ${home}`) };
-    const attempts = new AttemptLog(world, home, { called: 0, answered: 0, unknown: 0 });
+    const clientId = this.#cores++;
+    const host = {
+      now: () => world.nowMs,
+      after: world.after.bind(world),
+      random: this.#random.fork(`core ${clientId}`),
+    };
+    const attempts = new AttemptLog(world, clientId, { called: 0, answered: 0, unknown: 0 });
     const deps = { attempts, link: { lagMs: 0, stalledUntilMs: 0 }, omitsLeaderHeader: false };
     const options = { endpoints: world.endpoints(), timeoutMs: TIMEOUT_MS, sync: undefined };
     return new ClientCore({ ...options, credentials: { kind: "none" } }, host, (url, onClosed) => {

@@ -1,18 +1,18 @@
 /**
- * What a client does is a task of the client core: a generator that reads like an async function.
+ * A client's behavior is a task of the client core: a generator that reads like an async function.
  *
- *     const response = yield* range(me, request);
- *     yield* sleep(me, 100);
+ *     const response = yield* range(ctx, request);
+ *     yield* sleep(ctx, 100);
  */
-import { attempt, ClientError, delay, operationOf, type Result, type Task } from "@quorate/client";
+import { attempt, ClientError, delay, type Host, operationOf, type Result, type Task } from "@quorate/client";
 import type { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "@quorate/proto";
 import type { Call, Success } from "../history/history.ts";
 import type { Timeline } from "../world/event-queue.ts";
-import type { EtcdClient } from "./etcd-client.ts";
 
 export type Script<T = void> = Task<T>;
 
-type Caller = { readonly client: EtcdClient };
+/** The part of an `EtcdClient` that scripts use. */
+type Caller = { readonly client: { readonly host: Host; ask(call: Call): Task<Result<Success>> } };
 
 /** Returns undefined if the call failed. */
 export function* ask({ client }: Caller, call: Call): Script<Success | undefined> {
@@ -34,7 +34,7 @@ export function* sleep({ client }: Caller, ms: number): Script {
   yield* attempt(delay(client.host, ms));
 }
 
-/** Runs a task of the core. Returns undefined if it fails as the client may. */
+/** Runs a task of the core. Returns undefined if it fails with an expected client error. */
 export function* tolerate<T>(task: Task<T>): Script<T | undefined> {
   const result = rethrowBug(yield* attempt(operationOf(task)));
   return result.error === undefined ? result.value : undefined;

@@ -1,15 +1,18 @@
-/** What one client knows of the store from its own answers: requests are made to fit it, so that many of them hit. It may be out of date. */
+/**
+ * What one client has learned about the store from its responses. It may be stale. Random requests are based on it, so
+ * that many of them match something.
+ */
 import { latin1FromBytes } from "@quorate/base";
 import type { KeyValue, RangeResponse, ResponseOp } from "@quorate/proto";
 import type { Call, Success } from "../history/history.ts";
 
-/** Keys of which the last state is kept. */
+/** How many keys are remembered. */
 const MAX_KEYS = 256;
 
 export class Seen {
-  /** The newest revision of the store. */
+  /** The highest revision seen. */
   revision = 1;
-  /** The newest compaction of this client's own, or one that it was told of by a watch. */
+  /** The revision of this client's latest compaction. */
   compacted = 0;
   readonly #pairs = new Map<string, KeyValue>();
 

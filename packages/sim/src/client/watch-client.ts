@@ -8,41 +8,41 @@ import { newWatchCreateRequest, type WatchCreateRequest } from "@quorate/proto";
 import type { ClientWorld } from "./client-world.ts";
 import { RecordedStream, type WatchEnd, type WatchPosition } from "./watch-stream.ts";
 
-/** Pauses before a lost stream is opened again: they double. */
+/** The exponential backoff before a lost stream is reopened. */
 const FIRST_PAUSE_MS = 50;
 const LONGEST_PAUSE_MS = 1_000;
-/** A server that has not answered a create request by then is given up. */
-const PATIENCE_MS = 4_000;
-/** Streams of one client have numbers that begin with its own. */
+/** A stream is abandoned if a create request has no response after this time. */
+const GIVE_UP_AFTER_MS = 4_000;
+/** A client's stream numbers start at its own number times this. */
 export const STREAM_STRIDE = 100_000;
 
-/** One thing to watch, through all the watches that it takes. */
-export type Interest = {
+/** One subscription, which continues across as many watches as it needs. */
+export type Subscription = {
   readonly request: WatchCreateRequest;
   readonly position: WatchPosition;
-  /** The last record of it that holds a delivery; undefined where it begins anew. */
+  /** The index of its latest watch record; undefined if it starts afresh. */
   last: number | undefined;
-  /** Its id on the stream that is open. */
+  /** Its id on the current stream. */
   watchId: number | undefined;
 };
 
 export type WatchClientOptions = {
-  readonly home: number;
+  readonly clientId: number;
   readonly random: Prng;
-  /** The member for the next stream; undefined for none at the moment. */
+  /** Picks the member for the next stream; undefined if none is available now. */
   readonly pick: () => bigint | undefined;
-  /** What is watched anew after it was canceled by the server for another reason than a compaction; undefined for nothing. */
-  readonly replace: () => Interest | undefined;
+  /** The replacement, if any, for a watch that the server has canceled for a reason other than compaction. */
+  readonly replace: () => Subscription | undefined;
 };
 
-export function newInterest(request: WatchCreateRequest): Interest {
+export function newSubscription(request: WatchCreateRequest): Subscription {
   return { request, position: { next: request.startRevision }, last: undefined, watchId: undefined };
 }
 
 export class WatchClient {
   readonly #world: ClientWorld;
   readonly #options: WatchClientOptions;
-  readonly #interests = new Set<Interest>();
+  readonly #subscriptions = new Set<Subscription>();
   #stream: RecordedStream | undefined;
   #streams = 0;
   #failures = 0;
@@ -54,28 +54,28 @@ export class WatchClient {
     this.#options = options;
   }
 
-  get interests(): readonly Interest[] {
-    return [...this.#interests];
+  get subscriptions(): readonly Subscription[] {
+    return [...this.#subscriptions];
   }
 
-  /** Begins to watch something, on the stream that is open or on one that is opened for it. */
-  add(interest: Interest): void {
+  /** Starts a watch on the current stream, and opens one if necessary. */
+  add(subscription: Subscription): void {
     if (this.#isClosed) return;
-    this.#interests.add(interest);
-    if (this.#stream !== undefined) this.#create(this.#stream, interest);
+    this.#subscriptions.add(subscription);
+    if (this.#stream !== undefined) this.#create(this.#stream, subscription);
     else if (!this.#isWaiting) this.#open();
   }
 
-  /** Asks the server to end one watch, which then is replaced. */
-  cancel(interest: Interest): void {
-    if (interest.watchId !== undefined) this.#stream?.cancel(interest.watchId);
+  /** Asks the server to cancel one watch, which is then replaced. */
+  cancel(subscription: Subscription): void {
+    if (subscription.watchId !== undefined) this.#stream?.cancel(subscription.watchId);
   }
 
   requestProgress(): void {
     this.#stream?.requestProgress();
   }
 
-  /** Leaves the stream and goes on with everything on another one. */
+  /** Closes the stream, and resumes all watches on a new one. */
   move(): void {
     if (this.#stream === undefined) return;
     this.#stream.close();
@@ -83,24 +83,24 @@ export class WatchClient {
     this.#reopen();
   }
 
-  /** Leaves for good. */
+  /** Closes permanently. */
   close(): void {
     this.#isClosed = true;
     this.#stream?.close();
     this.#stream = undefined;
-    this.#interests.clear();
+    this.#subscriptions.clear();
   }
 
   #open(): void {
     const member = this.#options.pick();
     if (member === undefined) return this.#reopen();
-    const { home } = this.#options;
-    const stream = home * STREAM_STRIDE + this.#streams++;
-    const place = { client: home, lane: `c${home}`, stream };
+    const { clientId } = this.#options;
+    const stream = clientId * STREAM_STRIDE + this.#streams++;
+    const place = { client: clientId, lane: `c${clientId}`, stream };
     const opened = new RecordedStream(this.#world, this.#world.connect(member), place);
     this.#stream = opened;
-    for (const interest of this.#interests) this.#create(opened, interest);
-    this.#world.after(PATIENCE_MS, () => {
+    for (const subscription of this.#subscriptions) this.#create(opened, subscription);
+    this.#world.after(GIVE_UP_AFTER_MS, () => {
       if (this.#stream === opened && opened.pending > 0) this.move();
     });
   }
@@ -108,16 +108,16 @@ export class WatchClient {
   #reopen(): void {
     if (this.#isWaiting || this.#isClosed) return;
     this.#isWaiting = true;
-    for (const interest of this.#interests) interest.watchId = undefined;
+    for (const subscription of this.#subscriptions) subscription.watchId = undefined;
     const pauseMs = Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(this.#failures++, 10));
     this.#world.after(pauseMs + this.#options.random.below(FIRST_PAUSE_MS), () => {
       this.#isWaiting = false;
-      if (!this.#isClosed && this.#interests.size > 0) this.#open();
+      if (!this.#isClosed && this.#subscriptions.size > 0) this.#open();
     });
   }
 
-  #create(stream: RecordedStream, interest: Interest): void {
-    const { request, position, last } = interest;
+  #create(stream: RecordedStream, subscription: Subscription): void {
+    const { request, position, last } = subscription;
     const startRevision = last === undefined ? request.startRevision : position.next;
     stream.create(
       newWatchCreateRequest({ ...request, startRevision, watchId: last === undefined ? request.watchId : 0 }),
@@ -125,25 +125,25 @@ export class WatchClient {
       {
         onCreated: (index, watchId) => {
           this.#failures = 0;
-          interest.last = index;
-          interest.watchId = watchId;
+          subscription.last = index;
+          subscription.watchId = watchId;
         },
-        onEnd: (end) => this.#ended(stream, interest, end),
+        onEnd: (end) => this.#ended(stream, subscription, end),
       },
     );
   }
 
-  #ended(stream: RecordedStream, interest: Interest, end: WatchEnd): void {
+  #ended(stream: RecordedStream, subscription: Subscription, end: WatchEnd): void {
     if (this.#isClosed || this.#stream !== stream) return;
     if (end.why === "lost") {
       this.#stream = undefined;
       return this.#reopen();
     }
-    this.#interests.delete(interest);
+    this.#subscriptions.delete(subscription);
     const { compactRevision } = end;
     const next =
       compactRevision > 0
-        ? newInterest({ ...interest.request, startRevision: compactRevision, watchId: 0 })
+        ? newSubscription({ ...subscription.request, startRevision: compactRevision, watchId: 0 })
         : this.#options.replace();
     if (next !== undefined) this.add(next);
   }

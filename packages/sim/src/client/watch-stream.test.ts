@@ -12,7 +12,7 @@ import {
   type WatchResponse,
 } from "@quorate/proto";
 import { ScriptedWorld } from "./testing/scripted-world.ts";
-import { newInterest, WatchClient } from "./watch-client.ts";
+import { newSubscription, WatchClient } from "./watch-client.ts";
 import { RecordedStream, type WatchEnd } from "./watch-stream.ts";
 
 const REQUEST = newWatchCreateRequest({ key: encodeUtf8("a") });
@@ -41,7 +41,7 @@ function setUp(watches: number): {
 }
 
 describe("sim/client/watch-stream", () => {
-  test("joins the parts of a response", () => {
+  test("joins the fragments of a response", () => {
     const { world, take } = setUp(1);
     take(response(3, { created: true }));
     take(response(5, { fragment: true, events: [event(4)] }));
@@ -51,7 +51,7 @@ describe("sim/client/watch-stream", () => {
     assert.equal(joined?.kind === "events" && joined.events.length, 3);
   });
 
-  test("takes answers to create requests in their order, and records when they were asked for", () => {
+  test("matches create responses in order, and records the time of each request", () => {
     const { world, take } = setUp(2);
     take(response(3, { created: true, watchId: 0 }));
     take(response(3, { created: true, watchId: 1 }));
@@ -64,7 +64,7 @@ describe("sim/client/watch-stream", () => {
     );
   });
 
-  test("tells all watches of progress of the stream, but none that has not been created", () => {
+  test("delivers a stream's progress to all watches that have been created", () => {
     const { world, take } = setUp(3);
     take(response(3, { created: true, watchId: 0 }));
     take(response(3, { created: true, watchId: 1 }));
@@ -75,7 +75,7 @@ describe("sim/client/watch-stream", () => {
     assert.deepEqual(kinds, ["created progress", "created progress progress", "created"]);
   });
 
-  test("a refused watch was never created, and one that is compacted hears where history begins", () => {
+  test("a rejected watch is never created, and a compacted one gets the compact revision", () => {
     const { world, take, ends } = setUp(2);
     take(response(3, { created: true, canceled: true, watchId: -1, cancelReason: "no" }));
     take(response(3, { created: true, watchId: 0 }));
@@ -89,7 +89,7 @@ describe("sim/client/watch-stream", () => {
     );
   });
 
-  test("everything on a stream is lost with it, and what was half told is not told", () => {
+  test("a lost stream ends all its watches, and drops incomplete fragments", () => {
     const { world, take, ends } = setUp(2);
     take(response(3, { created: true }));
     take(response(4, { fragment: true, events: [event(4)] }));
@@ -102,7 +102,7 @@ describe("sim/client/watch-stream", () => {
     assert.equal(world.history.watches.length, 1);
   });
 
-  test("says nothing to those whose client left", () => {
+  test("calls no handler after close", () => {
     const { world, stream, take, ends } = setUp(1);
     take(response(3, { created: true }));
     stream.close();
@@ -116,16 +116,16 @@ describe("sim/client/watch-stream", () => {
 describe("sim/client/watch-client", () => {
   function watching(): { world: ScriptedWorld; client: WatchClient } {
     const world = new ScriptedWorld();
-    const options = { home: 301, random: world.random(301), pick: () => 2n, replace: () => undefined };
+    const options = { clientId: 301, random: world.random(301), pick: () => 2n, replace: () => undefined };
     const client = new WatchClient(world, options);
-    client.add(newInterest(REQUEST));
+    client.add(newSubscription(REQUEST));
     return { world, client };
   }
 
   const startOf = (request: unknown): unknown =>
     (request as { requestUnion: { value: { startRevision: number } } }).requestUnion.value.startRevision;
 
-  test("resumes behind the last event, and behind progress", () => {
+  test("resumes after the last event or progress notification", () => {
     const { world } = watching();
     const take = (r: WatchResponse): void => world.streams.at(-1)!.handlers.onMessage(r);
     take(response(3, { created: true }));
@@ -141,7 +141,7 @@ describe("sim/client/watch-client", () => {
     assert.equal(startOf(world.streams[2]!.requests[0]), 10);
   });
 
-  test("begins anew where history begins, without a claim on what is gone", () => {
+  test("starts a new watch at the compact revision, not as a resumption", () => {
     const { world } = watching();
     const take = (r: WatchResponse): void => world.streams[0]!.handlers.onMessage(r);
     take(response(3, { created: true }));

@@ -1,9 +1,9 @@
 /**
- * One watch stream of one client, recorded. It joins fragments, knows which response belongs to which watch, and says when watches end. It
- * never opens anything again: that is up to whoever watches.
+ * One recorded watch stream of one client. It joins fragments, routes responses to their watches, and reports when a
+ * watch ends. Reconnecting is left to the caller.
  *
- * A record is made when the server has answered the create request, because only then its id is known; `created` is when it was asked for. A
- * watch that was refused has one delivery, "canceled".
+ * A watch's record is created with the server's response, which has its id, but `created` is the time of the request. A
+ * rejected watch has a single delivery, "canceled".
  */
 import { assert } from "@quorate/base";
 import {
@@ -18,19 +18,19 @@ import {
 import type { Moment, WatchDelivery, WatchRecord } from "../history/history.ts";
 import type { ClientWorld, Connection, SimStream } from "./client-world.ts";
 
-/** Create requests that may wait for their answers at once. */
+/** The limit of create requests without a response. */
 const MAX_PENDING_CREATES = 64;
-/** Watch id of responses about the whole stream, and of refusals. */
+/** The watch id in responses for the whole stream, and in rejections. */
 const NO_WATCH = -1;
 
 export type WatchEnd =
   | { readonly why: "canceled"; readonly compactRevision: number }
-  /** The stream is gone. */
+  /** The stream has ended. */
   | { readonly why: "lost" };
 
-/** What becomes of one watch. `onEnd` comes once, unless the stream was closed from here. */
+/** The callbacks of one watch. `onEnd` is called once, unless the client closes the stream. */
 export type WatchHandlers = {
-  /** @param index of its record. */
+  /** @param index the index of its record in the history. */
   readonly onCreated?: (index: number, watchId: number) => void;
   readonly onEvents?: (events: readonly Event[]) => void;
   readonly onEnd: (end: WatchEnd) => void;
@@ -40,7 +40,7 @@ export type WatchPlace = {
   /** The number of the client, and its lane. */
   readonly client: number;
   readonly lane: string;
-  /** Unique over the history. */
+  /** Unique within the history. */
   readonly stream: number;
 };
 
@@ -54,9 +54,9 @@ type Pending = {
 
 type Live = { readonly record: WatchRecord; readonly pending: Pending; fragments: Event[] };
 
-/** How far a watch has come. */
+/** The progress of a watch. */
 export type WatchPosition = {
-  /** Where another one would go on; 0 while that is not known: from now. */
+  /** The start revision for resuming it; 0, which means the current revision, until that is known. */
   next: number;
 };
 
@@ -87,7 +87,7 @@ export class RecordedStream {
     return this.#member;
   }
 
-  /** Requests that the server has not answered. */
+  /** The number of create requests without a response. */
   get pending(): number {
     return this.#pending.length;
   }
@@ -98,7 +98,7 @@ export class RecordedStream {
     { resumes, position }: { readonly resumes: number | undefined; readonly position: WatchPosition },
     handlers: WatchHandlers,
   ): void {
-    assert(this.#pending.length < MAX_PENDING_CREATES, "a stream is asked for so many watches at once");
+    assert(this.#pending.length < MAX_PENDING_CREATES, "a stream stays below MAX_PENDING_CREATES");
     this.#pending.push({ request, resumes, asked: this.#world.history.now(), position, handlers });
     this.#send({ kind: "createRequest", value: request });
   }
@@ -111,7 +111,7 @@ export class RecordedStream {
     this.#send({ kind: "progressRequest", value: {} });
   }
 
-  /** The client leaves: its watches are lost, and their handlers hear nothing more. */
+  /** Closes the stream. Its watches are recorded as lost, and their handlers are not called again. */
   close(): void {
     if (this.#isOver) return;
     this.#stream.cancel();
@@ -151,7 +151,7 @@ export class RecordedStream {
     else this.#progressed(watch, response);
   }
 
-  /** Answers to create requests come in the order of the requests. */
+  /** Create requests are answered in order. */
   #created(response: WatchResponse): void {
     const pending = this.#pending.shift();
     if (pending === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * Who watches what: restless watchers, who try every kind of watch and change their minds, and one on each member that watches everything from
- * the first revision that is left.
+ * The protocol-level watchers. Random watchers try every kind of watch, and keep changing their watches. In addition,
+ * one watcher per member watches all keys from the oldest available revision.
  */
 import type { Prng } from "@quorate/base";
 import { FilterType, newRangeRequest, newWatchCreateRequest, type WatchCreateRequest } from "@quorate/proto";
@@ -9,48 +9,47 @@ import type { ClientWorld } from "./client-world.ts";
 import type { EtcdClient } from "./etcd-client.ts";
 import { anyInterval, type KeySpace, prefixed, ZERO } from "./requests/keys.ts";
 import { range, run } from "./script.ts";
-import { type Interest, newInterest, WatchClient } from "./watch-client.ts";
+import { newSubscription, type Subscription, WatchClient } from "./watch-client.ts";
 
 const MAX_WATCHES = 3;
-/** A restless watcher does something after about so long. */
-const MEAN_MOOD_MS = 1_500;
+/** The mean time between two actions of a random watcher. */
+const MEAN_ACTION_MS = 1_500;
 const PAST_REVISIONS = 80;
 const FUTURE_REVISIONS = 8;
-/** Ids that a client chooses itself: few, so that some are taken. */
+/** Client-chosen watch ids. There are few, so that some collide. */
 const OWN_IDS = 5;
 
-export type RestlessOptions = {
+export type RandomWatcherOptions = {
   /** For lists. Other watchers share it. */
   readonly client: EtcdClient;
-  readonly home: number;
+  readonly clientId: number;
   readonly random: Prng;
   readonly keys: KeySpace;
-  /** Chance of a list and a watch from its revision on, as API servers do, instead of a watch alone. */
+  /** The chance to list first and watch from that revision, as API servers do. */
   readonly listChance: number;
-  /** What is listed. */
   readonly listPrefix: string;
 };
 
-export class RestlessWatcher {
+export class RandomWatcher {
   readonly #world: ClientWorld;
-  readonly #options: RestlessOptions;
+  readonly #options: RandomWatcherOptions;
   readonly #watch: WatchClient;
-  #moods = 0;
+  #actions = 0;
   #isStopped = false;
   #isListing = false;
 
-  constructor(world: ClientWorld, options: RestlessOptions) {
+  constructor(world: ClientWorld, options: RandomWatcherOptions) {
     this.#world = world;
     this.#options = options;
-    const { home, random } = options;
+    const { clientId, random } = options;
     this.#watch = new WatchClient(world, {
-      home,
+      clientId,
       random: random.fork("watch"),
       pick: () => {
         const members = world.members();
         return members.length === 0 ? undefined : random.pick(members);
       },
-      replace: () => (this.#isStopped ? undefined : this.#randomInterest(random)),
+      replace: () => (this.#isStopped ? undefined : this.#randomSubscription(random)),
     });
   }
 
@@ -60,36 +59,36 @@ export class RestlessWatcher {
 
   start(): void {
     this.#begin(this.#options.random.fork("first"));
-    this.#plan();
+    this.#schedule();
   }
 
-  /** Changes its mind no more: what it watches goes on. */
+  /** Takes no more actions. Its watches continue. */
   stop(): void {
     this.#isStopped = true;
   }
 
-  #plan(): void {
-    const random = this.#options.random.fork(`mood ${this.#moods++}`);
-    this.#world.after(drawExponential(random, MEAN_MOOD_MS), () => {
+  #schedule(): void {
+    const random = this.#options.random.fork(`mood ${this.#actions++}`);
+    this.#world.after(drawExponential(random, MEAN_ACTION_MS), () => {
       if (this.#isStopped) return;
       this.#act(random);
-      this.#plan();
+      this.#schedule();
     });
   }
 
   #act(random: Prng): void {
-    const interests = this.#watch.interests;
+    const subscriptions = this.#watch.subscriptions;
     const dice = random.below(100);
     if (dice < 35) this.#watch.requestProgress();
-    else if (dice < 55 && interests.length > 0) this.#watch.cancel(random.pick(interests));
+    else if (dice < 55 && subscriptions.length > 0) this.#watch.cancel(random.pick(subscriptions));
     else if (dice < 78) {
-      if (interests.length < MAX_WATCHES) this.#begin(random);
+      if (subscriptions.length < MAX_WATCHES) this.#begin(random);
     } else if (dice < 90) this.#watch.move();
   }
 
   #begin(random: Prng): void {
     const { listChance, listPrefix } = this.#options;
-    if (!random.chance(listChance) || this.#isListing) return this.#watch.add(this.#randomInterest(random));
+    if (!random.chance(listChance) || this.#isListing) return this.#watch.add(this.#randomSubscription(random));
     const interval = prefixed(listPrefix);
     const request = newRangeRequest({ ...interval, serializable: random.chance(0.3) });
     this.#isListing = true;
@@ -98,13 +97,13 @@ export class RestlessWatcher {
       if (response === undefined) return;
       const startRevision = (response.header?.revision ?? 0) + 1;
       const from = { ...interval, startRevision, prevKv: true, progressNotify: true };
-      this.#watch.add(newInterest(newWatchCreateRequest(from)));
+      this.#watch.add(newSubscription(newWatchCreateRequest(from)));
     });
   }
 
-  #randomInterest(random: Prng): Interest {
+  #randomSubscription(random: Prng): Subscription {
     const { key, rangeEnd } = random.chance(0.3) ? prefixed(this.#options.listPrefix) : this.#anyInterval(random);
-    return newInterest(
+    return newSubscription(
       newWatchCreateRequest({
         key,
         ...(rangeEnd === undefined ? {} : { rangeEnd }),
@@ -123,7 +122,7 @@ export class RestlessWatcher {
   }
 
   #startRevision(random: Prng): number {
-    const known = this.#watch.interests.map(({ position }) => position.next - 1);
+    const known = this.#watch.subscriptions.map(({ position }) => position.next - 1);
     const revision = Math.max(this.#options.client.seen.revision, ...known);
     const dice = random.below(100);
     if (dice < 40) return 0;
@@ -133,22 +132,22 @@ export class RestlessWatcher {
   }
 }
 
-/** One watcher on each member that clients are told of. */
+/** One watcher on each member in `world.members()`. */
 export class MemberWatchers {
   readonly #world: ClientWorld;
-  readonly #firstHome: number;
+  readonly #firstClientId: number;
   readonly #maxMembers: number;
   readonly #watches = new Map<bigint, WatchClient>();
   #count = 0;
 
-  /** @param homes numbers that its clients may take. */
-  constructor(world: ClientWorld, homes: { readonly first: number; readonly count: number }) {
+  /** @param clientIds the range of client numbers that the watchers may use. */
+  constructor(world: ClientWorld, clientIds: { readonly first: number; readonly count: number }) {
     this.#world = world;
-    this.#firstHome = homes.first;
-    this.#maxMembers = homes.count;
+    this.#firstClientId = clientIds.first;
+    this.#maxMembers = clientIds.count;
   }
 
-  /** Looks again at who is there; to be called now and then. */
+  /** Starts and stops watchers to match the current members. Call it periodically. */
   follow(): void {
     const members = this.#world.members();
     for (const member of members) if (!this.#watches.has(member)) this.#add(member);
@@ -159,30 +158,30 @@ export class MemberWatchers {
     }
   }
 
-  /** How far they have come can be asked for, which tells them of progress. */
+  /** Requests a progress notification on every stream, which advances the watches' positions. */
   requestProgress(): void {
     for (const watch of this.#watches.values()) watch.requestProgress();
   }
 
-  /** Whether the watcher on a member has not come to `revision`. */
+  /** Whether the watcher on a member has not reached `revision`. */
   isBehind(member: bigint, revision: number): boolean {
-    const interests = this.#watches.get(member)?.interests;
-    return interests !== undefined && !interests.some(({ position }) => position.next > revision);
+    const subscriptions = this.#watches.get(member)?.subscriptions;
+    return subscriptions !== undefined && !subscriptions.some(({ position }) => position.next > revision);
   }
 
   #add(member: bigint): void {
     if (this.#count >= this.#maxMembers) return;
-    const home = this.#firstHome + this.#count++;
+    const clientId = this.#firstClientId + this.#count++;
     const request = everything();
-    const random = this.#world.random(home);
+    const random = this.#world.random(clientId);
     const watch = new WatchClient(this.#world, {
-      home,
+      clientId,
       random,
       pick: () => member,
-      replace: () => newInterest(request),
+      replace: () => newSubscription(request),
     });
     this.#watches.set(member, watch);
-    watch.add(newInterest(request));
+    watch.add(newSubscription(request));
   }
 }
 

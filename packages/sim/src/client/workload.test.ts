@@ -14,7 +14,7 @@ import { bankOf } from "./profiles/bank.ts";
 import { HOT_KEY } from "./profiles/hot-key.ts";
 import { counterOf } from "./profiles/lock.ts";
 import { payloadOf } from "./requests/values.ts";
-import { faultsOfForm } from "./testing/history-form.ts";
+import { findMalformed } from "./testing/history-form.ts";
 
 const OPTIONS: Omit<WorkloadOptions, "profile"> = {
   clients: 6,
@@ -40,7 +40,7 @@ const CALM: Partial<MemberSettings> = {
 
 type Ran = RunResult & { readonly events: readonly TraceEvent[]; readonly asked: readonly Operation[] };
 
-/** A member that loses the connections of its clients now and then, if there is to be trouble. */
+/** Runs one member. With `hasTrouble`, its client connections are reset periodically. */
 function runOnce(profile: Profile, hasTrouble: boolean, ms: number, more: Partial<WorkloadOptions> = {}): Ran {
   const drawn = drawPlan(1, {
     voters: 1,
@@ -57,18 +57,18 @@ function runOnce(profile: Profile, hasTrouble: boolean, ms: number, more: Partia
   });
   const events: TraceEvent[] = [];
   const result = runPlan({ ...drawn, faults }, { trace: { active: true, emit: (event) => events.push(event) } });
-  assert.deepEqual(result.violations, [], "every operation ended, and all promises were kept");
-  return { ...result, events, asked: result.history.operations.filter(({ client }) => client < HEALER) };
+  assert.deepEqual(result.violations, [], "every operation ended, and no rule was violated");
+  return { ...result, events, asked: result.history.operations.filter(({ client }) => client < FINAL_WRITE_CLIENT) };
 }
 
 /** Many watchers, and fewer requests. */
-const RESTLESS = { watchers: 15, rate: 60 };
+const MANY_WATCHERS = { watchers: 15, rate: 60 };
 const RESET_EVERY_MS = 150;
-/** Numbers of clients of the workload are below that. */
-const HEALER = 9_000_000;
+/** The workload's client numbers are below this. */
+const FINAL_WRITE_CLIENT = 9_000_000;
 const RUNS = new Map<string, Ran>();
 
-/** Runs are told apart by what is asked for, and none is made twice. */
+/** Caches the runs by their arguments. */
 function runProfile(profile: Profile, hasTrouble: boolean, ms = 8_000, more: Partial<WorkloadOptions> = {}): Ran {
   const key = `${profile} ${hasTrouble} ${ms}`;
   const ran = RUNS.get(key) ?? runOnce(profile, hasTrouble, ms, more);
@@ -80,7 +80,7 @@ describe("sim/client/workload", () => {
   for (const profile of PROFILES) {
     test(`${profile}: a history without trouble is complete and well formed`, () => {
       const { counts, history, asked } = runProfile(profile, false);
-      assert.deepEqual(faultsOfForm(history), []);
+      assert.deepEqual(findMalformed(history), []);
       assert.equal(counts.operations, asked.length);
       assert.ok(asked.every(({ returned }) => returned !== undefined));
       assert.ok(asked.length > 400, `${asked.length} operations`);
@@ -88,7 +88,7 @@ describe("sim/client/workload", () => {
 
     test(`${profile}: a history with lost connections is well formed, and it ends`, () => {
       const { counts, history } = runProfile(profile, true);
-      assert.deepEqual(faultsOfForm(history), []);
+      assert.deepEqual(findMalformed(history), []);
       assert.ok(counts.unknown > 0, "answers were lost");
       assert.ok(
         history.userCalls?.some(({ attempts }) => attempts.length > 1),
@@ -101,10 +101,10 @@ describe("sim/client/workload", () => {
       const { history, log } = runProfile(profile, true);
       const watched = history.watches.filter(({ client }) => client > 750);
       const ends = [...new Set(watched.map(({ member }) => member))].map((member) => {
-        const told = eventsOf(watched.filter((watch) => watch.member === member));
-        assertIncreasing(told);
-        assert.ok(told.length > 50, `${told.length} events of ${log.length} entries`);
-        return told.at(-1);
+        const revisions = eventsOf(watched.filter((watch) => watch.member === member));
+        assertIncreasing(revisions);
+        assert.ok(revisions.length > 50, `${revisions.length} events of ${log.length} entries`);
+        return revisions.at(-1);
       });
       assert.equal(ends.length, 1);
       assert.equal(new Set(ends).size, 1);
@@ -147,19 +147,19 @@ describe("sim/client/workload", () => {
     for (const kind of ["compact", "leaseRevoke"]) assert.ok(kinds.get(kind)!.done > 10, kind);
   });
 
-  test("requests go through their bytes unchanged, and few are wrong in form", () => {
+  test("requests survive encoding, and few are invalid", () => {
     const { history } = runProfile("uniform", false);
-    let spoiled = 0;
+    let invalid = 0;
     for (const { call } of history.operations) {
-      assert.deepEqual(throughBytes(call), call.request);
-      if (isSpoiled(call)) spoiled++;
+      assert.deepEqual(roundTrip(call), call.request);
+      if (isInvalid(call)) invalid++;
     }
-    const part = spoiled / history.operations.length;
-    assert.ok(part > 0.002 && part < 0.03, `${spoiled} of ${history.operations.length}`);
+    const part = invalid / history.operations.length;
+    assert.ok(part > 0.002 && part < 0.03, `${invalid} of ${history.operations.length}`);
   });
 
-  test("restless watchers use all that a watch can be", () => {
-    const { history } = runProfile("uniform", true, 20_000, RESTLESS);
+  test("random watchers use every watch option", () => {
+    const { history } = runProfile("uniform", true, 20_000, MANY_WATCHERS);
     const requests = history.watches.filter(({ client }) => client > 300 && client < 500);
     const deliveries = requests.flatMap(({ deliveries: all }) => all);
     for (const kind of ["created", "events", "progress", "canceled", "lost"]) {
@@ -181,8 +181,8 @@ describe("sim/client/workload", () => {
     assert.ok(new Set(requests.map(({ stream }) => stream)).size > 20);
   });
 
-  test("a resumed watch goes on right behind what was delivered", () => {
-    const { history } = runProfile("uniform", true, 20_000, RESTLESS);
+  test("a resumed watch starts right after its last delivery", () => {
+    const { history } = runProfile("uniform", true, 20_000, MANY_WATCHERS);
     let resumed = 0;
     for (const watch of history.watches) {
       if (watch.resumes === undefined) continue;
@@ -195,7 +195,7 @@ describe("sim/client/workload", () => {
   });
 
   test("followers see events across streams, and their views list again after a compaction", () => {
-    const { history } = runProfile("uniform", true, 20_000, RESTLESS);
+    const { history } = runProfile("uniform", true, 20_000, MANY_WATCHERS);
     const watches = history.watches.filter(({ member }) => member === ANY_MEMBER);
     assert.ok(eventsOf(watches).length > 500);
     assert.ok(history.listings!.filter(({ source }) => source === "view").length > 500);
@@ -206,7 +206,7 @@ describe("sim/client/workload", () => {
     assert.ok(lists.length > new Set(watches.map(({ client }) => client)).size);
   });
 
-  test("bank: every read of all accounts comes to the sum", () => {
+  test("bank: every read of all accounts adds up to the total", () => {
     const { history } = runProfile("bank", true);
     const bank = bankOf(OPTIONS);
     assert.deepEqual(checkBank(history, bank), []);
@@ -215,7 +215,7 @@ describe("sim/client/workload", () => {
     assert.equal(checkBank(history, { ...bank, total: bank.total + 1 }).length > 100, true);
   });
 
-  test("lock: tokens rise, nobody holds a lock that another holds, and no rise of a counter is lost", () => {
+  test("lock: tokens increase, holders never overlap, and no increment is lost", () => {
     const { history } = runProfile("lock", true, 20_000);
     assert.ok(history.holds.length > 20, `${history.holds.length} holds`);
     for (const lock of new Set(history.holds.map((hold) => hold.lock))) {
@@ -228,7 +228,7 @@ describe("sim/client/workload", () => {
     }
   });
 
-  test("hotKey: of swaps of one revision one is done", () => {
+  test("hotKey: some swaps succeed and some conflict", () => {
     const { history } = runProfile("hotKey", false);
     const done = history.operations.filter(({ call, answer }) => isSwap(call) && succeeded(answer));
     const tried = history.operations.filter(({ call }) => isSwap(call));
@@ -250,7 +250,7 @@ describe("sim/client/workload", () => {
     assert.ok(listed.length > 3);
   });
 
-  test("leaseStorm: leases end by themselves and are revoked, with keys on them", () => {
+  test("leaseStorm: leases expire or are revoked, with keys attached", () => {
     const { log, history } = runProfile("leaseStorm", false);
     const asked = history.operations.filter(
       ({ call, answer }) => call.kind === "leaseRevoke" && answer?.kind === "leaseRevoke",
@@ -264,7 +264,7 @@ describe("sim/client/workload", () => {
     assert.ok(withKeys.length > 5);
   });
 
-  test("a trace has every call and its return, told by the same number", () => {
+  test("a trace has every call and its return, under the same id", () => {
     const { events, history, asked } = runOnce("uniform", true, 5_000);
     const idsOf = (kind: string) => events.filter((event) => event.kind === kind).map(({ id }) => id!);
     const places = asked.map((operation) => history.operations.indexOf(operation));
@@ -282,7 +282,7 @@ describe("sim/client/workload", () => {
     assert.equal(history.userCalls?.length, OPTIONS.clients * 5);
   });
 
-  test("asks at the rate that was asked for", () => {
+  test("sends requests at the configured rate", () => {
     const { counts } = runOnce("uniform", false, 20_000, { rate: 50 });
     assert.ok(Math.abs(counts.operations / 20 - 50) < 10, `${counts.operations} in 20 s`);
   });
@@ -309,7 +309,7 @@ function assertIncreasing(numbers: readonly number[]): void {
   for (let i = 1; i < numbers.length; i++) assert.ok(numbers[i - 1]! < numbers[i]!, `${numbers[i - 1]} ${numbers[i]}`);
 }
 
-/** The revision up to which a watch was told of everything. */
+/** The revision up to which a watch has received everything. */
 function endOf({ request, deliveries }: WatchRecord): number {
   let end = request.startRevision - 1;
   for (const delivery of deliveries) {
@@ -320,7 +320,7 @@ function endOf({ request, deliveries }: WatchRecord): number {
   return end;
 }
 
-/** What is wrong with the counter of a lock: its values, as a watch saw them, rise by one. */
+/** Checks that a lock's counter, as a watch saw it, increases by one each time. */
 function countsOf({ watches }: History, lock: string): string | undefined {
   const whole = watches.filter(
     ({ client, member }) => client > 750 && member === watches.find((watch) => watch.client > 750)?.member,
@@ -340,7 +340,7 @@ function countsOf({ watches }: History, lock: string): string | undefined {
   return last > 0 ? undefined : "nobody counted";
 }
 
-function throughBytes(call: Call): unknown {
+function roundTrip(call: Call): unknown {
   switch (call.kind) {
     case "range":
       return KVService.range.decodeRequest(KVService.range.encodeRequest(call.request));
@@ -363,8 +363,8 @@ function throughBytes(call: Call): unknown {
   }
 }
 
-/** Whether the real checks refuse the form of a write. */
-function isSpoiled(call: Call): boolean {
+/** Whether the product's validation rejects a write. */
+function isInvalid(call: Call): boolean {
   try {
     if (call.kind === "put") checkPut(call.request);
     if (call.kind === "txn") checkTxn(call.request, 128);

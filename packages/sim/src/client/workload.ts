@@ -1,9 +1,9 @@
 /**
- * All clients of one run. It owns their numbers, which depend on their place alone, so that a plan with fewer clients
- * leaves the others as they were.
+ * All clients of one run. A client's number depends only on its role and position, so removing clients from a plan does
+ * not change the others.
  *
- *     1..   clients of the profile      301..  restless watchers (protocol level)
- *     201.. clients of services         751..  watchers of everything, one on each member (protocol level)
+ *     1..   clients of the profile      301..  random watchers (protocol level)
+ *     201.. clients of services         751..  watchers of all keys, one on each member (protocol level)
  *     501.. followers
  */
 import { assert } from "@quorate/base";
@@ -17,12 +17,12 @@ import { EtcdClient } from "./etcd-client.ts";
 import { Follower } from "./follower.ts";
 import { ProfileClient } from "./profile-client.ts";
 import { bankOf, bankTurn } from "./profiles/bank.ts";
+import type { ClientContext, CreateTurn } from "./profiles/context.ts";
 import { hotKeyTurn } from "./profiles/hot-key.ts";
 import { queueTurns } from "./profiles/job-queue.ts";
 import { kubernetesTurn, REGISTRY } from "./profiles/kubernetes.ts";
 import { leaseStormTurn } from "./profiles/lease-storm.ts";
 import { lockTurn } from "./profiles/lock.ts";
-import type { CreateTurn, Me } from "./profiles/me.ts";
 import { registrationTurns } from "./profiles/registration.ts";
 import { SEMAPHORE, semaphoreTurns } from "./profiles/semaphore.ts";
 import { uniformTurn } from "./profiles/uniform.ts";
@@ -33,18 +33,18 @@ import { Values } from "./requests/values.ts";
 import { run, tolerate } from "./script.ts";
 import { adminTurn, SERVICE_USER, userTurn } from "./services/auth-clients.ts";
 import { candidateTurn, lockerTurn, observerTurn } from "./services/queue-clients.ts";
-import { MemberWatchers, RestlessWatcher } from "./watchers.ts";
+import { MemberWatchers, RandomWatcher } from "./watchers.ts";
 
 const MAX_CLIENTS = 200;
 const FIRST_WATCHER = 301;
 const FIRST_FOLLOWER = 501;
-/** Every so many clients, one sends no `hasleader`. Never a follower, whose watch depends on it. */
+/** One in this many clients sends no `hasleader`. Never a follower, whose watch depends on it. */
 const LEADERLESS_EVERY = 3;
-/** So many restless watchers come with one follower, and list through its client. */
+/** This many random watchers share one follower, and list through its client. */
 const WATCHERS_PER_FOLLOWER = 3;
 const MEMBER_WATCHERS = { first: 751, count: 200 };
 const FOLLOW_MS = 1_000;
-/** Keys of random requests. */
+/** The key prefix of random requests. */
 const PREFIX = "k/";
 
 /** Called once in a run: the clients of some profiles share what they know. */
@@ -61,9 +61,9 @@ function turnsOf({ profile, users = 0 }: WorkloadOptions): CreateTurn {
     queue: queueTurns(),
     utilities: utilitiesTurn,
   };
-  return (me, options) => {
-    if (users > 0 && isRecipe(profile)) me.client.reconnectAs(SERVICE_USER.name, SERVICE_USER.password);
-    return turns[profile](me, options);
+  return (ctx, options) => {
+    if (users > 0 && isRecipe(profile)) ctx.client.reconnectAs(SERVICE_USER.name, SERVICE_USER.password);
+    return turns[profile](ctx, options);
   };
 }
 
@@ -72,7 +72,7 @@ type Role = { readonly createTurn: CreateTurn; readonly meanGapMs: number };
 
 const MAX_OF_A_SERVICE = 9;
 
-/** The clients that run beside those of the profile, by their numbers. */
+/** The clients that run in addition to the profile's, by their numbers. */
 function serviceClients({ users = 0, lockers = 0, candidates = 0 }: WorkloadOptions): (readonly [number, Role])[] {
   const group = (first: number, count: number, createTurn: CreateTurn, meanGapMs: number) => {
     assert(count <= MAX_OF_A_SERVICE, "clients have distinct numbers");
@@ -87,7 +87,7 @@ function serviceClients({ users = 0, lockers = 0, candidates = 0 }: WorkloadOpti
   ];
 }
 
-/** What watchers like to see. */
+/** The prefix that watchers follow in each profile. */
 const WATCHED: Readonly<Record<Profile, (options: WorkloadOptions) => string>> = {
   uniform: () => PREFIX,
   hotKey: () => "hot/",
@@ -101,7 +101,7 @@ const WATCHED: Readonly<Record<Profile, (options: WorkloadOptions) => string>> =
   utilities: () => UTILITIES_PREFIX,
 };
 
-/** The clients that `options` ask for. Nothing happens before `start`. */
+/** Creates the clients for `options`. Nothing happens before `start`. */
 export function createWorkload(world: ClientWorld, options: WorkloadOptions): Workload {
   return new Clients(world, options);
 }
@@ -112,7 +112,7 @@ class Clients implements Workload {
   readonly #options: WorkloadOptions;
   readonly #clients: readonly ProfileClient[];
   readonly #followers: readonly Follower[];
-  readonly #watchers: readonly RestlessWatcher[];
+  readonly #watchers: readonly RandomWatcher[];
   readonly #memberWatchers: MemberWatchers;
   readonly #etcdClients: EtcdClient[] = [];
   /** The clients whose last read is pending; undefined before it is sent. */
@@ -120,14 +120,17 @@ class Clients implements Workload {
   #isStopping = false;
 
   constructor(world: ClientWorld, options: WorkloadOptions) {
-    assert(options.clients <= MAX_CLIENTS && options.watchers <= MAX_CLIENTS, "numbers of clients do not meet");
-    assert(options.rate > 0, "clients ask now and then");
+    assert(
+      options.clients <= MAX_CLIENTS && options.watchers <= MAX_CLIENTS,
+      "the ranges of client numbers do not overlap",
+    );
+    assert(options.rate > 0, "the request rate is positive");
     this.#world = world;
     this.#options = options;
     const ofProfile = { createTurn: turnsOf(options), meanGapMs: (1_000 * options.clients) / options.rate };
     this.#clients = [
       ...Array.from({ length: options.clients }, (_, i) => this.#newClient(1 + i, ofProfile)),
-      ...serviceClients(options).map(([home, role]) => this.#newClient(home, role)),
+      ...serviceClients(options).map(([clientId, role]) => this.#newClient(clientId, role)),
     ];
     const followers = Math.ceil(options.watchers / WATCHERS_PER_FOLLOWER);
     this.#followers = Array.from({ length: followers }, (_, i) => this.#newFollower(FIRST_FOLLOWER + i));
@@ -148,7 +151,7 @@ class Clients implements Workload {
   findStuck(revision: number): string | undefined {
     this.#stuck ??= this.#readEverywhere();
     const [stuck] = this.#stuck;
-    if (stuck !== undefined) return `client ${stuck.home} gets no response`;
+    if (stuck !== undefined) return `client ${stuck.clientId} gets no response`;
     return this.#followers.map((follower) => follower.findBehind(revision)).find((behind) => behind !== undefined);
   }
 
@@ -174,55 +177,59 @@ class Clients implements Workload {
     return pending;
   }
 
-  /** Goes on after `stop`: members may still come, and watches still have to be complete. */
+  /** Continues after `stop`, because members may still join and watches must still catch up. */
   #follow(): void {
     this.#memberWatchers.follow();
     this.#memberWatchers.requestProgress();
     this.#world.after(FOLLOW_MS, () => this.#follow());
   }
 
-  #newClient(home: number, { createTurn, meanGapMs }: Role): ProfileClient {
+  #newClient(clientId: number, { createTurn, meanGapMs }: Role): ProfileClient {
     const { profile, keys, maxOperations } = this.#options;
-    const values = new Values(home);
-    const client = this.#newEtcdClient(home);
-    const me: Me = {
+    const values = new Values(clientId);
+    const client = this.#newEtcdClient(clientId);
+    const ctx: ClientContext = {
       world: this.#world,
       client,
-      alphabet: {
+      inputs: {
         keys: newKeySpace(PREFIX, keys),
         values,
-        leases: new Leases(home),
+        leases: new Leases(clientId),
         seen: client.seen,
         hasOpenDeletes: profile === "uniform",
       },
       isStopping: () => this.#isStopping,
     };
-    const turn = createTurn(me, this.#options);
-    return new ProfileClient(me, turn, { random: this.#world.random(home), meanGapMs, maxOperations });
+    const turn = createTurn(ctx, this.#options);
+    return new ProfileClient(ctx, turn, { random: this.#world.random(clientId), meanGapMs, maxOperations });
   }
 
-  #newFollower(home: number): Follower {
+  #newFollower(clientId: number): Follower {
     const prefix = WATCHED[this.#options.profile](this.#options);
-    return new Follower(this.#world, { client: this.#newEtcdClient(home), random: this.#world.random(home), prefix });
+    return new Follower(this.#world, {
+      client: this.#newEtcdClient(clientId),
+      random: this.#world.random(clientId),
+      prefix,
+    });
   }
 
-  #newWatcher(home: number, client: EtcdClient): RestlessWatcher {
+  #newWatcher(clientId: number, client: EtcdClient): RandomWatcher {
     const { profile, keys } = this.#options;
-    return new RestlessWatcher(this.#world, {
+    return new RandomWatcher(this.#world, {
       client,
-      home,
-      random: this.#world.random(home),
+      clientId,
+      random: this.#world.random(clientId),
       keys: newKeySpace(PREFIX, keys),
       listChance: profile === "kubernetes" ? 0.7 : 0.15,
       listPrefix: WATCHED[profile](this.#options),
     });
   }
 
-  #newEtcdClient(home: number): EtcdClient {
+  #newEtcdClient(clientId: number): EtcdClient {
     const { timeoutMs } = this.#options;
-    const random = this.#world.random(home).fork("core");
-    const omitsLeaderHeader = home % LEADERLESS_EVERY === 0 && home < FIRST_FOLLOWER;
-    const client = new EtcdClient(this.#world, { home, timeoutMs, random, counts: this.counts, omitsLeaderHeader });
+    const random = this.#world.random(clientId).fork("core");
+    const omitsLeaderHeader = clientId % LEADERLESS_EVERY === 0 && clientId < FIRST_FOLLOWER;
+    const client = new EtcdClient(this.#world, { clientId, timeoutMs, random, counts: this.counts, omitsLeaderHeader });
     this.#etcdClients.push(client);
     return client;
   }

@@ -41,7 +41,7 @@ import { ReferenceModel } from "./reference-model.ts";
 import { RandomRequests } from "./testing/random-requests.ts";
 
 const REQUESTS = 3_000;
-/** No alarm lasts longer than so many requests. */
+/** Alarms are cleared after at most this many requests. */
 const ALARMED = 40;
 const MIN_TTL_SECONDS = 2;
 const OPTIONS = { isWanted: () => true, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };
@@ -65,7 +65,7 @@ function isRequest({ kind, value }: InternalRaftRequestBody): boolean {
   }
 }
 
-/** What the machine came to, in the words of the model. */
+/** Converts the machine's outcome to the model's form. */
 function toAnswer(outcome: Outcome): ModelAnswer {
   const header = newResponseHeader({ revision: outcome.kind === "skipped" ? 0 : outcome.revision });
   switch (outcome.kind) {
@@ -85,7 +85,7 @@ function toAnswer(outcome: Outcome): ModelAnswer {
     case "failed":
       return { kind: "refused", text: MACHINE_ERROR_TEXTS[outcome.code] as (typeof REFUSALS)[keyof typeof REFUSALS] };
     case "done":
-      // The machine has nothing to say of a revocation but its revision.
+      // The machine's outcome of a revocation has only a revision.
       return { kind: "leaseRevoke", response: { header } };
     default:
       return { kind: "none" };
@@ -102,7 +102,7 @@ function readOr<T>(read: () => T): T | string {
   }
 }
 
-/** A machine and a model that are told the same. */
+/** A machine and a model that apply the same entries. */
 class Pair {
   readonly machine: Machine = newMachine();
   readonly model = new ReferenceModel(MIN_TTL_SECONDS);
@@ -114,7 +114,7 @@ class Pair {
     this.draw = draw;
   }
 
-  get around(): { revision: number; compactRevision: number } {
+  get revisions(): { revision: number; compactRevision: number } {
     const { currentRev, compactRev } = this.machine.parts.store;
     return { revision: currentRev, compactRevision: compactRev };
   }
@@ -131,7 +131,7 @@ class Pair {
     const answer = toAnswer(outcome);
     const isSilent = body.kind === "leaseCheckpoint" || body.kind === "alarm";
     assert.deepEqual(result.answer, isSilent && answer.kind !== "refused" ? { kind: "none" } : answer);
-    assert.deepEqual({ revision: result.revision, compactRevision: this.model.compactRevision }, this.around);
+    assert.deepEqual({ revision: result.revision, compactRevision: this.model.compactRevision }, this.revisions);
     if (answer.kind === "compact") this.compactions++;
     this.compareLeases();
   }
@@ -147,14 +147,14 @@ class Pair {
     for (const { id, keys } of this.model.leases.values()) assert.equal(lessor.keysOf(id).length, keys.size);
   }
 
-  /** Reads of the present and of the past that may be asked for. */
+  /** Compares random reads at the current and at earlier revisions. */
   compareReads(): void {
     const { store } = this.machine.parts;
-    const { model, around } = this;
+    const { model, revisions } = this;
     const header = newResponseHeader({ revision: store.currentRev });
-    const range = this.draw.range(around);
+    const range = this.draw.range(revisions);
     checkRange(range);
-    const promised: RangeResponse | string =
+    const expected: RangeResponse | string =
       range.revision > model.revision
         ? REFUSALS.futureRevision
         : range.revision > 0 && range.revision < model.compactRevision
@@ -162,9 +162,9 @@ class Pair {
           : model.range(range, model.revision);
     assert.deepEqual(
       readOr(() => toRangeResponse(readRange(store, range), header)),
-      promised,
+      expected,
     );
-    const txn = this.draw.readTxn(around);
+    const txn = this.draw.readTxn(revisions);
     const read = readOr((): TxnResponse => toTxnResponse(readTxn(store, txn), header));
     if (typeof read !== "string") assert.deepEqual(read, model.readTxn(txn, model.revision));
   }
@@ -175,7 +175,7 @@ describe("sim/model/differential", () => {
     withSeed("sim/model/differential", ({ prng }) => {
       const pair = new Pair(new RandomRequests(prng));
       for (let i = 0; i < REQUESTS; i++) {
-        const body = pair.draw.body(pair.around);
+        const body = pair.draw.body(pair.revisions);
         if (isRequest(body)) pair.apply(body);
         if (i % ALARMED === 0) pair.liftAlarms();
         pair.compareReads();
@@ -186,13 +186,13 @@ describe("sim/model/differential", () => {
     });
   });
 
-  it("knows every revision that there ever was, after it was compacted too", () => {
+  it("can read every past revision, even a compacted one", () => {
     withSeed("sim/model/differential", ({ prng }) => {
       const pair = new Pair(new RandomRequests(prng));
       const all = newRangeRequest({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
       const seen: { readonly revision: number; readonly kvs: RangeResponse["kvs"] }[] = [];
       for (let i = 0; i < 500; i++) {
-        const body = pair.draw.body(pair.around);
+        const body = pair.draw.body(pair.revisions);
         if (!isRequest(body)) continue;
         pair.apply(body);
         const { store } = pair.machine.parts;

@@ -1,4 +1,7 @@
-/** Binary search: the first number below `count` for which `is` holds, or `count`. It has to hold for all after the first. */
+/**
+ * Binary search: the first index below `count` for which `is` holds, or `count`. `is` must also hold for all later
+ * indexes.
+ */
 export function firstIndex(count: number, is: (i: number) => boolean): number {
   let low = 0;
   let high = count;

@@ -1,6 +1,6 @@
 /**
- * Every version of every key that there has ever been, so that each revision can be read for ever: compaction is a matter of what may be
- * asked for, not of what is known here. Keys are latin1 strings, which order as their bytes. It does as it is told and knows no rules.
+ * Stores every version of every key, so that any revision stays readable. Compaction only limits what may be requested,
+ * and is enforced elsewhere, like all other rules. Keys are latin1 strings, which sort like their bytes.
  */
 import { assert, bytesFromLatin1 } from "@quorate/base";
 import type { KeyValue } from "@quorate/proto";
@@ -10,15 +10,15 @@ import { firstIndex } from "./first-index.ts";
 export type Change = {
   readonly key: string;
   readonly revision: number;
-  /** Undefined: the key was deleted. */
+  /** Undefined for a deletion. */
   readonly kv: KeyValue | undefined;
 };
 
-/** An interval of keys: from <= key, and key < to where `to` is given. */
+/** The keys with from <= key < to. Without `to` there is no upper bound. */
 export type Interval = { readonly from: string; readonly to: string | undefined };
 
 export class Keyspace {
-  /** All keys that ever were, in order. */
+  /** All keys that have ever existed, sorted. */
   readonly #keys: string[] = [];
   /** Changes of each key, oldest first. */
   readonly #changes: Map<string, Change[]> = new Map<string, Change[]>();
@@ -27,23 +27,23 @@ export class Keyspace {
   at(key: string, revision: number): KeyValue | undefined {
     const changes = this.#changes.get(key) ?? [];
     const newest = changes[changes.length - 1];
-    // Nearly everybody asks for the newest.
+    // Most reads want the latest version.
     if (newest !== undefined && newest.revision <= revision) return newest.kv;
     return changes[firstIndex(changes.length, (i) => changes[i]!.revision > revision) - 1]?.kv;
   }
 
-  /** Living keys of an interval at a revision, in key order. */
+  /** The keys of an interval that exist at a revision, in key order. */
   within({ from, to }: Interval, revision: number): KeyValue[] {
     const found: KeyValue[] = [];
     const keys = this.#keys;
-    for (let i = this.#placeOf(from); i < keys.length && (to === undefined || keys[i]! < to); i++) {
+    for (let i = this.#lowerBound(from); i < keys.length && (to === undefined || keys[i]! < to); i++) {
       const kv = this.at(keys[i]!, revision);
       if (kv !== undefined) found.push(kv);
     }
     return found;
   }
 
-  /** Puts a key in `revision` and gives back what it is now. */
+  /** Puts a key at `revision`, and returns the change. */
   put(key: string, revision: number, { value, lease }: { value: Uint8Array; lease: bigint }): Change {
     const before = this.at(key, revision);
     const kv = {
@@ -57,23 +57,23 @@ export class Keyspace {
     return this.#add({ key, revision, kv });
   }
 
-  /** Deletes a key that is there. */
+  /** The key must exist. */
   delete(key: string, revision: number): Change {
-    assert(this.at(key, revision) !== undefined, "only what is there can be deleted");
+    assert(this.at(key, revision) !== undefined, "a deleted key exists");
     return this.#add({ key, revision, kv: undefined });
   }
 
   #add(change: Change): Change {
     const changes = this.#changes.get(change.key);
     if (changes === undefined) {
-      this.#keys.splice(this.#placeOf(change.key), 0, change.key);
+      this.#keys.splice(this.#lowerBound(change.key), 0, change.key);
       this.#changes.set(change.key, [change]);
     } else changes.push(change);
     return change;
   }
 
-  /** The first place whose key is not below `key`. */
-  #placeOf(key: string): number {
+  /** The index of the first key that is not below `key`. */
+  #lowerBound(key: string): number {
     return firstIndex(this.#keys.length, (i) => this.#keys[i]! >= key);
   }
 }

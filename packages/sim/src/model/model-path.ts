@@ -1,6 +1,6 @@
 /**
- * Which way a transaction goes, and what would refuse it: both over the state before it, for nested transactions too. Nothing here
- * changes anything.
+ * Chooses the branch of a transaction, and finds why it must be rejected. Both use the state before the transaction,
+ * also for nested ones. Nothing here modifies the state.
  */
 import { compareBytes, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import {
@@ -17,16 +17,16 @@ import type { Interval, Keyspace } from "./keyspace.ts";
 import { intervalOf, isWithin } from "./model-range.ts";
 import { REFUSALS, type Refusal } from "./model-result.ts";
 
-/** A transaction with its branch taken. */
+/** A transaction with its branch chosen. */
 export type Branch = { readonly succeeded: boolean; readonly steps: readonly Step[] };
 export type Step =
   | Exclude<InnerCall, { readonly kind: "txn" }>
   | { readonly kind: "txn"; readonly branch: Branch }
-  /** An operation with nothing in it. */
+  /** An operation without a request. */
   | { readonly kind: "empty" };
 
-/** The state that a transaction begins with. */
-export type Ground = {
+/** The state before a transaction. */
+export type TxnBase = {
   readonly keyspace: Keyspace;
   readonly revision: number;
   readonly compactRevision: number;
@@ -45,23 +45,23 @@ function toStep(keyspace: Keyspace, revision: number, op: RequestOp): Step {
   return call.kind === "txn" ? { kind: "txn", branch: takeBranch(keyspace, revision, call.request) } : call;
 }
 
-/** All steps in the order in which they are done, those of nested transactions in their place. */
+/** All steps in execution order, with nested transactions inlined. */
 export function flatten({ steps }: Branch): Step[] {
   return steps.flatMap((step) => (step.kind === "txn" ? flatten(step.branch) : [step]));
 }
 
-/** Why the branch must be refused: first what is wrong with puts, then with ranges. */
-export function refusalOf(ground: Ground, branch: Branch): Refusal | undefined {
+/** Why the branch must be rejected, if it must. Puts are checked before ranges. */
+export function refusalOf(base: TxnBase, branch: Branch): Refusal | undefined {
   const steps = flatten(branch);
   if (steps.some(({ kind }) => kind === "empty")) return REFUSALS.keyNotFound;
-  return putRefusal(ground, steps) ?? rangeRefusal(ground, steps);
+  return putRefusal(base, steps) ?? rangeRefusal(base, steps);
 }
 
 /**
- * A put may keep the value of a key that a step before it deletes: the API lets it through where the delete has no end. etcd dies of it,
- * so that which refusal comes first is Quorate's choice.
+ * A put with `ignoreValue` may follow a delete of its key, because validation misses the overlap if the delete is
+ * open-ended. etcd crashes in that case, so the order of these errors is Quorate's choice.
  */
-function putRefusal({ keyspace, revision, leases }: Ground, steps: readonly Step[]): Refusal | undefined {
+function putRefusal({ keyspace, revision, leases }: TxnBase, steps: readonly Step[]): Refusal | undefined {
   const deleted: Interval[] = [];
   for (const step of steps) {
     if (step.kind === "deleteRange") deleted.push(intervalOf(step.request.key, step.request.rangeEnd));
@@ -75,8 +75,8 @@ function putRefusal({ keyspace, revision, leases }: Ground, steps: readonly Step
   return undefined;
 }
 
-/** Inside a transaction any revision but 0 is taken at its word. */
-function rangeRefusal({ revision: current, compactRevision }: Ground, steps: readonly Step[]): Refusal | undefined {
+/** In a transaction, any revision except 0 is taken literally, even a negative one. */
+function rangeRefusal({ revision: current, compactRevision }: TxnBase, steps: readonly Step[]): Refusal | undefined {
   for (const step of steps) {
     if (step.kind !== "range" || step.request.revision === 0) continue;
     if (step.request.revision > current) return REFUSALS.futureRevision;
@@ -85,18 +85,18 @@ function rangeRefusal({ revision: current, compactRevision }: Ground, steps: rea
   return undefined;
 }
 
-/** Whether a transaction could put something, whichever way it goes: the quota asks. */
+/** Whether either branch has a put, for the quota. */
 export function mayPut(request: TxnRequest, countsNested: boolean): boolean {
   if (!countsNested) return [...request.success, ...request.failure].some((op) => op.request?.kind === "requestPut");
   return writesIn({ kind: "txn", request }).some(({ kind }) => kind === "put");
 }
 
-/** Whether a transaction is answered without an entry in the log: nothing but ranges, whichever way it goes. */
+/** Whether both branches have only ranges, so that the transaction needs no log entry. */
 export function isReadOnly({ success, failure }: TxnRequest): boolean {
   return [...success, ...failure].every(({ request }) => request?.kind === "requestRange");
 }
 
-/** Whether a read-only transaction may be stale: every range in it says that it may; so does none. */
+/** Whether a read-only transaction may be stale: all its ranges are serializable, or it has none. */
 export function isSerializable({ success, failure }: TxnRequest): boolean {
   return [...success, ...failure].every(
     ({ request }) => request?.kind === "requestRange" && request.value.serializable,
@@ -107,10 +107,10 @@ function doesHold(keyspace: Keyspace, revision: number, compare: Compare): boole
   return isTrueOf(compare, keyspace.within(intervalOf(compare.key, compare.rangeEnd), revision));
 }
 
-/** Whether a condition holds. @param found the keys that it names, as far as they are there. */
+/** Whether a comparison holds. @param found the existing keys in its range. */
 export function isTrueOf(compare: Compare, found: readonly KeyValue[]): boolean {
   if (found.length > 0) return found.every((kv) => isInRelation(compare, kv));
-  // A key that is not there counts as all zeros; but it has no value, so nothing can be said of that.
+  // A missing key compares as all zeros, except that a comparison of its value always fails.
   return compare.target !== CompareTarget.VALUE && isInRelation(compare, newKeyValue());
 }
 
@@ -125,10 +125,12 @@ function isInRelation(compare: Compare, kv: KeyValue): boolean {
   return RELATIONS[compare.result](orderOf(compare, kv));
 }
 
-/** By CompareTarget: the field of a key that a condition looks at. */
+/** The field that each CompareTarget compares. */
 export const TARGET_FIELDS = ["version", "createRevision", "modRevision", "value", "lease"] as const;
 
-/** How the key stands to what is named: below 0 for less. What is named of another kind than the target counts as 0 or empty. */
+/**
+ * Compares the key's field with the operand; negative means less. An operand of the wrong kind counts as 0 or empty.
+ */
 function orderOf({ target, targetUnion: named }: Compare, kv: KeyValue): number {
   const field = TARGET_FIELDS[target];
   if (field === "value") return compareBytes(kv.value, named?.kind === "value" ? named.value : EMPTY_BYTES);

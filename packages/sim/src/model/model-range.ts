@@ -1,9 +1,9 @@
 /**
- * What a range request promises, over the keyspace as it was at a revision: which keys, in which order, how many, and whether there are
- * more. Whether the revision may be asked for is judged by the caller.
+ * The expected response to a range request at a revision: the keys, their order, the count and `more`. The caller
+ * checks that the revision is readable.
  *
- * Where keys are equal in what they are sorted by, they stay in key order. etcd leaves that open; Quorate's members must not, because
- * an answer may not depend on who gives it.
+ * Keys that tie on the sort target stay in key order. etcd leaves that unspecified, but Quorate does not, because a
+ * response must not depend on the member that serves it.
  */
 import { compareBytes, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import {
@@ -18,8 +18,8 @@ import {
 import type { Interval, Keyspace } from "./keyspace.ts";
 
 /**
- * The interval that a request names: no range end is the key alone, "\0" is everything from the key on. An empty range end does not
- * survive the wire, so it is no range end.
+ * The interval of a request. No range end means the key alone, and "\0" means all keys from the key on. An empty range
+ * end is not encoded on the wire, so it counts as none.
  */
 export function intervalOf(key: Uint8Array, rangeEnd: Uint8Array | undefined): Interval {
   const from = latin1FromBytes(key);
@@ -28,12 +28,11 @@ export function intervalOf(key: Uint8Array, rangeEnd: Uint8Array | undefined): I
   return { from, to: to === "\0" ? undefined : to };
 }
 
-/** Whether a key lies in an interval. */
 export function isWithin({ from, to }: Interval, key: string): boolean {
   return key >= from && (to === undefined || key < to);
 }
 
-/** The answer to a range. @param current the revision that its reader calls current: its header's, and what it reads by default. */
+/** @param current the reader's current revision, which is used for the header and is the default to read at. */
 export function answerRange(keyspace: Keyspace, request: RangeRequest, current: number): RangeResponse {
   const revision = request.revision > 0 ? request.revision : current;
   const all = keyspace.within(intervalOf(request.key, request.rangeEnd), revision);
@@ -46,12 +45,12 @@ export function answerRange(keyspace: Keyspace, request: RangeRequest, current: 
   return newRangeResponse({ header, kvs, more: chosen.length > limit, count: all.length });
 }
 
-/** Filtered and sorted; at least one more than the limit where there are more. */
+/** Filters and sorts. If there are more keys than `limit`, the result has at least one more. */
 function choose(all: readonly KeyValue[], request: RangeRequest, limit: number): readonly KeyValue[] {
   const { sortOrder, sortTarget } = request;
   const filtered = hasBounds(request) ? all.filter((kv) => isInBounds(kv, request)) : all;
   if (sortTarget === SortTarget.KEY && sortOrder !== SortOrder.DESCEND) return filtered;
-  // etcd's quirk: with order NONE the limit takes the first keys, and one more, before they are sorted by something else.
+  // etcd's quirk: with order NONE, the first limit + 1 keys are taken before they are sorted by another target.
   const isCutFirst = sortOrder === SortOrder.NONE && !hasBounds(request);
   const sorted = isCutFirst ? filtered.slice(0, limit + 1) : [...filtered];
   const compare = COMPARISONS[sortTarget];
@@ -64,7 +63,7 @@ function hasBounds(request: RangeRequest): boolean {
   return minModRevision !== 0 || maxModRevision !== 0 || minCreateRevision !== 0 || maxCreateRevision !== 0;
 }
 
-/** Bounds are inclusive, and 0 is none. */
+/** Bounds are inclusive, and 0 means no bound. */
 function isInBounds({ modRevision, createRevision }: KeyValue, request: RangeRequest): boolean {
   return (
     isBetween(modRevision, request.minModRevision, request.maxModRevision) &&

@@ -1,10 +1,10 @@
 /**
- * What the reference model says of one entry of the log: the answer that whoever proposed it must get, and the revision after it. Of
- * the header of a response only the revision is filled in: which member answers, and in which term, is no matter of the keyspace.
+ * The reference model's result for one log entry: the response that its proposer must get, and the revision after it.
+ * Response headers have only the revision, because the member and the term do not depend on the keyspace.
  */
 import type { Success } from "../history/history.ts";
 
-/** Sentences that etcd's API promises, for refusals that depend on the state. Part of the promise, so written out here once more. */
+/** etcd's messages for errors that depend on the state. They are part of the API, so the model has its own copy. */
 export const REFUSALS = {
   keyNotFound: "etcdserver: key not found",
   compacted: "etcdserver: mvcc: required revision has been compacted",
@@ -39,13 +39,13 @@ export type Refusal = (typeof REFUSALS)[keyof typeof REFUSALS] | AuthRefusal;
 export type ModelAnswer =
   | Success
   | { readonly kind: "refused"; readonly text: Refusal }
-  /** Nothing that a client of the keyspace sees: alarms, checkpoints, membership, entries without a body. */
+  /** No response that a KV client sees: alarms, checkpoints, membership changes, entries without a body. */
   | { readonly kind: "none" };
 
 export type ModelResult = {
-  /** The store's after the entry. */
+  /** The store's revision after the entry. */
   readonly revision: number;
-  /** Keys, leases or the compact revision are not what they were. */
+  /** Whether keys, leases or the compact revision changed. */
   readonly changed: boolean;
   readonly answer: ModelAnswer;
 };

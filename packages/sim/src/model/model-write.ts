@@ -1,6 +1,6 @@
 /**
- * One revision in the making: the writes of one entry. It takes a revision with its first change and none without, and moves keys
- * between leases as it goes.
+ * The writes of one log entry. The first change allocates a new revision; without a change there is none. It also keeps
+ * track of which keys are attached to which lease.
  */
 import { latin1FromBytes } from "@quorate/base";
 import {
@@ -19,10 +19,10 @@ import type { Change, Keyspace } from "./keyspace.ts";
 import type { Branch, Step } from "./model-path.ts";
 import { answerRange, intervalOf } from "./model-range.ts";
 
-/** A lease as the keyspace sees it: how long it lives is no matter here. */
+/** A lease as the keyspace sees it, without a TTL. */
 export type ModelLease = {
   readonly id: bigint;
-  /** Keys that go with it, as latin1 strings. */
+  /** The attached keys, as latin1 strings. */
   readonly keys: Set<string>;
 };
 
@@ -30,7 +30,7 @@ export class ModelWrite {
   readonly #keyspace: Keyspace;
   readonly #leases: ReadonlyMap<bigint, ModelLease>;
   readonly #before: number;
-  /** In the order in which they were made: sub-revisions 0, 1, ... */
+  /** In sub-revision order. */
   readonly changes: Change[] = [];
 
   constructor(keyspace: Keyspace, leases: ReadonlyMap<bigint, ModelLease>, revision: number) {
@@ -39,7 +39,7 @@ export class ModelWrite {
     this.#before = revision;
   }
 
-  /** The revision as seen from inside: the new one as soon as there is a change. */
+  /** The revision as seen within the write: the new one after the first change. */
   get revision(): number {
     return this.changes.length > 0 ? this.#before + 1 : this.#before;
   }
@@ -63,14 +63,14 @@ export class ModelWrite {
     return newDeleteRangeResponse({ header, deleted: there.length, prevKvs: prevKv ? there : [] });
   }
 
-  /** Deletes a key that is there. */
+  /** The key must exist. */
   delete(key: string): void {
     const before = this.#keyspace.at(key, this.#before + 1);
     this.#leases.get(before?.lease ?? 0n)?.keys.delete(key);
     this.changes.push(this.#keyspace.delete(key, this.#before + 1));
   }
 
-  /** Does a branch. The header of its response, and of nested ones, is left empty. */
+  /** Executes a branch. The headers of its response and of nested transactions are left empty. */
   run({ succeeded, steps }: Branch): TxnResponse {
     const responses = steps.map((step): ResponseOp => ({ response: this.#step(step) }));
     return newTxnResponse({ header: newResponseHeader(), succeeded, responses });

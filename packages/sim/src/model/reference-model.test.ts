@@ -24,7 +24,7 @@ const REVOKE = { kind: "leaseRevoke", value: { ID: 7n } } as const;
 const GRANT = { kind: "leaseGrant", value: { ID: 7n, TTL: 60 } } as const;
 
 describe("sim/model/reference-model", () => {
-  it("tells what changed in a revision, in the order of sub-revisions", () => {
+  it("lists the changes of a revision in sub-revision order", () => {
     const deleteAll = {
       kind: "requestDeleteRange",
       value: newDeleteRangeRequest({ key: b("a"), rangeEnd: b("\0") }),
@@ -41,7 +41,7 @@ describe("sim/model/reference-model", () => {
     assert.deepEqual(model.changesOf(9), []);
   });
 
-  it("deletes the keys of a lease in one revision, in key order, and no key that left it", () => {
+  it("deletes the keys of a lease in one revision, in key order, except detached ones", () => {
     const model = modelOf(GRANT, put("b", "1", 7n), put("a", "1", 7n), put("c", "1", 7n), put("c", "2"), REVOKE);
     assert.equal(model.revision, 6);
     assert.deepEqual(

@@ -1,9 +1,9 @@
 /**
- * The promises of etcd's keyspace and leases as a small machine of its own: committed entries go in, in log order, and out comes what
- * their proposers must be told. It is written from the promises and shares no code with mvcc and machine, so that what it agrees to was
- * thought of twice. Nothing is ever forgotten: each revision can be read after it was compacted, because a read may be judged late.
+ * A reference model of etcd's keyspace and leases. It applies committed entries in log order, and returns the responses
+ * that their proposers must get. It is written from the API's guarantees and shares no code with mvcc and machine, so
+ * it is an independent check. Compacted revisions stay readable, because a read may be checked later.
  *
- * How leases run out is no matter here: whoever lets them expire sends a revocation through the log.
+ * It does not model lease expiry, which reaches it as a revocation in the log.
  */
 import { assert } from "@quorate/base";
 import {
@@ -29,29 +29,28 @@ import {
 import type { Answer, Call, LogEntry } from "../history/history.ts";
 import { type AuthState, denialOf, INITIAL_AUTH, nextAuth } from "./auth-model.ts";
 import { type Change, Keyspace } from "./keyspace.ts";
-import { type Ground, mayPut, refusalOf, takeBranch } from "./model-path.ts";
+import { mayPut, refusalOf, type TxnBase, takeBranch } from "./model-path.ts";
 import { answerRange } from "./model-range.ts";
 import { type ModelAnswer, type ModelResult, REFUSALS, type Refusal } from "./model-result.ts";
 import { type ModelLease, ModelWrite } from "./model-write.ts";
 
-/** The longest lease, in seconds. */
 const MAX_TTL_SECONDS = 9_000_000_000;
 
 export class ReferenceModel {
   readonly #minTtlSeconds: number;
   readonly #keyspace: Keyspace = new Keyspace();
   readonly #leases: Map<bigint, ModelLease> = new Map<bigint, ModelLease>();
-  /** Raised alarms, as "type member". */
+  /** The active alarms, as "type member". */
   readonly #alarms: Set<string> = new Set<string>();
-  /** By revision - 1: what changed in it. Revision 1 was always there. */
+  /** The changes of each revision, at index revision - 1. Revision 1 is the empty store. */
   readonly #changes: (readonly Change[])[] = [[]];
   #auth: AuthState = INITIAL_AUTH;
   #compactRevision = -1;
   #lastIndex = 0;
-  /** Against the quota: from etcd 3.6 on. */
+  /** Whether nested puts count against the quota, as they do from etcd 3.6 on. */
   #countsNestedPuts = false;
 
-  /** @param minTtlSeconds shorter leases are granted for this long. */
+  /** @param minTtlSeconds shorter TTLs are raised to this. */
   constructor(minTtlSeconds = 0) {
     this.#minTtlSeconds = minTtlSeconds;
   }
@@ -87,31 +86,31 @@ export class ReferenceModel {
     return { revision: this.revision, changed, answer };
   }
 
-  /** The answer to a read by one for whom `atRevision` is current; undefined for what is no read of keys. */
+  /** The response to a read when `atRevision` is current; undefined if the call is not a range or a transaction. */
   read(call: Call, atRevision: number): Answer | undefined {
     if (call.kind === "range") return { kind: "range", response: this.range(call.request, atRevision) };
     return call.kind === "txn" ? { kind: "txn", response: this.readTxn(call.request, atRevision) } : undefined;
   }
 
-  /** The answer to a read by one for whom `atRevision` is current. Whether its revision could be read then is the caller's question. */
+  /** The response to a range when `atRevision` is current. The caller checks that its revision was readable. */
   range(request: RangeRequest, atRevision: number): RangeResponse {
     return answerRange(this.#keyspace, request, atRevision);
   }
 
-  /** The answer to a transaction that only reads, by one for whom `atRevision` is current. */
+  /** The response to a read-only transaction when `atRevision` is current. */
   readTxn(request: TxnRequest, atRevision: number): TxnResponse {
     const branch = takeBranch(this.#keyspace, atRevision, request);
-    // A write without a change is no more than a place to read from.
+    // A ModelWrite without changes is just a view at that revision.
     const response = new ModelWrite(this.#keyspace, this.#leases, atRevision).run(branch);
     return { ...response, header: newResponseHeader({ revision: atRevision }) };
   }
 
-  /** A key at a revision; undefined where it is not there. @param key as a latin1 string. */
+  /** Returns undefined if the key does not exist at that revision. @param key a latin1 string. */
   valueAt(key: string, revision: number): KeyValue | undefined {
     return this.#keyspace.at(key, revision);
   }
 
-  /** What changed in a revision, in the order of sub-revisions. */
+  /** The changes of a revision, in sub-revision order. */
   changesOf(revision: number): readonly Change[] {
     return this.#changes[revision - 1] ?? [];
   }
@@ -150,29 +149,29 @@ export class ReferenceModel {
     return NONE;
   }
 
-  /** What raised alarms forbid: all of it while the cluster is corrupt, and what needs room while there is none. */
+  /** CORRUPT rejects all writes, and NOSPACE rejects those that need space. */
   #alarmRefusal(body: InternalRaftRequestBody): Refusal | undefined {
     if (this.#alarms.size === 0) return undefined;
     const isRaised = (type: AlarmType): boolean => [...this.#alarms].some((raised) => raised.startsWith(`${type} `));
     if (CLOSED_WHEN_CORRUPT.has(body.kind) && isRaised(AlarmType.CORRUPT)) return REFUSALS.corrupt;
-    const needsRoom =
+    const needsSpace =
       body.kind === "put" ||
       body.kind === "leaseGrant" ||
       (body.kind === "txn" && mayPut(body.value, this.#countsNestedPuts));
-    return needsRoom && isRaised(AlarmType.NOSPACE) ? REFUSALS.noSpace : undefined;
+    return needsSpace && isRaised(AlarmType.NOSPACE) ? REFUSALS.noSpace : undefined;
   }
 
   #put(request: PutRequest): ModelAnswer {
     if (request.lease !== 0n && !this.#leases.has(request.lease)) return refused(REFUSALS.leaseNotFound);
     const branch = { succeeded: true, steps: [{ kind: "put", request }] } as const;
-    const refusal = refusalOf(this.#ground(), branch);
+    const refusal = refusalOf(this.#txnBase(), branch);
     if (refusal !== undefined) return refused(refusal);
     return { kind: "put", response: this.#write((write) => write.put(request)) };
   }
 
   #txn(request: TxnRequest): ModelAnswer {
     const branch = takeBranch(this.#keyspace, this.revision, request);
-    const refusal = refusalOf(this.#ground(), branch);
+    const refusal = refusalOf(this.#txnBase(), branch);
     if (refusal !== undefined) return refused(refusal);
     const response = this.#write((write) => write.run(branch));
     return { kind: "txn", response: { ...response, header: this.#header() } };
@@ -194,7 +193,7 @@ export class ReferenceModel {
     return { kind: "leaseGrant", response: newLeaseGrantResponse({ header: this.#header(), ID, TTL: ttlSeconds }) };
   }
 
-  /** All keys go in one revision, in key order, and the lease with them. */
+  /** Deletes the lease, and all its keys in one revision, in key order. */
   #revoke({ ID }: LeaseRevokeRequest): ModelAnswer {
     const lease = this.#leases.get(ID);
     if (lease === undefined) return refused(REFUSALS.leaseNotFound);
@@ -211,12 +210,12 @@ export class ReferenceModel {
     else if (action === AlarmAction.DEACTIVATE) this.#alarms.delete(`${alarm} ${memberID}`);
   }
 
-  #ground(): Ground {
+  #txnBase(): TxnBase {
     const { revision, compactRevision, leases } = this;
     return { keyspace: this.#keyspace, revision, compactRevision, leases };
   }
 
-  /** Runs a write, which takes a revision where it changes anything. */
+  /** Runs a write, which creates a revision only if it changes something. */
   #write<T>(run: (write: ModelWrite) => T): T {
     const write = new ModelWrite(this.#keyspace, this.#leases, this.revision);
     const response = run(write);

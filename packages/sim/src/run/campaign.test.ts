@@ -47,7 +47,7 @@ const shrunkOf = (tasks: readonly Task[]): number[] =>
   tasks.flatMap((task) => (task.kind === "shrink" ? [task.failure.seed] : []));
 
 describe("sim/campaign", () => {
-  it("gives each seed out once, in order, and adds up what became of them", () => {
+  it("hands out each seed once, in order, and sums the results", () => {
     const of = campaign();
     assert.deepEqual(
       seedsOf(runAll(of, fine)),
@@ -70,7 +70,7 @@ describe("sim/campaign", () => {
     assert.match(describeTotals(of.totals), /^10 seeds, 0\.08 simulated hours, 4,000 operations, 30 faults, /);
   });
 
-  it("is not over while a seed is with a job", () => {
+  it("is not over while a seed is running", () => {
     const of = campaign({ seeds: 2 });
     const [first, second] = [of.next(), of.next()];
     assert.deepEqual(
@@ -87,7 +87,7 @@ describe("sim/campaign", () => {
     assert.ok(of.isOver);
   });
 
-  it("lets failing seeds shrink before it goes on, two of each rule", () => {
+  it("shrinks failures before running more seeds, two per rule", () => {
     const of = campaign();
     const tasks = runAll(of, (seed) => (seed < 104 ? failed(seed) : seed === 105 ? failed(seed, "C4") : fine(seed)));
     assert.deepEqual(shrunkOf(tasks), [100, 101, 105]);
@@ -96,13 +96,13 @@ describe("sim/campaign", () => {
     assert.ok(of.isOver);
   });
 
-  it("shrinks no more than ten failures, and none where that is not wanted", () => {
+  it("shrinks at most ten failures, and none if shrinking is off", () => {
     const each = (seed: number): SeedOutcome => failed(seed, `rule ${seed}`);
     assert.equal(shrunkOf(runAll(campaign({ seeds: 30 }), each)).length, 10);
     assert.equal(shrunkOf(runAll(campaign({ seeds: 30, shrinks: false }), each)).length, 0);
   });
 
-  it("stops at the first failure when asked to, once that has shrunk", () => {
+  it("with stopAtFirst, stops once the first failure is shrunk", () => {
     const of = campaign({ stopAtFirst: true });
     const tasks = runAll(of, (seed) => (seed === 103 ? failed(seed) : fine(seed)));
     assert.deepEqual(seedsOf(tasks), [100, 101, 102, 103]);
@@ -110,7 +110,7 @@ describe("sim/campaign", () => {
     assert.ok(of.isOver);
   });
 
-  it("goes on without end until it is stopped", () => {
+  it("runs indefinitely until it is stopped", () => {
     const of = campaign({ seeds: Infinity });
     for (let i = 0; i < 500; i++) of.finished(fine((of.next() as { seed: number }).seed));
     assert.ok(!of.isOver);
@@ -120,14 +120,14 @@ describe("sim/campaign", () => {
     assert.equal(of.totals.seeds, 500);
   });
 
-  it("counts a run that threw as a seed without figures, and one with unequal traces not as equal", () => {
+  it("counts a run that threw without its figures, and does not count unequal traces as equal", () => {
     const of = campaign({ seeds: 1, from: 20 });
     of.next();
     of.finished({ seed: 20, failure: { seed: 20, rule: "determinism", sentence: "" }, counts: undefined });
     assert.deepEqual([of.totals.seeds, of.totals.simulatedMs, of.twice], [1, 0, 0]);
   });
 
-  it("refuses news of a seed that nobody has", () => {
-    assert.throws(() => campaign().finished(fine(100)), /was under way/);
+  it("rejects the outcome of a seed that is not running", () => {
+    assert.throws(() => campaign().finished(fine(100)), /was running/);
   });
 });

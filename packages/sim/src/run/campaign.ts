@@ -1,14 +1,17 @@
-/** A campaign: which seed comes next, what became of each, and when it is over. It knows nothing of processes and of time. */
+/**
+ * A campaign over many seeds: hands out tasks, collects their outcomes, and knows when it is done. It uses no processes
+ * and no clock.
+ */
 import { assert } from "@quorate/base";
 import { type Failure, isUnequalTraces, type SeedOutcome, TWICE_EVERY } from "./run-seed.ts";
 import { addRun, NO_TOTALS, type Totals } from "./totals.ts";
 
 export type CampaignOptions = {
   readonly from: number;
-  /** Infinity: until it is stopped. */
+  /** Infinity runs until `stop`. */
   readonly seeds: number;
   readonly stopAtFirst: boolean;
-  /** Failing seeds shrink, the first few of each rule. */
+  /** Whether to shrink the first few failures of each rule. */
   readonly shrinks: boolean;
 };
 
@@ -16,15 +19,15 @@ export type Task =
   | { readonly kind: "run"; readonly seed: number }
   | { readonly kind: "shrink"; readonly failure: Failure };
 
-/** One bug fails many seeds: so many of them shrink, for each rule and for all. */
+/** One bug fails many seeds, so shrinking is limited per rule and in total. */
 const MAX_SHRUNK_OF_RULE = 2;
 const MAX_SHRUNK = 10;
 
 export class Campaign {
   readonly #options: CampaignOptions;
   readonly #failures: Failure[] = [];
-  /** Seeds and failures that are with a job. */
-  readonly #underWay = new Set<number>();
+  /** Seeds that a job is running or shrinking. */
+  readonly #running = new Set<number>();
   readonly #shrinkQueue: Failure[] = [];
   readonly #shrunk: Failure[] = [];
   #nextSeed: number;
@@ -46,35 +49,35 @@ export class Campaign {
     return this.#failures;
   }
 
-  /** Seeds that ran twice, with the same trace. */
+  /** How many seeds ran twice and gave the same trace. */
   get twice(): number {
     return this.#twice;
   }
 
-  /** Nothing is under way, and nothing comes. */
+  /** No task is running, and none is left. */
   get isOver(): boolean {
-    return this.#underWay.size === 0 && this.#shrinkQueue.length === 0 && !this.#hasSeeds;
+    return this.#running.size === 0 && this.#shrinkQueue.length === 0 && !this.#hasSeeds;
   }
 
   get #hasSeeds(): boolean {
     return !this.#isStopped && this.#nextSeed < this.#options.from + this.#options.seeds;
   }
 
-  /** Work for an idle job; undefined where there is none now. The caller owes `finished` or `shrunk` for it. */
+  /** The next task for an idle job, if there is one now. The caller must report its end with `finished` or `shrunk`. */
   next(): Task | undefined {
     const failure = this.#shrinkQueue.shift();
     if (failure !== undefined) {
-      this.#underWay.add(failure.seed);
+      this.#running.add(failure.seed);
       return { kind: "shrink", failure };
     }
     if (!this.#hasSeeds) return undefined;
     const seed = this.#nextSeed++;
-    this.#underWay.add(seed);
+    this.#running.add(seed);
     return { kind: "run", seed };
   }
 
   finished({ seed, failure, counts }: SeedOutcome): void {
-    assert(this.#underWay.delete(seed), "a seed that has finished was under way");
+    assert(this.#running.delete(seed), "a finished seed was running");
     this.#totals = addRun(this.#totals, counts);
     if (seed % TWICE_EVERY === 0 && (failure === undefined || !isUnequalTraces(failure))) this.#twice++;
     if (failure === undefined) return;
@@ -86,12 +89,12 @@ export class Campaign {
     }
   }
 
-  /** A failure has shrunk, or could not. */
+  /** Reports the end of a shrink task, successful or not. */
   shrunk({ seed }: Failure): void {
-    assert(this.#underWay.delete(seed), "a failure that has shrunk was under way");
+    assert(this.#running.delete(seed), "a shrunk failure was being shrunk");
   }
 
-  /** No new seeds. What has failed still shrinks. */
+  /** Hands out no more seeds. Queued failures are still shrunk. */
   stop(): void {
     this.#isStopped = true;
   }

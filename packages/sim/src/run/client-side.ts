@@ -1,6 +1,6 @@
 /**
- * The world as clients see it: members to talk to, connections, time, and the record of what happened. On the other side it hands calls
- * to the process that runs, and never while that stands still: what comes meanwhile waits in its sockets.
+ * The `ClientWorld` of a simulated cluster: members, connections, time and the history. It passes calls to the member's
+ * current process. While that is paused, they wait as they would in its sockets.
  */
 import type { Cancel, Prng } from "@quorate/base";
 import type { ClientWorld, Connection, ConnectOptions, HistoryRecorder } from "../client/client-world.ts";
@@ -20,7 +20,7 @@ export type ClientSideDeps = {
   readonly recorder: HistoryRecorder;
 };
 
-/** Clients are near: this much one way. */
+/** One-way delays between a client and a member. */
 const DELAYS = { minDelayMs: 0.1, meanDelayMs: 0.5 };
 
 export class ClientSide implements ClientWorld {
@@ -28,7 +28,7 @@ export class ClientSide implements ClientWorld {
   readonly trace: TraceSink;
   readonly #deps: ClientSideDeps;
   readonly #network: ClientNetwork;
-  /** The operator's, and those of the healing. */
+  /** The connections of the operator, the recovery phase and the probes. */
   readonly #own = new Map<bigint, Connection>();
   #only: ReadonlySet<bigint> | undefined;
 
@@ -71,7 +71,7 @@ export class ClientSide implements ClientWorld {
     return this.#network.connect(member, options);
   }
 
-  /** A connection that is shared by those who watch over the run. */
+  /** The simulator's own shared connection to a member. */
   connection(member: bigint): Connection {
     let own = this.#own.get(member);
     if (own === undefined) {
@@ -81,17 +81,16 @@ export class ClientSide implements ClientWorld {
     return own;
   }
 
-  /** The protocol-level watchers use only these members. Clients must find them by themselves. */
+  /** Restricts the protocol-level watchers to these members. Clients must find healthy members by themselves. */
   restrictTo(members: ReadonlySet<bigint>): void {
     this.#only = members;
   }
 
-  /** A member's process has ended. */
   processEnded(id: bigint): void {
     this.#network.processEnded(id);
   }
 
-  /** The connections of a member's clients break. */
+  /** Breaks the connections of a member's clients. */
   reset(id: bigint): void {
     this.#network.reset(id);
   }
@@ -99,10 +98,10 @@ export class ClientSide implements ClientWorld {
   #processOf(id: bigint): CallHost | undefined {
     const { cluster } = this.#deps;
     const { running, isLost } = cluster.roster.byId(id) ?? {};
-    // A server takes clients only once it is published, which a member on a lost disk never is.
+    // A server accepts clients only once it is published, which a member on a lost disk never is.
     if (running === undefined || isLost || running.server.disk?.isSuspended === true) return undefined;
     const { server, clock } = running;
-    /** In a turn of the process, in the order in which it was asked for. */
+    /** Runs on the process's own clock, in FIFO order. */
     const soon = (run: () => void): unknown => clock.after(0, () => cluster.guard(id, run));
     return {
       open: (path, sink, proposals, headers) => {

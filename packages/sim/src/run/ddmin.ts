@@ -1,8 +1,9 @@
-/** Delta debugging (Zeller and Hildebrandt's ddmin): the smallest part of a list for which something still holds, up to single items. */
+/** Delta debugging (Zeller and Hildebrandt's ddmin): finds a minimal sublist for which a predicate still holds. */
 
 /**
- * @param holds true for `items` as a whole; it is asked for parts of it, in their order.
- * @returns a part for which `holds` was true, of which no single item can be left out, unless `holds` began to say no.
+ * @param holds must be true for `items`. It is called with sublists, which keep their order.
+ * @returns a sublist for which `holds` is true and from which no single item can be removed, unless `holds` has started
+ * to reject everything.
  */
 export function ddmin<T>(items: readonly T[], holds: (part: readonly T[]) => boolean): readonly T[] {
   if (items.length === 0 || holds([])) return [];
@@ -11,7 +12,7 @@ export function ddmin<T>(items: readonly T[], holds: (part: readonly T[]) => boo
   while (kept.length >= 2) {
     const smaller = smallerPart(kept, parts, holds);
     if (smaller !== undefined) {
-      // A part alone starts from halves again; a part less leaves the others as they are.
+      // After reducing to one part, start again with halves. After removing one part, keep the other boundaries.
       parts = smaller.isOnePart ? 2 : Math.max(2, parts - 1);
       kept = smaller.items;
     } else if (parts < kept.length) parts = Math.min(kept.length, 2 * parts);
@@ -32,7 +33,7 @@ function smallerPart<T>(
     const part = items.slice(bounds[i], bounds[i + 1]);
     if (holds(part)) return { items: part, isOnePart: true };
   }
-  // With two parts, one without the other has been asked already.
+  // With two parts, the complements have already been tested.
   if (parts === 2) return undefined;
   for (let i = 0; i < parts; i++) {
     const rest = [...items.slice(0, bounds[i]), ...items.slice(bounds[i + 1])];

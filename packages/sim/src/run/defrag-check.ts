@@ -4,7 +4,7 @@ import type { Running, SimMember } from "../member/sim-member.ts";
 
 export class DefragCheck {
   readonly #isMember: (id: bigint) => boolean;
-  /** With the process that began it: a defragmentation ends with its process. */
+  /** Members that are defragmenting, each with the process that started it: a defragmentation ends with its process. */
   readonly #active = new Map<SimMember, Running | undefined>();
 
   constructor(isMember: (id: bigint) => boolean) {

@@ -1,13 +1,13 @@
-/** A plan in words: what its seed drew, for the head of a run. Lines are for people; the JSON of a plan is what can be run again. */
+/** Describes a plan for the header of a run. The text is for people; only the JSON of a plan can be replayed. */
 import { describeFault } from "./faults.ts";
 import type { Fault, FaultKind, Plan, SimOptions } from "./plan.ts";
 
-/** The whole plan, a line a subject and a line a fault. */
+/** One line for each group of options, and one for each fault. */
 export function describePlan(plan: Plan): string[] {
   return [...describeOptions(plan), ...plan.faults.map((fault) => `  ${seconds(fault.atMs)}  ${describeFault(fault)}`)];
 }
 
-/** The same without the list of faults: their number by kind. */
+/** Like `describePlan`, but only counts the faults by kind. */
 export function describeOptions({ seed, options, faults }: Plan): string[] {
   const { workload, network, disk } = options;
   const perClient = workload.maxOperations === Infinity ? "" : `, no more than ${workload.maxOperations} each`;

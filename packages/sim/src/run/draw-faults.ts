@@ -1,6 +1,6 @@
 /**
- * The faults of a plan, in the order of their time. Each kind has its own clock, and each fault its own stream, so that one kind less
- * leaves the others where they were.
+ * Draws the faults of a plan, sorted by time. Each kind has its own schedule and each fault its own random stream, so
+ * disabling one kind does not move the others.
  */
 import type { Prng } from "@quorate/base";
 import { between, gap } from "./draw.ts";
@@ -9,17 +9,17 @@ import { drawScenario } from "./draw-scenarios.ts";
 import { drawFault } from "./faults.ts";
 import { electionMs, type Fault, type SimOptions } from "./plan.ts";
 
-/** Enough for a minute of trouble; a plan longer than that cannot be read. */
+/** Enough for a minute of faults. A longer plan would be unreadable. */
 const MAX_FAULTS = 200;
-/** An election takes one to two timeouts, and may be a draw: nothing breaks before there can be something to break. */
+/** An election takes one to two timeouts and may split the vote. Faults wait until there is probably a leader. */
 const QUIET_ELECTIONS = 3;
 
-/** Faults begin from here on. */
+/** The earliest time of a fault. */
 export function quietMs(options: SimOptions): number {
   return QUIET_ELECTIONS * electionMs(options);
 }
 
-/** Faults begin between `quietMs` and the end of the phase; some last beyond it, as a broken minority does. */
+/** Faults start between `quietMs` and the end of the fault phase. Some outlast it. */
 export function drawFaults(prng: Prng, mix: Mix, options: SimOptions): Fault[] {
   const startMs = quietMs(options);
   const faults: Fault[] = [];
@@ -34,7 +34,7 @@ export function drawFaults(prng: Prng, mix: Mix, options: SimOptions): Fault[] {
   }
   for (const name of mix.scenarios) {
     const own = prng.fork(`scenario ${name}`);
-    // In the first half, so that most of it finds room.
+    // Start in the first half, so that most of the scenario fits.
     const latest = Math.max(startMs, Math.floor(options.durationMs / 2));
     faults.push(...drawScenario(own, name, between(own, startMs, latest), options));
   }

@@ -1,4 +1,4 @@
-/** The first draw of a plan: how large the cluster is, which kinds of faults it meets and how often, and which scenarios. */
+/** The first draw of a plan: the cluster size, the kinds of faults with their frequency, and the scenarios. */
 import type { Prng } from "@quorate/base";
 import { between, logBetween, weighted } from "./draw.ts";
 import { FAULT_KINDS, needsOf } from "./faults.ts";
@@ -8,12 +8,12 @@ import { type PlanHint, SCENARIOS, type ScenarioName } from "./plan-hint.ts";
 export type Mix = {
   readonly voters: number;
   readonly spares: number;
-  /** Kinds that are on, with the mean time between two of them. */
+  /** The enabled kinds, each with its mean interval. */
   readonly meanMs: ReadonlyMap<FaultKind, number>;
   readonly scenarios: readonly ScenarioName[];
 };
 
-/** How many voters, in parts of a hundred: the sizes that people run, and the ones that nobody should. */
+/** Numbers of voters with their weights in percent: mostly the recommended sizes, but also the others. */
 const VOTERS = [
   [1, 8],
   [2, 4],
@@ -38,35 +38,35 @@ const SCENARIO_NEEDS: { readonly [S in ScenarioName]: { readonly voters: number;
   growAndShrink: { voters: 1, spares: 1 },
 };
 
-type Mood = { readonly kind: number; readonly scenario: number; readonly slower: number };
+type Intensity = { readonly kind: number; readonly scenario: number; readonly slower: number };
 
-/** How likely a kind or a scenario is on: in calm seeds, in most, and in those where everything happens at once. */
-const MOODS: readonly (readonly [Mood, number])[] = [
+/** The chance that a kind or a scenario is enabled, from seeds without faults to seeds with nearly all. */
+const INTENSITIES: readonly (readonly [Intensity, number])[] = [
   [{ kind: 0, scenario: 0, slower: 1 }, 4],
   [{ kind: 0, scenario: 0.25, slower: 1 }, 16],
   [{ kind: 0.28, scenario: 0.12, slower: 1 }, 70],
   [{ kind: 0.8, scenario: 0.25, slower: 2.5 }, 10],
 ];
 
-/** What leaves a mark for the rest of the run comes more rarely, or nothing is left to be hurt. */
+/** Faults with a permanent effect are rarer, or they would soon use up the cluster. */
 const IRREVERSIBLE: ReadonlySet<FaultKind> = new Set(["damage", "wipe", "oldCopy", "removeMember", "upgrade"]);
 const IRREVERSIBLE_SLOWER = 2.5;
 
-/** Rarer than the others: it takes a cluster of mixed versions, which is the other half of the draw. */
+/** Rarer than other kinds, because it also makes the cluster start with mixed versions. */
 const UPGRADE_CHANCE = 0.12;
 
 export function drawMix(prng: Prng, hint: PlanHint): Mix {
-  // What is asked for must be possible, also where the seed would have drawn a smaller cluster.
+  // Grow the drawn cluster if the hint asks for faults that need more members.
   const asked = [...(hint.favour ?? []), ...(hint.only ?? [])].map(needsOf);
   const needs = [...asked, ...(hint.scenarios ?? []).map((name) => SCENARIO_NEEDS[name])];
   const drawnVoters = weighted(prng.fork("voters"), VOTERS);
   const voters = hint.voters ?? Math.max(drawnVoters, ...needs.map((need) => need.voters));
   const drawnSpares = between(prng.fork("spares"), 0, Math.max(0, Math.min(2, 9 - voters)));
   const spares = hint.spares ?? Math.max(drawnSpares, ...needs.map((need) => need.spares));
-  const mood = weighted(prng.fork("mood"), MOODS);
-  const meanMs = drawKinds(prng, { hint, voters, spares, ...mood });
-  const scenarios = drawScenarios(prng, { hint, voters, spares, chance: mood.scenario });
-  // A new version comes with a restart: most clusters that are upgraded are so by a rolling one.
+  const intensity = weighted(prng.fork("mood"), INTENSITIES);
+  const meanMs = drawKinds(prng, { hint, voters, spares, ...intensity });
+  const scenarios = drawScenarios(prng, { hint, voters, spares, chance: intensity.scenario });
+  // A new version needs a restart, so most upgrades come with a rolling restart.
   const rolls = meanMs.has("upgrade") && !scenarios.includes("rollingRestart") && prng.fork("rolls").chance(0.7);
   return { voters, spares, meanMs, scenarios: rolls ? [...scenarios, "rollingRestart"] : scenarios };
 }

@@ -1,4 +1,7 @@
-/** Sizes, timings and limits of a plan, once its mix is known. Each group has its own stream, and each value is drawn in a fixed order. */
+/**
+ * Draws the sizes, timings and limits of a plan, given its mix. Each group has its own random stream, and its values
+ * are drawn in a fixed order.
+ */
 import type { Prng } from "@quorate/base";
 import { between, logBetween, round, weighted } from "./draw.ts";
 import type { Mix } from "./draw-mix.ts";
@@ -19,7 +22,7 @@ import type { PlanHint } from "./plan-hint.ts";
 
 type Timing = Pick<MemberSettings, "tickMs" | "electionTicks">;
 
-/** Heartbeat and election timeout as people set them, and closer together; in milliseconds and in ticks. */
+/** Heartbeat intervals and election timeouts: the usual settings, and tighter ones. */
 const TIMINGS: readonly (readonly [Timing, number])[] = [
   [{ tickMs: 100, electionTicks: 10 }, 40],
   [{ tickMs: 29, electionTicks: 9 }, 20],
@@ -36,7 +39,7 @@ export function drawOptions(prng: Prng, mix: Mix, hint: PlanHint): SimOptions {
   const seconds = isBurst ? between(load, 8, 15) : between(load, 20, 60);
   const rate = isBurst ? between(load, 60, 200) : between(load, 10, 30);
   const member = { ...drawMember(prng, mix), ...hint.member };
-  // A cluster that ticks faster lives faster: in a shorter time as much happens to it.
+  // With shorter ticks, as much happens in a shorter run.
   const durationMs = Math.round(seconds * 10 * Math.min(100, member.tickMs));
   const slots = mix.voters + mix.spares;
   const plain = { ...drawWorkload(prng.fork("workload"), rate), ...drawServices(prng.fork("services")) };
@@ -62,7 +65,7 @@ function fitted<T>(list: readonly T[], length: number, none: T): T[] {
   return Array.from({ length }, (_, i) => list[i] ?? list.at(-1) ?? none);
 }
 
-/** Delays stay well below a heartbeat: whatever is slower than that is a fault, and drawn as one. */
+/** Delays stay well below the heartbeat interval. Anything slower is drawn as a fault. */
 function drawNetwork(prng: Prng, tickMs: number): NetworkOptions {
   return {
     minDelayMs: logBetween(prng, 0.05, tickMs / 10, 2),
@@ -74,7 +77,7 @@ function drawNetwork(prng: Prng, tickMs: number): NetworkOptions {
   };
 }
 
-/** A probability: none at all in `calm` of the seeds, else up to `most`, rather small than large. */
+/** Draws a probability: 0 for a share `calm` of the seeds, otherwise up to `most`, favoring small values. */
 function drawShare(prng: Prng, calm: number, most: number): number {
   const share = logBetween(prng, 0.001, most, 3);
   return prng.chance(calm) ? 0 : share;
@@ -92,7 +95,7 @@ function drawDisk(prng: Prng, tickMs: number): DiskOptions {
 function drawMember(prng: Prng, mix: Mix): MemberSettings {
   const timing = weighted(prng.fork("timing"), TIMINGS);
   const snapshots = prng.fork("snapshots");
-  // A member that was cut off gets a snapshot only if the leader's log has moved past it in that time.
+  // A member that was cut off gets a snapshot only if the leader has compacted its log past it meanwhile.
   const isShort = mix.scenarios.includes("blackhole");
   const snapshotCount = snapshots.pick(isShort ? [10, 20, 50] : [10, 20, 50, 100, 200, 500, 1000]);
   const catchUpEntries = snapshots.pick(isShort ? [1, 5, 10] : [1, 5, 10, 50, 100, 1000]);
@@ -131,7 +134,7 @@ function drawCorruptCheck(prng: Prng, mix: Mix): number | undefined {
   return mix.meanMs.has("diverge") || prng.chance(0.4) ? intervalMs : undefined;
 }
 
-/** Most clocks are exact; some drift as bad quartz does, and a few as a broken virtual machine does. */
+/** Most clocks are exact. Some drift like a bad oscillator, and a few like a broken virtual machine. */
 function drawClocks(prng: Prng, slots: number): number[] {
   const most = weighted(prng, [
     [0, 70],
@@ -141,7 +144,7 @@ function drawClocks(prng: Prng, slots: number): number[] {
   return Array.from({ length: slots }, () => round(1 + (most * (between(prng, 0, 2000) - 1000)) / 1000, 5));
 }
 
-/** Where members are upgraded, some of the first voters, or all, begin with the older version. Spares come with the current one. */
+/** In a plan with upgrades, some or all initial voters start with the old version. Spares have the current one. */
 function drawVersions(prng: Prng, mix: Mix): string[] {
   const isMixed = mix.meanMs.has("upgrade");
   const areAllOld = prng.chance(0.5);
@@ -158,7 +161,10 @@ function drawServices(prng: Prng): Partial<WorkloadOptions> {
   return { users: clients(0.08), lockers: clients(0.05), candidates: clients(0.05) };
 }
 
-/** A recipe replaces the profile, so that seeds cost no more. Its clients must get work done even on the slowest network. */
+/**
+ * A recipe replaces the profile, so that seeds cost no more. Its clients must get work done even on the slowest
+ * network.
+ */
 function drawRecipe(prng: Prng, { users = 0, timeoutMs }: WorkloadOptions, hint: PlanHint): Partial<WorkloadOptions> {
   const [isDrawn, drawn, logsIn] = [prng.chance(0.2), prng.pick(RECIPES), prng.chance(0.25)];
   const profile = hint.workload?.profile ?? (isDrawn ? drawn : undefined);

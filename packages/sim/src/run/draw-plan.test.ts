@@ -35,7 +35,7 @@ describe("sim/draw-plan", () => {
       const { voters, spares, durationMs, member, network, disk, workload } = plan.options;
       check(plan, voters >= 1 && voters <= 7, "voters");
       check(plan, spares >= 0 && voters + spares <= 9, "spares");
-      // In proportion less where ticks are shorter than a tenth of a second.
+      // Proportionally shorter with ticks below 100 ms.
       const pace = Math.min(100, member.tickMs) / 100;
       check(plan, durationMs >= 8_000 * pace && durationMs <= (hasLasting(plan) ? 120_000 : 60_000) * pace, "duration");
       check(plan, member.tickMs >= 5 && member.electionTicks >= 5, "timing");
@@ -65,7 +65,7 @@ describe("sim/draw-plan", () => {
     }
   });
 
-  it("draws mostly the sizes that people run, and exact clocks", () => {
+  it("draws mostly the recommended cluster sizes, and exact clocks", () => {
     assert.ok(share(({ options }) => options.voters === 3 || options.voters === 5) > 0.6);
     for (const size of [1, 2, 3, 4, 5, 6, 7]) assert.ok(share(({ options }) => options.voters === size) > 0.01);
     assert.ok(share(({ options }) => options.member.clockRates.every((rate) => rate === 1)) > 0.6);
@@ -73,7 +73,7 @@ describe("sim/draw-plan", () => {
     assert.ok(share((plan) => plan.faults.length === 0) > 0.005);
   });
 
-  it("switches every kind of fault and every profile on, each in some seeds only", () => {
+  it("enables every kind of fault and every profile, each in only some seeds", () => {
     for (const kind of FAULT_KINDS) {
       const has = share((plan) => plan.faults.some((fault) => fault.kind === kind));
       assert.ok(has > (isLasting(kind) ? 0.01 : 0.02) && has < 0.75, `${kind} in ${has} of the seeds`);
@@ -89,7 +89,7 @@ describe("sim/draw-plan", () => {
     for (let seed = 0; seed < 50; seed++) assert.ok(!hasLasting(drawPlan(seed, { voters: 3 })));
   });
 
-  it("puts faults in order, behind the first election and before the end", () => {
+  it("sorts faults by time, between the first election and the end", () => {
     for (const plan of plans) {
       const times = plan.faults.map(({ atMs }) => atMs);
       check(
@@ -108,11 +108,11 @@ describe("sim/draw-plan", () => {
     }
   });
 
-  it("names only members that the cluster has, and lengths above zero", () => {
+  it("names only existing members, and positive durations", () => {
     for (const plan of plans) for (const fault of plan.faults) checkFault(plan, fault);
   });
 
-  it("loses directories only where others are a quorum, and has old versions only where they are upgraded", () => {
+  it("destroys directories only if a quorum remains, and upgrades only clusters with old versions", () => {
     for (const plan of plans) {
       const kinds = new Set(plan.faults.map(({ kind }) => kind));
       check(plan, plan.options.voters >= 3 || !(kinds.has("wipe") || kinds.has("damage")), "wiped");
@@ -121,7 +121,7 @@ describe("sim/draw-plan", () => {
     }
   });
 
-  it("leaves the other faults where they were when one kind is switched on", () => {
+  it("does not move the other faults when one kind is enabled", () => {
     for (let seed = 0; seed < 50; seed++) {
       const plain = drawPlan(seed);
       if (hasLasting(plain)) continue;
@@ -131,7 +131,7 @@ describe("sim/draw-plan", () => {
     }
   });
 
-  it("follows its hint, and draws the rest as ever", () => {
+  it("follows its hint, and draws the rest as usual", () => {
     const hint = {
       favour: ["pause"],
       only: ["crash"],
@@ -163,7 +163,7 @@ describe("sim/draw-plan", () => {
     }
   });
 
-  it("draws a cluster in which what its hint favours can happen", () => {
+  it("draws a cluster that is large enough for the favoured faults", () => {
     for (const kind of FAULT_KINDS) {
       if (kind === "upgrade") continue;
       const found = Array.from({ length: 20 }, (_, seed) =>
@@ -173,7 +173,7 @@ describe("sim/draw-plan", () => {
     }
   });
 
-  it("draws each scenario that is asked for", () => {
+  it("draws each requested scenario", () => {
     const kindsOf = {
       blackhole: "isolate",
       swizzle: "clog",
@@ -217,7 +217,7 @@ describe("sim/draw-plan", () => {
     }
   });
 
-  it("survives its JSON unchanged", () => {
+  it("survives a JSON round trip", () => {
     for (const plan of plans.slice(0, 500)) assert.deepEqual(parsePlan(formatPlan(plan)), plan);
     assert.ok(faults.length > 10 * SEEDS, "there were faults to survive");
   });

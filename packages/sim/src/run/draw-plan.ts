@@ -1,6 +1,6 @@
 /**
- * From a seed to a plan, by swarm testing: each seed draws its own sizes, timings, limits and kinds of faults, so that a thousand seeds
- * are a thousand different clusters, and not a thousand runs of an average one. Each group of draws has its own stream.
+ * Draws a plan from a seed, by swarm testing: each seed has its own sizes, timings, limits and kinds of faults, so a
+ * thousand seeds test a thousand different clusters. Each group of draws has its own random stream.
  */
 import { Prng } from "@quorate/base";
 import { drawFaults } from "./draw-faults.ts";
@@ -17,8 +17,8 @@ const LIMITS_SHARE = 0.2;
 const PRIORITIES = { plain: 0.2, lasting: 0.55 };
 
 /**
- * The plan of a seed. The same seed and hint give the same plan, for ever within one version. A hint aims at one bug,
- * so its plans have lasting faults only if it names them, and otherwise no drawn priorities or limits.
+ * The plan of a seed. Within one version, the same seed and hint always give the same plan. A hint aims at one bug, so
+ * its plans have lasting faults only if it names them, and otherwise no drawn priorities or limits.
  */
 export function drawPlan(seed: number, { limits, ...hint }: PlanHint = {}): Plan {
   const isFree = Object.keys(hint).length === 0;

@@ -1,4 +1,7 @@
-/** Faults that only hurt together: each scenario is a list of ordinary faults, which shrinks like any other. */
+/**
+ * Combinations of faults that are harmful only together. A scenario is a list of ordinary faults, so it shrinks like
+ * any other.
+ */
 import type { Prng } from "@quorate/base";
 import { between, logBetween, shuffled } from "./draw.ts";
 import {
@@ -31,12 +34,15 @@ const DRAWS: Readonly<Record<ScenarioName, Draw>> = {
   growAndShrink,
 };
 
-/** The faults of one scenario from `atMs` on; the caller drops what would begin too late. */
+/** The faults of one scenario, starting at `atMs`. The caller drops those that would start too late. */
 export function drawScenario(prng: Prng, name: ScenarioName, atMs: number, options: SimOptions): Fault[] {
   return DRAWS[name](prng, atMs, options);
 }
 
-/** A follower hears nothing until the leader has dropped from its log what it misses: then it takes a snapshot, and sometimes a second. */
+/**
+ * Isolates a member until the leader has compacted the entries that it lacks, so that it needs a snapshot, and
+ * sometimes a second.
+ */
 function blackhole(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   const { snapshotCount, catchUpEntries } = options.member;
   // About half of all operations write.
@@ -50,7 +56,10 @@ function blackhole(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   return prng.pick([[first], [first, crash], [first, again]]);
 }
 
-/** Pairs clog one by one and come free in another order: messages arrive in bursts, older ones behind younger ones of other pairs. */
+/**
+ * Clogs links one by one and releases them in another order, so that messages arrive in bursts and overtake those of
+ * other links.
+ */
 function swizzle(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   const slots = slotsOf(options);
   const pairs: { from: Slot; to: Slot }[] = [];
@@ -66,7 +75,7 @@ function swizzle(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   });
 }
 
-/** One after the other, as an operator does it; where versions are mixed, each comes back with the current one. */
+/** Restarts the voters one at a time. With mixed versions, each comes back with the current one. */
 function rollingRestart(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   const downMs = logBetween(prng, 50, 2_000);
   const betweenMs = downMs + logBetween(prng, 100, 4_000);
@@ -79,7 +88,10 @@ function rollingRestart(prng: Prng, atMs: number, options: SimOptions): Fault[] 
   });
 }
 
-/** Every voter restarts gracefully with the next version, and then once more: with the one after it, or without the flag. */
+/**
+ * Every voter restarts gracefully with the next version, and then once more: with the one after it, or without the
+ * flag.
+ */
 function rollingUpgrade(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   const downMs = logBetween(prng, 50, 1_000);
   const betweenMs = downMs + logBetween(prng, 200, 2_000);
@@ -94,7 +106,7 @@ function rollingUpgrade(prng: Prng, atMs: number, options: SimOptions): Fault[] 
     }));
 }
 
-/** The power of all fails at once, or almost at once. */
+/** All members lose power at about the same time. */
 function crashStorm(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   const spreadMs = prng.pick([0, 0, 5, 50]);
   return Array.from({ length: slotsOf(options) }, (_, nth) => ({
@@ -106,7 +118,7 @@ function crashStorm(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   }));
 }
 
-/** A leader that sleeps through its own fall, and wakes up believing in itself: reads, leases, revocations. */
+/** Pauses the leader until it is replaced. It resumes as a stale leader, which tests reads, leases and revocations. */
 function pauseLeader(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   const election = electionMs(options);
   return Array.from({ length: between(prng, 1, 4) }, (_, i) => ({
@@ -117,7 +129,7 @@ function pauseLeader(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   }));
 }
 
-/** A member that dies as soon as it lives, at times in the middle of what it does to its disk at the start. */
+/** A member crashes soon after each start, sometimes during the disk operations of its startup. */
 function crashLoop(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   const target: Target = { who: "slot", nth: prng.below(options.voters) };
   const faults: Fault[] = [];
@@ -132,7 +144,7 @@ function crashLoop(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   return faults;
 }
 
-/** Whoever leads is cut off, for about as long as it takes to elect another. */
+/** Repeatedly isolates the current leader for about the length of an election. */
 function flappingLeader(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   const election = electionMs(options);
   const oneWay = prng.chance(0.4);
@@ -145,7 +157,7 @@ function flappingLeader(prng: Prng, atMs: number, options: SimOptions): Fault[] 
   }));
 }
 
-/** A follower restarts and leads for a moment, without what it had only in memory and the others still have. */
+/** A follower restarts and leads briefly, without the in-memory state that the others still have. */
 function briefLeader(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   const periodMs = between(prng, 2_500, 3_500);
   return Array.from({ length: between(prng, 2, 5) }, (_, i): Fault[] => {
@@ -158,7 +170,7 @@ function briefLeader(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   }).flat();
 }
 
-/** A disk is lost: the member is removed, and another one comes as a learner and is promoted. */
+/** A disk is lost: its member is removed, and a replacement is added as a learner and promoted. */
 function replaceMember(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   const target: Target = { who: "slot", nth: prng.below(options.voters) };
   const stepMs = between(prng, 1_000, 4_000);
@@ -175,7 +187,7 @@ function replaceMember(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   ];
 }
 
-/** Members come and go, and somebody dies while they do. */
+/** Adds and removes members, usually with a crash in between. */
 function growAndShrink(prng: Prng, atMs: number, options: SimOptions): Fault[] {
   const stepMs = between(prng, 500, 4_000);
   const anyone = (): Target => ({ who: prng.pick(["leader", "slot"]), nth: prng.below(slotsOf(options)) });

@@ -1,26 +1,26 @@
-/** Small draws that plans are made of. Every number is rounded, so that a plan reads well and survives its JSON unchanged. */
+/** Helpers for random draws. All numbers are rounded, so that a plan is readable and survives a JSON round trip. */
 import { assert, type Prng } from "@quorate/base";
 import { drawExponential } from "../world/network-path.ts";
 
-/** A whole number from `least` to `most`, both included. */
+/** An integer from `least` to `most`, inclusive. */
 export function between(prng: Prng, least: number, most: number): number {
-  assert(most >= least, "a range has a least and a most");
+  assert(most >= least, "the range is not empty");
   return least + prng.below(most - least + 1);
 }
 
-/** A number with `digits` decimals, spread evenly over orders of magnitude: small ones are as likely as large ones. */
+/** A log-uniform number with `digits` decimals: each order of magnitude is equally likely. */
 export function logBetween(prng: Prng, least: number, most: number, digits = 0): number {
-  assert(least > 0, "an order of magnitude is above zero");
+  assert(least > 0, "the lower bound is positive");
   const drawn = least * (most / least) ** (prng.uint32() / 2 ** 32);
   return Math.min(most, Math.max(least, round(drawn, digits)));
 }
 
-/** How long until something that happens every `mean` on average happens again: exponential, whole, at least 1. */
+/** An exponentially distributed interval with this mean, rounded, and at least 1. */
 export function gap(prng: Prng, mean: number): number {
   return Math.max(1, Math.round(drawExponential(prng, mean)));
 }
 
-/** One of the items, each as often as its weight says. */
+/** Picks an item with a probability proportional to its weight. */
 export function weighted<T>(prng: Prng, items: readonly (readonly [T, number])[]): T {
   let left = prng.below(items.reduce((sum, [, weight]) => sum + weight, 0));
   for (const [item, weight] of items) {

@@ -1,6 +1,6 @@
 /**
- * All kinds of faults in one table: what each needs of a cluster before it makes sense, its fields in the JSON of a plan, how one is drawn
- * from a stream of its own, and how it is told to people. When it comes is its caller's matter; what it does is the nemesis'.
+ * The table of all kinds of faults. Each has the cluster size that it needs, its JSON fields, how it is drawn and how
+ * it is described. The caller chooses its time, and nemesis.ts injects it.
  */
 import type { Prng } from "@quorate/base";
 import { duration } from "../trace/describe-time.ts";
@@ -21,7 +21,7 @@ import {
 } from "./plan.ts";
 
 type Need = {
-  /** At least so many first voters. */
+  /** The minimum number of initial voters. */
   readonly voters: number;
   /** Free slots. */
   readonly spares: number;
@@ -35,7 +35,7 @@ type Rules<K extends FaultKind> = {
   readonly needs: Need;
   readonly fields: { readonly [F in keyof Details<K>]-?: Check };
   readonly draw: (draw: Draw) => Details<K>;
-  readonly says: (fault: FaultOf<K>) => string;
+  readonly describe: (fault: FaultOf<K>) => string;
 };
 
 const ANY: Need = { voters: 1, spares: 0 };
@@ -58,7 +58,7 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
     needs: ANY,
     fields: { target, loss: oneOf(LOSSES), downMs: whole },
     draw: (d) => ({ target: d.target, loss: d.prng.pick(LOSSES), downMs: logBetween(d.prng, 10, 10_000) }),
-    says: (f) => `${whom(f.target)} ${f.loss === "power" ? "loses power" : "is killed"}${back(f.downMs)}`,
+    describe: (f) => `${describeTarget(f.target)} ${f.loss === "power" ? "loses power" : "is killed"}${back(f.downMs)}`,
   },
   crashInDisk: {
     needs: ANY,
@@ -68,19 +68,20 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
       operations: logBetween(prng, 1, 100),
       downMs: logBetween(prng, 10, 5_000),
     }),
-    says: (f) => `${whom(f.target)} loses power in disk operation ${f.operations} from now${back(f.downMs)}`,
+    describe: (f) =>
+      `${describeTarget(f.target)} loses power in disk operation ${f.operations} from now${back(f.downMs)}`,
   },
   pause: {
     needs: ANY,
     fields: { target, ms: whole },
     draw: ({ prng, target, options }) => ({ target, ms: logBetween(prng, 10, 12 * electionMs(options)) }),
-    says: (f) => `${whom(f.target)} stands still${lasting(f.ms)}`,
+    describe: (f) => `${describeTarget(f.target)} stands still${lasting(f.ms)}`,
   },
   clockJump: {
     needs: ANY,
     fields: { target, jumpMs: number },
     draw: ({ prng, target }) => ({ target, jumpMs: logBetween(prng, 1_000, 60_000) }),
-    says: (f) => `the clock of ${whom(f.target)} jumps by ${duration(f.jumpMs)}`,
+    describe: (f) => `the clock of ${describeTarget(f.target)} jumps by ${duration(f.jumpMs)}`,
   },
   partition: {
     needs: PAIR,
@@ -90,49 +91,49 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
       oneWay: prng.chance(ONE_WAY),
       ms: logBetween(prng, 50, 10_000),
     }),
-    says: (f) => `${f.side.map(name).join(", ")} cut off${f.oneWay ? ", one way" : ""}${lasting(f.ms)}`,
+    describe: (f) => `${f.side.map(name).join(", ")} cut off${f.oneWay ? ", one way" : ""}${lasting(f.ms)}`,
   },
   isolate: {
     needs: PAIR,
     fields: { target, oneWay: flag, ms: whole },
     draw: ({ prng, target }) => ({ target, oneWay: prng.chance(ONE_WAY), ms: logBetween(prng, 50, 10_000) }),
-    says: (f) => `${whom(f.target)} alone${f.oneWay ? ", one way" : ""}${lasting(f.ms)}`,
+    describe: (f) => `${describeTarget(f.target)} alone${f.oneWay ? ", one way" : ""}${lasting(f.ms)}`,
   },
   refuse: {
     needs: PAIR,
     fields: { target, ms: whole },
     draw: ({ prng, target }) => ({ target, ms: logBetween(prng, 50, 10_000) }),
-    says: (f) => `${whom(f.target)} refuses connections of its peers${lasting(f.ms)}`,
+    describe: (f) => `${describeTarget(f.target)} refuses connections of its peers${lasting(f.ms)}`,
   },
   clog: {
     needs: PAIR,
     fields: { from: whole, to: whole, ms: whole },
     draw: ({ prng, options }) => ({ ...drawPair(prng, options), ms: logBetween(prng, 50, 5_000) }),
-    says: (f) => `messages from ${name(f.from)} to ${name(f.to)} pile up${lasting(f.ms)}`,
+    describe: (f) => `messages from ${name(f.from)} to ${name(f.to)} pile up${lasting(f.ms)}`,
   },
   reset: {
     needs: PAIR,
     fields: { from: whole, to: whole },
     draw: ({ prng, options }) => drawPair(prng, options),
-    says: (f) => `the stream from ${name(f.from)} to ${name(f.to)} breaks`,
+    describe: (f) => `the stream from ${name(f.from)} to ${name(f.to)} breaks`,
   },
   resetClients: {
     needs: ANY,
     fields: { target },
     draw: ({ target }) => ({ target }),
-    says: (f) => `the clients of ${whom(f.target)} lose their connections`,
+    describe: (f) => `the clients of ${describeTarget(f.target)} lose their connections`,
   },
   diskStall: {
     needs: ANY,
     fields: { target, ms: whole },
     draw: ({ prng, target }) => ({ target, ms: logBetween(prng, 5, 5_000) }),
-    says: (f) => `the disk of ${whom(f.target)} stalls${lasting(f.ms)}`,
+    describe: (f) => `the disk of ${describeTarget(f.target)} stalls${lasting(f.ms)}`,
   },
   diskError: {
     needs: ANY,
     fields: { target, what: oneOf(ERRORS), operations: whole },
     draw: ({ prng, target }) => ({ target, what: prng.pick(ERRORS), operations: logBetween(prng, 1, 100) }),
-    says: (f) => `${f.what} from the disk of ${whom(f.target)}, in operation ${f.operations} from now`,
+    describe: (f) => `${f.what} from the disk of ${describeTarget(f.target)}, in operation ${f.operations} from now`,
   },
   diskFull: {
     needs: ANY,
@@ -143,99 +144,100 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
       level: prng.pick(DISK_LEVELS),
       ms: between(prng, 500, 10_000),
     }),
-    says: (f) => `the disks of ${whom(f.target)} and ${f.count - 1} more are ${f.level}${lasting(f.ms)}`,
+    describe: (f) => `the disks of ${describeTarget(f.target)} and ${f.count - 1} more are ${f.level}${lasting(f.ms)}`,
   },
   diverge: {
     needs: PAIR,
     fields: { target, row: whole },
     draw: ({ prng, target }) => ({ target, row: prng.below(10_000) }),
-    says: (f) => `a stored row of ${whom(f.target)} changes silently`,
+    describe: (f) => `a stored row of ${describeTarget(f.target)} changes silently`,
   },
   damageBackend: {
     needs: PAIR,
     fields: { target, found: oneOf(BACKEND_DAMAGES) },
     draw: ({ prng, target }) => ({ target, found: prng.pick(BACKEND_DAMAGES) }),
-    says: (f) => `the backend of ${whom(f.target)} is damaged, which the next ${f.found} finds`,
+    describe: (f) => `the backend of ${describeTarget(f.target)} is damaged, which the next ${f.found} finds`,
   },
   damage: {
-    // Where a whole directory is lost, the others still have to be a quorum.
+    // The remaining members must be a quorum if a whole directory is lost.
     needs: { voters: 3, spares: 0 },
     fields: { target, what: oneOf(DAMAGES), downMs: whole },
     draw: ({ prng, target }) => ({ target, what: prng.pick(DAMAGES), downMs: logBetween(prng, 100, 5_000) }),
-    says: (f) => `${f.what} on the disk of ${whom(f.target)}${back(f.downMs)}`,
+    describe: (f) => `${f.what} on the disk of ${describeTarget(f.target)}${back(f.downMs)}`,
   },
   wipe: {
     needs: { voters: 3, spares: 1 },
     fields: { target, downMs: whole },
     draw: ({ prng, target }) => ({ target, downMs: logBetween(prng, 100, 5_000) }),
-    says: (f) => `${whom(f.target)} loses its directory${back(f.downMs)}`,
+    describe: (f) => `${describeTarget(f.target)} loses its directory${back(f.downMs)}`,
   },
   oldCopy: {
     needs: SPARE,
     fields: { target, downMs: whole },
     draw: ({ prng, target }) => ({ target, downMs: logBetween(prng, 100, 5_000) }),
-    says: (f) => `${whom(f.target)} gets an old copy of its directory${back(f.downMs)}`,
+    describe: (f) => `${describeTarget(f.target)} gets an old copy of its directory${back(f.downMs)}`,
   },
   defragment: {
     needs: ANY,
     fields: { target },
     draw: ({ target }) => ({ target }),
-    says: (f) => `${whom(f.target)} defragments`,
+    describe: (f) => `${describeTarget(f.target)} defragments`,
   },
   transfer: {
     needs: PAIR,
     fields: { nth: whole },
     draw: ({ prng }) => ({ nth: prng.below(9) }),
-    says: () => "the leader hands over",
+    describe: () => "the leader hands over",
   },
   addMember: {
     needs: SPARE,
     fields: { isLearner: flag },
     draw: ({ prng }) => ({ isLearner: prng.chance(0.6) }),
-    says: (f) => `a ${f.isLearner ? "learner" : "voter"} is added`,
+    describe: (f) => `a ${f.isLearner ? "learner" : "voter"} is added`,
   },
-  promote: { needs: SPARE, fields: {}, draw: () => ({}), says: () => "a learner is promoted" },
+  promote: { needs: SPARE, fields: {}, draw: () => ({}), describe: () => "a learner is promoted" },
   removeMember: {
     needs: PAIR,
     fields: { target },
     draw: ({ target }) => ({ target }),
-    says: (f) => `${whom(f.target)} is removed`,
+    describe: (f) => `${describeTarget(f.target)} is removed`,
   },
   replace: {
     needs: { voters: 3, spares: 0 },
     fields: { target, what: oneOf(REPLACEMENTS), kills: whole },
     draw: ({ prng, target }) => ({ target, what: prng.pick(REPLACEMENTS), kills: prng.below(4) }),
-    says: (f) => `--join --replace for ${whom(f.target)} (${f.what}), killed ${f.kills} times`,
+    describe: (f) => `--join --replace for ${describeTarget(f.target)} (${f.what}), killed ${f.kills} times`,
   },
   restart: {
     needs: ANY,
     fields: { target, claim: text, downMs: whole },
     draw: ({ prng, target }) => ({ target, claim: prng.pick(CLAIMS), downMs: logBetween(prng, 10, 3_000) }),
-    says: (f) => `${whom(f.target)} stops gracefully${back(f.downMs)}, --advertise-version ${f.claim}`,
+    describe: (f) => `${describeTarget(f.target)} stops gracefully${back(f.downMs)}, --advertise-version ${f.claim}`,
   },
   forceNewCluster: {
     needs: ANY,
     fields: { target },
     draw: ({ target }) => ({ target }),
-    says: (f) => `a copy of ${whom(f.target)} forces a new cluster`,
+    describe: (f) => `a copy of ${describeTarget(f.target)} forces a new cluster`,
   },
   emptyStart: {
     needs: ANY,
     fields: { hasIds: flag },
     draw: ({ prng }) => ({ hasIds: prng.chance(0.7) }),
-    says: (f) => `all members start empty, then copies of their disks return${f.hasIds ? "" : " without history IDs"}`,
+    describe: (f) =>
+      `all members start empty, then copies of their disks return${f.hasIds ? "" : " without history IDs"}`,
   },
   restore: {
     needs: ANY,
     fields: { bump: whole },
     draw: ({ prng }) => ({ bump: prng.pick([0, 0, 1_000]) }),
-    says: (f) => `a cluster is restored under running clients${f.bump === 0 ? "" : `, ${f.bump} revisions ahead`}`,
+    describe: (f) => `a cluster is restored under running clients${f.bump === 0 ? "" : `, ${f.bump} revisions ahead`}`,
   },
   restoreFrom: {
     needs: ANY,
     fields: { disasters: whole },
     draw: ({ prng }) => ({ disasters: between(prng, 1, 3) }),
-    says: (f) => `a cluster with --restore-from loses all its volumes ${f.disasters} times`,
+    describe: (f) => `a cluster with --restore-from loses all its volumes ${f.disasters} times`,
   },
   upgrade: {
     needs: ANY,
@@ -245,44 +247,44 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
       const nth = old.length === 0 ? target.nth : prng.pick(old);
       return { target: { who: "slot", nth }, version: CURRENT_VERSION };
     },
-    says: (f) => `${whom(f.target)} starts with version ${f.version} next time`,
+    describe: (f) => `${describeTarget(f.target)} starts with version ${f.version} next time`,
   },
   slowDisk: {
     needs: TRIO,
     fields: { target, delayMs: whole },
     draw: (d) => ({ target: mostlyLeader(d), delayMs: drawDelay(d) }),
-    says: (f) => `${whom(f.target)} ${slow("disk", f.delayMs)}`,
+    describe: (f) => `${describeTarget(f.target)} ${slow("disk", f.delayMs)}`,
   },
   starve: {
     needs: TRIO,
     fields: { target, delayMs: whole },
     draw: (d) => ({ target: mostlyLeader(d), delayMs: drawDelay(d) }),
-    says: (f) => `${whom(f.target)} ${slow("cpu", f.delayMs)}`,
+    describe: (f) => `${describeTarget(f.target)} ${slow("cpu", f.delayMs)}`,
   },
   slowAll: {
     needs: TRIO,
     fields: { cause: oneOf(SLOW_CAUSES), delayMs: whole },
     draw: (d) => ({ cause: d.prng.pick(SLOW_CAUSES), delayMs: drawDelay(d) }),
-    says: (f) => `every member ${slow(f.cause, f.delayMs)}`,
+    describe: (f) => `every member ${slow(f.cause, f.delayMs)}`,
   },
   slowLeaders: {
     needs: TRIO,
     fields: { cause: oneOf(SLOW_CAUSES), delayMs: whole },
     draw: (d) => ({ cause: d.prng.pick(SLOW_CAUSES), delayMs: drawDelay(d) }),
-    says: (f) => `whoever leads ${slow(f.cause, f.delayMs)}`,
+    describe: (f) => `whoever leads ${slow(f.cause, f.delayMs)}`,
   },
   cutLink: {
     needs: TRIO,
     fields: { target, peer: whole, oneWay: flag },
     draw: ({ prng, target, options }) => ({ target, peer: prng.below(options.voters), oneWay: prng.chance(ONE_WAY) }),
-    says: (f) =>
-      `the link from ${whom(f.target)} to its peer no. ${f.peer + 1} stays cut${f.oneWay ? ", one way" : ""}`,
+    describe: (f) =>
+      `the link from ${describeTarget(f.target)} to its peer no. ${f.peer + 1} stays cut${f.oneWay ? ", one way" : ""}`,
   },
   star: {
     needs: TRIO,
     fields: { target },
     draw: ({ target }) => ({ target }),
-    says: (f) => `all links stay cut except those of ${whom(f.target)}`,
+    describe: (f) => `all links stay cut except those of ${describeTarget(f.target)}`,
   },
 };
 
@@ -297,19 +299,19 @@ export function drawFault(prng: Prng, kind: FaultKind, atMs: number, options: Si
   return { atMs, kind, ...details } as Fault;
 }
 
-/** A line for people. Its target is a wish ("the leader"): whom it hit stands in the trace. */
+/** Describes a fault in one line. The target is symbolic ("the leader"); the trace shows which member was hit. */
 export function describeFault(fault: Fault): string {
-  return (FAULTS[fault.kind].says as (fault: Fault) => string)(fault);
+  return (FAULTS[fault.kind].describe as (fault: Fault) => string)(fault);
 }
 
-/** Whether a value of a JSON text is a fault. */
+/** Validates a JSON value as a fault. */
 export const fault: Check = (value, path) => {
   const kind = (value as { kind?: unknown } | null)?.kind;
   oneOf(FAULT_KINDS)(kind, `${path}.kind`);
   record({ kind: text, atMs: whole, ...FAULTS[kind as FaultKind].fields })(value, path);
 };
 
-/** Any member; leaders more often than their number, because they are where it hurts. */
+/** Any member, with a bias towards the leader, where faults do most harm. */
 function drawTarget(prng: Prng, options: SimOptions): Target {
   const nth = prng.below(slotsOf(options));
   return { who: prng.pick(["leader", "leader", "follower", "slot", "slot"]), nth };
@@ -324,7 +326,7 @@ function drawDelay({ prng }: Draw): number {
   return between(prng, 300, 400);
 }
 
-/** Two different slots; the same twice where there is one. */
+/** Two different slots, unless the cluster has only one. */
 function drawPair(prng: Prng, options: SimOptions): { readonly from: Slot; readonly to: Slot } {
   const slots = slotsOf(options);
   const from = prng.below(slots);
@@ -332,7 +334,7 @@ function drawPair(prng: Prng, options: SimOptions): { readonly from: Slot; reado
   return { from, to: (from + step) % slots };
 }
 
-/** Some slots, in order: at least one, and never all where there are two. */
+/** A sorted, non-empty subset of the slots. It has all of them only if there is just one. */
 function drawSide(prng: Prng, options: SimOptions): Slot[] {
   const rest = Array.from({ length: slotsOf(options) }, (_, slot) => slot);
   const size = between(prng, 1, Math.max(1, rest.length - 1));
@@ -344,7 +346,7 @@ function name(slot: Slot): string {
   return `m${slot + 1}`;
 }
 
-function whom({ who, nth }: Target): string {
+function describeTarget({ who, nth }: Target): string {
   if (who === "slot") return name(nth);
   return who === "leader" ? "the leader" : `follower no. ${nth + 1}`;
 }

@@ -1,6 +1,6 @@
 /**
- * The second phase of a run: a quorum heals for good, whatever is left stays as broken as it is, and within a bounded time every
- * pending operation of that core has ended and its members are the same. What does not come to that is a violation of liveness.
+ * The recovery phase of a run. A quorum of members (the core) is healed permanently, and the others stay isolated.
+ * Within a bounded time all pending operations must end and the core must converge, or liveness is violated.
  */
 import { assert } from "@quorate/base";
 import type { UnaryEnd } from "@quorate/client";
@@ -17,12 +17,11 @@ export type HealingDeps = {
   readonly connect: (member: bigint) => Connection;
 };
 
-/** How long healing may take. */
 export const MAX_HEAL_MS = 120_000;
-/** Leases of clients that are gone have expired by then: the longest of the simulation, and an election. */
+/** By then the leases of departed clients have expired: the longest TTL of the simulation plus an election. */
 const LEASES_GONE_MS = 15_000;
-/** Client numbers of the last writes: nobody else has them. */
-const HEALER = 9_000_000;
+/** The first client number of the final writes. No other client uses this range. */
+const FINAL_WRITE_CLIENT = 9_000_000;
 const PUT_TIMEOUT_MS = 5_000;
 
 export class Healing {
@@ -31,12 +30,12 @@ export class Healing {
   #leader: SimMember | undefined;
   #ledSinceMs: number;
   readonly #core = new Set<bigint>();
-  /** Members over which a last write has gone through. */
+  /** Members through which a final write has succeeded. */
   readonly #written = new Set<bigint>();
-  readonly #asked = new Set<bigint>();
+  readonly #writing = new Set<bigint>();
   #writes = 0;
 
-  /** Heals a core of the cluster now. */
+  /** Chooses the core and heals it. */
   constructor(deps: HealingDeps) {
     this.#deps = deps;
     const { cluster } = deps;
@@ -52,17 +51,17 @@ export class Healing {
     return this.#startedMs;
   }
 
-  /** Since when the last leader has led, as far as anybody looked. */
+  /** When the current leader was first observed. */
   get ledSinceMs(): number {
     return this.#ledSinceMs;
   }
 
-  /** The members that healed, and have to agree in the end. */
+  /** The healed members, which must converge. */
   get core(): SimMember[] {
     return this.#deps.cluster.current.filter(({ id }) => this.#core.has(id));
   }
 
-  /** What still keeps the core from being done; undefined once nothing does. To be asked now and then. */
+  /** Advances the recovery, and returns what it is still waiting for, or undefined when it is done. Poll it. */
   waitsFor(): string | undefined {
     this.#startMembers();
     this.#admitMissing();
@@ -75,25 +74,28 @@ export class Healing {
     if (down !== undefined) return `${down.lane} does not run`;
     this.#write();
     const silent = this.core.find((member) => this.#isVoter(member) && !this.#written.has(member.id));
-    if (silent !== undefined) return `no write goes through by ${silent.lane}`;
+    if (silent !== undefined) return `no write succeeds through ${silent.lane}`;
     if (!workload.isIdle) return "operations are pending";
     if (cluster.queue.nowMs < this.#startedMs + LEASES_GONE_MS && this.#hasLeases(leader)) return "leases are alive";
     return this.#differs(leader) ?? this.#watchesBehind(leader) ?? cluster.versionClaims.waitsFor(leader, this.core);
   }
 
-  /** Whoever is to stay broken. Former members run no more, and their slots may have new ones. */
+  /**
+   * Chooses the core, and returns the members that stay isolated. Removed members no longer run, and their slots may
+   * have been reused.
+   */
   #choose(): bigint[] {
     const { cluster } = this.#deps;
     const random = cluster.randomOf("healing");
-    const sound = cluster.current.filter(({ id, isLost }) => !isLost && !cluster.atlas.isDamaged(id));
-    const voters = sound.filter((member) => this.#isVoter(member));
+    const intact = cluster.current.filter(({ id, isLost }) => !isLost && !cluster.atlas.isDamaged(id));
+    const voters = intact.filter((member) => this.#isVoter(member));
     const ids = [...cluster.configuration.voters];
     const all = ids.length;
-    // One that the cluster has taken in, and that nobody has started yet.
+    // Voters that have been added to the cluster but not started yet.
     const expected = ids.filter((id) => cluster.roster.byId(id) === undefined).length;
     assert(voters.length + expected > all / 2, "the faults left a quorum");
-    let core = sound;
-    // What the operator has asked for may still come, and make a quorum of more.
+    let core = intact;
+    // A pending membership change could still enlarge the quorum.
     if (!cluster.isChanging && expected === 0 && random.chance(0.5)) {
       const spare = voters.length - (Math.floor(all / 2) + 1);
       const order = voters.map((member) => ({ member, at: random.uint32() })).sort((a, b) => a.at - b.at);
@@ -113,7 +115,7 @@ export class Healing {
       if (member.isUp || member.isRemoved || !member.disk.hasPower) continue;
       cluster.start(member);
     }
-    // Who was removed meanwhile has nothing to agree with.
+    // A member that has been removed meanwhile need not converge.
     for (const member of this.core) {
       const { voters, learners } = cluster.configuration;
       if (member.isRemoved || (!voters.has(member.id) && !learners.has(member.id))) this.#core.delete(member.id);
@@ -121,8 +123,8 @@ export class Healing {
   }
 
   /**
-   * A member that the cluster took in, and nobody has started: its operator may have waited in vain for the answer. Without it there may be no leader, so
-   * whoever lists it is believed.
+   * Starts members that were added but never started, because the operator got no response. Without them there may be
+   * no leader, so the member list of any core member is trusted.
    */
   #admitMissing(): void {
     const { cluster } = this.#deps;
@@ -136,12 +138,12 @@ export class Healing {
     }
   }
 
-  /** A last write over every member: what was decided before is visible after it. */
+  /** Sends a final write through each voter. Once it succeeds, all earlier commits are visible there. */
   #write(): void {
     for (const member of this.core) {
       const { id } = member;
-      if (this.#asked.has(id) || !this.#isVoter(member)) continue;
-      this.#asked.add(id);
+      if (this.#writing.has(id) || !this.#isVoter(member)) continue;
+      this.#writing.add(id);
       const request = newPutRequest({
         key: encodeUtf8("zz/healed"),
         value: encodeUtf8(`healed.${this.#writes}|${member.lane}`),
@@ -152,10 +154,10 @@ export class Healing {
         operation.returned = history.now();
         operation.answer = answerOf(end);
         if (end.kind === "ok") this.#written.add(id);
-        else this.#asked.delete(id);
+        else this.#writing.delete(id);
       });
       const operation: Operation = {
-        client: HEALER + this.#writes++,
+        client: FINAL_WRITE_CLIENT + this.#writes++,
         member: id,
         call: { kind: "put", request },
         called,
@@ -171,14 +173,14 @@ export class Healing {
     return (running?.host.machine.parts.lessor.size ?? 0) > 0;
   }
 
-  /** Whoever watches on a healthy member hears of every change; a learner serves no watches. */
+  /** A watcher on a healthy member must receive every change. Learners serve no watches. */
   #watchesBehind({ running }: SimMember): string | undefined {
     const revision = running!.host.machine.parts.store.currentRev;
     const isBehind = (member: SimMember): boolean =>
       this.#isVoter(member) && this.#deps.workload.isWatchBehind(member.id, revision);
     const late = this.core.find(isBehind);
     if (late === undefined) return this.#deps.workload.findStuck(revision);
-    return `a watch at ${late.lane} has not come to revision ${revision}`;
+    return `a watch at ${late.lane} has not reached revision ${revision}`;
   }
 
   #differs(leader: SimMember): string | undefined {
@@ -193,7 +195,7 @@ export class Healing {
   }
 }
 
-/** Who stands still believes to lead, and does nothing that a leader does. */
+/** A paused member may believe that it leads, but does none of a leader's work. */
 function leads({ running }: SimMember): boolean {
   return running?.host.member.isLeader === true && !running.clock.isPaused;
 }

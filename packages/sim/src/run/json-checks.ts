@@ -1,4 +1,4 @@
-/** Small checks that the value of a JSON text has the shape that is wanted; each throws an Error that names the place. */
+/** Validators for parsed JSON. Each throws an Error that names the path of the bad value. */
 export type Check = (value: unknown, path: string) => void;
 type Fields = Readonly<Record<string, Check>>;
 
@@ -9,15 +9,15 @@ function refuse(path: string, want: string): never {
 export const number: Check = (value, path) => {
   if (typeof value !== "number" || !Number.isFinite(value)) refuse(path, "a number");
 };
-/** From 0 on. */
+/** A non-negative integer. */
 export const whole: Check = (value, path) => {
-  if (!Number.isSafeInteger(value) || (value as number) < 0) refuse(path, "a whole number from 0 on");
+  if (!Number.isSafeInteger(value) || (value as number) < 0) refuse(path, "a non-negative integer");
 };
 export const flag: Check = (value, path) => {
   if (typeof value !== "boolean") refuse(path, "true or false");
 };
 export const text: Check = (value, path) => {
-  if (typeof value !== "string") refuse(path, "a text");
+  if (typeof value !== "string") refuse(path, "a string");
 };
 
 export function oneOf(values: readonly string[]): Check {
@@ -45,7 +45,7 @@ export function orNull(check: Check): Check {
   };
 }
 
-/** These fields and no others. */
+/** An object with these fields and no others. */
 export function record(fields: Fields): Check {
   return (value, path) => {
     if (typeof value !== "object" || value === null || Array.isArray(value)) return refuse(path, "an object");
@@ -56,7 +56,7 @@ export function record(fields: Fields): Check {
   };
 }
 
-/** Some of these fields and no others. */
+/** Like `record`, but every field is optional. */
 export function partial(fields: Fields): Check {
   return record(Object.fromEntries(Object.entries(fields).map(([name, check]) => [name, optional(check)])));
 }

@@ -1,4 +1,4 @@
-/** All checkers of what clients saw, for simulated clusters and for real ones. */
+/** Runs all checkers of the client history, for simulated and for real clusters. */
 import { checkAuth } from "../check/auth-check.ts";
 import { checkClient } from "../check/client-check.ts";
 import { checkHolders } from "../check/holder-check.ts";

@@ -18,7 +18,7 @@ const TOTALS: Totals = {
 const lines = (page: string): string[] => page.split("\n").filter((line) => line.startsWith("|"));
 
 describe("sim/ledger", () => {
-  it("writes the first row into an empty ledger, and leaves the rest of the page", () => {
+  it("writes the first row into an empty ledger, and keeps the rest of the page", () => {
     const page = addToLedger(EMPTY, { date: "2026-11-25", version: "abc1234", totals: TOTALS });
     const [, , row, all] = lines(page);
     assert.equal(row, "| 2026-11-25 | abc1234 | 2,000 | 25 | 1,234,567 | 1,507 | 4,000 | 3,000 | 20 |");
@@ -28,7 +28,7 @@ describe("sim/ledger", () => {
     assert.ok(page.startsWith("# Page\n") && page.endsWith("\n\nMore.\n"));
   });
 
-  it("adds to the row of the same day and version, and begins one for another", () => {
+  it("adds to the row of the same date and version, and otherwise starts a new row", () => {
     let page = addToLedger(EMPTY, { date: "d1", version: "a", totals: { ...TOTALS, simulatedMs: 36_000 } });
     page = addToLedger(page, { date: "d1", version: "a", totals: { ...TOTALS, simulatedMs: 3_600_000 } });
     page = addToLedger(page, { date: "d1", version: "b", totals: TOTALS });
@@ -47,9 +47,9 @@ describe("sim/ledger", () => {
     assert.equal(addToLedger(once, { date: "d", version: "v", totals: NO_TOTALS }), once);
   });
 
-  it("refuses a page without markers, and a row that it would lose", () => {
+  it("rejects a page without markers, and a row that it cannot parse", () => {
     const run = { date: "d", version: "v", totals: TOTALS };
-    assert.throws(() => addToLedger("# Page\n", run), { code: "LEDGER", message: /no place/ });
+    assert.throws(() => addToLedger("# Page\n", run), { code: "LEDGER", message: /no ledger markers/ });
     assert.throws(() => addToLedger(EMPTY.split("\n").reverse().join("\n"), run), { code: "LEDGER" });
     const page = addToLedger(EMPTY, run);
     for (const [from, to] of [

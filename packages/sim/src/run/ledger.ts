@@ -1,6 +1,6 @@
 /**
- * The ledger on a page: what was simulated so far, a row a date and version, and all faults by kind. The page is the only place where it
- * is kept: it is read, added to and written again, between two markers.
+ * The ledger: a Markdown table of what has been simulated, with one row per date and version, and the fault counts by
+ * kind. It is stored only in its page, between two markers, and updated in place.
  */
 import { CodedError } from "@quorate/base";
 import { FAULT_KINDS } from "./faults.ts";
@@ -10,14 +10,14 @@ import { addFaults, faultCount, grouped, type Totals } from "./totals.ts";
 const BEGIN = "<!-- ledger: written by `npm run sim -- --seeds N --ledger` -->";
 const END = "<!-- /ledger -->";
 
-/** The page has no markers, or what stands between them is no ledger. */
+/** The page lacks the markers, or the text between them is not a ledger. */
 export class LedgerError extends CodedError<{ readonly code: "LEDGER" }> {
   constructor(message: string) {
     super(message, { code: "LEDGER" });
   }
 }
 
-/** Sums of one row, in the order of its columns. */
+/** The numeric columns, in order. */
 const COLUMNS = [
   "seeds",
   "simulated hours",
@@ -31,17 +31,17 @@ const COLUMNS = [
 type Row = { readonly date: string; readonly version: string; readonly sums: readonly number[] };
 type Ledger = { readonly rows: readonly Row[]; readonly faults: Totals["faults"] };
 
-/** When it ran, and what: a commit or a version. */
+/** `version` is a commit or a release. */
 export type LedgerRun = { readonly date: string; readonly version: string; readonly totals: Totals };
 
 /**
- * The page with a run added: to the row of its date and version, or as a new one.
- * @throws LedgerError where the page has no readable ledger.
+ * Returns the page with a run added to the row of its date and version, or as a new row.
+ * @throws LedgerError if the page has no readable ledger.
  */
 export function addToLedger(page: string, { date, version, totals }: LedgerRun): string {
   const begin = page.indexOf(BEGIN);
   const end = page.indexOf(END);
-  if (begin < 0 || end < begin) throw new LedgerError("the page has no place for the ledger");
+  if (begin < 0 || end < begin) throw new LedgerError("the page has no ledger markers");
   const ledger = parseLedger(page.slice(begin + BEGIN.length, end));
   const sums = [
     totals.seeds,
@@ -109,7 +109,7 @@ function parseLedger(text: string): Ledger {
     if (first === "date" || first === "fault" || first === "---" || first === "all") continue;
     if (cells.length === COLUMNS.length + 2) rows.push({ date: first, version: second, sums: sums.map(parseNumber) });
     else if (cells.length === 2 && isFaultKind(first)) faults[first] = parseNumber(second);
-    else throw new LedgerError(`no row of a ledger: ${line}`);
+    else throw new LedgerError(`invalid ledger row: ${line}`);
   }
   return { rows, faults };
 }
@@ -120,6 +120,6 @@ function isFaultKind(text: string): text is FaultKind {
 
 function parseNumber(cell: string): number {
   const value = Number(cell.replaceAll(",", ""));
-  if (cell === "" || !Number.isFinite(value)) throw new LedgerError(`no number of a ledger: ${cell}`);
+  if (cell === "" || !Number.isFinite(value)) throw new LedgerError(`invalid number in the ledger: ${cell}`);
   return value;
 }

@@ -1,4 +1,4 @@
-/** Turns what the members' limits find wrong with themselves (member/process-limits.ts) into violations. */
+/** Turns failed self-checks of the members' limits (member/process-limits.ts) into violations. */
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import type { Violation } from "../history/history.ts";
 import type { LimitsWorld } from "../member/process-limits.ts";
@@ -11,7 +11,7 @@ type World = { readonly queue: EventQueue; readonly isHealing: boolean };
 export function limitsWorldOf(world: World, member: () => SimMember): LimitsWorld {
   return {
     isHealing: () => world.isHealing,
-    // Not from inside the process, which would take it for a failure of its own.
+    // Throw outside the process, which would otherwise treat it as its own failure.
     broken: (rule, sentence) =>
       void world.queue.after(0, () => {
         throw new RuleBroken(violationOf(rule, `At ${member().lane}, ${sentence}`));

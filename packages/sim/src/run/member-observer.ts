@@ -5,7 +5,7 @@ import type { Message, Snapshot } from "@quorate/proto";
 import type { SimHost } from "../member/process.ts";
 import type { SimMember } from "../member/sim-member.ts";
 
-/** What checks want to hear of members. Whatever breaks a rule throws, and the run ends. */
+/** Receives the events of members. A method that detects a violation throws, which ends the run. */
 export interface MemberObserver {
   started(member: SimMember): void;
   ended(member: SimMember): void;
@@ -13,8 +13,8 @@ export interface MemberObserver {
   /** A repair is about to record this snapshot in the log. */
   repairing?(member: SimMember, snapshot: Snapshot): void;
   leaving(member: SimMember, messages: readonly Message[]): void;
-  /** Before anything that comes of the step happens. */
+  /** Called before the effects of the step are carried out. */
   stepped(member: SimMember, host: SimHost, effects: Effects<Waiter>): void;
-  /** A member can not go on, and no fault excuses it. */
+  /** A member has failed, and no injected fault explains it. */
   failed(member: SimMember, error: unknown): void;
 }

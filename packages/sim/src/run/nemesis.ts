@@ -1,6 +1,6 @@
 /**
- * Makes the faults of a plan happen, each at its time, and takes each back when its time is over. It owns no state of the cluster: whom
- * a fault hits is found out when it happens, and one that finds nobody to hit does nothing.
+ * Injects each fault of a plan at its time, and undoes it when its duration is over. It owns no cluster state: targets
+ * are resolved at injection, and a fault without a target does nothing.
  */
 
 import type { DiskSpace } from "@quorate/member";
@@ -28,7 +28,7 @@ function lasts(fault: Fault): fault is Of<LastingFault["kind"]> {
 }
 
 export class Nemesis {
-  /** How often each kind hit somebody. */
+  /** How often each kind found a target. */
   readonly hits: Partial<Record<Fault["kind"], number>> = {};
   readonly lasting: LastingFaults;
   readonly #cluster: Cluster;
@@ -44,20 +44,20 @@ export class Nemesis {
   plan(faults: readonly Fault[]): void {
     for (const fault of faults) {
       this.#cluster.queue.after(fault.atMs, () => {
-        if (this.#isOver || !(lasts(fault) ? this.lasting.begin(fault) : this.#happen(fault))) return;
+        if (this.#isOver || !(lasts(fault) ? this.lasting.begin(fault) : this.#inject(fault))) return;
         this.hits[fault.kind] = (this.hits[fault.kind] ?? 0) + 1;
       });
     }
   }
 
-  /** Nothing new happens; what is to be taken back still is. */
+  /** Injects no more faults. Active ones are still undone on schedule. */
   stop(): void {
     this.#isOver = true;
     this.lasting.end();
   }
 
-  /** Whether it hit somebody. */
-  #happen(fault: Exclude<Fault, LastingFault>): boolean {
+  /** Returns false if the fault finds no target. */
+  #inject(fault: Exclude<Fault, LastingFault>): boolean {
     const cluster = this.#cluster;
     const operator = this.#operator;
     switch (fault.kind) {
@@ -76,10 +76,10 @@ export class Nemesis {
           member.running?.clock.jump(fault.jumpMs);
         });
       case "partition":
-        return this.#part(new Set(cluster.idsOf(fault.side)), fault);
+        return this.#partition(new Set(cluster.idsOf(fault.side)), fault);
       case "isolate": {
         const member = this.#find(fault.target);
-        return member !== undefined && this.#part(new Set([member.id]), fault);
+        return member !== undefined && this.#partition(new Set([member.id]), fault);
       }
       case "refuse":
         return this.#refuse(fault);
@@ -125,12 +125,14 @@ export class Nemesis {
       case "restoreFrom":
         return this.hits.restoreFrom === undefined && tryRestoreFrom(cluster, fault.disasters);
       default:
-        return this.#happenAtStart(fault);
+        return this.#injectStartFault(fault);
     }
   }
 
-  /** The faults that try how members start. */
-  #happenAtStart(fault: Of<"replace" | "restart" | "forceNewCluster" | "emptyStart" | "restore" | "upgrade">): boolean {
+  /** The faults that test how members start. */
+  #injectStartFault(
+    fault: Of<"replace" | "restart" | "forceNewCluster" | "emptyStart" | "restore" | "upgrade">,
+  ): boolean {
     const cluster = this.#cluster;
     switch (fault.kind) {
       case "replace":
@@ -171,7 +173,7 @@ export class Nemesis {
     });
   }
 
-  /** A disk that stalls is slow, or full: then its member is told how it stands with it, as a server tells it. */
+  /** A stalled disk is slow or full. The member is notified of its free space, as a server would do. */
   #stall({ target, ms }: Of<"diskStall">): boolean {
     return this.#onRunning(target, (member) => {
       const { running } = member;
@@ -185,17 +187,17 @@ export class Nemesis {
     });
   }
 
-  #part(side: ReadonlySet<bigint>, { oneWay, ms }: { readonly oneWay: boolean; readonly ms: number }): boolean {
+  #partition(side: ReadonlySet<bigint>, { oneWay, ms }: { readonly oneWay: boolean; readonly ms: number }): boolean {
     if (side.size === 0) return false;
     const undo = this.#cluster.partition(side, oneWay);
     this.#cluster.queue.after(ms, undo);
     return true;
   }
 
-  /** The others take the refusal for the end of its process, and elect a successor at once if it leads. */
+  /** Peers interpret the refused connections as a crash, and elect a successor at once if the member was the leader. */
   #refuse({ target, ms }: Of<"refuse">): boolean {
     return this.#onRunning(target, (member) => {
-      this.#part(new Set([member.id]), { oneWay: false, ms });
+      this.#partition(new Set([member.id]), { oneWay: false, ms });
       for (const other of this.#cluster.current) {
         const { running } = other;
         if (other !== member) running?.clock.after(0, () => running.host.push({ kind: "down", id: member.id }));
@@ -236,7 +238,7 @@ export class Nemesis {
     return true;
   }
 
-  /** A directory is copied now, and put back when `downMs` have passed: a learner's, if there is one. */
+  /** Copies a data directory now and restores it after `downMs`. It prefers a learner's. */
   #oldCopy({ target, downMs }: Of<"oldCopy">): boolean {
     const cluster = this.#cluster;
     const member = this.#operator.someLearner(target.nth);
@@ -244,7 +246,8 @@ export class Nemesis {
     if (!member.isUp) return false;
     const copy = member.copyOfDisk();
     cluster.queue.after(downMs, () => {
-      // Whoever heals has been chosen: nobody would replace this one any more. And a learner may vote by now without our knowing.
+      // Once the core is chosen, nothing would replace this member. During a membership change, the learner may already
+      // be a voter.
       if (cluster.isHealing || cluster.isChanging || !cluster.isLearner(member) || member.isLost) return;
       if (member.isUp) cluster.crash(member, "kill");
       member.replaceDisk(copy);
@@ -257,8 +260,8 @@ export class Nemesis {
   #upgrade({ target, version }: Of<"upgrade">): boolean {
     return this.#onRunning(target, (member) => {
       const { running } = member;
-      this.#handOver(member, () => {
-        // It may have met another fault since.
+      this.#transferLeadership(member, () => {
+        // Another fault may have ended the process meanwhile.
         if (member.running !== running) return;
         this.#cluster.stop(member);
         member.advertiseVersion = version;
@@ -268,7 +271,7 @@ export class Nemesis {
   }
 
   /** The operator moves leadership away before an upgrade. In a `restart` the member chooses its successor itself. */
-  #handOver(member: SimMember, done: () => void): void {
+  #transferLeadership(member: SimMember, done: () => void): void {
     const { queue, current } = this.#cluster;
     const next = current.find((other) => other !== member && other.isUp && !this.#cluster.isLearner(other));
     if (next === undefined) done();

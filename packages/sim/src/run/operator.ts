@@ -1,7 +1,6 @@
 /**
- * The operator of a simulated cluster: adds, promotes, removes and replaces members through the API of the cluster, as a person does: looks
- * at the list of members, does the next thing, looks again. One task at a time; one that does not get done is given up. It owns which slot
- * a new member is on its way to.
+ * The simulated operator. It adds, promotes, removes and replaces members through the cluster API: it lists the
+ * members, takes the next step, and lists them again. Tasks run one at a time, and are abandoned after a timeout.
  */
 import { ClusterService, type Member, newMemberAddRequest, newMemberListRequest } from "@quorate/proto";
 import type { Connection } from "../client/client-world.ts";
@@ -10,31 +9,30 @@ import type { Cluster } from "./cluster.ts";
 import type { Slot } from "./plan.ts";
 
 type Task =
-  /** A new member in a free slot. */
+  /** Adds a member in a free slot. */
   | { readonly kind: "add"; readonly slot: Slot; readonly peerUrl: string; readonly isLearner: boolean }
   | { readonly kind: "promote"; readonly id: bigint }
   | { readonly kind: "remove"; readonly id: bigint };
 
 const CALL_TIMEOUT_MS = 3_000;
 const PAUSE_MS = 500;
-/** How long the operator tries. */
-const PATIENCE_MS = 20_000;
-/** A replacement that could not be made is asked for again after so long. */
+const GIVE_UP_AFTER_MS = 20_000;
+/** The delay before a failed replacement is retried. */
 const TRY_AGAIN_MS = 2_000;
-/** Tasks that wait, and the one under way; more are dropped. */
+/** Including the running task. Further ones are dropped. */
 const MAX_TASKS = 8;
 
 export class Operator {
   readonly #cluster: Cluster;
   readonly #connect: (member: bigint) => Connection;
-  /** The first is under way. */
+  /** The first one is running. */
   readonly #tasks: Task[] = [];
   #sinceMs = 0;
-  #isOff = false;
+  #isStopped = false;
   /** A member is joining by itself, and tasks wait for it. */
   #isStandingBy = false;
-  /** A slot that a new member is on its way to. */
-  #awaited: Slot | undefined;
+  /** The slot that is reserved for a member being added. */
+  #reservedSlot: Slot | undefined;
 
   constructor(cluster: Cluster, connect: (member: bigint) => Connection) {
     this.#cluster = cluster;
@@ -43,12 +41,12 @@ export class Operator {
     cluster.isOperatorBusy = () => this.#isStandingBy || this.#tasks.length > 0;
   }
 
-  /** Does nothing new; what is under way is given up at its next step. */
+  /** Accepts no more tasks. The running one is abandoned at its next step. */
   stop(): void {
-    this.#isOff = true;
+    this.#isStopped = true;
   }
 
-  /** Starts no task until the returned function is called. Only while no task is under way. */
+  /** Starts no task until the returned function is called. Call it only while no task is running. */
   standBy(): () => void {
     this.#isStandingBy = true;
     return () => {
@@ -57,40 +55,40 @@ export class Operator {
     };
   }
 
-  /** A new member in a free slot. */
+  /** Adds a member in a free slot. */
   add(isLearner: boolean): boolean {
     const slot = this.#cluster.roster.freeSlot;
     return slot !== undefined && this.#addIn(slot, isLearner);
   }
 
-  /** Makes a voter of the first learner that is as it should be. */
+  /** Promotes the first intact learner. */
   promote(): boolean {
     const learner = this.someLearner(0);
-    return learner !== undefined && this.#ask({ kind: "promote", id: learner.id });
+    return learner !== undefined && this.#enqueue({ kind: "promote", id: learner.id });
   }
 
   remove({ id }: SimMember): boolean {
     const { configuration, atlas } = this.#cluster;
     const left = [...configuration.voters].filter((voter) => voter !== id);
-    return left.length > 0 && atlas.canDecide(left) && this.#ask({ kind: "remove", id });
+    return left.length > 0 && atlas.canDecide(left) && this.#enqueue({ kind: "remove", id });
   }
 
-  /** Takes a ruined member out of the cluster and puts a new one in its place. */
+  /** Removes a damaged member and adds a new one in its slot. */
   replace(member: SimMember): void {
     const { configuration, queue } = this.#cluster;
     const { id } = member;
     if (!configuration.voters.has(id) && !configuration.learners.has(id)) this.#cluster.dismiss(id);
-    else if (!this.#ask({ kind: "remove", id })) queue.after(TRY_AGAIN_MS, () => this.replace(member));
+    else if (!this.#enqueue({ kind: "remove", id })) queue.after(TRY_AGAIN_MS, () => this.replace(member));
   }
 
-  /** A learner whose directory nobody has touched. */
+  /** A learner whose data directory is intact. */
   someLearner(nth: number): SimMember | undefined {
     const cluster = this.#cluster;
     const learners = cluster.current.filter((m) => cluster.isLearner(m) && !m.isLost && !cluster.isRolledBack(m));
     return learners[nth % Math.max(1, learners.length)];
   }
 
-  /** Hands leadership to a follower. */
+  /** Transfers leadership to a follower. */
   transfer(nth: number): boolean {
     const { leader, current } = this.#cluster;
     const others = current.filter((member) => member !== leader && member.isUp);
@@ -102,16 +100,16 @@ export class Operator {
   }
 
   #addIn(slot: Slot, isLearner: boolean): boolean {
-    if (this.#awaited !== undefined) return false;
+    if (this.#reservedSlot !== undefined) return false;
     const peerUrl = this.#cluster.roster.peerUrl(slot);
-    if (!this.#ask({ kind: "add", slot, peerUrl, isLearner })) return false;
-    this.#awaited = slot;
+    if (!this.#enqueue({ kind: "add", slot, peerUrl, isLearner })) return false;
+    this.#reservedSlot = slot;
     return true;
   }
 
-  /** Takes a task on; false where too many wait. */
-  #ask(task: Task): boolean {
-    if (this.#isOff || this.#tasks.length >= MAX_TASKS) return false;
+  /** Returns false if the queue is full or the operator has stopped. */
+  #enqueue(task: Task): boolean {
+    if (this.#isStopped || this.#tasks.length >= MAX_TASKS) return false;
     if (this.#tasks.push(task) === 1) this.#begin();
     return true;
   }
@@ -119,43 +117,43 @@ export class Operator {
   #begin(): void {
     const [task] = this.#tasks;
     this.#sinceMs = this.#cluster.queue.nowMs;
-    if (task !== undefined && !this.#isStandingBy) this.#look(task);
+    if (task !== undefined && !this.#isStandingBy) this.#poll(task);
   }
 
   #end(task: Task, isDone: boolean): void {
     this.#tasks.shift();
-    if (!isDone) this.#givenUp(task);
+    if (!isDone) this.#abandon(task);
     this.#begin();
   }
 
-  #givenUp(task: Task): void {
-    if (task.kind === "add") this.#awaited = undefined;
+  #abandon(task: Task): void {
+    if (task.kind === "add") this.#reservedSlot = undefined;
     const { roster, atlas, isHealing, queue } = this.#cluster;
     const member = task.kind === "remove" ? roster.byId(task.id) : undefined;
     if (member === undefined || !atlas.isDamaged(member.id) || isHealing) return;
     queue.after(TRY_AGAIN_MS, () => this.replace(member));
   }
 
-  #again(task: Task): void {
+  #retry(task: Task): void {
     const { queue } = this.#cluster;
     queue.after(PAUSE_MS, () => {
-      if (this.#isOff || queue.nowMs - this.#sinceMs > PATIENCE_MS) this.#end(task, false);
-      else this.#look(task);
+      if (this.#isStopped || queue.nowMs - this.#sinceMs > GIVE_UP_AFTER_MS) this.#end(task, false);
+      else this.#poll(task);
     });
   }
 
-  #look(task: Task): void {
+  #poll(task: Task): void {
     const via = this.connection();
-    if (via === undefined) return this.#again(task);
+    if (via === undefined) return this.#retry(task);
     via.unary(ClusterService.memberList, newMemberListRequest({ linearizable: true }), CALL_TIMEOUT_MS, (end) => {
-      if (end.kind === "failed") return this.#again(task);
+      if (end.kind === "failed") return this.#retry(task);
       if (this.#isReached(task, end.response.members)) return this.#end(task, true);
-      // What the answer says is no matter: the list tells.
-      this.#act(task, () => this.#again(task));
+      // The response is ignored: the next member list shows the result.
+      this.#act(task, () => this.#retry(task));
     });
   }
 
-  /** Whether the list shows what the task wants, or that it cannot be had any more. */
+  /** Whether the member list shows that the task is done, or has become moot. */
   #isReached(task: Task, members: readonly Member[]): boolean {
     switch (task.kind) {
       case "add": {
@@ -188,13 +186,13 @@ export class Operator {
     }
   }
 
-  /** The cluster has taken this member in: it may start. Found out more than once, and the next one may be on its way by then. */
+  /** The member has been added and may start. This can be called repeatedly, even after the next addition has begun. */
   #added(slot: Slot, id: bigint): void {
-    if (this.#awaited === slot) this.#awaited = undefined;
+    if (this.#reservedSlot === slot) this.#reservedSlot = undefined;
     this.#cluster.admit(slot, id);
   }
 
-  /** The cluster has this member no more. Who was ruined gets a successor. */
+  /** The member has been removed. A damaged one gets a replacement. */
   #removed(id: bigint): void {
     const { roster, atlas } = this.#cluster;
     const member = roster.byId(id);
@@ -203,7 +201,7 @@ export class Operator {
       this.#addIn(member.slot, false);
   }
 
-  /** To any member that is up. */
+  /** A connection to a random running member. */
   connection(): Connection | undefined {
     const up = this.#cluster.current.filter(({ isUp }) => isUp);
     return up.length === 0 ? undefined : this.#connect(this.#cluster.randomOf("operator").pick(up).id);

@@ -1,6 +1,6 @@
 /**
- * Requests of members to each other's peer ports, over HTTP beside raft's messages: a lease to be renewed by the leader, a learner to be
- * promoted. It owns how long they take and whether they get there; what they ask is the services' business.
+ * Simulates the HTTP requests between peers that are not raft messages, such as forwarded lease renewals and learner
+ * promotions. It decides their delay and whether they arrive; the services handle their content.
  */
 
 import type { PeerResponse } from "@quorate/api";
@@ -17,12 +17,12 @@ type RequestHost = {
   readonly roster: Pick<Roster, "byId">;
   readonly network: { readonly isOpen: (from: bigint, to: bigint) => boolean };
   readonly histories: { readonly admits: (to: bigint, from: bigint) => boolean };
-  /** Runs code of a member: what it throws ends its process. */
+  /** Runs a member's code. An exception ends its process. */
   readonly guard: (id: bigint, run: () => void) => void;
 };
 
-/** One way of a request, at most. */
-const MAX_WAY_MS = 5;
+/** The maximum one-way delay. */
+const MAX_DELAY_MS = 5;
 
 export class PeerRequests {
   readonly #cluster: RequestHost;
@@ -35,23 +35,26 @@ export class PeerRequests {
     this.#random = random;
   }
 
-  /** Gets there and back, or is answered with undefined when its time is up. The answer dies with the process that asked. */
+  /**
+   * Calls back with the response, or with undefined on failure or timeout. There is no callback if the calling process
+   * has exited.
+   */
   ask({ from, to, request }: RoutedRequest, answer: (answer: PeerResponse | undefined) => void): void {
     const { queue, roster, network, histories } = this.#cluster;
-    const asker = roster.byId(from)?.running ?? roster.byId(from)?.repairing;
+    const caller = roster.byId(from)?.running ?? roster.byId(from)?.repairing;
     let isAnswered = false;
     const once = (result: PeerResponse | undefined): void => {
       if (isAnswered) return;
       isAnswered = true;
-      asker?.clock.after(0, () => answer(result));
+      caller?.clock.after(0, () => answer(result));
     };
     queue.after(this.#timeoutMs, () => once(undefined));
-    queue.after(this.#wayMs(), () => {
+    queue.after(this.#delayMs(), () => {
       const { running, repairing } = roster.byId(to) ?? {};
       const [server, clock] = running === undefined ? [repairing, repairing?.clock] : [running.server, running.clock];
       if (server === undefined || !network.isOpen(from, to)) return once(undefined);
       const respond = (result: PeerResponse | undefined): void => {
-        queue.after(this.#wayMs(), () => {
+        queue.after(this.#delayMs(), () => {
           if (network.isOpen(to, from)) once(result);
         });
       };
@@ -63,7 +66,7 @@ export class PeerRequests {
     });
   }
 
-  #wayMs(): number {
-    return this.#random.below(MAX_WAY_MS * 1_000) / 1_000;
+  #delayMs(): number {
+    return this.#random.below(MAX_DELAY_MS * 1_000) / 1_000;
   }
 }

@@ -1,11 +1,11 @@
-/** What may be asked of a drawn plan: kinds of faults, scenarios, sizes and single options. */
+/** Constraints on a drawn plan: kinds of faults, scenarios, sizes and single options. */
 import type { DiskOptions, FaultKind, MemberSettings, NetworkOptions, WorkloadOptions } from "./plan.ts";
 
-/** What a plan must have, whatever the seed says: for those who look for one bug. What is left out is drawn as ever. */
+/** What a plan must have regardless of its seed, to aim at one bug. Everything else is drawn as usual. */
 export type PlanHint = {
-  /** Kinds of faults that are on in every plan, and come often. Of lasting ones: one cut and one slowdown. */
+  /** Kinds of faults that are always enabled, and frequent. Of the lasting ones: one cut and one slowdown. */
   readonly favour?: readonly FaultKind[];
-  /** No other kinds, and no scenarios but those that are asked for. */
+  /** Disables all other kinds, and all scenarios except those in `scenarios`. */
   readonly only?: readonly FaultKind[];
   /** Scenarios that are part of every plan. */
   readonly scenarios?: readonly ScenarioName[];
@@ -16,12 +16,12 @@ export type PlanHint = {
   readonly durationMs?: number;
   readonly network?: Partial<NetworkOptions>;
   readonly disk?: Partial<DiskOptions>;
-  /** Clock rates and versions are cut, or filled with their last value, to the number of slots. */
+  /** Clock rates and versions are truncated, or padded with their last value, to the number of slots. */
   readonly member?: Partial<MemberSettings>;
   readonly workload?: Partial<WorkloadOptions>;
 };
 
-/** Faults that belong together; each is drawn as a whole. */
+/** Combinations of faults. Each is drawn as a whole. */
 export const SCENARIOS = [
   "blackhole",
   "swizzle",

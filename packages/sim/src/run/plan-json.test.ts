@@ -11,22 +11,22 @@ describe("sim/plan-json", () => {
     ["a misspelt option", '"snapshotCount"', '"snapshotcount"', /has no field snapshotcount/],
     ["a wrong type", '"tickMs": ', '"tickMs": "x", "": ', /plan\.options\.member/],
     ["an unknown kind", '"kind":"crash"', '"kind":"crush"', /plan\.faults\[\d+\]\.kind must be one of crash, /],
-    ["a missing field", /,"downMs":\d+/, "", /downMs must be a whole number/],
+    ["a missing field", /,"downMs":\d+/, "", /downMs must be a non-negative integer/],
     ["a field of another kind", '"kind":"crash"', '"kind":"crash","oneWay":true', /has no field oneWay/],
-    ["a negative time", /"atMs":/, '"atMs":-', /atMs must be a whole number from 0 on/],
+    ["a negative time", /"atMs":/, '"atMs":-', /atMs must be a non-negative integer/],
     ["no members", '"voters": 3', '"voters": 0', /1 to 9 members/],
     ["another number of clocks", '"clockRates": [', '"clockRates": [ 1, ', /a clock rate for each member/],
     ["another number of versions", '"versions": [', '"versions": [ "3.5.0", ', /a version for each member/],
-    ["no clients", /"clients": \d+/, '"clients": 0', /has a client/],
+    ["no clients", /"clients": \d+/, '"clients": 0', /must have a client/],
   ] as const) {
-    it(`refuses a plan with ${what}`, () => {
+    it(`rejects a plan with ${what}`, () => {
       const changed = text.replace(from, to);
       assert.notEqual(changed, text);
       assert.throws(() => parsePlan(changed), { code: "PLAN", message });
     });
   }
 
-  it("reads a fault a line, so that one can be taken out", () => {
+  it("writes one fault per line, so that one can be deleted", () => {
     const lines = text.split("\n");
     const at = lines.findIndex((line) => line.includes('"kind":"crash"') && line.endsWith(","));
     const plan = parsePlan(lines.filter((_, i) => i !== at).join("\n"));

@@ -1,6 +1,6 @@
 /**
- * Plans and hints as JSON, read strictly: a plan that was changed by hand and misspelt must not run as another one. Infinity, which JSON
- * lacks, is null; what is undefined is left out.
+ * Plans and hints as JSON. Parsing is strict, so that a typo in an edited plan cannot run as a different plan. Infinity
+ * is written as null, and undefined fields are omitted.
  */
 import { CodedError, messageOf } from "@quorate/base";
 import { FAULT_KINDS, fault } from "./faults.ts";
@@ -20,7 +20,7 @@ import {
 import { type Plan, PROFILES, RECIPES, type SimOptions, TOKEN_KINDS } from "./plan.ts";
 import { type PlanHint, SCENARIOS } from "./plan-hint.ts";
 
-/** The text is not the JSON of a plan; the message names the place. */
+/** The text is not a valid plan or hint. The message names the bad field. */
 export class PlanError extends CodedError<{ readonly code: "PLAN" }> {
   constructor(message: string) {
     super(message, { code: "PLAN" });
@@ -113,7 +113,7 @@ const hint = partial({
   workload: partial(WORKLOAD),
 });
 
-/** The JSON of a plan, a line a fault, so that a person can take one out. */
+/** Writes one fault per line, so that faults are easy to delete by hand. */
 export function formatPlan({ seed, options, faults }: Plan): string {
   const lines = faults.map((each) => `    ${JSON.stringify(each)}`);
   const list = lines.length === 0 ? "[]" : `[\n${lines.join(",\n")}\n  ]`;
@@ -121,7 +121,7 @@ export function formatPlan({ seed, options, faults }: Plan): string {
   return `{\n  "seed": ${seed},\n  "options": ${indented},\n  "faults": ${list}\n}\n`;
 }
 
-/** @throws PlanError where the text is anything but a whole plan. */
+/** @throws PlanError if the text is not a complete, valid plan. */
 export function parsePlan(source: string): Plan {
   const { seed, options, faults } = parse(source, "plan", plan) as Plan;
   const { checkpointIntervalMs, autoCompactionMs, quotaBytes, memoryBytes, snapshotBytes, sliceUnits } = options.member;
@@ -146,7 +146,7 @@ export function parsePlan(source: string): Plan {
   return read;
 }
 
-/** @throws PlanError where the text is not the JSON of a hint. */
+/** @throws PlanError if the text is not a valid hint. */
 export function parseHint(source: string): PlanHint {
   const read = parse(source, "hint", hint) as PlanHint;
   if (read.workload?.maxOperations !== null) return read;
@@ -170,8 +170,8 @@ function parse(source: string, what: string, check: Check): unknown {
 
 function checkSizes({ voters, spares, member, workload }: SimOptions): void {
   const slots = voters + spares;
-  if (voters < 1 || slots > 9) throw new PlanError("a plan has 1 to 9 members, one of them a voter");
-  if (member.clockRates.length !== slots) throw new PlanError("a plan has a clock rate for each member");
-  if (member.versions.length !== slots) throw new PlanError("a plan has a version for each member");
-  if (workload.clients < 1) throw new PlanError("a plan has a client");
+  if (voters < 1 || slots > 9) throw new PlanError("a plan must have 1 to 9 members, including a voter");
+  if (member.clockRates.length !== slots) throw new PlanError("a plan must have a clock rate for each member");
+  if (member.versions.length !== slots) throw new PlanError("a plan must have a version for each member");
+  if (workload.clients < 1) throw new PlanError("a plan must have a client");
 }

@@ -1,15 +1,18 @@
 /**
- * A run as data: what is drawn from a seed before anything happens. The same plan gives the same run, event by event; a plan with some
- * faults or clients left out leaves the others as they were, which is what lets a failure shrink.
+ * A run as data, drawn from a seed before the run starts. The same plan always gives the same sequence of events.
+ * Removing some faults or clients does not change the others, which makes shrinking possible.
  */
 
-/** A member's place: slot 0 is "m1". A replaced member has the slot of the old one, and another id. */
+/** A member's position: slot 0 is "m1". A replacement has the slot of the old member, and a new id. */
 export type Slot = number;
 
-/** Whom a fault hits. "leader" and "follower" are resolved when it happens; with none there it hits the slot `nth` modulo the count. */
+/**
+ * The member that a fault hits, resolved at injection. `nth` selects among the members or the followers, modulo their
+ * count.
+ */
 export type Target = { readonly who: "slot" | "leader" | "follower"; readonly nth: number };
 
-/** How a process ends: killed (what was written survives the process), or the power goes (what was not synced is up to chance). */
+/** How a process ends: after a kill its writes survive, and after a power loss unsynced writes may be lost. */
 export type Loss = "kill" | "power";
 
 /** Syncs and commits take `delayMs` longer; or the process runs 5% of the time, stopped for `delayMs` at a time. */
@@ -24,7 +27,7 @@ export type LastingFault =
   | { readonly kind: "slowDisk"; readonly target: Target; readonly delayMs: number }
   | { readonly kind: "starve"; readonly target: Target; readonly delayMs: number }
   | { readonly kind: "slowAll"; readonly cause: SlowCause; readonly delayMs: number }
-  /** Whoever leads is slow, as under a load that no member can bear. */
+  /** The current leader is always slow, as under a load that no member can bear. */
   | { readonly kind: "slowLeaders"; readonly cause: SlowCause; readonly delayMs: number }
   /** Cuts the link to one of the other members; one way: only what the target sends is lost. */
   | { readonly kind: "cutLink"; readonly target: Target; readonly peer: number; readonly oneWay: boolean }
@@ -35,20 +38,20 @@ export function isLasting(kind: FaultKind): kind is LastingFault["kind"] {
   return [...SLOW_KINDS, ...CUT_KINDS].some((lasting) => lasting === kind);
 }
 
-/** A fault with `ms` undoes itself after that time, so that leaving one out leaves no half behind. */
+/** A fault with `ms` undoes itself after that time, so removing it from a plan never leaves half of a pair. */
 export type Fault = { readonly atMs: number } & (
   | LastingFault
   | { readonly kind: "crash"; readonly target: Target; readonly loss: Loss; readonly downMs: number }
-  /** The power goes inside a disk operation: the one with this number from now on. */
+  /** Power is lost during a disk operation, `operations` operations from now. */
   | { readonly kind: "crashInDisk"; readonly target: Target; readonly operations: number; readonly downMs: number }
   | { readonly kind: "pause"; readonly target: Target; readonly ms: number }
-  /** Ahead: what its process calls monotonic never goes back. */
+  /** Always forward, because the clock is monotonic. */
   | { readonly kind: "clockJump"; readonly target: Target; readonly jumpMs: number }
-  /** `sides` holds one side; one way: only its messages are lost. */
+  /** Cuts `side` off from the other members. With `oneWay`, only the messages that it sends are lost. */
   | { readonly kind: "partition"; readonly side: readonly Slot[]; readonly oneWay: boolean; readonly ms: number }
-  /** The leader, or a follower, alone on one side. */
+  /** Cuts one member off from all others. */
   | { readonly kind: "isolate"; readonly target: Target; readonly oneWay: boolean; readonly ms: number }
-  /** A member lives and serves its clients, but is cut off from the others, and its peer port refuses their connections. */
+  /** A member keeps serving its clients, but is cut off from its peers, and its peer port refuses connections. */
   | { readonly kind: "refuse"; readonly target: Target; readonly ms: number }
   /** Messages from one member to another pile up and arrive in a burst. */
   | { readonly kind: "clog"; readonly from: Slot; readonly to: Slot; readonly ms: number }
@@ -61,7 +64,7 @@ export type Fault = { readonly atMs: number } & (
       readonly what: "EIO" | "ENOSPC" | "short";
       readonly operations: number;
     }
-  /** The disks of `count` members, from the target on, fill up. At `exhausted` writes of the log wait. */
+  /** The disks of `count` members, starting with the target, fill up. At `exhausted`, writes to the log block. */
   | {
       readonly kind: "diskFull";
       readonly target: Target;
@@ -69,11 +72,11 @@ export type Fault = { readonly atMs: number } & (
       readonly level: "low" | "full" | "exhausted";
       readonly ms: number;
     }
-  /** One stored row of the keyspace changes silently: the one with this number, modulo their count. */
+  /** One stored row of the keyspace changes silently. `row` is taken modulo the number of rows. */
   | { readonly kind: "diverge"; readonly target: Target; readonly row: number }
   /** The backend fails its checks, in the next operation of this kind. The log is intact. */
   | { readonly kind: "damageBackend"; readonly target: Target; readonly found: (typeof BACKEND_DAMAGES)[number] }
-  /** Bits flip in what is on disk, a sector cannot be read, or a write landed elsewhere. The member is down meanwhile and found damaged. */
+  /** A flipped bit, an unreadable sector or a misdirected write, applied while the member is down. */
   | {
       readonly kind: "damage";
       readonly target: Target;
@@ -81,11 +84,11 @@ export type Fault = { readonly atMs: number } & (
       readonly downMs: number;
     }
   | { readonly kind: "wipe"; readonly target: Target; readonly downMs: number }
-  /** A directory is replaced by a copy of an earlier one. */
+  /** A data directory is replaced by an earlier copy. */
   | { readonly kind: "oldCopy"; readonly target: Target; readonly downMs: number }
   | { readonly kind: "defragment"; readonly target: Target }
   | { readonly kind: "transfer"; readonly nth: number }
-  /** Membership through clients' requests: add a learner or a voter in a free slot, promote, remove, replace. */
+  /** Membership changes through the cluster API: add a learner or a voter in a free slot, promote, remove. */
   | { readonly kind: "addMember"; readonly isLearner: boolean }
   | { readonly kind: "promote" }
   | { readonly kind: "removeMember"; readonly target: Target }
@@ -105,39 +108,43 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: "forceNewCluster"; readonly target: Target }
   /** All members start empty, then copies of their disks return. `hasIds` false: disks from before history IDs. */
   | { readonly kind: "emptyStart"; readonly hasIds: boolean }
-  /** Another cluster with these options is restored under running clients, once in a run. `bump` raises its revision. */
+  /**
+   * Another cluster with these options is restored under running clients, once in a run. `bump` raises its revision.
+   */
   | { readonly kind: "restore"; readonly bump: number }
-  /** Another cluster of this size, with --restore-from, loses all its volumes so many times. Once in a run. */
+  /** Another cluster of this size, with --restore-from, loses all its volumes `disasters` times. Once in a run. */
   | { readonly kind: "restoreFrom"; readonly disasters: number }
-  /** The member's next start has this version. */
+  /** Restarts the member with this version. */
   | { readonly kind: "upgrade"; readonly target: Target; readonly version: string }
 );
 
 export type FaultKind = Fault["kind"];
 
 export type NetworkOptions = {
-  /** One way, milliseconds: a least delay, and the mean of an exponential part on top. */
+  /** The one-way delay is a minimum plus an exponentially distributed part with this mean. */
   readonly minDelayMs: number;
   readonly meanDelayMs: number;
   readonly loss: number;
   readonly duplicate: number;
-  /** A copy of an old message comes again much later. */
+  /** The chance that a copy of a message is delivered much later. */
   readonly replay: number;
-  /** Peer messages as messages, each on its own; or on the byte streams of rafthttp's codecs, cut at random places. */
+  /**
+   * Peer traffic is sent as individual messages, or as the byte streams of rafthttp's codecs, split at random offsets.
+   */
   readonly level: "messages" | "bytes";
 };
 
 export type DiskOptions = {
   readonly meanSyncMs: number;
   readonly maxSyncMs: number;
-  /** WAL segments are this long. */
+  /** The size of a WAL segment. */
   readonly segmentBytes: number;
 };
 
 /** Simple tokens, simple tokens that expire after a second, or signed ones. */
 export const TOKEN_KINDS = ["simple", "shortLived", "signed"] as const;
 
-/** Of each member. The rates are doubled, and then all is lifted, in turns of `reloadMs`. */
+/** Per member. Every `reloadMs` the limits change, in a cycle: these rates, doubled rates, no limits. */
 export type LimitSettings = {
   readonly callsPerSecond: number;
   readonly bytesPerSecond: number;
@@ -159,7 +166,10 @@ export type MemberSettings = {
   readonly backendBatchLimit: number;
   readonly backendDeferMs?: number | undefined;
   readonly compactionBatchRows: number;
-  /** How much is applied in a step, and read in a slice, in units of mvcc's budgets; undefined: as in a server, which is more than most requests need. */
+  /**
+   * The work per apply step and per read slice, in mvcc's budget units. Undefined uses the server's default, which most
+   * requests fit into.
+   */
   readonly sliceUnits: number | undefined;
   /** The byte bounds of the in-memory raft log derive from it; undefined for the default. */
   readonly snapshotBytes?: number | undefined;
@@ -169,11 +179,11 @@ export type MemberSettings = {
   readonly autoCompactionMs: number | undefined;
   readonly quotaBytes: number | undefined;
   /**
-   * Turns on the memory guard and automatic defragmentation. The first member has this much memory, the second twice as much, and so on,
-   * until the healing lifts the limits.
+   * Turns on the memory guard and automatic defragmentation. The first member has this much memory, the second twice as
+   * much, and so on, until the healing lifts the limits.
    */
   readonly memoryBytes?: number | undefined;
-  /** Simple ones by default. */
+  /** The default is "simple". */
   readonly tokens?: (typeof TOKEN_KINDS)[number];
   /** Members run the lost-disk protection, so they are also restarted on wiped disks, and voters on old copies. */
   readonly protectsLostDisks?: boolean | undefined;
@@ -189,14 +199,17 @@ export type MemberSettings = {
   readonly limits?: LimitSettings | undefined;
   /** The --leader-priority of slot i; 0 where the list has none. */
   readonly priorities?: readonly number[] | undefined;
-  /** The clock of slot i runs this much faster than the world's (1: exact). */
+  /** The speed of slot i's clock relative to simulated time (1 is exact). */
   readonly clockRates: readonly number[];
-  /** Version of each slot's first start. */
+  /** The version that each slot first starts with. */
   readonly versions: readonly string[];
 };
 
 export const PROFILES = ["uniform", "hotKey", "bank", "lock", "kubernetes", "leaseStorm"] as const;
-/** Profiles for the client's recipes. They repeat writes, so they do not run on real clusters, where a value must identify its write. */
+/**
+ * Profiles for the client's recipes. They repeat writes, so they do not run on real clusters, where a value must
+ * identify its write.
+ */
 export const RECIPES = ["registration", "semaphore", "queue", "utilities"] as const;
 export type Profile = (typeof PROFILES | typeof RECIPES)[number];
 
@@ -207,25 +220,28 @@ export function isRecipe(profile: Profile): boolean {
 export type WorkloadOptions = {
   readonly profile: Profile;
   readonly clients: number;
-  /** Operations a second, of all clients together. */
+  /** Operations per second, over all clients. */
   readonly rate: number;
   readonly keys: number;
   readonly watchers: number;
-  /** Beside those of the profile: clients that log in, and clients of the Lock and Election services. With users, the clients of a recipe log in too. */
+  /**
+   * Clients in addition to the profile's: some that log in, and some of the Lock and Election services. With users, the
+   * clients of a recipe log in too.
+   */
   readonly users?: number;
   readonly lockers?: number;
   readonly candidates?: number;
-  /** Patience of a client for one request. */
+  /** The timeout of one request. */
   readonly timeoutMs: number;
-  /** No more than so many operations of each client: Infinity, or what a shrunk plan leaves. */
+  /** Per client. It is Infinity unless the plan has been shrunk. */
   readonly maxOperations: number;
 };
 
 export type SimOptions = {
   readonly voters: number;
-  /** Free slots, where members may be added. */
+  /** Free slots for new members. */
   readonly spares: number;
-  /** Of the phase with faults. */
+  /** The length of the fault phase. */
   readonly durationMs: number;
   /** Only lasting faults occur and the network loses nothing, so progress is checked while they last. */
   readonly isSteady?: boolean;
@@ -241,7 +257,7 @@ export type Plan = {
   readonly faults: readonly Fault[];
 };
 
-/** The version before ours, for clusters of mixed versions. */
+/** The previous version, for mixed-version clusters. */
 export const OLD_VERSION = "3.4.0";
 export const CURRENT_VERSION = "3.5.0";
 

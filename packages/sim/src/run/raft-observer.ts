@@ -1,4 +1,4 @@
-/** Tells the raft checker what members do, in the order in which it wants to hear it. */
+/** Forwards the members' events to the raft checker, in the order that it expects, and traces them. */
 import { assert, messageOf } from "@quorate/base";
 import { RaftCheck } from "../check/raft-check.ts";
 import { RuleBroken } from "../check/raft-rule-broken.ts";
@@ -10,11 +10,14 @@ import type { MemberObserver } from "./member-observer.ts";
 export type RaftObserverDeps = {
   readonly now: () => Moment;
   readonly trace: TraceSink;
-  /** Its disk lost what it had promised to keep, in a way that it cannot see. Damage is none: it is found, or does no harm. */
+  /**
+   * Whether the member's disk has lost durable data undetectably. Corruption does not count: it is either detected or
+   * harmless.
+   */
   readonly isExcused: (member: SimMember) => boolean;
 };
 
-/** What was last reported of a member, so that the trace names what changes. */
+/** A member's last traced state, so that only changes are traced. */
 type Reported = { term: number; role: string; commit: number; applied: number };
 
 export function observeRaft(deps: RaftObserverDeps): { readonly check: RaftCheck; readonly observer: MemberObserver } {
@@ -24,7 +27,7 @@ export function observeRaft(deps: RaftObserverDeps): { readonly check: RaftCheck
   const observer: MemberObserver = {
     started(member) {
       const { running } = member;
-      assert(running !== undefined, "who has started runs");
+      assert(running !== undefined, "a started member has a process");
       const { hardState, snapshot, entries } = running.log.restored;
       const { index, term } = snapshot?.metadata ?? { index: 0, term: 0 };
       check.started(member.id, { hardState, snapshot: { index, term }, entries, isExcused: isExcused(member) });
@@ -45,7 +48,7 @@ export function observeRaft(deps: RaftObserverDeps): { readonly check: RaftCheck
     },
     stepped(member, host, effects) {
       check.afterStep(member.id, host.member, effects.appends);
-      // Who has nothing left to apply cannot have said too much.
+      // A member with nothing left to apply cannot have reported too high an index.
       if (effects.more) check.reportedApplied(member.id, host.member.status().applied);
       if (trace.active) traceStep(trace, now().ms, member, reported);
     },
@@ -56,7 +59,7 @@ export function observeRaft(deps: RaftObserverDeps): { readonly check: RaftCheck
       if (error instanceof RuleBroken) throw error;
       throw new RuleBroken({
         rule: "C13 process failed",
-        sentence: `${member.lane} cannot go on, and no fault excuses it: ${messageOf(error)}`,
+        sentence: `${member.lane} failed, and no injected fault explains it: ${messageOf(error)}`,
         at: now(),
         operations: [],
       });

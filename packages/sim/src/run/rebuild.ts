@@ -1,6 +1,6 @@
 /**
- * The state of a member once more, from nothing but what is on its disk: the rows of its last commit and the log behind them. What comes
- * out must be the state that the running member has (C5, C6).
+ * Rebuilds a member's state from its disk alone: the last backend commit and the log entries after it. The result must
+ * equal the running member's state (C5, C6).
  */
 import { assert, Prng, silentLogger } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
@@ -12,14 +12,14 @@ import { openState } from "../member/open-state.ts";
 import type { SimBackend } from "../member/sim-backend.ts";
 import type { SimMember } from "../member/sim-member.ts";
 
-/** What the running member holds. */
+/** The state of the running member. */
 export function liveDump(member: SimMember): MemberDump {
   const { host } = member.running ?? {};
   assert(host !== undefined, "the member runs");
   return dump(member.lane, host.machine, host.backend);
 }
 
-/** What a restart makes of its disk, up to the same entry. */
+/** The state that a restart from its disk reaches at the entry `upTo`. */
 export function rebuiltDump(member: SimMember, upTo: number): MemberDump {
   const { disk, backend } = member.copyOfDisk();
   const { restored } = new MemberStorage(disk.files, {

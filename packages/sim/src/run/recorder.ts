@@ -1,4 +1,4 @@
-/** Records what clients saw. It owns the order of moments: no two are the same. */
+/** Records the client history. It also issues the moments, which are totally ordered. */
 import { assert } from "@quorate/base";
 import type { HistoryRecorder } from "../client/client-world.ts";
 import type { History, Listing, LockHold, Moment, Operation, UserCall, WatchRecord } from "../history/history.ts";
@@ -6,7 +6,7 @@ import type { RecipeCall } from "../history/recipe-call.ts";
 import type { ServiceCall } from "../history/service-call.ts";
 import type { Timeline } from "../world/event-queue.ts";
 
-/** Records of each kind that one run may leave: a run that asks for more has no end. */
+/** Per kind of record. A run that exceeds it is not terminating. */
 const MAX_RECORDS = 1_000_000;
 
 export class Recorder implements HistoryRecorder, History {
@@ -58,7 +58,7 @@ export class Recorder implements HistoryRecorder, History {
 }
 
 function keep<T>(records: T[], record: T): number {
-  assert(records.length < MAX_RECORDS, "a run leaves only so many records");
+  assert(records.length < MAX_RECORDS, "a run stays below MAX_RECORDS");
   records.push(record);
   return records.length - 1;
 }

@@ -1,10 +1,11 @@
 /**
- * Ways to make a plan smaller, each a function from a plan to smaller ones, the boldest first. None of them knows why the plan fails.
+ * Reductions for shrinking. Each maps a plan to smaller candidates, the most aggressive first, without knowing why the
+ * plan fails.
  */
 import type { Violation } from "../history/history.ts";
 import type { Fault, MemberSettings, NetworkOptions, Plan, SimOptions, Slot, Target, WorkloadOptions } from "./plan.ts";
 
-/** What a failing plan may be replaced by, if that fails too. Invariant: no candidate equals the plan. */
+/** Returns candidates to replace a failing plan. Invariant: no candidate equals the plan. */
 export type Reduction = (plan: Plan, violation: Violation) => readonly Plan[];
 
 /** In the order in which they are tried: what makes runs shorter comes first. */
@@ -26,13 +27,13 @@ function withWorkload(plan: Plan, workload: Partial<WorkloadOptions>): Plan {
   return withOptions(plan, { workload: { ...plan.options.workload, ...workload } });
 }
 
-/** Smaller whole numbers down to `least`: all the way, half the way, a quarter of it. */
+/** Smaller integers: `least`, the midpoint, and a quarter of the way down. */
 function lower(value: number, least: number): number[] {
   const halves = [least, Math.floor((value + least) / 2), Math.floor((3 * value + least) / 4)];
   return [...new Set(halves)].filter((each) => each < value);
 }
 
-/** The phase with faults ends where the violation shows, or halfway; faults that would come later go. */
+/** Ends the fault phase at the violation, or earlier, and drops the later faults. */
 function shorter(plan: Plan, { at }: Violation): Plan[] {
   const { durationMs } = plan.options;
   const shown = at === undefined ? [] : [Math.ceil(at.ms) + 1];
@@ -61,7 +62,7 @@ function fewerClients(plan: Plan): Plan[] {
   ];
 }
 
-/** One spare less, or one voter less: the last of its kind, with the faults that name it. */
+/** Removes the last spare or the last voter, with the faults that name it. */
 function fewerSlots(plan: Plan): Plan[] {
   const { voters, spares } = plan.options;
   const plans: Plan[] = [];
@@ -88,7 +89,7 @@ function withoutSlot(plan: Plan, gone: Slot): Plan {
   return { ...withOptions(plan, options), faults };
 }
 
-/** The fault in a cluster without this slot; undefined where nothing is left of it. */
+/** Adapts a fault to a cluster without this slot. Returns undefined if the fault no longer applies. */
 function faultWithoutSlot(fault: Fault, gone: Slot, slots: number): Fault | undefined {
   const moved = (slot: Slot): Slot => (slot > gone ? slot - 1 : slot);
   if (fault.kind === "partition") {
@@ -121,7 +122,7 @@ function calmerNetwork(plan: Plan): Plan[] {
   return changed(network, CALM).map((calmer) => withOptions(plan, { network: { ...network, ...calmer } }));
 }
 
-/** Exact clocks, one version, and no timers but raft's. */
+/** Resets one setting at a time: exact clocks, a single version, optional features off. */
 function plainerMembers(plan: Plan): Plan[] {
   const { member } = plan.options;
   const newest = [...member.versions].sort().at(-1) ?? "";
@@ -146,12 +147,12 @@ function plainerMembers(plan: Plan): Plan[] {
   return changed(member, plain).map((plainer) => withOptions(plan, { member: { ...member, ...plainer } }));
 }
 
-/** Those of the changes that change something. */
+/** Drops the changes that would have no effect. */
 function changed<T extends object>(now: T, changes: readonly Partial<T>[]): Partial<T>[] {
   return changes.filter((change) => JSON.stringify({ ...now, ...change }) !== JSON.stringify(now));
 }
 
-/** What lasts, lasts half as long; what is cut one way is cut both ways, which is easier to picture. */
+/** Halves durations, and makes one-way cuts symmetric, which is easier to understand. */
 function shorterFaults(plan: Plan): Plan[] {
   return plan.faults.flatMap((fault, i) =>
     simplerFaults(fault).map((simpler) => ({ ...plan, faults: plan.faults.with(i, simpler) })),

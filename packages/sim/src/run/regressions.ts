@@ -1,6 +1,6 @@
 /**
- * The list of seeds and plans that failed once: a line each, with the version that failed and what it was. It is read strictly, because a
- * line that is skipped is a regression that nobody looks for.
+ * Parses the list of seeds and plans that once failed, each with the failing version and a description. Parsing is
+ * strict, because a skipped line would be an untested regression.
  */
 import { CodedError } from "@quorate/base";
 
@@ -12,7 +12,9 @@ export class RegressionsError extends CodedError<{ readonly code: "REGRESSIONS";
 
 export type Regression = {
   readonly line: number;
-  /** A seed to draw from, or the name of a stored plan: what a seed draws changes when the drawing does, a plan stays. */
+  /**
+   * A seed, or the name of a stored plan. A seed's plan changes whenever the drawing code does; a stored plan does not.
+   */
   readonly what: { readonly kind: "seed"; readonly seed: number } | { readonly kind: "plan"; readonly file: string };
   /** The commit or version that failed. */
   readonly version: string;
@@ -20,9 +22,9 @@ export type Regression = {
 };
 
 /**
- * Lines of `seed  version  # what it was`, or `plan:NAME.json  version  # what it was`. Empty lines and lines that begin with # count for
- * nothing.
- * @throws RegressionsError for any other line, and for one that stands twice.
+ * Parses lines of `seed  version  # description` or `plan:NAME.json  version  # description`. Empty lines and lines
+ * that start with # are ignored.
+ * @throws RegressionsError for any other line, and for a duplicate.
  */
 export function parseRegressions(text: string): Regression[] {
   const found: Regression[] = [];
@@ -31,8 +33,8 @@ export function parseRegressions(text: string): Regression[] {
     if (content.trim() === "" || content.startsWith("#")) continue;
     const line = i + 1;
     const [, first = "", version = "", story = ""] = /^(\S+)\s+(\S+)\s+#\s*(\S.*)$/.exec(content) ?? [];
-    if (first === "") throw new RegressionsError(line, "want: seed, version, # and what it was");
-    if (seen.has(first)) throw new RegressionsError(line, `${first} stands twice`);
+    if (first === "") throw new RegressionsError(line, "expected: SEED VERSION # DESCRIPTION");
+    if (seen.has(first)) throw new RegressionsError(line, `${first} is listed twice`);
     seen.add(first);
     found.push({ line, what: parseWhat(first, line), version, story: story.trim() });
   }

@@ -1,6 +1,6 @@
 /**
- * Who there is and was: a slot is a place, an identity is what a cluster knows a member by. A replaced member has the slot of the old
- * one, and a peer URL and an id of its own.
+ * The current and former members, by slot and by id. A replacement has the slot of the old member, but its own peer URL
+ * and id.
  */
 import { assert } from "@quorate/base";
 import { bootstrapMemberId, clusterId, encodeContext, newMember } from "@quorate/machine";
@@ -13,7 +13,7 @@ const TOKEN = "simulation";
 
 export class Roster {
   readonly clusterId: bigint;
-  /** The founders, as each of them is told of them. */
+  /** The initial members, as passed to each of them at bootstrap. */
   readonly founders: readonly Peer[];
   readonly #slots: number;
   readonly #bySlot: (SimMember | undefined)[];
@@ -33,7 +33,7 @@ export class Roster {
     });
   }
 
-  /** Members that hold a slot now, by slot. */
+  /** The members that occupy a slot, in slot order. */
   get current(): SimMember[] {
     return this.#bySlot.filter((member) => member !== undefined);
   }
@@ -46,13 +46,12 @@ export class Roster {
     return this.#bySlot[slot % this.#slots];
   }
 
-  /** The first slot that nobody holds. */
   get freeSlot(): Slot | undefined {
     const slot = this.#bySlot.indexOf(undefined);
     return slot < 0 ? undefined : slot;
   }
 
-  /** A URL that no member had before; asked for once for each new member of the slot. */
+  /** Returns a URL that no member has had. Call it once for each new member of the slot. */
   peerUrl(slot: Slot): string {
     const generation = this.#generations[slot]!++;
     return `http://m${slot + 1}-${generation}:2380`;
@@ -64,7 +63,7 @@ export class Roster {
     this.#byId.set(member.id, member);
   }
 
-  /** The slot is free; its member is remembered. */
+  /** Frees the member's slot. It can still be found by id. */
   vacate(member: SimMember): void {
     if (this.#bySlot[member.slot] === member) this.#bySlot[member.slot] = undefined;
   }

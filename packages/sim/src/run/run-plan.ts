@@ -1,4 +1,4 @@
-/** The one thing that the commands need of the simulator: a plan in, a result out. Everything around it takes it as a parameter. */
+/** The commands' interface to the simulator: a function from a plan to a result. They take it as a parameter. */
 import { messageOf } from "@quorate/base";
 import type { Violation } from "../history/history.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
@@ -7,15 +7,15 @@ import type { RunResult } from "./run-result.ts";
 
 export type RunOptions = {
   readonly trace: TraceSink;
-  /** Called with each event of raft.md's trace, in the order of the world. */
+  /** Called with each event of raft.md's trace, in simulated order. */
   readonly onRaftTrace?: (line: object) => void;
 };
 export type RunPlan = (plan: Plan, options: RunOptions) => RunResult;
 
-/** A run that came to its end, or one that threw: then there is a violation, and no result. */
+/** A run that finished, or one that threw, which has a violation and no result. */
 export type Attempt = { readonly violations: readonly Violation[]; readonly result: RunResult | undefined };
 
-/** Runs, and takes whatever is thrown for a broken promise: an assertion of a member, or a bug of the simulator. */
+/** Turns any exception of a run into a violation, be it a member's assertion or a bug in the simulator. */
 export function attempt(run: () => RunResult): Attempt {
   try {
     const result = run();
@@ -25,9 +25,9 @@ export function attempt(run: () => RunResult): Attempt {
   }
 }
 
-/** The rule holds what does not change when a plan shrinks, so that another error is another rule. */
+/** The rule name omits numbers, which change as a plan shrinks, but still tells different errors apart. */
 function violationOf(error: unknown): Violation {
-  // With the name of the error: a TypeError is another matter than an assertion.
+  // Include the error's name, to tell a TypeError from a failed assertion.
   const message = error instanceof Error ? String(error) : messageOf(error);
   const [first = ""] = message.split("\n");
   const place = error instanceof Error ? /\n\s+(at [^\n]*)/.exec(error.stack ?? "")?.[1] : undefined;

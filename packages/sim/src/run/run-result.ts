@@ -1,11 +1,11 @@
-/** What a run came to. */
+/** The result of a run. */
 import type { History, LogEntry, Violation } from "../history/history.ts";
 import type { FaultKind, Plan } from "./plan.ts";
 
 /** Counted for the ledger. */
 export type RunCounts = {
   readonly simulatedMs: number;
-  /** Events of the queue. */
+  /** Events run by the event queue. */
   readonly events: number;
   readonly operations: number;
   readonly answered: number;
@@ -18,13 +18,13 @@ export type RunCounts = {
   readonly membershipChanges: number;
   readonly starts: number;
   readonly compactions: number;
-  /** How often each kind of fault hit somebody. */
+  /** How often each kind of fault found a target. */
   readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
 };
 
 export type RunResult = {
   readonly plan: Plan;
-  /** Empty: all promises were kept. The first is the one that ended the run, if one did. */
+  /** Empty if the run passed. If a violation ended the run, it comes first. */
   readonly violations: readonly Violation[];
   readonly history: History;
   readonly log: readonly LogEntry[];

@@ -40,7 +40,7 @@ describe("sim/run-seed", () => {
     }
   });
 
-  it("finds a run that is not the same twice", () => {
+  it("detects a nondeterministic run", () => {
     const hint = { workload: { keys: TOY_KEYS.drifts } };
     assert.equal(runSeed(20, hint, deps()).failure?.rule, "determinism");
     assert.equal(runSeed(21, hint, deps()).failure, undefined);
@@ -59,13 +59,13 @@ describe("sim/run-seed", () => {
     assert.match(failure.sentence, /second run .* late/);
   });
 
-  it("tells of the violation that came first", () => {
+  it("reports the first violation", () => {
     const { failure, counts } = runSeed(10, { favour: ["crash"], workload: { keys: TOY_KEYS.breaks } }, deps());
     assert.deepEqual(failure, { seed: 10, rule: "C0 toy", sentence: "it crashed" });
     assert.ok(counts !== undefined);
   });
 
-  it("takes what a run throws for a violation, whose rule has no numbers", () => {
+  it("turns an exception into a violation whose rule has no numbers", () => {
     const outcomes = [11, 12].map((seed) => runSeed(seed, { workload: { keys: TOY_KEYS.throws } }, deps()));
     assert.deepEqual(
       outcomes.map(({ failure }) => failure?.rule),

@@ -1,4 +1,4 @@
-/** One seed of a campaign, as a job runs it: draw, run, and for every tenth seed run again and compare the traces. */
+/** Runs one seed of a campaign. Every tenth seed runs twice, and the traces are compared. */
 import type { Violation } from "../history/history.ts";
 import { silentTraceSink, type TraceSink } from "../trace/trace-event.ts";
 import { drawPlan } from "./draw-plan.ts";
@@ -13,11 +13,11 @@ export type Failure = {
   readonly sentence: string;
 };
 
-/** What is told of a seed: plain data, for it comes from another process. */
+/** Plain data, because it is sent between processes. */
 export type SeedOutcome = {
   readonly seed: number;
   readonly failure: Failure | undefined;
-  /** Undefined where the run threw. */
+  /** Undefined if the run threw. */
   readonly counts: RunCounts | undefined;
 };
 
@@ -40,12 +40,12 @@ export function failureOf(seed: number, { rule, sentence }: Violation): Failure 
   return { seed, rule, sentence };
 }
 
-/** The violation that ends a run of this plan: what a shrinker asks. */
+/** The first violation of a run of this plan, for the shrinker. */
 export function failsWith(plan: Plan, deps: SeedDeps): Violation | undefined {
   return runOnce(plan, deps.runPlan).violations[0];
 }
 
-/** The same, of two runs: for a plan whose violation was that its traces differ. */
+/** Like `failsWith`, but compares two runs, for a plan that failed the determinism check. */
 export function failsTwiceWith(plan: Plan, deps: SeedDeps): Violation | undefined {
   return runTwice(plan, deps).violations[0];
 }

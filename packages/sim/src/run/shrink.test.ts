@@ -38,7 +38,7 @@ const broken = (rule: string, ms?: number): Violation => ({
   operations: [],
 });
 
-/** Fails if and only if m2 crashes and somebody pauses later, within the time. */
+/** Fails if and only if m2 crashes and a member is paused later in the fault phase. */
 function crashThenPause({ faults, options }: Plan): Violation | undefined {
   const first = faults.find((fault) => fault.kind === "crash" && fault.target.nth === 1);
   const later = faults.find((fault) => fault.kind === "pause" && first !== undefined && fault.atMs > first.atMs);
@@ -47,7 +47,7 @@ function crashThenPause({ faults, options }: Plan): Violation | undefined {
 }
 
 describe("sim/shrink", () => {
-  it("leaves the faults that it takes, and calms everything else", () => {
+  it("keeps the necessary faults, and minimizes everything else", () => {
     const plan = large(4);
     assert.ok(plan.faults.length > 10);
     const shrunk = shrink(plan, crashThenPause);
@@ -76,7 +76,7 @@ describe("sim/shrink", () => {
     assert.deepEqual(parsePlan(formatPlan(first.plan)), first.plan);
   });
 
-  it("keeps the rule: a smaller plan that breaks another one is no smaller plan", () => {
+  it("rejects a smaller plan that violates another rule", () => {
     const both = (plan: Plan): Violation | undefined =>
       plan.faults.length > 3 ? broken("C1 stale read", 30_000) : broken("C6 unequal hash");
     const shrunk = shrink(large(4), both);
@@ -84,7 +84,7 @@ describe("sim/shrink", () => {
     assert.equal(shrunk?.plan.faults.length, 4);
   });
 
-  it("says nothing of a plan that does not fail", () => {
+  it("returns undefined for a plan that does not fail", () => {
     assert.equal(
       shrink(large(4), () => undefined),
       undefined,
@@ -121,7 +121,7 @@ describe("sim/shrink", () => {
     assert.ok(seen.size > 20);
   });
 
-  it("keeps members, operations and time that it takes", () => {
+  it("keeps the members, operations and duration that the failure needs", () => {
     const needs = ({ options }: Plan): Violation | undefined =>
       options.voters >= 3 && options.workload.maxOperations > 6 && options.durationMs >= 9_000
         ? broken("C9 log matching")
@@ -139,7 +139,7 @@ function checkSlots(fault: Fault, slots: number): void {
 }
 
 describe("sim/ddmin", () => {
-  it("finds a smallest part among many items", () => {
+  it("finds a minimal sublist among many items", () => {
     const prng = new Prng("ddmin");
     for (let round = 0; round < 200; round++) {
       const items = Array.from({ length: prng.below(40) + 1 }, (_, i) => i);
@@ -154,7 +154,7 @@ describe("sim/ddmin", () => {
     }
   });
 
-  it("leaves nothing of what is not needed, and all of what is", () => {
+  it("removes all unneeded items and keeps all needed ones", () => {
     assert.deepEqual(
       ddmin([1, 2, 3], () => true),
       [],

@@ -1,6 +1,6 @@
 /**
- * From a plan that fails to a small one that breaks the same rule: what is left is what it takes. Everything is tried in a fixed order,
- * and a bound on the runs, not a clock, ends it: so the same failure shrinks to the same plan everywhere.
+ * Shrinks a failing plan to a small one that violates the same rule. Candidates are tried in a fixed order, and the
+ * limit is a number of runs, not a time, so a failure shrinks to the same plan on every machine.
  */
 import type { Violation } from "../history/history.ts";
 import { ddmin } from "./ddmin.ts";
@@ -11,17 +11,17 @@ import { REDUCTIONS } from "./reductions.ts";
 export type Shrunk = {
   readonly plan: Plan;
   readonly violation: Violation;
-  /** How often a plan was run. */
+  /** How many plans were run. */
   readonly runs: number;
 };
 
-/** Runs that a failure is worth: some minutes at most, as runs grow shorter with their plan. */
+/** Runs per failure. They take a few minutes at most, because smaller plans run faster. */
 export const SHRINK_BUDGET = 200;
 
 /**
- * @param fails runs a plan: the violation that ended it, undefined where all promises were kept.
- * @param budget no more runs than that, the first one included.
- * @returns the smallest plan that was found; undefined where the plan does not fail.
+ * @param fails runs a plan, and returns its first violation, if any.
+ * @param budget the maximum number of runs, including the first.
+ * @returns the smallest failing plan found, or undefined if the plan does not fail.
  */
 export function shrink(
   plan: Plan,
@@ -36,7 +36,7 @@ class Shrinker {
   readonly #rule: string;
   readonly #fails: (plan: Plan) => Violation | undefined;
   readonly #budget: number;
-  /** Plans that were tried: a second round asks for many of them again. */
+  /** Plans that have been tried. Later rounds generate many of them again. */
   readonly #tried = new Set<string>();
   #runs = 1;
   #plan: Plan;
@@ -64,18 +64,18 @@ class Shrinker {
   }
 
   #dropFaults(): void {
-    // Whatever part is accepted is in force from then on.
+    // `#accept` stores each accepted sublist, so the result is not needed.
     ddmin(this.#plan.faults, (faults) => this.#accept({ ...this.#plan, faults }));
   }
 
-  /** Takes the first candidate that fails too, again and again. */
+  /** Repeatedly accepts the first candidate that still fails. */
   #reduce(reduction: (plan: Plan, violation: Violation) => readonly Plan[]): void {
     while (reduction(this.#plan, this.#violation).some((candidate) => this.#accept(candidate))) {
-      // The plan is smaller now: there are others to try.
+      // The plan has shrunk, so there are new candidates.
     }
   }
 
-  /** Goes on from this plan where it breaks the same rule. */
+  /** Makes this the current plan if it violates the same rule. */
   #accept(plan: Plan): boolean {
     const key = formatPlan(plan);
     if (this.#runs >= this.#budget || this.#tried.has(key)) return false;

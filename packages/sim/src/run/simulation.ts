@@ -1,6 +1,6 @@
 /**
- * One run, from a plan to a result: a world is made, members start, clients ask, faults happen; then a core heals, and what everybody
- * saw is judged. It owns the order of all that and nothing else. The same plan gives the same run, event by event.
+ * Runs one plan: builds the world, starts the members and clients, injects the faults, heals a quorum, and checks the
+ * history. It owns only the order of these phases. The same plan always gives the same sequence of events.
  */
 import { Prng } from "@quorate/base";
 import type { TraceEvent as RaftTraceEvent } from "@quorate/raft";
@@ -8,11 +8,11 @@ import { RuleBroken } from "../check/raft-rule-broken.ts";
 import { createWorkload } from "../client/workload.ts";
 import type { Violation } from "../history/history.ts";
 import { EventQueue } from "../world/event-queue.ts";
+import { checkRun } from "./check-run.ts";
 import { ClientSide } from "./client-side.ts";
 import { Cluster } from "./cluster.ts";
 import { describePlan } from "./describe-plan.ts";
 import { Healing, MAX_HEAL_MS } from "./healing.ts";
-import { judge } from "./judge.ts";
 import { LeadershipCheck } from "./leadership-check.ts";
 import { Nemesis } from "./nemesis.ts";
 import { Operator } from "./operator.ts";
@@ -23,13 +23,13 @@ import { Recorder } from "./recorder.ts";
 import type { RunOptions } from "./run-plan.ts";
 import type { RunResult } from "./run-result.ts";
 
-/** Founders start within so long of each other. */
+/** The initial members start within this time. */
 const START_WITHIN_MS = 100;
-/** How often the healing is looked at. */
-const LOOK_MS = 100;
+/** How often the recovery is polled. */
+const POLL_MS = 100;
 const SETTLE_STEP_MS = 500;
 
-/** Runs a plan. What breaks a promise is a violation of the result; what is thrown is a bug of the simulator. */
+/** Runs a plan. Violations are returned in the result; an exception is a bug in the simulator. */
 export function runPlan(plan: Plan, options: RunOptions): RunResult {
   return new Simulation(plan, options).run();
 }
@@ -92,7 +92,7 @@ class Simulation {
       if (!(error instanceof RuleBroken)) throw error;
       violations.push(error.violation);
     }
-    if (violations.length === 0) violations.push(...this.#judge(healing));
+    if (violations.length === 0) violations.push(...this.#check(healing));
     const { trace } = this.#options;
     for (const { rule, sentence, at } of violations) {
       if (trace.active)
@@ -126,7 +126,7 @@ class Simulation {
     for (const check of this.#steadyChecks) check.start();
   }
 
-  /** @throws RuleBroken where it takes too long. */
+  /** @throws RuleBroken if the cluster does not recover in time. */
   #heal(): Healing {
     this.#nemesis.stop();
     for (const check of this.#steadyChecks) check.stop();
@@ -154,8 +154,8 @@ class Simulation {
           operations: [],
         });
       }
-      const lookMs = this.#queue.nowMs + LOOK_MS;
-      while (this.#queue.step(lookMs));
+      const pollMs = this.#queue.nowMs + POLL_MS;
+      while (this.#queue.step(pollMs));
     }
   }
 
@@ -168,8 +168,8 @@ class Simulation {
     }
   }
 
-  #judge(healing: Healing | undefined): Violation[] {
-    return judge({
+  #check(healing: Healing | undefined): Violation[] {
+    return checkRun({
       history: this.#recorder,
       log: this.#raft.check.log(),
       core: healing?.core ?? [],
@@ -200,7 +200,7 @@ class Simulation {
       log,
       counts: {
         simulatedMs: Math.round(this.#queue.nowMs),
-        events: this.#queue.happened,
+        events: this.#queue.eventCount,
         operations: called,
         answered,
         unknown,

@@ -1,4 +1,4 @@
-/** What many runs came to: sums of their counts, for the ledger and for people. */
+/** Sums the counts of many runs, for the ledger and the summary line. */
 import type { FaultKind } from "./plan.ts";
 import type { RunCounts } from "./run-result.ts";
 
@@ -28,7 +28,7 @@ export const NO_TOTALS: Totals = {
   faults: {},
 };
 
-/** The totals with one more run; `counts` is undefined for a run that did not come to its end. */
+/** Adds one run. `counts` is undefined if it threw. */
 export function addRun(totals: Totals, counts: RunCounts | undefined): Totals {
   const seeds = totals.seeds + 1;
   if (counts === undefined) return { ...totals, seeds };

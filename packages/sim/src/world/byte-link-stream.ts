@@ -1,42 +1,42 @@
 /**
- * One stream of rafthttp: the bytes of its encoder, cut anywhere, arriving in order at its decoder. A piece that is lost breaks the
- * connection; the next one starts with a new encoder and a new decoder. It owns the connection and what is on its way on it.
+ * One rafthttp stream. The encoder's bytes are split at random offsets and reach the decoder in order. A lost chunk
+ * breaks the connection, and the next connection has a new encoder and decoder.
  *
- *     dialled -> both ends use it -> the reader is gone -> the writer finds out -> dialled again, when there is something to say
- *                                 -> the writer's process ended -> the reader reads what is left
+ *     dialled -> in use -> the reader closes -> the writer notices -> dialled again on the next send
+ *                       -> the writer's process exits -> the reader reads what is left
  */
 import { assert, type Prng, RingQueue } from "@quorate/base";
 import { type Message, messageTypeName } from "@quorate/proto";
 import { OutputBuffer, type StreamDecoder, type StreamEncoder } from "@quorate/rafthttp";
 import { MAX_IN_FLIGHT } from "./link.ts";
 import { OrderedPath } from "./network-path.ts";
-import type { Ends, Parcel, Wire } from "./network-wire.ts";
+import type { Ends, Envelope, Wire } from "./network-wire.ts";
 
 export type StreamCodec = {
   readonly createEncoder: () => StreamEncoder;
   readonly createDecoder: () => StreamDecoder;
 };
 
-/** Between two dials of one stream, as in rafthttp. */
+/** The minimum time between two dials of a stream, as in rafthttp. */
 export const REDIAL_MS = 100;
-/** A writer whose reader is gone, and that cannot be told so, gives up after this time. */
+/** A writer that cannot be notified of a closed connection times out after this. */
 const WRITE_TIMEOUT_MS = 5_000;
-/** A stream on which nothing was written for this long says so first. */
+/** A stream that has been idle for this long sends a link heartbeat first. */
 const LINK_HEARTBEAT_MS = 5_000 / 3;
-/** What most writes of one step come to. */
+/** The initial buffer size. The writes of most steps fit. */
 const FRAME_BYTES = 512;
-/** What was lost with a connection is told so often: what the socket had taken already is not. */
-const REPORTED = 0.75;
+/** The chance that a loss on a broken connection is reported. Data that the socket had accepted is lost silently. */
+const REPORT_CHANCE = 0.75;
 
 type Connection = {
   readonly encoder: StreamEncoder;
   readonly decoder: StreamDecoder;
   readonly bytes: OrderedPath;
   /** Written and not yet decoded, in order. */
-  readonly parcels: RingQueue<Parcel>;
-  /** The reader listens. */
+  readonly envelopes: RingQueue<Envelope>;
+  /** The reader has not closed it. */
   isRead: boolean;
-  /** The writer believes in it. */
+  /** The writer considers it open. */
   isWritten: boolean;
   hasLost: boolean;
   lastWriteMs: number;
@@ -62,20 +62,20 @@ export class ByteStream<Image> {
     return this.#connection?.isWritten ?? false;
   }
 
-  /** Encodes a message on the connection of a working stream; false where its queue is full. `flush` lets it leave. */
-  send(parcel: Parcel, m: Message): boolean {
+  /** Encodes a message for the next `flush`. The stream must be working. Returns false if its queue is full. */
+  send(envelope: Envelope, m: Message): boolean {
     const connection = this.#connection;
-    assert(connection?.isWritten === true, "only a stream that works is written to");
-    if (connection.isRead && !connection.parcels.push(parcel)) return false;
+    assert(connection?.isWritten === true, "the stream is working");
+    if (connection.isRead && !connection.envelopes.push(envelope)) return false;
     const { nowMs } = this.#wire.timeline;
     if (nowMs - connection.lastWriteMs >= LINK_HEARTBEAT_MS) connection.encoder.encode(this.#out, undefined);
     connection.lastWriteMs = nowMs;
     connection.encoder.encode(this.#out, m);
-    if (!connection.isRead) this.#lose(connection, parcel, "nobody reads the stream any more");
+    if (!connection.isRead) this.#lose(connection, envelope, "nobody reads the stream any more");
     return true;
   }
 
-  /** What was encoded leaves, in pieces. */
+  /** Sends the encoded bytes, in chunks. */
   flush(): void {
     if (this.#out.length === 0) return;
     const connection = this.#connection;
@@ -86,11 +86,11 @@ export class ByteStream<Image> {
   #write(connection: Connection): void {
     const { path } = this.#ends;
     const wasOpen = path.isOpen;
-    for (const piece of cutAnywhere(path.random, this.#out.bytes, this.#out.length))
+    for (const piece of splitRandomly(path.random, this.#out.bytes, this.#out.length))
       connection.bytes.carry(() => this.#arrive(connection, piece, wasOpen));
   }
 
-  /** The receiver dials, if there is no connection that it reads and no dial under way. */
+  /** The receiver dials, unless it has a connection or is already dialling. */
   dial(): void {
     if (this.#isDialling || this.#connection?.isRead === true) return;
     this.#isDialling = true;
@@ -100,19 +100,19 @@ export class ByteStream<Image> {
     timeline.after(waitMs, () => {
       this.#isDialling = false;
       this.#dialsFromMs = timeline.nowMs + REDIAL_MS;
-      if (this.#connection?.isRead !== true && this.#isAnswered()) this.#connect();
+      if (this.#connection?.isRead !== true && this.#isDialAccepted()) this.#connect();
     });
   }
 
-  /** Both ends find the connection broken. */
+  /** Breaks the connection at both ends. */
   reset(why: string): void {
     if (this.#connection === undefined) return;
     const connection = this.#connection;
     this.#break(connection, why);
-    this.#wire.tell(this.#ends.from, 0, () => this.#forget(connection));
+    this.#wire.notify(this.#ends.from, 0, () => this.#forget(connection));
   }
 
-  /** What was written is still read, unless the path cuts it. */
+  /** Data that has been written is still delivered, unless the path is cut. */
   senderEnded(): void {
     const connection = this.#connection;
     if (connection === undefined) return;
@@ -124,13 +124,13 @@ export class ByteStream<Image> {
     if (this.#connection !== undefined) this.#break(this.#connection, "the receiver's process ended");
   }
 
-  /** The dial gets through, and neither end was removed in the eyes of the other. */
-  #isAnswered(): boolean {
+  /** Whether the dial gets through, and neither end regards the other as removed. */
+  #isDialAccepted(): boolean {
     const { from, to, path, back } = this.#ends;
     const { host } = this.#wire;
     if (!host.isUp(from) || !host.isUp(to) || !path.isOpen || !back.isOpen || host.refuses(to, from)) return false;
     if (!host.refuses(from, to)) return true;
-    this.#wire.tellRemoved({ from: to, to: from, path: back, back: path });
+    this.#wire.reportRemoved({ from: to, to: from, path: back, back: path });
     return false;
   }
 
@@ -141,7 +141,7 @@ export class ByteStream<Image> {
       encoder: this.#codec.createEncoder(),
       decoder: this.#codec.createDecoder(),
       bytes: new OrderedPath(timeline, this.#ends.path),
-      parcels: new RingQueue(MAX_IN_FLIGHT),
+      envelopes: new RingQueue(MAX_IN_FLIGHT),
       isRead: true,
       isWritten: true,
       hasLost: false,
@@ -154,47 +154,51 @@ export class ByteStream<Image> {
     const obstacle = this.#wire.obstacle(this.#ends, wasOpen);
     if (obstacle !== undefined) return this.#break(connection, obstacle);
     for (const m of connection.decoder.push(piece)) {
-      // The message before may have ended the receiver's process.
+      // The previous message may have ended the receiver's process.
       if (connection.isRead) this.#deliver(connection, m);
     }
   }
 
   #deliver(connection: Connection, m: Message): void {
-    const parcel = connection.parcels.shift();
-    assert(parcel !== undefined, "nothing is decoded that was not encoded");
-    assert(parcel.what === messageTypeName(m.type), "a stream keeps its order");
-    this.#wire.arrived(this.#ends, parcel);
+    const envelope = connection.envelopes.shift();
+    assert(envelope !== undefined, "nothing is decoded that was not encoded");
+    assert(envelope.what === messageTypeName(m.type), "a stream keeps its order");
+    this.#wire.arrived(this.#ends, envelope);
     this.#wire.host.receive(this.#ends.to, m);
   }
 
-  /** The reader is gone, and its decoder; the writer finds out later. */
+  /** Closes the reader's end and drops its decoder. The writer notices later. */
   #break(connection: Connection, why: string): void {
     if (!connection.isRead) return;
     connection.isRead = false;
-    for (const parcel of connection.parcels.drain()) this.#lose(connection, parcel, why);
+    for (const envelope of connection.envelopes.drain()) this.#lose(connection, envelope, why);
     this.#dialsFromMs = this.#wire.timeline.nowMs + REDIAL_MS;
     const { from, back } = this.#ends;
-    const foundOutMs = back.isOpen ? back.drawDelay() : WRITE_TIMEOUT_MS;
-    this.#wire.tell(from, foundOutMs, () => this.#forget(connection));
+    const noticeMs = back.isOpen ? back.drawDelay() : WRITE_TIMEOUT_MS;
+    this.#wire.notify(from, noticeMs, () => this.#forget(connection));
   }
 
-  /** The writer finds out, or has another connection now. */
+  /** Closes the writer's end: it has noticed the break, or has a new connection. */
   #forget(connection: Connection): void {
     if (!connection.isWritten) return;
     connection.isWritten = false;
     const { from, to, path } = this.#ends;
     const { host } = this.#wire;
-    if (connection.hasLost && path.random.chance(REPORTED)) this.#wire.tell(from, 0, () => host.unreachable(from, to));
+    if (connection.hasLost && path.random.chance(REPORT_CHANCE))
+      this.#wire.notify(from, 0, () => host.unreachable(from, to));
   }
 
-  #lose(connection: Connection, parcel: Parcel, why: string): void {
+  #lose(connection: Connection, envelope: Envelope, why: string): void {
     connection.hasLost = true;
-    this.#wire.lost(this.#ends, parcel, why);
+    this.#wire.lost(this.#ends, envelope, why);
   }
 }
 
-/** Pieces of bytes as a socket hands them over: few as a rule, at times so many that lengths come in halves. Each has its own buffer. */
-function cutAnywhere(random: Prng, bytes: Uint8Array, length: number): Uint8Array[] {
+/**
+ * Splits bytes as a socket might: usually into few chunks, sometimes into so many that length prefixes are split. Each
+ * chunk has its own buffer.
+ */
+function splitRandomly(random: Prng, bytes: Uint8Array, length: number): Uint8Array[] {
   const cuts = random.chance(OFTEN_CUT) ? random.below(MANY_CUTS) : random.below(FEW_CUTS);
   if (cuts === 0) return [bytes.slice(0, length)];
   const at = [0, length];
@@ -202,7 +206,7 @@ function cutAnywhere(random: Prng, bytes: Uint8Array, length: number): Uint8Arra
   at.sort((a, b) => a - b);
   const pieces: Uint8Array[] = [];
   for (let i = 1; i < at.length; i++) {
-    // What the receiver keeps of a message must not keep the sender's whole buffer alive.
+    // Copy, so that a decoded message does not keep the sender's whole buffer alive.
     if (at[i - 1]! < at[i]!) pieces.push(bytes.slice(at[i - 1]!, at[i]!));
   }
   return pieces;

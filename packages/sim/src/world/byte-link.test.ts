@@ -6,7 +6,7 @@ import { heartbeat, MessageSource, NetworkLab, textsOf } from "./testing/network
 
 const FILE = "sim/dist/world/byte-link";
 
-/** A lab whose streams from 1 to 2 stand. */
+/** A lab with established streams from 1 to 2. */
 function connected(options: ConstructorParameters<typeof NetworkLab>[0] = {}, seed?: number): NetworkLab {
   const lab = new NetworkLab({ level: "bytes", ...options }, seed);
   lab.network.send(1n, [heartbeat(1n, 2n, 0)]);
@@ -17,7 +17,7 @@ function connected(options: ConstructorParameters<typeof NetworkLab>[0] = {}, se
 }
 
 describe("sim/world/byte-link", () => {
-  it("keeps the order on each stream, whatever is sent and wherever it is cut", () => {
+  it("keeps the order on each stream, for any messages and any chunking", () => {
     withSeed(FILE, ({ prng }) => {
       const lab = connected({}, prng.uint32());
       const source = new MessageSource(prng, { from: 1n, to: 2n });
@@ -53,7 +53,7 @@ describe("sim/world/byte-link", () => {
     );
   });
 
-  it("takes up with new codecs after each break: what arrives is what was sent, once", () => {
+  it("uses new codecs after each break, and delivers only what was sent, at most once", () => {
     withSeed(FILE, ({ prng }) => {
       const lab = new NetworkLab({ level: "bytes", loss: 0.03 }, prng.uint32());
       const source = new MessageSource(prng, { from: 1n, to: 2n });
@@ -79,7 +79,7 @@ describe("sim/world/byte-link", () => {
     });
   });
 
-  it("loses what follows a lost piece on the same connection, then dials again", () => {
+  it("loses everything after a lost chunk on the same connection, then dials again", () => {
     const lab = connected({ minDelayMs: 10, meanDelayMs: 0 });
     const undo = lab.network.cut(1n, 2n);
     lab.network.send(1n, [heartbeat(1n, 2n, 1)]);
@@ -88,13 +88,13 @@ describe("sim/world/byte-link", () => {
     lab.run(15);
     lab.network.send(1n, [heartbeat(1n, 2n, 3)]);
     lab.run(1_000);
-    assert.deepEqual(lab.indexesAt(2n), [], "the writer did not know yet that nobody reads");
+    assert.deepEqual(lab.indexesAt(2n), [], "the writer had not noticed the break yet");
     lab.network.send(1n, [heartbeat(1n, 2n, 4)]);
     lab.run(1_000);
     assert.deepEqual(lab.indexesAt(2n), [4]);
   });
 
-  it("lets nothing that was sent to a process reach the next one", () => {
+  it("never delivers a message for one process to the next one", () => {
     const lab = connected({ minDelayMs: 50 });
     const append = newMessage({ type: MessageType.MsgApp, from: 1n, to: 2n, term: 1, index: 1, logTerm: 1 });
     lab.network.send(1n, [append, heartbeat(1n, 2n, 2)]);
@@ -110,7 +110,7 @@ describe("sim/world/byte-link", () => {
     assert.ok(lab.unreachables.includes("3>2"));
   });
 
-  it("gives the next process of a sender streams of its own once the old ones are read to their end", () => {
+  it("opens new streams for a restarted sender once the old ones are drained", () => {
     const lab = connected();
     lab.end(1n);
     lab.start(1n);
@@ -123,10 +123,10 @@ describe("sim/world/byte-link", () => {
       Array.from({ length: 500 }, (_, i) => heartbeat(1n, 2n, i)),
     );
     lab.run(1_000);
-    assert.equal(lab.indexesAt(2n).length, 502, "requests of their own could not hold as many");
+    assert.equal(lab.indexesAt(2n).length, 502, "the pipeline could not hold as many");
   });
 
-  it("lets a receiver that ends at one message miss those that came with it", () => {
+  it("drops the rest of a batch if the receiver exits on one of its messages", () => {
     const lab = connected();
     lab.onReceive = (m) => {
       if (m.index === 1) lab.end(2n);
@@ -140,7 +140,7 @@ describe("sim/world/byte-link", () => {
     assert.equal(lab.network.counts.lost, 2);
   });
 
-  it("sends a few requests at a time where no stream stands, and drops what is too much for them", () => {
+  it("falls back to a few concurrent requests without a stream, and drops the overflow", () => {
     const lab = new NetworkLab({ level: "bytes", minDelayMs: 10 });
     lab.network.cut(2n, 1n);
     lab.network.send(
@@ -153,10 +153,10 @@ describe("sim/world/byte-link", () => {
     lab.unreachables.length = 0;
     lab.run(5_200);
     assert.equal(lab.indexesAt(2n).length, 8);
-    assert.equal(lab.unreachables.length, 4, "no answer came: raft is told although the messages arrived");
+    assert.equal(lab.unreachables.length, 4, "without a response, raft is notified although the messages arrived");
   });
 
-  it("carries large appends in pieces", () => {
+  it("carries large appends in chunks", () => {
     const lab = connected();
     const data = Uint8Array.from({ length: 20_000 }, (_, i) => i % 251);
     const entries = [1, 2, 3].map((i) => newEntry({ term: 1, index: 10 + i, data }));
@@ -166,13 +166,13 @@ describe("sim/world/byte-link", () => {
     assert.deepEqual(textsOf(lab.arrivals.map(({ message }) => message)), Array(5).fill(textsOf([append])[0]));
   });
 
-  it("plans nothing while nobody sends", () => {
+  it("schedules no events while idle", () => {
     const lab = connected();
     lab.end(2n);
     lab.network.send(1n, [heartbeat(1n, 2n, 1)]);
     lab.run(20_000);
-    const { happened } = lab.world;
+    const { eventCount } = lab.world;
     lab.run(100_000);
-    assert.equal(lab.world.happened, happened);
+    assert.equal(lab.world.eventCount, eventCount);
   });
 });

@@ -1,6 +1,7 @@
 /**
- * One direction between two members on level "bytes": rafthttp's two streams and its requests of their own, chosen between as a peer does.
- * It owns no bytes itself. Nothing comes twice here, and what is lost is lost with a connection: order breaks only between the ways.
+ * One direction between two members at level "bytes". It chooses between rafthttp's two streams and its pipeline as a
+ * real peer does. Nothing is duplicated, messages are lost only with a connection, and they are reordered only between
+ * channels.
  */
 import type { Message } from "@quorate/proto";
 import {
@@ -61,12 +62,12 @@ export class ByteLink<Image> implements Link {
 
   #send(m: Message): void {
     const channel = pickChannel(m, { msgapp: this.#msgapp.isWorking, message: this.#message.isWorking });
-    const parcel = this.#wire.sent(this.#ends, m);
+    const envelope = this.#wire.sent(this.#ends, m);
     this.#msgapp.dial();
     this.#message.dial();
-    if (channel === "pipeline") return this.#pipeline.send(parcel, m);
-    if ((channel === "msgapp" ? this.#msgapp : this.#message).send(parcel, m)) return;
-    this.#wire.lost(this.#ends, parcel, `too much waits for its ${channel}`);
-    this.#wire.tellUnreachable(this.#ends, parcel, 0);
+    if (channel === "pipeline") return this.#pipeline.send(envelope, m);
+    if ((channel === "msgapp" ? this.#msgapp : this.#message).send(envelope, m)) return;
+    this.#wire.lost(this.#ends, envelope, `too much waits for its ${channel}`);
+    this.#wire.reportUnreachable(this.#ends, envelope, 0);
   }
 }

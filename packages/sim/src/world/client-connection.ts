@@ -1,6 +1,6 @@
 /**
- * A client's connection to one member: dialled when first used and again after it was lost. It owns the session of the moment and the
- * calls that wait for one; deadlines are kept here, where the client is.
+ * A client's connection to one member, dialled on first use and again after a loss. It owns the current session and the
+ * calls that wait for one, and enforces deadlines on the client's side.
  */
 import { assert } from "@quorate/base";
 import type { CallHeaders, RpcMethod, UnaryEnd } from "@quorate/client";
@@ -9,17 +9,19 @@ import type { Connection, SimStream, StreamHandlers, UnaryCall } from "../client
 import { type CallHost, type ClientCall, type Route, Session } from "./client-session.ts";
 import type { Timeline } from "./event-queue.ts";
 
-/** Calls, and messages of a stream, that wait for one connection: more is a client without a bound. */
+/**
+ * The limit of calls, and of messages per stream, that wait for a connection. Only a client without a bound reaches it.
+ */
 const MAX_WAITING = 10_000;
 
 const NO_HEADERS: CallHeaders = { token: undefined, requiresLeader: false };
-const NOBODY_LISTENS = "no connection: nobody listens at the member";
+const NO_LISTENER = "no connection: nobody listens at the member";
 const CLOSED = "the client closed the connection";
 
 export type ConnectionDeps = {
   readonly timeline: Timeline;
   readonly route: Route;
-  /** The process that accepts connections now. */
+  /** The process that accepts connections now, if any. */
   readonly process: () => CallHost | undefined;
   readonly onLost: ((why: string) => void) | undefined;
   readonly onClosed: () => void;
@@ -83,7 +85,7 @@ export class ClientConnection implements Connection {
       send: (request) => {
         const bytes = method.encodeRequest(request);
         if (!this.#waiting.includes(waiting)) this.#session?.send(call, bytes);
-        else assert(waiting.messages.push(bytes) <= MAX_WAITING, "a stream waits with only so much");
+        else assert(waiting.messages.push(bytes) <= MAX_WAITING, "a waiting stream stays below MAX_WAITING messages");
       },
       cancel: () => this.#giveUp(call),
     };
@@ -95,7 +97,7 @@ export class ClientConnection implements Connection {
     this.#deps.onClosed();
   }
 
-  /** Loses the connection; without effect where there is none. */
+  /** Breaks the connection, if there is one. */
   reset(): void {
     this.#session?.lose("the connection was reset");
   }
@@ -106,7 +108,7 @@ export class ClientConnection implements Connection {
 
   #start(waiting: Waiting): void {
     if (this.#session?.isUsable === true) return this.#session.open(waiting.call, waiting.messages);
-    assert(this.#waiting.length < MAX_WAITING, "only so many calls wait for a connection");
+    assert(this.#waiting.length < MAX_WAITING, "at most MAX_WAITING calls wait for a connection");
     this.#waiting.push(waiting);
     this.#dial();
   }
@@ -118,7 +120,7 @@ export class ClientConnection implements Connection {
     this.#session?.cancel(call);
   }
 
-  /** There and back, once for the connection and half of that again for what is said first. */
+  /** Takes one and a half round trips: one for the handshake, and half of one for the first data. */
   #dial(): void {
     if (this.#isDialling) return;
     this.#isDialling = true;
@@ -132,7 +134,7 @@ export class ClientConnection implements Connection {
         for (const { call, messages } of waiting) this.#session.open(call, messages);
         return;
       }
-      const why = this.#isClosed ? CLOSED : NOBODY_LISTENS;
+      const why = this.#isClosed ? CLOSED : NO_LISTENER;
       onLost?.(why);
       for (const { call } of waiting) {
         if (call.isOver) continue;

@@ -19,10 +19,10 @@ function bytes(...values: number[]): Uint8Array {
   return Uint8Array.from(values);
 }
 
-/** A call as its process sees it, with what came of the client. */
+/** The server's side of a call, with the requests that it received. */
 type Asked = { readonly path: string; readonly sink: CallSink; readonly proposals: bigint[]; readonly got: number[] };
 
-/** One process: writes down what it is asked, and answers when the test says so, or at once. */
+/** A process that records its calls, and responds at once or when the test does. */
 class FakeProcess implements CallHost {
   readonly asked: Asked[] = [];
   cancelled = 0;
@@ -64,7 +64,7 @@ class Lab {
     while (this.world.step(until));
   }
 
-  /** Ends the process and puts another in its place. */
+  /** Replaces the process with a new one. */
   restart(): void {
     this.network.processEnded(MEMBER);
     this.process = new FakeProcess();
@@ -74,7 +74,7 @@ class Lab {
     return connection.unary(ECHO, bytes(value), timeoutMs, (end) => ends.push(`${value} ${textOf(end)}`));
   }
 
-  /** A connection that stands. */
+  /** An established connection. */
   connected(): Connection {
     const connection = this.network.connect(MEMBER);
     const ends: string[] = [];
@@ -130,7 +130,7 @@ describe("sim/world/client-network", () => {
     });
   });
 
-  it("ends a call at its deadline exactly, tells the server later, and drops the late answer", () => {
+  it("ends a call exactly at its deadline, notifies the server later, and drops a late response", () => {
     const lab = new Lab();
     const connection = lab.connected();
     lab.process!.answersAtOnce = false;
@@ -149,7 +149,7 @@ describe("sim/world/client-network", () => {
     assert.equal(lab.process!.cancelled, 1);
   });
 
-  it("fails a call with what the server says, once", () => {
+  it("fails a call once, with the server's status", () => {
     const lab = new Lab();
     const connection = lab.connected();
     lab.process!.answersAtOnce = false;
@@ -166,7 +166,7 @@ describe("sim/world/client-network", () => {
     ]);
   });
 
-  it("fails after a delay where nobody listens, and dials again for the next call", () => {
+  it("fails after a delay if no process listens, and dials again for the next call", () => {
     const lab = new Lab();
     const process = lab.process;
     lab.process = undefined;
@@ -182,7 +182,7 @@ describe("sim/world/client-network", () => {
     assert.equal(ends[1], "2 ok 2");
   });
 
-  it("ends every call with Unavailable at a reset, tells the server, and dials again", () => {
+  it("ends every call with Unavailable on a reset, notifies the server, and dials again", () => {
     const lab = new Lab();
     const connection = lab.connected();
     lab.process!.answersAtOnce = false;
@@ -207,7 +207,7 @@ describe("sim/world/client-network", () => {
     assert.equal(ends[3], "4 ok 4");
   });
 
-  it("ends calls with Unavailable when the process ends; its last answers arrive, or not; nothing reaches the next one", () => {
+  it("fails calls with Unavailable when the process exits, may lose its last responses, and sends nothing to the next one", () => {
     let arrived = 0;
     for (let seed = 0; seed < 40; seed++) {
       const lab = new Lab(seed);
@@ -225,10 +225,10 @@ describe("sim/world/client-network", () => {
       lab.run(900);
       if (ends.includes("1 ok 1")) arrived++;
       else assert.ok(ends.includes(`1 ${UNAVAILABLE}`));
-      assert.ok(ends.includes(`2 ${UNAVAILABLE}`), "the dead do not speak");
+      assert.ok(ends.includes(`2 ${UNAVAILABLE}`), "an exited process sends nothing");
       assert.ok(ends.includes(`3 ${UNAVAILABLE}`));
       assert.equal(ends.length, 3);
-      assert.equal(old.asked.length, 2, "the dead do not listen");
+      assert.equal(old.asked.length, 2, "an exited process receives nothing");
       assert.equal(lab.process!.asked.length + old.cancelled, 0);
       lab.ask(connection, 4, ends);
       lab.run(500);
@@ -237,7 +237,7 @@ describe("sim/world/client-network", () => {
     assert.ok(arrived > 5 && arrived < 35, `${arrived} of 40 last answers`);
   });
 
-  it("carries streams both ways in order, from before the connection stands", () => {
+  it("carries streams in order in both directions, even if opened before the connection", () => {
     const lab = new Lab(3, 30);
     const got: number[] = [];
     const ends: string[] = [];
@@ -265,7 +265,7 @@ describe("sim/world/client-network", () => {
     assert.equal(lab.process!.cancelled, 0);
   });
 
-  it("is silent to a client that left its stream, and tells the server", () => {
+  it("delivers nothing on a cancelled stream, and notifies the server", () => {
     const lab = new Lab();
     const seen: unknown[] = [];
     const stream = lab.connected().stream(WATCH, { onMessage: (m) => seen.push(m), onEnd: (code) => seen.push(code) });
@@ -277,7 +277,7 @@ describe("sim/world/client-network", () => {
     assert.equal(lab.process!.cancelled, 1);
   });
 
-  it("lets a server see what its client has not got yet, and bounds it", () => {
+  it("reports undelivered bytes to the server, and bounds them", () => {
     const lab = new Lab();
     const ends: number[] = [];
     lab.connected().stream(WATCH, { onMessage: () => {}, onEnd: (code) => ends.push(code) });
@@ -329,7 +329,7 @@ describe("sim/world/client-network", () => {
     assert.deepEqual(got, [1]);
   });
 
-  it("does the same for the same seed, and each call ends exactly once whatever happens", () => {
+  it("is deterministic, and ends each call exactly once under any faults", () => {
     withSeed(FILE, ({ prng }) => {
       const seed = prng.uint32();
       const first = play(seed);
@@ -339,7 +339,7 @@ describe("sim/world/client-network", () => {
   });
 });
 
-/** Random calls and faults; what the clients saw, with the times. */
+/** Runs random calls and faults, and returns what the clients saw and when. */
 function play(seed: number): string[] {
   const prng = new Prng(seed);
   const lab = new Lab(seed);

@@ -1,6 +1,6 @@
 /**
- * The network between clients and members. It owns the connections, and breaks them when a member's process ends or a fault wants it. It
- * never loses or reorders anything on a connection that stands, as no byte stream does.
+ * The network between clients and members. It owns the connections, and breaks them when a member's process exits or a
+ * fault requires it. Like TCP, an open connection never loses or reorders data.
  */
 import { assert, idToHex, type Prng } from "@quorate/base";
 import type { ClientLink, ConnectOptions } from "../client/client-world.ts";
@@ -21,7 +21,7 @@ export class ClientNetwork {
   readonly #processOf: (member: bigint) => CallHost | undefined;
   readonly #members = new Map<bigint, { readonly open: Set<ClientConnection>; made: number }>();
 
-  /** @param processOf the process that takes connections of a member now; undefined where none does. */
+  /** @param processOf returns the member's process that accepts connections now, if any. */
   constructor(
     timeline: Timeline,
     random: Prng,
@@ -34,7 +34,7 @@ export class ClientNetwork {
     this.#processOf = processOf;
   }
 
-  /** A connection to a member, not dialled yet. */
+  /** Creates a connection, which is dialled on first use. */
   connect(member: bigint, { link, onLost }: ConnectOptions = {}): ClientConnection {
     const connections = this.#members.get(member) ?? { open: new Set(), made: 0 };
     this.#members.set(member, connections);
@@ -53,12 +53,12 @@ export class ClientNetwork {
     return connection;
   }
 
-  /** The member's process is gone: to be called once for each, before the next one starts. */
+  /** Call it once when a process exits, before the member's next one starts. */
   processEnded(member: bigint): void {
     for (const connection of this.#to(member)) connection.processEnded();
   }
 
-  /** All connections with a member break: every call on them ends with Unavailable. */
+  /** Breaks all connections to a member. Their calls end with Unavailable. */
   reset(member: bigint): void {
     for (const connection of this.#to(member)) connection.reset();
   }

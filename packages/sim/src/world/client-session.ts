@@ -1,7 +1,7 @@
 /**
- * One connection between a client and one process of a member, from when it was made until it is lost. Each direction keeps its order.
- * Messages cross as bytes, so that a client and a member never share an object. A lost connection ends all calls at both ends, and what was
- * on its way is lost with it.
+ * One established connection between a client and a member's process. Each direction is ordered. Messages are passed as
+ * bytes, so the two sides never share an object. Losing the connection ends all calls at both ends, and drops the
+ * messages in flight.
  */
 
 import type { CallSink } from "@quorate/api";
@@ -10,42 +10,45 @@ import { StatusCode } from "@quorate/grpc";
 import type { Timeline } from "./event-queue.ts";
 import { OrderedPath, type Path } from "./network-path.ts";
 
-/** A call as its process sees it. */
+/** The server's side of a call. */
 export interface ServedCall {
   receive(request: Uint8Array): void;
-  /** The client is gone, or waits no more. Not called once the call has ended. */
+  /** The client has cancelled or disconnected. Not called after the call has ended. */
   cancel(): void;
-  /** The client has everything that was sent. */
+  /** The client has received everything that was sent. */
   drained(): void;
 }
 
-/** A process that takes calls. It may answer at once; what it says after the end of a call, or after its own, goes nowhere. */
+/**
+ * A process that serves calls. It may respond synchronously. Responses after the end of the call or of the process are
+ * dropped.
+ */
 export interface CallHost {
   /** @param proposals is filled with the request ids under which the member proposes it. */
   open(path: string, sink: CallSink, proposals: bigint[], headers: CallHeaders): ServedCall;
 }
 
-/** A call as its client sees it. */
+/** The client's side of a call. */
 export type ClientCall = {
   readonly path: string;
   readonly headers: CallHeaders;
   readonly proposals: bigint[];
   /** It has left the client. */
   isSent: boolean;
-  /** It has ended, or the client gave it up. */
+  /** It has ended, or the client has cancelled it. */
   isOver: boolean;
   readonly onMessage: (response: Uint8Array) => void;
-  /** Called once at most, not after the client gave up. */
+  /** Called at most once, and not after a cancellation. */
   readonly onEnd: (code: StatusCode, message: string) => void;
 };
 
 /** Both directions of a connection. */
 export type Route = { readonly up: Path; readonly down: Path };
 
-/** What a server may leave unread on one stream. */
+/** The limit of unread response bytes on one stream. */
 const MAX_QUEUED_BYTES = 64 * 1024 * 1024;
-/** How often the last answers of a process that ends do not reach the client. */
-const MUTED = 0.5;
+/** The chance that the last responses of an exiting process are lost. */
+const LOSE_RESPONSES_CHANCE = 0.5;
 
 type Served = { call: ServedCall | undefined; queuedBytes: number; hasEnded: boolean };
 
@@ -59,7 +62,7 @@ export class Session {
   readonly #onLost: ((why: string) => void) | undefined;
   #isLost = false;
   #hasProcess = true;
-  /** What the process sent last died with it. */
+  /** The process has exited, and its responses in flight are lost. */
   #isMuted = false;
 
   constructor(timeline: Timeline, route: Route, process: CallHost, onLost: ((why: string) => void) | undefined) {
@@ -71,12 +74,11 @@ export class Session {
     this.#down = new OrderedPath(timeline, route.down);
   }
 
-  /** The client knows no better than that it stands. */
   get isUsable(): boolean {
     return !this.#isLost;
   }
 
-  /** Opens a call; its first messages go with it. */
+  /** Opens a call and sends its first messages. */
   open(call: ClientCall, first: readonly Uint8Array[]): void {
     const served: Served = { call: undefined, queuedBytes: 0, hasEnded: false };
     call.isSent = true;
@@ -94,14 +96,14 @@ export class Session {
     });
   }
 
-  /** The client gave the call up; the process hears of it in time. */
+  /** Cancels a call. The process is notified after the network delay. */
   cancel(call: ClientCall): void {
     const served = this.#calls.get(call);
     this.#calls.delete(call);
     this.#toProcess(() => cancelled(served));
   }
 
-  /** The connection is lost, and what is on its way with it. Each end finds out in its own time. */
+  /** Breaks the connection and drops the messages in flight. Each end notices after its own delay. */
   lose(message: string): void {
     if (this.#isLost) return;
     this.#isLost = true;
@@ -116,11 +118,11 @@ export class Session {
     });
   }
 
-  /** The process has ended. Its last answers may still arrive, or die with it. */
+  /** The process has exited. Its last responses may or may not arrive. */
   processEnded(): void {
     if (!this.#hasProcess) return;
     this.#hasProcess = false;
-    this.#isMuted = this.#route.down.random.chance(MUTED);
+    this.#isMuted = this.#route.down.random.chance(LOSE_RESPONSES_CHANCE);
     this.#down.carry(() => this.lose("the connection was closed by the member"));
   }
 
@@ -156,7 +158,7 @@ export class Session {
     });
   }
 
-  /** It arrives in order, unless the connection is lost before. */
+  /** Delivers in order, unless the connection is lost first. */
   #toClient(arrive: () => void): void {
     if (this.#isLost || !this.#hasProcess) return;
     this.#down.carry(() => {

@@ -1,15 +1,15 @@
 /**
- * Damage to bytes that somebody relies on: within the records of a log segment, or in a snapshot file. Never behind the end of a log,
- * where nothing is, nor in padding, which no checksum covers: that would be no damage. It changes the disk and nothing else.
+ * Corrupts bytes that a restart reads: in the records of a WAL segment, or in a snapshot file. It does not aim past the
+ * end of the log or at padding, which no checksum covers and where a change is harmless.
  */
 import { assert, type Prng } from "@quorate/base";
 import { type DataDir, listSegments, parseSnapFileName, readFrame } from "@quorate/storage";
 import { type MemoryDisk, SECTOR_BYTES } from "@quorate/testkit";
 
-/** A bit that flipped, a sector that the medium gives no more, or one that was written to another one's place. */
+/** A flipped bit, an unreadable sector, or a sector written over another one. */
 export type DamageKind = "bitrot" | "latent" | "misdirected";
 
-/** A file with bytes that matter: spans of them without padding, in order, and where the last one ends. */
+/** A file that can be damaged: its records without padding, in order, and the end of the last one. */
 type Victim = {
   readonly path: string;
   readonly bytes: Uint8Array;
@@ -20,7 +20,7 @@ type Span = { readonly start: number; readonly end: number };
 
 export type DamageOptions = { readonly dir: DataDir; readonly what: DamageKind; readonly random: Prng };
 
-/** Does one damage to one file. Says what it did, in one line; undefined where there is nothing that it could damage. */
+/** Damages one file, and returns a one-line description, or undefined if nothing could be damaged. */
 export function damageOne(disk: MemoryDisk, { dir, what, random }: DamageOptions): string | undefined {
   const victims = [...segments(disk, dir.wal), ...snapshots(disk, dir.snap)];
   while (victims.length > 0) {
@@ -50,7 +50,7 @@ function spoilSector(disk: MemoryDisk, { path, end }: Victim, random: Prng): str
   return `sector ${sector} of ${path} cannot be read`;
 }
 
-/** Only from a sector that is full: one that ends in zeros would look like a write that the power cut short, to anybody. */
+/** The source must be a full sector. One that ends in zeros would be indistinguishable from a torn write. */
 function misdirect(disk: MemoryDisk, { path, bytes, end }: Victim, random: Prng): string | undefined {
   const full = Math.floor(end / SECTOR_BYTES);
   if (full < 2) return undefined;
@@ -66,7 +66,7 @@ function sectorOf(bytes: Uint8Array, sector: number): Uint8Array {
   return bytes.subarray(sector * SECTOR_BYTES, (sector + 1) * SECTOR_BYTES);
 }
 
-/** No run of zeros in it is as long as a length word. */
+/** Whether it has no run of zeros as long as a frame's length word. */
 function isFull(sector: Uint8Array): boolean {
   let zeros = 0;
   for (const value of sector) {
@@ -91,7 +91,7 @@ function segments(disk: MemoryDisk, dir: string): Victim[] {
   });
 }
 
-/** Bytes of padding at the end of the frame at `at`: the low bits of its length word's top byte. */
+/** The padding bytes of the frame at `at`, which are counted in the low bits of its length word's top byte. */
 function paddingBefore(bytes: Uint8Array, at: number): number {
   return bytes[at + 7]! & 7;
 }

@@ -1,60 +1,60 @@
 /**
- * The one queue of a simulated world: everything that will happen, ordered by time and then by the order in which it was planned. Time
- * is what the event under way says; nothing else moves it.
+ * The event queue of a simulation, ordered by time and then by insertion. Simulated time advances only when the queue
+ * is stepped.
  */
 import { assert, type Cancel } from "@quorate/base";
 
-type Planned = { readonly ms: number; readonly seq: number; run: (() => void) | undefined };
+type Scheduled = { readonly ms: number; readonly seq: number; run: (() => void) | undefined };
 
-/** Time as everything in the world sees it. */
+/** Simulated time and timers. */
 export interface Timeline {
-  /** Simulated milliseconds since the world began, with a fraction. */
+  /** Fractional milliseconds since the start of the simulation. */
   readonly nowMs: number;
-  /** Plans `run` for `ms` from now, never before what is already planned for that moment. */
+  /** Schedules `run` in `ms`, after the events that are already scheduled for that time. */
   after(ms: number, run: () => void): Cancel;
 }
 
-/** What may be planned at once: a world that plans without end is a bug. */
-const MAX_PLANNED = 1_000_000;
+/** The limit of pending events. Only a bug reaches it. */
+const MAX_SCHEDULED = 1_000_000;
 
 export class EventQueue implements Timeline {
   #nowMs = 0;
   #seq = 0;
-  #happened = 0;
-  /** A binary heap; its first element comes next. */
-  readonly #heap: Planned[] = [];
+  #eventCount = 0;
+  /** A binary min-heap. */
+  readonly #heap: Scheduled[] = [];
 
   get nowMs(): number {
     return this.#nowMs;
   }
 
-  /** Events that have happened. */
-  get happened(): number {
-    return this.#happened;
+  /** How many events have run. */
+  get eventCount(): number {
+    return this.#eventCount;
   }
 
-  /** When the next event happens; Infinity where nothing is planned. */
+  /** The time of the next event, or Infinity. */
   get nextMs(): number {
     while (this.#heap[0] !== undefined && this.#heap[0].run === undefined) this.#pop();
     return this.#heap[0]?.ms ?? Number.POSITIVE_INFINITY;
   }
 
   after(ms: number, run: () => void): Cancel {
-    assert(ms >= 0, "nothing is planned for the past");
+    assert(ms >= 0, "an event is not scheduled in the past");
     return this.at(this.#nowMs + ms, run);
   }
 
-  /** Plans `run` for a moment that has not passed. */
+  /** Schedules `run` at a time that is not in the past. */
   at(ms: number, run: () => void): Cancel {
-    assert(this.#heap.length < MAX_PLANNED, "a world plans only so much at once");
-    const planned: Planned = { ms, seq: this.#seq++, run };
-    this.#push(planned);
+    assert(this.#heap.length < MAX_SCHEDULED, "the queue stays below MAX_SCHEDULED events");
+    const scheduled: Scheduled = { ms, seq: this.#seq++, run };
+    this.#push(scheduled);
     return () => {
-      planned.run = undefined;
+      scheduled.run = undefined;
     };
   }
 
-  /** Lets the next event happen; false where there is none up to `untilMs`, and time stands there. */
+  /** Runs the next event. If none is due by `untilMs`, advances to that time and returns false. */
   step(untilMs: number): boolean {
     if (this.nextMs > untilMs) {
       this.#nowMs = Math.max(this.#nowMs, untilMs);
@@ -63,22 +63,22 @@ export class EventQueue implements Timeline {
     const { ms, run } = this.#heap[0]!;
     this.#pop();
     this.#nowMs = ms;
-    this.#happened++;
+    this.#eventCount++;
     run?.();
     return true;
   }
 
-  #push(planned: Planned): void {
+  #push(scheduled: Scheduled): void {
     const heap = this.#heap;
     let at = heap.length;
-    heap.push(planned);
+    heap.push(scheduled);
     while (at > 0) {
       const parent = (at - 1) >> 1;
-      if (!isBefore(planned, heap[parent]!)) break;
+      if (!isBefore(scheduled, heap[parent]!)) break;
       heap[at] = heap[parent]!;
       at = parent;
     }
-    heap[at] = planned;
+    heap[at] = scheduled;
   }
 
   #pop(): void {
@@ -98,6 +98,6 @@ export class EventQueue implements Timeline {
   }
 }
 
-function isBefore(a: Planned, b: Planned): boolean {
+function isBefore(a: Scheduled, b: Scheduled): boolean {
   return a.ms < b.ms || (a.ms === b.ms && a.seq < b.seq);
 }

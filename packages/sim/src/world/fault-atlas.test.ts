@@ -5,7 +5,7 @@ import { FaultAtlas } from "./fault-atlas.ts";
 
 const voters = (count: number): bigint[] => Array.from({ length: count }, (_, i) => BigInt(i + 1));
 
-/** How many of them the atlas lets be damaged at once. */
+/** How many of them may be damaged at once. */
 function most(count: number): number {
   const atlas = new FaultAtlas();
   for (const id of voters(count)) if (atlas.mayDamage(id, voters(count))) atlas.damaged(id);
@@ -13,11 +13,11 @@ function most(count: number): number {
 }
 
 describe("sim/world/fault-atlas", () => {
-  it("lets a minority be damaged at once, and nobody of one or two", () => {
+  it("lets a minority be damaged at once, and no member of a cluster of one or two", () => {
     assert.deepEqual([1, 2, 3, 4, 5, 6, 7].map(most), [0, 0, 1, 1, 2, 2, 3]);
   });
 
-  it("lets a learner be damaged, who counts when it is to vote", () => {
+  it("lets a learner be damaged, and counts that against its promotion", () => {
     const atlas = new FaultAtlas();
     assert.ok(atlas.mayDamage(9n, voters(1)));
     atlas.damaged(9n);
@@ -25,20 +25,20 @@ describe("sim/world/fault-atlas", () => {
     assert.ok(atlas.canDecide([1n, 2n, 9n]));
   });
 
-  it("damages nobody twice", () => {
+  it("damages no member twice", () => {
     const atlas = new FaultAtlas();
     atlas.damaged(1n);
     assert.equal(atlas.mayDamage(1n, voters(7)), false);
   });
 
-  it("knows that the sound must not be removed while one is damaged", () => {
+  it("forbids removing an intact voter if the intact rest is no quorum", () => {
     const atlas = new FaultAtlas();
     atlas.damaged(3n);
     assert.equal(atlas.canDecide([1n, 3n]), false);
     assert.ok(atlas.canDecide([1n, 2n]));
   });
 
-  it("lets the next one be damaged once the first is replaced, but never trusts an identity again", () => {
+  it("lets another member be damaged once the first is replaced, but never trusts that id again", () => {
     const atlas = new FaultAtlas();
     atlas.damaged(1n);
     assert.equal(atlas.mayDamage(2n, voters(3)), false);
@@ -50,7 +50,7 @@ describe("sim/world/fault-atlas", () => {
     assert.throws(() => atlas.replaced(1n));
   });
 
-  it("leaves a sound copy of everything that a quorum has", () => {
+  it("leaves an intact copy in every quorum", () => {
     const prng = new Prng("fault-atlas");
     for (let run = 0; run < 500; run++) {
       const all = voters(1 + prng.below(7));

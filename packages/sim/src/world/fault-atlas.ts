@@ -1,48 +1,48 @@
 /**
- * Which members may lose what they have. Raft promises nothing once more copies are gone than a minority, so the world must not ask
- * for it: this is the book of who is damaged, and it says no in time.
+ * Tracks which members have lost data, and decides whether another one may. Raft guarantees nothing once a majority of
+ * the copies is gone, so the simulator must not go that far.
  *
- * Two rules:
- * - A member whose disk was damaged, wiped or set back is never counted on again under its old identity, whether it notices or not. Only
- *   another member, with an id of its own, takes its place.
- * - A member may be damaged only where the voters that are left sound are still a quorum. Then each committed entry has a sound copy,
- *   since it is on a quorum; and the sound ones can decide by themselves, so that the damaged one can be replaced.
+ * - A member whose disk was damaged, wiped or rolled back is never relied on again, whether or not it notices.
+ *   Only a member with a new id replaces it.
+ * - A member may be damaged only if the intact voters remain a quorum. Each committed entry is on a quorum, so it
+ *   then has an intact copy, and the intact voters can commit the replacement by themselves.
  *
  *   voters            1   2   3   4   5   7
  *   may be damaged    0   0   1   1   2   3     at once
  *
- * Invariant: the sound voters of the configuration are a quorum of it, as long as every damage and every change was asked for here.
+ * Invariant: the intact voters are a quorum of the configuration, provided that every damage and every membership
+ * change is checked here first.
  */
 import { assert } from "@quorate/base";
 
 export class FaultAtlas {
-  /** Every identity that was ever lost. */
+  /** Every id that has ever been damaged. */
   readonly #damaged = new Set<bigint>();
   readonly #waiting = new Set<bigint>();
 
   /**
-   * True if this member may be damaged now.
-   * @param voters of the configuration in force; while another is under way, ask for each of the two.
+   * Whether this member may be damaged now.
+   * @param voters the current configuration. During a membership change, check both the old and the new one.
    */
   mayDamage(id: bigint, voters: readonly bigint[]): boolean {
     if (this.#damaged.has(id)) return false;
-    // A learner's copy is counted on by nobody.
+    // Nothing relies on a learner's copy.
     if (!voters.includes(id)) return true;
-    return isQuorum(this.#soundAmong(voters) - 1, voters.length);
+    return isQuorum(this.#intactAmong(voters) - 1, voters.length);
   }
 
-  /** True if the sound ones among these could decide: to be asked before a change of membership makes them the voters. */
+  /** Whether the intact members among these voters are a quorum. Check it before a membership change. */
   canDecide(voters: readonly bigint[]): boolean {
-    return isQuorum(this.#soundAmong(voters), voters.length);
+    return isQuorum(this.#intactAmong(voters), voters.length);
   }
 
-  /** From now on this identity is lost, and waits for its replacement. */
+  /** Marks a member as permanently damaged, and as waiting for its replacement. */
   damaged(id: bigint): void {
     this.#damaged.add(id);
     this.#waiting.add(id);
   }
 
-  /** Its removal is committed: it waits no more, but is as lost as before. */
+  /** Its removal is committed. It stops waiting, but still counts as damaged. */
   replaced(id: bigint): void {
     const waited = this.#waiting.delete(id);
     assert(waited, "only what was damaged is replaced, and once");
@@ -52,13 +52,13 @@ export class FaultAtlas {
     return this.#damaged.has(id);
   }
 
-  /** Those that wait for their replacement, in the order in which they were damaged. */
+  /** The members that wait for a replacement, in the order in which they were damaged. */
   get waiting(): readonly bigint[] {
     return [...this.#waiting];
   }
 
-  #soundAmong(voters: readonly bigint[]): number {
-    return voters.reduce((sound, id) => (this.#damaged.has(id) ? sound : sound + 1), 0);
+  #intactAmong(voters: readonly bigint[]): number {
+    return voters.reduce((intact, id) => (this.#damaged.has(id) ? intact : intact + 1), 0);
   }
 }
 

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { heartbeat, NetworkLab } from "./testing/network-lab.ts";
 
 describe("sim/world/link", () => {
-  it("delays each message on its own: at least the least, with the mean that was asked for, out of order", () => {
+  it("delays each message independently, with the configured minimum and mean, and reorders them", () => {
     const lab = new NetworkLab({ minDelayMs: 3, meanDelayMs: 10 });
     for (let i = 1; i <= 2_000; i++) lab.network.send(1n, [heartbeat(1n, 2n, i)]);
     lab.run(10_000);
@@ -19,7 +19,7 @@ describe("sim/world/link", () => {
     );
   });
 
-  it("loses as many as was asked for", () => {
+  it("loses the configured share", () => {
     const lab = new NetworkLab({ loss: 0.1 });
     for (let i = 1; i <= 4_000; i++) lab.network.send(1n, [heartbeat(1n, 2n, i)]);
     lab.run(10_000);
@@ -27,7 +27,7 @@ describe("sim/world/link", () => {
     assert.ok(lost > 300 && lost < 500, `${lost} of 4000 lost`);
   });
 
-  it("delivers some twice, sharing nothing", () => {
+  it("duplicates some messages, without sharing their bytes", () => {
     const lab = new NetworkLab({ duplicate: 0.5 });
     const context = new Uint8Array(8);
     for (let i = 1; i <= 200; i++) lab.network.send(1n, [{ ...heartbeat(1n, 2n, i), context }]);
@@ -40,7 +40,7 @@ describe("sim/world/link", () => {
     assert.equal(buffers.size, lab.arrivals.length, "they share no bytes");
   });
 
-  it("brings some old messages again much later, only so many at a time", () => {
+  it("replays some messages much later, up to a limit", () => {
     const lab = new NetworkLab({ replay: 1 });
     for (let i = 1; i <= 200; i++) lab.network.send(1n, [heartbeat(1n, 2n, i)]);
     lab.run(900);
@@ -51,7 +51,7 @@ describe("sim/world/link", () => {
     assert.equal(lab.inFlight, 0);
   });
 
-  it("brings nothing again once it is calm", () => {
+  it("replays nothing after heal", () => {
     const lab = new NetworkLab({ replay: 1 });
     for (let i = 1; i <= 10; i++) lab.network.send(1n, [heartbeat(1n, 2n, i)]);
     lab.run(900);

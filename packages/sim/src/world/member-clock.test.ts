@@ -9,13 +9,13 @@ function runUntil(world: EventQueue, ms: number): void {
   while (world.step(ms));
 }
 
-/** Like setting a timer of `name` that writes down when it fired, by the world's time. */
+/** A timer callback that logs `name` with the simulated time. */
 function note(world: EventQueue, log: string[], name: string): () => void {
   return () => log.push(`${name}@${Math.round(world.nowMs)}`);
 }
 
 describe("sim/world/member-clock", () => {
-  it("fires in the order of time, and in the order of setting at one moment", () => {
+  it("fires timers by deadline, and in insertion order for equal deadlines", () => {
     const world = new EventQueue();
     const clock = new MemberClock(world, { rate: 1 });
     const log: string[] = [];
@@ -49,7 +49,7 @@ describe("sim/world/member-clock", () => {
     assert.equal(fast.now(), 7 + 250);
   });
 
-  it("keeps the cadence of what repeats, and ends it when cancelled from inside", () => {
+  it("keeps the cadence of a periodic timer, which can cancel itself", () => {
     const world = new EventQueue();
     const clock = new MemberClock(world, { rate: 1 });
     const log: string[] = [];
@@ -61,7 +61,7 @@ describe("sim/world/member-clock", () => {
     assert.deepEqual(log, ["tick@10", "tick@20", "tick@30"]);
   });
 
-  it("holds timers while paused and fires them after it in the order in which they were due, what repeats once", () => {
+  it("holds timers while paused, then fires them by deadline, a periodic one only once", () => {
     const world = new EventQueue();
     const clock = new MemberClock(world, { rate: 1 });
     const log: string[] = [];
@@ -78,7 +78,7 @@ describe("sim/world/member-clock", () => {
     assert.deepEqual(log, ["tick@100", "early@100", "late@100", "tick@110", "tick@120"]);
   });
 
-  it("a timer that was set before a pause and cancelled in it does not fire", () => {
+  it("does not fire a timer that was cancelled during a pause", () => {
     const world = new EventQueue();
     const clock = new MemberClock(world, { rate: 1 });
     const log: string[] = [];
@@ -92,7 +92,7 @@ describe("sim/world/member-clock", () => {
     assert.deepEqual(log, ["kept@50"]);
   });
 
-  it("jumps ahead: what was due on the way fires at once, the rest is nearer by the jump", () => {
+  it("after a jump, fires the skipped timers at once and the others earlier", () => {
     const world = new EventQueue();
     const clock = new MemberClock(world, { rate: 1 });
     const log: string[] = [];
@@ -105,7 +105,7 @@ describe("sim/world/member-clock", () => {
     assert.deepEqual(log, ["tick@0", "passed@0", "tick@20", "tick@40", "ahead@50", "tick@60"]);
   });
 
-  it("does not fire at a jump while paused, only after it", () => {
+  it("defers the timers of a jump until the pause ends", () => {
     const world = new EventQueue();
     const clock = new MemberClock(world, { rate: 1 });
     const log: string[] = [];
@@ -123,10 +123,10 @@ describe("sim/world/member-clock", () => {
     const clock = new MemberClock(new EventQueue(), { rate: 1 });
     assert.throws(() => clock.jump(-1), /never goes back/);
     assert.throws(() => clock.after(-1, () => {}), /past/);
-    assert.throws(() => new MemberClock(new EventQueue(), { rate: 0 }), /goes on/);
+    assert.throws(() => new MemberClock(new EventQueue(), { rate: 0 }), /rate is positive/);
   });
 
-  it("fires nothing after its process has ended, not even what is set then", () => {
+  it("fires nothing after stop, not even new timers", () => {
     const world = new EventQueue();
     const clock = new MemberClock(world, { rate: 1 });
     const log: string[] = [];
@@ -143,7 +143,7 @@ describe("sim/world/member-clock", () => {
     assert.equal(world.nextMs, Number.POSITIVE_INFINITY);
   });
 
-  it("never goes back and never fires early, whatever happens to it", () => {
+  it("never goes back and never fires early, under random jumps and pauses", () => {
     withSeed("sim/dist/world/member-clock", ({ prng }) => {
       for (let round = 0; round < 50; round++) {
         const world = new EventQueue();

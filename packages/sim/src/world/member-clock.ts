@@ -1,6 +1,6 @@
 /**
- * The clock of one member's process: it drifts, it jumps ahead, it never goes back, and while the process stands still its timers wait. It
- * owns the timers of that process, and nothing else of it. A new process has a new clock.
+ * The clock and the timers of one process. The clock may drift and jump forward, but never goes back. Timers wait while
+ * the process is paused. Each process has a new clock.
  *
  *     world  0 ---- 100 ---- 200 ---- 300
  *     clock  0 ---- 110 ---- 220 ------------ 1330      rate 1.1, and a jump of 1000 ms between 200 and 300
@@ -10,9 +10,9 @@ import { EventQueue, type Timeline } from "./event-queue.ts";
 import type { Slowness } from "./slowness.ts";
 
 export type MemberClockOptions = {
-  /** Milliseconds of this clock in one of the world's. */
+  /** Milliseconds of this clock per millisecond of simulated time. */
   readonly rate: number;
-  /** What it shows at first; 0 without it. */
+  /** The initial reading. The default is 0. */
   readonly startMs?: number;
   /** While the process is starved, its timers fire late. */
   readonly slowness?: Slowness;
@@ -24,8 +24,8 @@ export class MemberClock implements Timeline {
   readonly #slowness: Slowness | undefined;
   /** The clock showed `#shownMs` when the world's time was `#atMs`. */
   #atMs: number;
-  #shownMs: number;
-  /** What was shown last: rounding must not take it back. */
+  #readingMs: number;
+  /** The last reading, so that rounding cannot move the clock back. */
   #floorMs: number;
   /** In this clock's time. */
   readonly #timers = new EventQueue();
@@ -35,18 +35,18 @@ export class MemberClock implements Timeline {
   #isStopped = false;
 
   constructor(world: Timeline, options: MemberClockOptions) {
-    assert(options.rate > 0, "time goes on");
+    assert(options.rate > 0, "the clock rate is positive");
     this.#world = world;
     this.#rate = options.rate;
     this.#slowness = options.slowness;
     this.#atMs = world.nowMs;
-    this.#shownMs = options.startMs ?? 0;
-    this.#floorMs = this.#shownMs;
+    this.#readingMs = options.startMs ?? 0;
+    this.#floorMs = this.#readingMs;
   }
 
-  /** Milliseconds since an arbitrary start, with a fraction; it goes on while the process stands still. */
+  /** Fractional milliseconds since an arbitrary start. The clock keeps running during a pause. */
   now(): number {
-    const shown = this.#shownMs + (this.#world.nowMs - this.#atMs) * this.#rate;
+    const shown = this.#readingMs + (this.#world.nowMs - this.#atMs) * this.#rate;
     this.#floorMs = Math.max(this.#floorMs, shown);
     return this.#floorMs;
   }
@@ -55,20 +55,19 @@ export class MemberClock implements Timeline {
     return this.now();
   }
 
-  /** Whether the process stands still. */
   get isPaused(): boolean {
     return this.#isPaused;
   }
 
-  /** Fires once, `ms` of this clock from now or, if the process stands still then, when it goes on. */
+  /** Fires once, after `ms` on this clock, or on `resume` if the process is paused by then. */
   after(ms: number, run: () => void): Cancel {
     assert(ms >= 0, "no timer fires in the past");
     return this.#set(this.now() + ms, run);
   }
 
-  /** Fires every `ms` of this clock. What was missed is not made up for: one firing stands for all of them. */
+  /** Fires every `ms` on this clock. Missed periods are coalesced into one firing. */
   every(ms: number, run: () => void): Cancel {
-    assert(ms > 0, "a period takes time");
+    assert(ms > 0, "the period is positive");
     let dueMs = this.now() + ms;
     const fire = (): void => {
       dueMs = dueMs + ms > this.now() ? dueMs + ms : this.now() + ms;
@@ -79,29 +78,29 @@ export class MemberClock implements Timeline {
     return () => cancel();
   }
 
-  /** The process stands still: no timer fires. */
+  /** No timer fires until `resume`. */
   pause(): void {
     this.#isPaused = true;
     this.#disarm();
   }
 
-  /** The process goes on: timers that are due fire now, in the order in which they were due. */
+  /** Fires the overdue timers, in the order of their deadlines. */
   resume(): void {
     this.#isPaused = false;
     this.#arm();
   }
 
-  /** Skips time, as when the host stood still: timers on the way are due now. */
+  /** Jumps forward, as after a suspension of the host. The skipped timers are due at once. */
   jump(ms: number): void {
     assert(ms >= 0, "a monotonic clock never goes back");
-    this.#shownMs = this.now() + ms;
+    this.#readingMs = this.now() + ms;
     this.#atMs = this.#world.nowMs;
-    this.#floorMs = this.#shownMs;
+    this.#floorMs = this.#readingMs;
     this.#disarm();
     this.#arm();
   }
 
-  /** The process has ended: nothing fires any more. */
+  /** The process has exited. No timer fires again. */
   stop(): void {
     this.#isStopped = true;
     this.#disarm();
@@ -113,7 +112,7 @@ export class MemberClock implements Timeline {
     return cancel;
   }
 
-  /** Plans the next firing, unless one is planned that is as early. */
+  /** Schedules a wake-up for the next timer, unless one is already scheduled in time. */
   #arm(): void {
     const nextMs = this.#timers.nextMs;
     if (this.#isStopped || this.#isPaused || this.#wakesAtMs <= nextMs) return;
@@ -130,12 +129,12 @@ export class MemberClock implements Timeline {
     this.#wakesAtMs = Number.POSITIVE_INFINITY;
   }
 
-  /** One timer in one event of the world: others may happen between two that are due. */
+  /** Fires one timer per simulation event, so that other events can run between two due timers. */
   #fire(): void {
-    // The way through the world's time may have lost a fraction.
+    // The conversion to simulated time and back may have lost a fraction.
     this.#floorMs = Math.max(this.now(), this.#wakesAtMs);
     this.#timers.step(this.#floorMs);
-    // Not before: what the timer sets counts, too, for the next firing.
+    // Rearm only now, to include the timers that the callback has set.
     this.#disarm();
     this.#arm();
   }

@@ -12,7 +12,7 @@ function runUntil(world: EventQueue, ms: number): void {
 }
 
 describe("sim/world/network-path", () => {
-  it("keeps the order of a connection through blocks and clogs, to the last one", () => {
+  it("delivers everything on an ordered path in order, through blocks and clogs", () => {
     withSeed("sim/dist/world/network-path", ({ prng }) => {
       const world = new EventQueue();
       const path = new Path(world, prng.fork("path"), DELAYS);
@@ -37,7 +37,7 @@ describe("sim/world/network-path", () => {
     });
   });
 
-  it("holds what arrives until the last block is gone, then lets it out at once, not from inside the undoing", () => {
+  it("holds arrivals until the last block is undone, then releases them asynchronously in a burst", () => {
     const world = new EventQueue();
     const path = new Path(world, new Prng(1), DELAYS);
     const arrived: string[] = [];
@@ -57,7 +57,7 @@ describe("sim/world/network-path", () => {
     assert.deepEqual(arrived, ["b", "a", "c"]);
   });
 
-  it("stays blocked where a new block comes in the moment of the release", () => {
+  it("stays blocked if a new block starts just before the release", () => {
     const world = new EventQueue();
     const path = new Path(world, new Prng(1), DELAYS);
     const arrived: string[] = [];

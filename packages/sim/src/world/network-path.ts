@@ -1,32 +1,32 @@
 /**
- * One direction between two ends of a network: how long things take, whether anything gets through, and what waits at a block. It carries
- * moments, not messages: what is on the way, and how much of it there may be, is the business of whoever sends.
+ * One direction of a network path: its delay, whether it is cut, and what is held while it is blocked. It carries
+ * callbacks, not messages. The sender owns the data in flight, and bounds it.
  */
 import { assert, type Prng, RingQueue } from "@quorate/base";
 import type { Timeline } from "./event-queue.ts";
 
-/** Takes a fault back; without effect the second time. */
+/** Undoes a fault. A second call has no effect. */
 export type Undo = () => void;
 
 export type PathDelays = { readonly minDelayMs: number; readonly meanDelayMs: number };
 
-/** Whoever sends has a bound of its own far below this one. */
-const MAX_ON_THE_WAY = 1_000_000;
+/** Senders have their own, much lower bounds. */
+const MAX_IN_FLIGHT = 1_000_000;
 
 const TWO_32 = 2 ** 32;
 
 export class Path {
-  /** The direction's own stream of chance: traffic elsewhere does not shift it. */
+  /** Each direction has its own random stream, so that other traffic does not affect it. */
   readonly random: Prng;
   readonly #timeline: Timeline;
   readonly #delays: PathDelays;
-  /** Faults that close it at the moment. */
+  /** The active cuts. */
   readonly #cuts = new Set<object>();
-  /** Faults that hold back what arrives. */
+  /** The active blocks, which hold back arrivals. */
   readonly #blocks = new Set<object>();
-  /** What arrived at a block, in order. */
+  /** Arrivals that are held by a block, in order. */
   #held: (() => void)[] = [];
-  /** The last block is gone, and what is held comes out as the next thing that happens. */
+  /** The last block has ended, and the release of the held arrivals is scheduled. */
   #isReleasing = false;
 
   constructor(timeline: Timeline, random: Prng, delays: PathDelays) {
@@ -35,19 +35,19 @@ export class Path {
     this.#delays = delays;
   }
 
-  /** Nobody cuts it. */
+  /** Whether it is not cut. */
   get isOpen(): boolean {
     return this.#cuts.size === 0;
   }
 
-  /** Closes it until each of those who closed it has taken that back. */
+  /** Cuts the path. It reopens when all cuts have been undone. */
   cut(): Undo {
     const mark = {};
     this.#cuts.add(mark);
     return () => void this.#cuts.delete(mark);
   }
 
-  /** Lets what arrives pile up until each of those who block it has taken that back; then it comes out in a burst. */
+  /** Holds back arrivals until all blocks have been undone, and then releases them in a burst. */
   block(): Undo {
     const mark = {};
     this.#blocks.add(mark);
@@ -69,13 +69,13 @@ export class Path {
     this.#releaseSoon();
   }
 
-  /** The least delay and an exponential part: what one thing takes. */
+  /** The minimum delay plus an exponentially distributed part. */
   drawDelay(): number {
     const { minDelayMs, meanDelayMs } = this.#delays;
     return minDelayMs + drawExponential(this.random, meanDelayMs);
   }
 
-  /** `arrive` is called after `ms`, or when the block ends that it ran into. */
+  /** Calls `arrive` after `ms`, or when the path is unblocked if it is blocked by then. */
   carry(ms: number, arrive: () => void): void {
     this.#timeline.after(ms, () => {
       if (this.#blocks.size === 0 && !this.#isReleasing) arrive();
@@ -83,14 +83,14 @@ export class Path {
     });
   }
 
-  /** Whoever undoes a fault is not called back from inside that. */
+  /** Deferred, so that an undo never calls back synchronously. */
   #releaseSoon(): void {
     if (this.#blocks.size > 0 || this.#isReleasing || this.#held.length === 0) return;
     this.#isReleasing = true;
     this.#timeline.after(0, () => this.#release());
   }
 
-  /** The burst: in the order of arrival, before anything else can arrive. */
+  /** Releases the held arrivals in order, before any new one. */
   #release(): void {
     this.#isReleasing = false;
     if (this.#blocks.size > 0) return;
@@ -100,12 +100,12 @@ export class Path {
   }
 }
 
-/** What goes one way in the order in which it was sent, as on a connection. */
+/** A path that delivers in FIFO order, like a TCP connection. */
 export class OrderedPath {
   readonly path: Path;
   readonly #timeline: Timeline;
-  /** Not arrived, oldest first: moments are rounded, their order is not. */
-  readonly #onTheWay: RingQueue<() => void> = new RingQueue(MAX_ON_THE_WAY);
+  /** Oldest first. The queue keeps the order even if rounding swaps two arrival times. */
+  readonly #inFlight: RingQueue<() => void> = new RingQueue(MAX_IN_FLIGHT);
   #lastMs = 0;
 
   constructor(timeline: Timeline, path: Path) {
@@ -116,12 +116,12 @@ export class OrderedPath {
   carry(arrive: () => void): void {
     const now = this.#timeline.nowMs;
     this.#lastMs = Math.max(this.#lastMs, now + this.path.drawDelay());
-    assert(this.#onTheWay.push(arrive), "a connection holds only so much");
-    this.path.carry(this.#lastMs - now, () => this.#onTheWay.shift()?.());
+    assert(this.#inFlight.push(arrive), "a path stays below MAX_IN_FLIGHT");
+    this.path.carry(this.#lastMs - now, () => this.#inFlight.shift()?.());
   }
 }
 
-/** From 0 up, with this mean. */
+/** An exponentially distributed number with this mean. */
 export function drawExponential(random: Prng, mean: number): number {
   return -mean * Math.log(1 - random.uint32() / TWO_32);
 }

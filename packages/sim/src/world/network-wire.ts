@@ -1,6 +1,6 @@
 /**
- * What all links of the peer network share: time, the members at the ends, the counters and the trace. It owns the incarnations: which
- * process of a member a report is meant for. It decides nothing about what gets through.
+ * What all links of the peer network share: time, the members, the counters and the trace. It tracks incarnations, so
+ * that a report reaches only the process that it is meant for.
  */
 import { type Message, messageTypeName } from "@quorate/proto";
 import type { NetworkOptions } from "../run/plan.ts";
@@ -9,40 +9,40 @@ import type { Timeline } from "./event-queue.ts";
 import type { Path } from "./network-path.ts";
 
 /**
- * The members as the network sees them. It calls them from events of the timeline only, never from inside a call of theirs. A paused process
- * is called like any other: its host keeps what comes until it goes on.
+ * The members as the network sees them. They are called only from timeline events, never from inside their own calls. A
+ * paused process is called too, and its host buffers the input until it resumes.
  */
 export interface NetworkHost<Image> {
-  /** A process runs, paused or not. */
+  /** Whether the member has a process, paused or not. */
   isUp(id: bigint): boolean;
   laneOf(id: bigint): Lane;
   receive(to: bigint, message: Message): void;
-  /** A snapshot with its whole image. */
+  /** A MsgSnap with its complete image. */
   receiveSnapshot(to: bigint, message: Message, image: Image): void;
-  /** The transport of `at` found that something it sent to `peer` was not taken. Not everything that is lost is told. */
+  /** Reports to `at` that a message to `peer` was not delivered. Not every loss is reported. */
   unreachable(at: bigint, peer: bigint): void;
-  /** How a `sendSnapshot` of `at` ended; each has one end, unless its process ended before. */
+  /** The outcome of a `sendSnapshot` by `at`. It is reported exactly once, unless the process exits first. */
   snapshotSent(at: bigint, peer: bigint, outcome: "finish" | "failure"): void;
-  /** `to` knows that `from` was removed from the cluster, and takes nothing of it. */
+  /** Whether `to` knows that `from` has been removed from the cluster, and rejects its messages. */
   refuses(to: bigint, from: bigint): boolean;
-  /** `from` was told by a member that it was removed. */
+  /** A peer has notified `from` that it has been removed. */
   removed(from: bigint): void;
 }
 
 export type NetworkCounts = {
   /** Messages and snapshots handed to the network. */
   sent: number;
-  /** Second copies, and those that came again much later. */
+  /** Duplicates and replays. */
   copies: number;
   delivered: number;
   lost: number;
 };
 
-/** Both directions between a sender and a receiver. */
+/** A sender, a receiver, and the paths in both directions. */
 export type Ends = { readonly from: bigint; readonly to: bigint; readonly path: Path; readonly back: Path };
 
-/** What people are told of a message on its way. */
-export type Parcel = {
+/** The metadata of a message in flight, for the trace and for reports. */
+export type Envelope = {
   readonly id: number;
   readonly what: string;
   readonly term: number;
@@ -51,7 +51,7 @@ export type Parcel = {
   readonly sender: number;
 };
 
-/** Why a message does not get through, as the trace has it. */
+/** Why a message is dropped, as the trace prints it. */
 export type Obstacle = "cut off" | "by chance" | "nobody is there" | "of a removed member";
 
 export class Wire<Image> {
@@ -59,8 +59,8 @@ export class Wire<Image> {
   readonly options: NetworkOptions;
   readonly host: NetworkHost<Image>;
   readonly counts: NetworkCounts = { sent: 0, copies: 0, delivered: 0, lost: 0 };
-  /** Nothing is lost by chance any more, and nothing comes twice. */
-  isCalm = false;
+  /** Turns off random loss, duplicates and replays. */
+  isHealed = false;
   readonly #trace: TraceSink;
   readonly #incarnations = new Map<bigint, number>();
   #nextId = 1;
@@ -72,7 +72,7 @@ export class Wire<Image> {
     this.#trace = trace;
   }
 
-  /** Of the process that runs or ran last under this id. */
+  /** Counts the processes of this member that have exited. */
   incarnation(id: bigint): number {
     return this.#incarnations.get(id) ?? 0;
   }
@@ -81,62 +81,62 @@ export class Wire<Image> {
     this.#incarnations.set(id, this.incarnation(id) + 1);
   }
 
-  /** Calls `report` after `ms` if the process then is up, and the one of now or of the given incarnation. */
-  tell(id: bigint, ms: number, report: () => void, incarnation: number = this.incarnation(id)): void {
+  /** Calls `report` after `ms`, if the given incarnation (by default the current one) is still running. */
+  notify(id: bigint, ms: number, report: () => void, incarnation: number = this.incarnation(id)): void {
     this.timeline.after(ms, () => {
       if (this.incarnation(id) === incarnation && this.host.isUp(id)) report();
     });
   }
 
-  /** Tells the process that sent the parcel. */
-  tellUnreachable({ from, to }: Ends, parcel: Parcel, ms: number): void {
-    this.tell(from, ms, () => this.host.unreachable(from, to), parcel.sender);
+  /** Notifies the process that sent the message. */
+  reportUnreachable({ from, to }: Ends, envelope: Envelope, ms: number): void {
+    this.notify(from, ms, () => this.host.unreachable(from, to), envelope.sender);
   }
 
-  /** The sender finds out that it was removed: by an answer, which takes its time and may be cut off. */
-  tellRemoved({ from, back }: Ends): void {
-    if (back.isOpen) this.tell(from, back.drawDelay(), () => this.host.removed(from));
+  /** Notifies the sender of its removal. That is a response, so it is delayed, and lost if the way back is cut. */
+  reportRemoved({ from, back }: Ends): void {
+    if (back.isOpen) this.notify(from, back.drawDelay(), () => this.host.removed(from));
   }
 
-  /** Why something that has crossed the path is not taken; undefined where it is. */
+  /** Why a message that has crossed the path is dropped; undefined if it is delivered. */
   obstacle(ends: Ends, wasOpen: boolean): Obstacle | undefined {
     const { from, to, path } = ends;
     if (!wasOpen || !path.isOpen) return "cut off";
-    if (!this.isCalm && path.random.chance(this.options.loss)) return "by chance";
+    if (!this.isHealed && path.random.chance(this.options.loss)) return "by chance";
     if (!this.host.isUp(to)) return "nobody is there";
     if (!this.host.refuses(to, from)) return undefined;
-    this.tellRemoved(ends);
+    this.reportRemoved(ends);
     return "of a removed member";
   }
 
-  /** Counts and traces a message that leaves. */
-  sent(ends: Ends, m: Message): Parcel {
+  /** Counts and traces an outgoing message. */
+  sent(ends: Ends, m: Message): Envelope {
     this.counts.sent++;
     const index = m.snapshot?.metadata.index ?? m.index;
     const sender = this.incarnation(ends.from);
-    const parcel = { id: this.#nextId++, what: messageTypeName(m.type), term: m.term, index, sender };
-    if (this.#trace.active) this.#emit("send", ends.from, ends.to, parcel, parcel.what);
-    return parcel;
+    const envelope = { id: this.#nextId++, what: messageTypeName(m.type), term: m.term, index, sender };
+    if (this.#trace.active) this.#emit("send", ends.from, ends.to, envelope, envelope.what);
+    return envelope;
   }
 
-  arrived(ends: Ends, parcel: Parcel): void {
+  arrived(ends: Ends, envelope: Envelope): void {
     this.counts.delivered++;
-    if (this.#trace.active) this.#emit("arrive", ends.to, ends.from, parcel, parcel.what);
+    if (this.#trace.active) this.#emit("arrive", ends.to, ends.from, envelope, envelope.what);
   }
 
-  lost(ends: Ends, parcel: Parcel, why: string): void {
+  lost(ends: Ends, envelope: Envelope, why: string): void {
     this.counts.lost++;
-    if (this.#trace.active) this.#emit("lose", ends.from, ends.to, parcel, `${parcel.what}: ${why}`);
+    if (this.#trace.active) this.#emit("lose", ends.from, ends.to, envelope, `${envelope.what}: ${why}`);
   }
 
-  /** A fault of the network, or its end. */
+  /** Traces the start or the end of a network fault. */
   fault(kind: TraceKind, text: () => string): void {
     if (this.#trace.active) this.#trace.emit({ ms: this.timeline.nowMs, lane: "net", kind, text: text() });
   }
 
-  #emit(kind: TraceKind, at: bigint, other: bigint, parcel: Parcel, text: string): void {
+  #emit(kind: TraceKind, at: bigint, other: bigint, envelope: Envelope, text: string): void {
     const { host, timeline } = this;
-    const { id, what, term, index } = parcel;
+    const { id, what, term, index } = envelope;
     const [lane, to] = [host.laneOf(at), host.laneOf(other)];
     this.#trace.emit({ ms: timeline.nowMs, lane, kind, text, to, id, what, term, index });
   }

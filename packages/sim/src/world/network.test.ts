@@ -17,7 +17,7 @@ function sendSeries(lab: NetworkLab, from: bigint, to: bigint, count: number, ev
   }
 }
 
-function checkBooks(lab: NetworkLab): void {
+function checkCounts(lab: NetworkLab): void {
   assert.ok(lab.inFlight >= 0);
   assert.equal(lab.network.counts.delivered, lab.received);
 }
@@ -47,10 +47,10 @@ describe("sim/world/network", () => {
         assert.deepEqual(textsOf(got.filter((m) => m.type === MessageType.MsgApp)), texts);
         assert.deepEqual(lab.indexesAt(3n), [10]);
         assert.equal(lab.arrivals.length, 3);
-        checkBooks(lab);
+        checkCounts(lab);
       });
 
-      it("does the same for the same seed, in every detail, and something else for another", () => {
+      it("is deterministic for one seed, and differs for another", () => {
         const play = (seed: number): NetworkLab => {
           const lab = new NetworkLab({ level, ...ROUGH }, seed);
           for (let i = 0; i < 300; i++) {
@@ -69,7 +69,7 @@ describe("sim/world/network", () => {
         assert.notDeepEqual(a.trace, other.trace);
       });
 
-      it("keeps the chances of one direction apart from the traffic of others", () => {
+      it("keeps the random draws of one direction independent of other traffic", () => {
         const play = (isBusy: boolean): unknown => {
           const lab = new NetworkLab({ level, ...ROUGH }, 5);
           for (let i = 0; i < 100; i++) {
@@ -85,7 +85,7 @@ describe("sim/world/network", () => {
         assert.deepEqual(play(true), play(false));
       });
 
-      it("keeps its books through every fault, and delivers nothing it was not given", () => {
+      it("keeps its counters consistent through every fault, and delivers only to the addressee", () => {
         withSeed(FILE, ({ prng }) => {
           const lab = new NetworkLab({ level, ...ROUGH }, prng.uint32());
           const ids = [1n, 2n, 3n];
@@ -103,11 +103,11 @@ describe("sim/world/network", () => {
             if (prng.chance(0.005) && lab.isUp(from)) lab.end(from);
             if (prng.chance(0.02)) lab.start(from);
             lab.run(prng.below(5));
-            checkBooks(lab);
+            checkCounts(lab);
           }
           lab.network.heal();
           lab.run(60_000);
-          checkBooks(lab);
+          checkCounts(lab);
           assert.equal(lab.inFlight, 0);
           const { delivered, lost } = lab.network.counts;
           assert.ok(delivered > 200 && lost > 50, `${delivered} delivered, ${lost} lost`);
@@ -115,10 +115,10 @@ describe("sim/world/network", () => {
         });
       });
 
-      it("loses what is cut off, one way only, and no more once that is undone", () => {
+      it("loses messages in the cut direction only, until the cut is undone", () => {
         const lab = new NetworkLab({ level });
         sendSeries(lab, 1n, 2n, 20);
-        // On level "bytes" the streams of the open direction stand before the cut: nobody could dial them in it.
+        // At level "bytes", establish the reverse streams first: they cannot be dialled during the cut.
         sendSeries(lab, 2n, 1n, 20);
         lab.run(1_000);
         const undo = lab.network.cut(1n, 2n);
@@ -137,7 +137,7 @@ describe("sim/world/network", () => {
         assert.equal(lab.indexesAt(2n).length, 40);
       });
 
-      it("loses what is sent in a cut, also where that has ended when it would arrive, and what is under way when one begins", () => {
+      it("loses messages sent during a cut even if it ends before they arrive, and those in flight when it starts", () => {
         const lab = new NetworkLab({ level, minDelayMs: 20 });
         const undo = lab.network.cut(1n, 2n);
         lab.network.send(1n, [heartbeat(1n, 2n, 1)]);
@@ -159,17 +159,17 @@ describe("sim/world/network", () => {
         assert.equal(lab.network.counts.lost, 5);
       });
 
-      it("tells some of what is lost, not all", () => {
+      it("reports some losses, but not all", () => {
         const lab = new NetworkLab({ level, loss: 0.3 });
         sendSeries(lab, 1n, 2n, 2_000);
         lab.run(20_000);
         const { lost } = lab.network.counts;
         assert.ok(lost > 300, `${lost} lost`);
-        const told = lab.unreachables.length;
-        assert.ok(told > 20 && told < lost, `${told} of ${lost} told`);
+        const reports = lab.unreachables.length;
+        assert.ok(reports > 20 && reports < lost, `${reports} of ${lost} reported`);
       });
 
-      it("opens a direction only when nobody cuts it any more", () => {
+      it("reopens a direction only when all cuts are undone", () => {
         const lab = new NetworkLab({ level });
         const arrives = (): boolean => {
           lab.arrivals.length = 0;
@@ -193,10 +193,10 @@ describe("sim/world/network", () => {
         assert.ok(arrives());
       });
 
-      it("parts two sides, or only what one of them sends", () => {
+      it("partitions in both directions, or in one", () => {
         const lab = new NetworkLab({ level });
         const ids = [1n, 2n, 3n];
-        const heard = (): string[] => {
+        const deliveredLinks = (): string[] => {
           lab.arrivals.length = 0;
           for (let i = 0; i < 3; i++) {
             for (const from of ids)
@@ -210,13 +210,13 @@ describe("sim/world/network", () => {
           return [...new Set(lab.arrivals.map(({ to, message }) => `${message.from}>${to}`))].sort();
         };
         const undo = lab.network.partition(new Set([3n]), ids, false);
-        assert.deepEqual(heard(), ["1>2", "2>1"]);
+        assert.deepEqual(deliveredLinks(), ["1>2", "2>1"]);
         undo();
         lab.network.partition(new Set([3n]), ids, true);
-        assert.deepEqual(heard(), ["1>2", "1>3", "2>1", "2>3"]);
+        assert.deepEqual(deliveredLinks(), ["1>2", "1>3", "2>1", "2>3"]);
       });
 
-      it("holds messages at a clog and lets them out in one burst", () => {
+      it("holds messages during a clog and delivers them in one burst", () => {
         const lab = new NetworkLab({ level });
         sendSeries(lab, 1n, 2n, 10);
         lab.run(500);
@@ -227,14 +227,14 @@ describe("sim/world/network", () => {
         sendSeries(lab, 2n, 1n, 1);
         lab.run(200);
         assert.deepEqual(lab.indexesAt(2n), []);
-        assert.deepEqual(lab.indexesAt(1n), [1], "the other direction goes on");
+        assert.deepEqual(lab.indexesAt(1n), [1], "the other direction is unaffected");
         lab.run(1_000);
         const burst = lab.arrivals.filter(({ to, ms }) => to === 2n && ms === endMs);
         assert.equal(burst.length, 50);
-        checkBooks(lab);
+        checkCounts(lab);
       });
 
-      it("drops what is too much on its way, and says so", () => {
+      it("drops messages above the in-flight limit, and reports it", () => {
         const lab = new NetworkLab({ level });
         sendSeries(lab, 1n, 2n, 10);
         lab.run(500);
@@ -252,7 +252,7 @@ describe("sim/world/network", () => {
         assert.equal(lab.indexesAt(2n).length, 10 + 4_096);
       });
 
-      it("says that nobody is there where a process is down", () => {
+      it("reports a member that is down as unreachable", () => {
         const lab = new NetworkLab({ level });
         lab.end(2n);
         sendSeries(lab, 1n, 2n, 5, 50);
@@ -277,29 +277,29 @@ describe("sim/world/network", () => {
         assert.deepEqual(lab.unreachables, []);
       });
 
-      it("loses what is on its way at a reset, tells the sender, and goes on", () => {
+      it("loses messages in flight on a reset, notifies the sender, and recovers", () => {
         const lab = new NetworkLab({ level, minDelayMs: 10 });
         sendSeries(lab, 1n, 2n, 10, 50);
         lab.run(1_000);
         lab.arrivals.length = 0;
-        let told = 0;
+        let reports = 0;
         for (let round = 0; round < 20; round++) {
           lab.unreachables.length = 0;
           lab.network.send(1n, [heartbeat(1n, 2n, 1), heartbeat(1n, 2n, 2)]);
           lab.network.reset(1n, 2n);
           lab.run(500);
-          told += lab.unreachables.length;
+          reports += lab.unreachables.length;
           assert.deepEqual(lab.arrivals, []);
           lab.network.send(1n, [heartbeat(1n, 2n, 3)]);
           lab.run(500);
           assert.deepEqual(lab.indexesAt(2n), [3]);
           lab.arrivals.length = 0;
         }
-        assert.ok(told >= 10, `${told} of 20 told`);
-        checkBooks(lab);
+        assert.ok(reports >= 10, `${reports} of 20 reported`);
+        checkCounts(lab);
       });
 
-      it("takes nothing of a removed member, and tells it", () => {
+      it("rejects the messages of a removed member, and notifies it", () => {
         const lab = new NetworkLab({ level });
         sendSeries(lab, 1n, 2n, 10, 20);
         lab.run(1_000);
@@ -308,11 +308,11 @@ describe("sim/world/network", () => {
         sendSeries(lab, 1n, 2n, 10, 50);
         lab.run(10_000);
         assert.equal(lab.arrivals.length, 10);
-        assert.ok(lab.toldRemoved.includes(1n));
-        assert.ok(!lab.toldRemoved.includes(2n));
+        assert.ok(lab.removalReports.includes(1n));
+        assert.ok(!lab.removalReports.includes(2n));
       });
 
-      it("is calm after heal: nothing is lost, nothing comes twice, nothing is cut or clogged", () => {
+      it("has no loss, duplicates, cuts or clogs after heal", () => {
         const lab = new NetworkLab({ level, loss: 0.5, duplicate: 0.5, replay: 0.5 });
         lab.network.partition(new Set([1n]), [2n], false);
         sendSeries(lab, 1n, 2n, 20);
@@ -329,7 +329,7 @@ describe("sim/world/network", () => {
         );
       });
 
-      it("keeps whom it isolates for good cut off through heal", () => {
+      it("keeps permanently isolated members cut off after heal", () => {
         const lab = new NetworkLab({ level });
         lab.network.send(1n, [heartbeat(1n, 3n, 0)]);
         lab.run(500);
@@ -383,7 +383,7 @@ describe("sim/world/network", () => {
     assert.throws(() => lab.network.sendSnapshot(1n, snapshotMessage(1n, 2n, 5), "image"), /running process/);
   });
 
-  it("delivers the same on both levels when nothing is lost, whatever it is and wherever it is cut", () => {
+  it("delivers the same messages at both levels when nothing is lost", () => {
     withSeed(FILE, ({ prng }) => {
       for (let round = 0; round < 10; round++) {
         const seed = prng.uint32();

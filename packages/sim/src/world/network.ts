@@ -1,6 +1,6 @@
 /**
- * The peer network of a simulated cluster. It owns every direction between two members: what is on its way there, and the faults that
- * somebody put on it. It never looks into what members say, and shares no object between two of them.
+ * The peer network of a simulated cluster. It owns each direction between two members, with its messages in flight and
+ * its faults. It does not interpret messages, and members never share an object.
  */
 import { assert, idToHex, type Prng } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
@@ -18,7 +18,7 @@ export type { NetworkCounts, NetworkHost } from "./network-wire.ts";
 
 type Direction<Image> = { readonly ends: Ends; readonly link: Link; readonly snapshots: Pipeline<Image> };
 
-/** A path, and whose it is. */
+/** A path with its sender and receiver. */
 type Way = { readonly from: bigint; readonly to: bigint; readonly path: Path };
 
 type Pairs<T> = Map<bigint, Map<bigint, T>>;
@@ -26,13 +26,13 @@ type Pairs<T> = Map<bigint, Map<bigint, T>>;
 export class SimNetwork<Image> {
   readonly #wire: Wire<Image>;
   readonly #random: Prng;
-  /** Both by sender and receiver, made when first used. */
+  /** Both maps are by sender and receiver, and are filled on first use. */
   readonly #ways: Pairs<Way> = new Map();
   readonly #directions: Pairs<Direction<Image>> = new Map();
   /** Cut off for the rest of the run. */
   readonly #isolated = new Set<bigint>();
 
-  /** @param random taken over. */
+  /** @param random is owned by the network from now on. */
   constructor(timeline: Timeline, random: Prng, options: NetworkOptions, host: NetworkHost<Image>, trace: TraceSink) {
     this.#random = random;
     this.#wire = new Wire(timeline, options, host, trace);
@@ -42,7 +42,10 @@ export class SimNetwork<Image> {
     return this.#wire.counts;
   }
 
-  /** Sends what one step of a running member hands out. Messages to nobody are dropped; MsgSnap goes by `sendSnapshot`. */
+  /**
+   * Sends the messages of one step of a running member. Those without a recipient are dropped. Use `sendSnapshot` for
+   * MsgSnap.
+   */
   send(from: bigint, messages: readonly Message[]): void {
     assert(this.#wire.host.isUp(from), "only a running process sends");
     const byReceiver = new Map<bigint, Message[]>();
@@ -56,7 +59,7 @@ export class SimNetwork<Image> {
     for (const [to, batch] of byReceiver) this.#direction(from, to).link.send(batch);
   }
 
-  /** Sends MsgSnap with its image, which is handed over as it is. The sender hears of the end by `snapshotSent`. */
+  /** Sends a MsgSnap with its image, which is not copied. The outcome is reported through `snapshotSent`. */
   sendSnapshot(from: bigint, message: Message, image: Image): void {
     assert(this.#wire.host.isUp(from), "only a running process sends");
     const { ends, snapshots } = this.#direction(from, message.to);
@@ -64,8 +67,8 @@ export class SimNetwork<Image> {
   }
 
   /**
-   * The member's process is gone, by whatever end: its connections die, what it sent may still arrive, and no report reaches its next
-   * process. To be called once for each process, before the next one starts.
+   * Call it once when a process exits for any reason, before the member's next one starts. Its connections close, its
+   * messages in flight may still arrive, and no report reaches the next process.
    */
   processEnded(id: bigint): void {
     this.#wire.processEnded(id);
@@ -77,12 +80,12 @@ export class SimNetwork<Image> {
     }
   }
 
-  /** Loses everything from one member to another. Cuts nest: a direction is open while nobody cuts it. */
+  /** Drops all messages from one member to another. Cuts nest: a direction reopens when all are undone. */
   cut(from: bigint, to: bigint): Undo {
     return this.#cutAll([[from, to]], () => `${this.#name(from)} to ${this.#name(to)}`);
   }
 
-  /** Parts two sides; one way: only what `side` sends is lost. */
+  /** Cuts `side` off from the others. With `isOneWay`, only the messages that `side` sends are lost. */
   partition(side: ReadonlySet<bigint>, others: readonly bigint[], isOneWay: boolean): Undo {
     const rest = others.filter((id) => !side.has(id));
     const pairs = [...side].flatMap((from) =>
@@ -92,13 +95,13 @@ export class SimNetwork<Image> {
     return this.#cutAll(pairs, () => `${names(side)} ${isOneWay ? "to" : "and"} ${names(rest)}`);
   }
 
-  /** Messages from one member to another pile up for `ms` and come out in a burst. */
+  /** Holds back the messages from one member to another for `ms`, and then delivers them in a burst. */
   clog(from: bigint, to: bigint, ms: number): void {
     this.#way(from, to).path.clog(ms);
     this.#wire.fault("clog", () => `${this.#name(from)} to ${this.#name(to)}, ${ms} ms`);
   }
 
-  /** Connections that carry messages of one member to another break: what is on its way is lost, and the sender is told. */
+  /** Breaks the connections from one member to another: messages in flight are lost, and the sender is notified. */
   reset(from: bigint, to: bigint): void {
     this.#wire.fault("reset", () => `${this.#name(from)} to ${this.#name(to)}`);
     const { link, snapshots } = this.#direction(from, to);
@@ -106,14 +109,14 @@ export class SimNetwork<Image> {
     snapshots.reset("reset");
   }
 
-  /** Nobody cuts what goes from one member to another. */
+  /** Whether this direction is not cut. */
   isOpen(from: bigint, to: bigint): boolean {
     return this.#way(from, to).path.isOpen;
   }
 
-  /** Undoes every cut and clog. From now on nothing is lost by chance, and nothing comes twice. */
+  /** Undoes every cut and clog, and turns off random loss, duplicates and replays. */
   heal(): void {
-    this.#wire.isCalm = true;
+    this.#wire.isHealed = true;
     for (const way of eachOf(this.#ways)) {
       way.path.heal();
       this.#isolate(way);
@@ -121,7 +124,7 @@ export class SimNetwork<Image> {
     this.#wire.fault("join", () => "all");
   }
 
-  /** Cuts off everything from and to these members, also from `heal`. */
+  /** Cuts these members off in both directions. `heal` does not undo it. */
   isolateForGood(ids: Iterable<bigint>): void {
     for (const id of ids) {
       this.#isolated.add(id);
@@ -157,7 +160,7 @@ export class SimNetwork<Image> {
   #way(from: bigint, to: bigint): Way {
     const known = this.#ways.get(from)?.get(to);
     if (known !== undefined) return known;
-    // Each direction has chances of its own, whichever is used first.
+    // Each direction has its own random stream, independent of the order of first use.
     const path = new Path(
       this.#wire.timeline,
       this.#random.fork(`${idToHex(from)}>${idToHex(to)}`),

@@ -6,7 +6,7 @@ import { NetworkLab, snapshotMessage } from "./testing/network-lab.ts";
 const FILE = "sim/dist/world/pipeline";
 
 describe("sim/world/pipeline, snapshots", () => {
-  it("takes longer than messages, hands over the image, and only then says that it is done", () => {
+  it("takes longer than a message, and reports success only after it has delivered the image", () => {
     const lab = new NetworkLab({ minDelayMs: 5 });
     const message = snapshotMessage(1n, 2n, 42);
     lab.network.sendSnapshot(1n, message, "image");
@@ -23,7 +23,7 @@ describe("sim/world/pipeline, snapshots", () => {
     assert.equal(lab.trace.find(({ kind }) => kind === "send")!.index, 42);
   });
 
-  it("breaks off when the path is cut, when a connection is reset, or when the receiver's process ends", () => {
+  it("fails when the path is cut, the connection is reset, or the receiver exits", () => {
     const faults: Record<string, (lab: NetworkLab) => void> = {
       cut: (lab) => void lab.network.cut(1n, 2n),
       reset: (lab) => lab.network.reset(1n, 2n),
@@ -46,7 +46,7 @@ describe("sim/world/pipeline, snapshots", () => {
     }
   });
 
-  it("fails where nobody is there", () => {
+  it("fails if the receiver is down", () => {
     const lab = new NetworkLab();
     lab.end(2n);
     lab.network.sendSnapshot(1n, snapshotMessage(1n, 2n, 42), "image");
@@ -54,7 +54,7 @@ describe("sim/world/pipeline, snapshots", () => {
     assert.deepEqual(lab.outcomes, ["1>2 failure"]);
   });
 
-  it("may have arrived although its sender hears of a failure", () => {
+  it("may deliver a snapshot although it reports a failure", () => {
     for (const fault of ["cut", "reset"] as const) {
       const lab = new NetworkLab({ minDelayMs: 10 });
       lab.network.sendSnapshot(1n, snapshotMessage(1n, 2n, 42), "image");
@@ -67,7 +67,7 @@ describe("sim/world/pipeline, snapshots", () => {
     }
   });
 
-  it("says nothing to the next process of its sender, and ends with the one that sent it", () => {
+  it("aborts when the sender exits, and reports nothing to its next process", () => {
     const lab = new NetworkLab({ minDelayMs: 10 });
     lab.network.sendSnapshot(1n, snapshotMessage(1n, 2n, 42), "image");
     lab.run(15);
@@ -79,7 +79,7 @@ describe("sim/world/pipeline, snapshots", () => {
     assert.deepEqual(lab.unreachables, []);
   });
 
-  it("has one end for each that was sent, whatever happens", () => {
+  it("reports exactly one outcome per snapshot, under any faults", () => {
     withSeed(FILE, ({ prng }) => {
       const lab = new NetworkLab({ loss: 0.05 }, prng.uint32());
       let sent = 0;
@@ -104,7 +104,7 @@ describe("sim/world/pipeline, snapshots", () => {
     });
   });
 
-  it("holds only so many at a time", () => {
+  it("bounds the number of pending snapshots", () => {
     const lab = new NetworkLab();
     for (let i = 0; i < 20; i++) lab.network.sendSnapshot(1n, snapshotMessage(1n, 2n, i), "image");
     lab.run(10_000);

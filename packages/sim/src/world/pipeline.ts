@@ -1,20 +1,20 @@
 /**
- * Messages that go by a request of their own, as in rafthttp's pipeline and its sender of snapshots: a bounded queue and a few requests at
- * a time. A request ends with its answer, with an error, or after its deadline; only the first says that the message was taken, and the
- * others may be wrong about it.
+ * Messages that are each sent in their own request, as by rafthttp's pipeline and snapshot sender: a bounded queue, and
+ * a few concurrent requests. A request ends with a response, an error or a timeout. Only a response proves delivery; a
+ * request that failed may have been delivered too.
  */
 import { RingQueue } from "@quorate/base";
 import { decodeMessage, encodeMessage, type Message } from "@quorate/proto";
 import { DEFAULT_LIMITS } from "@quorate/rafthttp";
 import { drawExponential } from "./network-path.ts";
-import type { Ends, Parcel, Wire } from "./network-wire.ts";
+import type { Ends, Envelope, Wire } from "./network-wire.ts";
 
 export type PipelineLimits = {
   readonly waiting: number;
   readonly active: number;
-  /** A body comes in so many pieces; after each it may be seen that the connection is gone. */
+  /** The number of chunks in a body. The connection may break after each. */
   readonly pieces: number;
-  /** What one piece takes on top of the way. */
+  /** The mean time per chunk, in addition to the path's delay. */
   readonly meanPieceMs: number;
 };
 
@@ -28,14 +28,14 @@ export const MESSAGES: PipelineLimits = {
 export const SNAPSHOTS: PipelineLimits = { waiting: 4, active: 4, pieces: 4, meanPieceMs: 25 };
 
 type Post<Image> = {
-  readonly parcel: Parcel;
+  readonly envelope: Envelope;
   readonly bytes: Uint8Array;
-  /** Of a snapshot. */
+  /** Set for a snapshot. */
   readonly image: Image | undefined;
   readonly receiver: number;
   wasOpen: boolean;
   missing: number;
-  /** Handed over, or lost: there is only its answer to wait for. */
+  /** It has been delivered or lost, and only its outcome is still to be reported. */
   isSettled: boolean;
 };
 
@@ -53,9 +53,9 @@ export class Pipeline<Image> {
     this.#waiting = new RingQueue(limits.waiting);
   }
 
-  send(parcel: Parcel, m: Message, image?: Image): void {
+  send(envelope: Envelope, m: Message, image?: Image): void {
     const post: Post<Image> = {
-      parcel,
+      envelope,
       bytes: encodeMessage(m),
       image,
       receiver: this.#wire.incarnation(this.#ends.to),
@@ -70,7 +70,7 @@ export class Pipeline<Image> {
     this.#startNext();
   }
 
-  /** Requests under way end with an error. */
+  /** Fails the active requests. */
   reset(why: string): void {
     for (const post of this.#active) {
       if (post.isSettled) this.#fail(post, 0);
@@ -78,7 +78,7 @@ export class Pipeline<Image> {
     }
   }
 
-  /** What has left as a whole may still arrive. */
+  /** A request that has been sent completely may still arrive. */
   senderEnded(): void {
     const cutShort = [...this.#active].filter(({ isSettled, missing }) => !isSettled && missing > 1);
     for (const post of [...this.#waiting.drain(), ...cutShort]) this.#lose(post, "the sender's process ended", 0);
@@ -110,9 +110,9 @@ export class Pipeline<Image> {
     if (obstacle !== undefined) return this.#lose(post, obstacle, answerMs);
     if (--post.missing > 0) return this.#sendPiece(post);
     post.isSettled = true;
-    if (back.isOpen) wire.tell(this.#ends.from, answerMs, () => this.#end(post, true));
+    if (back.isOpen) wire.notify(this.#ends.from, answerMs, () => this.#end(post, true));
     else this.#fail(post, answerMs);
-    wire.arrived(this.#ends, post.parcel);
+    wire.arrived(this.#ends, post.envelope);
     const message = decodeMessage(post.bytes);
     if (post.image === undefined) wire.host.receive(to, message);
     else wire.host.receiveSnapshot(to, message, post.image);
@@ -120,15 +120,15 @@ export class Pipeline<Image> {
 
   #lose(post: Post<Image>, why: string, reportMs: number): void {
     post.isSettled = true;
-    this.#wire.lost(this.#ends, post.parcel, why);
+    this.#wire.lost(this.#ends, post.envelope, why);
     this.#fail(post, reportMs);
   }
 
   #fail(post: Post<Image>, ms: number): void {
-    this.#wire.tell(this.#ends.from, ms, () => this.#end(post, false));
+    this.#wire.notify(this.#ends.from, ms, () => this.#end(post, false));
   }
 
-  /** Tells raft, and makes room for the next one. */
+  /** Reports the outcome to raft, and starts the next request. */
   #end(post: Post<Image>, isTaken: boolean): void {
     if (!this.#active.delete(post)) return;
     const { host } = this.#wire;

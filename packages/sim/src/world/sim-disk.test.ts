@@ -8,7 +8,7 @@ import { type DiskErrorKind, SimDisk } from "./sim-disk.ts";
 
 const DIR = dataDir("/m1");
 const METADATA = Uint8Array.of(8, 1, 16, 2);
-/** Real ids are as long as this one: where they are short, a damaged vote may look like a term. */
+/** As long as a real id. With a short one, a damaged vote may look like a term. */
 const VOTE = 0x8e9e05c52164694dn;
 
 function open(disk: SimDisk): MemberStorage {
@@ -16,7 +16,7 @@ function open(disk: SimDisk): MemberStorage {
   return new MemberStorage(disk.files, options);
 }
 
-/** A disk with some segments and a snapshot file, all of it durable, not in use. By default a restart needs every segment. */
+/** A closed disk with some durable segments and a snapshot file. By default a restart needs every segment. */
 function filledDisk(random: Prng, snapshotIndex = 5): SimDisk {
   const disk = new SimDisk(DIR);
   const storage = open(disk);
@@ -42,7 +42,7 @@ function codeThrown(body: () => unknown): string {
 }
 
 describe("sim/world/sim-disk", () => {
-  it("loses its power inside the operation that was named, and has it again after", () => {
+  it("loses power in the chosen operation, and has it again after lose", () => {
     const disk = new SimDisk(DIR);
     disk.files.makeDir("/m1");
     disk.armPowerLoss(1);
@@ -63,7 +63,7 @@ describe("sim/world/sim-disk", () => {
     assert.equal(disk.injected, 0);
   });
 
-  it("fails one sync with EIO: the process is told, reads see the data, a later power loss takes it", () => {
+  it("fails one sync with EIO: the data stays readable until a power loss", () => {
     const disk = new SimDisk(DIR);
     const storage = open(disk);
     disk.armError("EIO", 1);
@@ -79,7 +79,7 @@ describe("sim/world/sim-disk", () => {
     assert.equal(entryIds(open(disk).restored.entries), "");
   });
 
-  it("saves for good what a restart read, though its sync had failed before", () => {
+  it("makes durable what a restart has read, although its sync had failed", () => {
     const disk = new SimDisk(DIR);
     const storage = open(disk);
     disk.armError("EIO", 1);
@@ -91,7 +91,7 @@ describe("sim/world/sim-disk", () => {
   });
 
   for (const what of ["ENOSPC", "short"] satisfies DiskErrorKind[]) {
-    it(`writes a part and fails, once, at the first write from the operation named on: ${what}`, () => {
+    it(`writes partially and fails once, at the first write from the chosen operation on: ${what}`, () => {
       const disk = new SimDisk(DIR);
       disk.files.makeDir("/d");
       const file = disk.files.open("/d/f", "create");
@@ -108,7 +108,7 @@ describe("sim/world/sim-disk", () => {
     });
   }
 
-  it("has what a restart cuts off where a write came through in part", () => {
+  it("leaves a torn tail after a short write, which a restart truncates", () => {
     const disk = new SimDisk(DIR);
     const storage = open(disk);
     storage.append(encodeBatch(sampleState(1, 0, VOTE), sampleEntries(1, 3), true));
@@ -119,7 +119,7 @@ describe("sim/world/sim-disk", () => {
     assert.ok(entries.length >= 3 && entries.length < 9, entryIds(entries));
   });
 
-  it("rots so that a restart notices: the log is refused, a snapshot set aside, or the bit said nothing", () => {
+  it("flips a bit: a restart rejects the log, sets a snapshot aside, or is unaffected", () => {
     const found = { refused: 0, setAside: 0, same: 0 };
     for (let seed = 0; seed < 120; seed++) {
       const random = new Prng(seed);
@@ -142,7 +142,7 @@ describe("sim/world/sim-disk", () => {
     assert.ok(found.setAside > 0, "no snapshot was hit");
   });
 
-  it("has sectors that cannot be read: a restart fails, or sets the snapshot aside and loses nothing", () => {
+  it("makes a sector unreadable: a restart fails, or sets the snapshot aside and loses nothing", () => {
     let setAside = 0;
     for (let seed = 0; seed < 30; seed++) {
       const random = new Prng(seed);
@@ -169,7 +169,7 @@ describe("sim/world/sim-disk", () => {
     assert.ok(setAside > 0, "no snapshot was hit");
   });
 
-  it("has sectors in the place of others: a restart notices", () => {
+  it("misdirects a sector, which a restart detects", () => {
     for (let seed = 0; seed < 100; seed++) {
       const random = new Prng(seed);
       const disk = filledDisk(random);
@@ -191,7 +191,7 @@ describe("sim/world/sim-disk", () => {
     assert.deepEqual(open(disk).restored, before);
   });
 
-  it("damages nothing where there is nothing", () => {
+  it("damages nothing on an empty disk", () => {
     const disk = new SimDisk(DIR);
     for (const what of ["bitrot", "latent", "misdirected"] as const)
       assert.equal(disk.damage(what, new Prng(1)), undefined);
@@ -199,7 +199,7 @@ describe("sim/world/sim-disk", () => {
     assert.equal(disk.damage("misdirected", new Prng(1)), undefined);
   });
 
-  it("copies what is there, and neither changes the other", () => {
+  it("makes an independent copy", () => {
     const disk = new SimDisk(DIR);
     const storage = open(disk);
     storage.append(encodeBatch(undefined, [newEntry({ index: 1, term: 1 })], false));
@@ -211,7 +211,7 @@ describe("sim/world/sim-disk", () => {
     assert.equal(entryIds(open(disk).restored.entries), "1/1 2/1");
   });
 
-  it("is as new once wiped, and dead for whoever used it", () => {
+  it("is empty after a wipe, which invalidates open handles", () => {
     const disk = new SimDisk(DIR);
     const storage = open(disk);
     disk.wipe();

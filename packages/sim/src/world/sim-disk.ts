@@ -1,7 +1,7 @@
 /**
- * The disk of one member with the faults that a plan has for it: an operation that fails, power that goes inside an operation, bytes
- * that rot while nobody looks. It outlives the processes that use it; what page cache and power loss mean is the MemoryDisk's business.
- * It never decides by itself: the world tells it when, and `random` what.
+ * One member's disk, with its faults: failed operations, power loss during an operation, and corruption. It outlives
+ * the member's processes. MemoryDisk models the page cache and power loss. The caller decides when a fault happens, and
+ * `random` decides its details.
  */
 import type { Disk, Prng } from "@quorate/base";
 import type { DataDir } from "@quorate/storage";
@@ -9,11 +9,11 @@ import { type DiskOperation, MemoryDisk, type PowerLossOptions } from "@quorate/
 import type { Loss } from "../run/plan.ts";
 import { type DamageKind, damageOne } from "./disk-damage.ts";
 
-/** An error of the disk: the operation as such, no room for a write, or a write of which a part comes through. */
+/** An I/O error, a full disk, or a short write. */
 export type DiskErrorKind = "EIO" | "ENOSPC" | "short";
 
 export class SimDisk {
-  /** The member's directory: where damage looks for what matters. */
+  /** The member's data directory, where `damage` looks for files. */
   readonly dir: DataDir;
   #disk: MemoryDisk;
   #injected = 0;
@@ -23,34 +23,34 @@ export class SimDisk {
     this.#disk = disk;
   }
 
-  /** The disk as the process that runs now sees it. Another one after each `lose` and `wipe`. */
+  /** The current process's view of the disk. `lose` and `wipe` replace it. */
   get files(): Disk {
     return this.#disk;
   }
 
-  /** False once the power went inside an operation, until `lose` says what is left. */
+  /** False from a power loss during an operation until the next `lose`. */
   get hasPower(): boolean {
     return this.#disk.isAlive;
   }
 
-  /** Operations that were begun since the process that runs now found the disk. */
+  /** How many operations the current process has started. */
   get begun(): number {
     return this.#disk.begun;
   }
 
-  /** Operations that were made to fail so far: a storage that fails without one has no excuse. */
+  /** How many errors have been injected. A storage failure without one is a bug. */
   get injected(): number {
     return this.#injected;
   }
 
-  /** The power goes before the operation with this number from now on, counted from 0, if the process lives so long. */
+  /** Loses power after `operations` more operations, if the process lives that long. */
   armPowerLoss(operations: number): void {
     this.#disk.armPowerLoss(operations);
   }
 
   /**
-   * The operation with this number from now on fails, once, if the process lives so long. After an EIO of a sync the pages are clean
-   * and the data is not saved. The other two hit the first write from there on, and leave half of it written.
+   * Fails one operation after `operations` more, if the process lives that long. After EIO on a sync, the pages are
+   * clean but the data is not durable. The other two errors hit the first write from then on, and write half of it.
    */
   armError(what: DiskErrorKind, operations: number): void {
     const disk = this.#disk;
@@ -63,24 +63,27 @@ export class SimDisk {
     };
   }
 
-  /** The process is gone; the next one finds what this kind of end leaves. Nothing is armed any more. */
+  /** Ends the process, and leaves what would survive this kind of loss. Armed faults are cleared. */
   lose(loss: Loss, random: Prng, options: PowerLossOptions = {}): void {
     this.#disk = loss === "kill" ? this.#disk.afterKill() : this.#disk.afterPowerLoss(random, options);
   }
 
-  /** The disk is as new. */
+  /** Replaces the disk with an empty one. */
   wipe(): void {
-    // Whoever still has it open gets no answer.
+    // Invalidates the handles that are still open.
     this.#disk.afterKill();
     this.#disk = new MemoryDisk({ keptOperations: 0 });
   }
 
-  /** Everything on it, durable, on a disk of its own: to be put back later, when it is old. */
+  /** A durable copy on a separate disk, to be restored later as an old copy. */
   copy(): SimDisk {
     return new SimDisk(this.dir, this.#disk.clone());
   }
 
-  /** Damages what a restart reads, in log or snapshots; only while the member is down. Says what it did; undefined where nothing is there. */
+  /**
+   * Damages the WAL or a snapshot. Call it only while the member is down. Returns a description, or undefined if there
+   * is nothing to damage.
+   */
   damage(what: DamageKind, random: Prng): string | undefined {
     return damageOne(this.#disk, { dir: this.dir, what, random });
   }

@@ -1,7 +1,7 @@
 /**
- * What a crash leaves of a simulated storage, against a model that is a plain list of entries: a random member hands out appends, snapshots
- * of its own and received ones; its process is killed or its power goes, at any time and inside any operation; and what the next process finds is
- * checked.
+ * Checks crash recovery of the simulated storage against a plain list of entries. A random member writes appends, local
+ * snapshots and received ones. It is killed or loses power at any time, even inside an operation, and what its next
+ * process loads is compared with the model.
  */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
@@ -17,7 +17,7 @@ import { AppendTo } from "./testing/append-to.ts";
 
 const VOTE = 0x8e9e05c52164694dn;
 
-/** The log that a member believes in: everything behind `base`. */
+/** A member's view of its log: the entries after `base`. */
 type Log = { readonly base: number; readonly entries: readonly Entry[] };
 
 class Model {
@@ -26,13 +26,13 @@ class Model {
   /** How often something was checked that could have failed. */
   readonly seen = { torn: 0, ahead: 0, snapshots: 0 };
   readonly #prng: Prng;
-  /** The log after the newest acknowledged append, and what each later record would make of it, in order. */
+  /** The log as of the last acknowledged append, and then as of each later record. */
   #durable: Log = { base: 0, entries: [] };
   #later: { log: Log; seq: number }[] = [];
-  /** States that may be found: the acknowledged one first. */
+  /** The hard states that a restart may load, starting with the acknowledged one. */
   #states: { state: HardState; seq: number }[] = [{ state: sampleState(0, 0, 0n), seq: 0 }];
   #snapshotIndex = 0;
-  /** The newest snapshot that was ever received: the cluster has committed it, whatever became of it here. */
+  /** The newest snapshot ever received. The cluster has committed it, even if this disk lost it. */
   #received = { index: 0, term: 0 };
   #log: Log = this.#durable;
   #state: HardState = sampleState(0, 0, 0n);
@@ -87,15 +87,15 @@ class Model {
     return storage;
   }
 
-  /** What was acknowledged is there, what is there was handed out, and there are no gaps. */
+  /** Checks that everything acknowledged is there, nothing else but what was written, and that there are no gaps. */
   #verify({ restored }: SimLog): void {
     const base = restored.snapshot?.metadata.index ?? 0;
     const found = entryIds(restored.entries);
     const candidates = [{ log: this.#durable, seq: -1 }, ...this.#later];
-    const match = candidates.findLast(({ log }) => idsBehind(log, base) === found && log.base <= base);
+    const match = candidates.findLast(({ log }) => idsAfter(log, base) === found && log.base <= base);
     assert.ok(
       match !== undefined,
-      `found ${found} behind ${base}, which is none of\n${candidates.map(({ log }) => idsBehind(log, base)).join("\n")}`,
+      `found ${found} after ${base}, which is none of\n${candidates.map(({ log }) => idsAfter(log, base)).join("\n")}`,
     );
     if (match.seq >= 0) this.seen.ahead++;
     if (this.#later.length > 0 && match !== this.#later.at(-1)) this.seen.torn++;
@@ -104,8 +104,8 @@ class Model {
     const { term, vote, commit } = restored.hardState;
     const states = this.#states.map(({ state }) => state);
     const isKnown = states.some((known) => known.term === term && known.vote === vote);
-    assert.ok(isKnown, `nobody gave term ${term}`);
-    assert.ok(commit <= this.#state.commit, "a commit index that nobody gave");
+    assert.ok(isKnown, `unexpected term ${term}`);
+    assert.ok(commit <= this.#state.commit, "a commit index that was never written");
     assert.ok(commit <= base + restored.entries.length, "the commit index is beyond the log");
     this.#durable = { base, entries: restored.entries };
     this.#log = this.#durable;
@@ -138,24 +138,24 @@ class Model {
     const fixed = Math.max(hardState?.commit ?? this.#state.commit, this.#received.index);
     const first = isNewTerm && this.#prng.chance(0.5) ? fixed + 1 + this.#prng.below(last - fixed + 1) : last + 1;
     const entries = sampleEntries(first, first + this.#prng.below(4), term, 20 + this.#prng.below(400));
-    this.#hand({ hardState, entries, mustSync: true });
+    this.#submit({ hardState, entries, mustSync: true });
   }
 
-  /** The entries that a received snapshot stood for, which a crash took, come one by one. */
+  /** Appends the entries that a received snapshot covered, after a crash has lost it. */
   #catchUp(): void {
     const { index, term } = this.#received;
     const hardState = this.#stateOf(Math.max(term, this.#state.term));
-    this.#hand({ hardState, entries: sampleEntries(lastOf(this.#log) + 1, index, term), mustSync: true });
+    this.#submit({ hardState, entries: sampleEntries(lastOf(this.#log) + 1, index, term), mustSync: true });
   }
 
   #commit(): void {
     const state = this.#stateOf(this.#state.term);
     if (state.term === 0) return;
     const responses = this.#prng.chance(0.5) ? [newMessage({})] : [];
-    this.#hand({ hardState: state, responses });
+    this.#submit({ hardState: state, responses });
   }
 
-  /** A commit index that the durable log covers, with what is in the log now. */
+  /** A hard state whose commit index is covered by both the durable and the current log. */
   #stateOf(term: number): HardState {
     const { commit } = this.#state;
     const durable = new Map(this.#durable.entries.map((entry) => [entry.index, entry.term]));
@@ -168,7 +168,7 @@ class Model {
     if (term === 0) return;
     const index = Math.max(lastOf(this.#log), this.#received.index) + 1 + this.#prng.below(5);
     this.#received = { index, term };
-    this.#hand({
+    this.#submit({
       snapshot: sampleSnapshot(index, term),
       hardState: sampleState(term, index, VOTE),
       entries: this.#prng.chance(0.5) ? [] : sampleEntries(index + 1, index + 3, term, 200),
@@ -187,7 +187,7 @@ class Model {
     });
   }
 
-  #hand(partial: Partial<Append>): void {
+  #submit(partial: Partial<Append>): void {
     const append = {
       hardState: undefined,
       entries: [],
@@ -230,12 +230,12 @@ function appended({ base, entries }: Log, entry: Entry): Log {
   return { base, entries: [...entries.filter(({ index }) => index < entry.index), entry] };
 }
 
-function idsBehind({ entries }: Log, base: number): string {
+function idsAfter({ entries }: Log, base: number): string {
   return entryIds(entries.filter(({ index }) => index > base));
 }
 
 describe("sim/world/sim-log-crash", () => {
-  it("finds after each crash all that was acknowledged, and nothing that nobody handed out", () => {
+  it("recovers everything acknowledged after each crash, and nothing that was not written", () => {
     withSeed("world/sim-log-crash", ({ prng }) => {
       const seen = { torn: 0, ahead: 0, snapshots: 0 };
       for (let run = 0; run < 20; run++) {

@@ -1,7 +1,8 @@
 /**
- * The log of one simulated process: storage's own code, over a SimDisk and with a thread that takes its time. Work that syncs takes a drawn time.
- * What it does to the disk happens at the beginning of it, at the end, or is written at the beginning and synced at the end: a crash in between
- * finds any of these. Everything happens in events of the timeline, never within a call from outside.
+ * The log of one simulated process: the real storage code on a SimDisk, with a simulated storage thread. Work that
+ * syncs takes a random time. It writes and syncs at the start of that time, or at the end, or writes at the start and
+ * syncs at the end, so a crash can find any of these states. All work runs in timeline events, never inside a caller's
+ * call.
  */
 import { type Logger, type Prng, silentLogger } from "@quorate/base";
 import type { EntryBatch } from "@quorate/proto";
@@ -21,22 +22,22 @@ import { drawExponential } from "./network-path.ts";
 import type { SimDisk } from "./sim-disk.ts";
 import type { Slowness } from "./slowness.ts";
 
-/** One quiet moment out of so many sees a piece of idle work. */
+/** Idle work runs in one of this many idle moments. */
 const IDLE_ODDS = 4;
 
 export type SimLogDeps = {
   readonly timeline: Timeline;
-  /** Of this process alone. */
+  /** Not shared with other processes. */
   readonly random: Prng;
   readonly disk: SimDisk;
-  /** What a new log is told that it belongs to. */
+  /** The metadata of a newly created WAL. */
   readonly metadata: Uint8Array;
   readonly options: DiskOptions;
   readonly slowness?: Slowness;
   readonly logger?: Logger;
-  /** The power went inside an operation of the disk: the process is gone. Called once at most, and not with `onFatal`. */
+  /** Power was lost during a disk operation, which ends the process. Called at most once, and never with `onFatal`. */
   readonly onPowerLoss: () => void;
-  /** The disk failed: the process must end. */
+  /** The disk has failed, and the process must exit. */
   readonly onFatal: (error: unknown) => void;
 };
 
@@ -44,7 +45,7 @@ export class SimLog implements DurableLog {
   readonly restored: Restored;
   readonly save: DurableLog["save"];
   readonly saveSnapshot: DurableLog["saveSnapshot"];
-  /** Takes the duration of each sync of appends. */
+  /** Receives the duration of each sync of appends. */
   onSynced: ((ms: number) => void) | undefined;
   readonly #deps: SimLogDeps;
   readonly #storage: MemberStorage;
@@ -57,8 +58,9 @@ export class SimLog implements DurableLog {
   #stalledUntilMs = 0;
 
   /**
-   * Opens or starts the storage in the disk's directory, at once.
-   * @throws StorageError as MemberStorage does (a damaged log: `Corrupt`); where the disk has no power after it, that was the reason.
+   * Opens or creates the storage in the disk's directory, synchronously.
+   * @throws StorageError as MemberStorage does (`Corrupt` for a damaged log). If the disk has no power afterwards, that
+   * was the cause.
    */
   constructor(deps: SimLogDeps) {
     this.#deps = deps;
@@ -84,7 +86,7 @@ export class SimLog implements DurableLog {
     this.saveSnapshot = (snapshot, done) => requests.saveSnapshot(snapshot, done);
   }
 
-  /** What was asked for and is not done. */
+  /** The number of unfinished requests. */
   get pending(): number {
     return this.#requests.pending;
   }
@@ -93,22 +95,22 @@ export class SimLog implements DurableLog {
     this.#requests.read(lo, hi, use);
   }
 
-  /** A durable snapshot covers everything up to `index`: lets go of older segments and snapshots. */
+  /** A durable snapshot covers everything up to `index`: releases older segments and snapshots. */
   release(index: number): void {
     this.#requests.release(index);
   }
 
-  /** Closes the log as a process that stops does, and takes no more. */
+  /** Closes the log gracefully. Later requests are ignored. */
   close(done: () => void): void {
     this.#requests.close(done);
   }
 
-  /** The disk does nothing for so long: what is under way ends later, what waits begins later. */
+  /** Stalls the disk for `ms`, which delays both running and queued work. */
   stall(ms: number): void {
     this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#deps.timeline.nowMs + ms);
   }
 
-  /** The process is gone: nothing more happens and nobody is called any more. What became of what is pending, the disk's `lose` says. */
+  /** Stops all work and all callbacks. The disk's `lose` decides which pending writes survive. */
   crash(): void {
     this.#isOver = true;
     this.#requests.fail(undefined);
@@ -143,11 +145,11 @@ export class SimLog implements DurableLog {
     else this.#isAwake = false;
   }
 
-  /** Does a step in its time, then goes on. */
+  /** Runs a step over its simulated duration, and then calls `then`. */
   #do({ kind, write, sync, done }: DiskStep, then: () => void): void {
     const finish = (): void => {
       done();
-      // Whoever is told may end the process.
+      // The callback may have ended the process.
       if (!this.#isOver) then();
     };
     if (sync === undefined) {
@@ -178,13 +180,13 @@ export class SimLog implements DurableLog {
     });
   }
 
-  /** Exponential around the mean. */
+  /** Exponentially distributed, up to `maxSyncMs`. */
   #drawMs(): number {
     const { random, options, slowness } = this.#deps;
     return Math.min(options.maxSyncMs, drawExponential(random, options.meanSyncMs)) + (slowness?.diskMs ?? 0);
   }
 
-  /** False where it failed, and all is over. */
+  /** Returns false if the operation failed, which stops the log. */
   #attempt(operation: () => void): boolean {
     try {
       operation();
@@ -204,7 +206,7 @@ export class SimLog implements DurableLog {
 
   #fail(error: unknown): void {
     this.crash();
-    // Storage wraps what the disk throws: ask the disk itself.
+    // Storage wraps the disk's errors, so check the disk itself.
     if (this.#deps.disk.hasPower) this.#deps.onFatal(error);
     else this.#deps.onPowerLoss();
   }

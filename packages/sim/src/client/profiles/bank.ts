@@ -1,6 +1,6 @@
 /**
- * Profile "bank": accounts whose sum never changes. Transfers are transactions on what was read before; every read of all accounts, at any
- * revision and of any kind, must come to the sum (bank-check.ts).
+ * Profile "bank": accounts with a constant total. A transfer is a transaction that is conditional on an earlier read.
+ * Every read of all accounts, of any kind and at any revision, must add up to the total (bank-check.ts).
  */
 import type { Prng } from "@quorate/base";
 import { type Compare, encodeUtf8, type KeyValue, newRangeRequest, type RequestOp } from "@quorate/proto";
@@ -10,14 +10,14 @@ import { prefixed } from "../requests/keys.ts";
 import { randomRevision } from "../requests/random-ops.ts";
 import { payloadOf } from "../requests/values.ts";
 import { range, type Script, txn } from "../script.ts";
-import { aside, type Me, swap, type Turn } from "./me.ts";
+import { type ClientContext, sideRequest, swap, type Turn } from "./context.ts";
 
 const MIN_ACCOUNTS = 2;
 const MAX_ACCOUNTS = 8;
 const FIRST_BALANCE = 100;
-const ASIDE_CHANCE = 0.12;
+const SIDE_REQUEST_CHANCE = 0.12;
 
-/** What a checker has to know. */
+/** What the checker needs to know. */
 export type Bank = {
   readonly prefix: string;
   readonly accounts: number;
@@ -34,46 +34,46 @@ export function balanceOf(value: Uint8Array): number {
   return payload === undefined || payload === "" ? Number.NaN : Number(payload);
 }
 
-export function bankTurn(me: Me, options: WorkloadOptions): Turn {
+export function bankTurn(ctx: ClientContext, options: WorkloadOptions): Turn {
   const bank = bankOf(options);
   const all = prefixed(bank.prefix);
   return function* (random) {
-    if (random.chance(ASIDE_CHANCE)) return yield* aside(me, random);
+    if (random.chance(SIDE_REQUEST_CHANCE)) return yield* sideRequest(ctx, random);
     const isPast = random.chance(0.1);
-    const revision = isPast ? randomRevision(random, me.alphabet) : 0;
-    const read = yield* range(me, newRangeRequest({ ...all, revision, serializable: random.chance(0.3) }));
+    const revision = isPast ? randomRevision(random, ctx.inputs) : 0;
+    const read = yield* range(ctx, newRangeRequest({ ...all, revision, serializable: random.chance(0.3) }));
     if (read === undefined || isPast || random.chance(0.25)) return;
-    if (read.kvs.length === 0) yield* openAccounts(me, bank);
-    else yield* transfer(me, random, rangeOp(all), read.kvs);
+    if (read.kvs.length === 0) yield* openAccounts(ctx, bank);
+    else yield* transfer(ctx, random, rangeOp(all), read.kvs);
   };
 }
 
-/** Whoever finds no account opens all, unless somebody was faster. */
-function* openAccounts(me: Me, { prefix, accounts }: Bank): Script {
+/** Creates all accounts, unless another client has already done so. */
+function* openAccounts(ctx: ClientContext, { prefix, accounts }: Bank): Script {
   const all = rangeOp(prefixed(prefix));
   const keys = Array.from({ length: accounts }, (_, i) => encodeUtf8(`${prefix}${i}`));
-  const puts = keys.map((key) => putOp(key, me.alphabet.values.next(`${FIRST_BALANCE}`)));
-  yield* txn(me, ifThenElse([ifCreated(keys[0]!, 0)], [...puts, all], [all]));
+  const puts = keys.map((key) => putOp(key, ctx.inputs.values.next(`${FIRST_BALANCE}`)));
+  yield* txn(ctx, ifThenElse([ifCreated(keys[0]!, 0)], [...puts, all], [all]));
 }
 
-function transfer(me: Me, random: Prng, all: RequestOp, found: readonly KeyValue[]): Script {
-  return swap(me, found, (pairs) => {
+function transfer(ctx: ClientContext, random: Prng, all: RequestOp, found: readonly KeyValue[]): Script {
+  return swap(ctx, found, (pairs) => {
     if (pairs.length < 2) return undefined;
     const from = random.below(pairs.length);
     const giver = pairs[from]!;
     const taker = pairs[(from + 1 + random.below(pairs.length - 1)) % pairs.length]!;
     const amount = random.below(balanceOf(giver.value) + 1);
-    const puts = [move(me, giver, -amount), move(me, taker, amount)];
+    const puts = [move(ctx, giver, -amount), move(ctx, taker, amount)];
     const conditions = [asRead(random, giver), asRead(random, taker)];
     return ifThenElse(conditions, random.chance(0.5) ? [...puts, all] : [all, ...puts], [all]);
   });
 }
 
-function move(me: Me, { key, value }: KeyValue, amount: number): RequestOp {
-  return putOp(key, me.alphabet.values.next(`${balanceOf(value) + amount}`));
+function move(ctx: ClientContext, { key, value }: KeyValue, amount: number): RequestOp {
+  return putOp(key, ctx.inputs.values.next(`${balanceOf(value) + amount}`));
 }
 
-/** Either condition says the same, because no value is written twice. */
+/** The two conditions are equivalent, because no value is written twice. */
 function asRead(random: Prng, { key, value, modRevision }: KeyValue): Compare {
   return random.chance(0.3) ? ifValue(key, value) : ifModified(key, modRevision);
 }

@@ -9,9 +9,9 @@ import type { Moment } from "../../history/history.ts";
 import { QUEUE_NAME } from "../../history/recipe-call.ts";
 import { prefixed } from "../requests/keys.ts";
 import { range, rethrowBug, type Script, sleep } from "../script.ts";
+import { type ClientContext, type CreateTurn, FINISHED, sideRequest } from "./context.ts";
 import { holdWhileCutOff } from "./lock.ts";
-import { aside, type CreateTurn, FINISHED, type Me } from "./me.ts";
-import { burst, impatience, note, outlast, randomTtl, seekToken, until, untilRead } from "./recipe.ts";
+import { burst, outlast, randomDeadline, randomTtl, recordCall, seekToken, until, untilRead } from "./recipe.ts";
 
 const NAME = encodeUtf8(QUEUE_NAME);
 const COUNT_JOBS = { ...prefixed(`${QUEUE_NAME}/jobs/`), countOnly: true };
@@ -24,47 +24,47 @@ type Busy = { producers: number; consumers: number };
 
 export function queueTurns(): CreateTurn {
   const busy: Busy = { producers: 0, consumers: 0 };
-  return (me) => (random) => (me.client.home % 2 === 1 ? produce : consume)(me, random, busy);
+  return (ctx) => (random) => (ctx.client.clientId % 2 === 1 ? produce : consume)(ctx, random, busy);
 }
 
-function* produce(me: Me, random: Prng, busy: Busy): Script {
-  const { client, world } = me;
-  seekToken(me, random);
-  if (random.chance(0.3)) return yield* aside(me, random);
-  if (random.chance(0.15)) yield* untilRead(me, COUNT_JOBS, ({ count }) => count === 0 || busy.consumers === 0);
-  const backlog = yield* range(me, newRangeRequest(COUNT_JOBS));
-  if (backlog === undefined || backlog.count >= MAX_BACKLOG || me.isStopping()) return;
+function* produce(ctx: ClientContext, random: Prng, busy: Busy): Script {
+  const { client, world } = ctx;
+  seekToken(ctx, random);
+  if (random.chance(0.3)) return yield* sideRequest(ctx, random);
+  if (random.chance(0.15)) yield* untilRead(ctx, COUNT_JOBS, ({ count }) => count === 0 || busy.consumers === 0);
+  const backlog = yield* range(ctx, newRangeRequest(COUNT_JOBS));
+  if (backlog === undefined || backlog.count >= MAX_BACKLOG || ctx.isStopping()) return;
   const { core } = client;
   const batches = new Batches<Uint8Array, string>(client.host);
   busy.producers++;
-  yield* burst(me, random, function* () {
+  yield* burst(ctx, random, function* () {
     // Each consumer reads the queue for a job, and one takes and acknowledges it.
     client.calls += 4;
-    const [input, called] = [me.alphabet.values.next(), world.history.now()];
+    const [input, called] = [ctx.inputs.values.next(), world.history.now()];
     const newStep = () => new JobQueue(core, NAME).pushStep();
     const result = rethrowBug(yield* attempt(batches.submit("", { input, timeoutMs: core.timeoutMs }, newStep)));
     const id = result.error === undefined ? result.value : undefined;
-    note(me, called, { kind: "push", value: latin1FromBytes(input), id, error: result.error?.code });
+    recordCall(ctx, called, { kind: "push", value: latin1FromBytes(input), id, error: result.error?.code });
   });
   busy.producers--;
 }
 
 /** One turn lasts to the end of the run, or to an alarm. */
-function* consume(me: Me, random: Prng, busy: Busy): Script {
+function* consume(ctx: ClientContext, random: Prng, busy: Busy): Script {
   let isOver = false;
   function* drained(): Script<undefined> {
-    yield* until(me, () => me.isStopping() && busy.producers === 0);
-    yield* untilRead(me, COUNT_JOBS, ({ count }) => count === 0);
+    yield* until(ctx, () => ctx.isStopping() && busy.producers === 0);
+    yield* untilRead(ctx, COUNT_JOBS, ({ count }) => count === 0);
     isOver = true;
   }
   busy.consumers++;
   while (!isOver) {
-    seekToken(me, random);
-    const queue = new JobQueue(me.client.core, NAME);
-    const called = me.world.history.now();
-    const ends = [impatience(me, random, me.isStopping() ? 0 : 0.15), operationOf(drained())];
-    const { value: claim, hasFailed } = yield* outlast(me, queue.take(randomTtl(random)), ...ends);
-    if (claim !== undefined) yield* work(me, random, { queue, claim, called });
+    seekToken(ctx, random);
+    const queue = new JobQueue(ctx.client.core, NAME);
+    const called = ctx.world.history.now();
+    const ends = [randomDeadline(ctx, random, ctx.isStopping() ? 0 : 0.15), operationOf(drained())];
+    const { value: claim, hasFailed } = yield* outlast(ctx, queue.take(randomTtl(random)), ...ends);
+    if (claim !== undefined) yield* work(ctx, random, { queue, claim, called });
     isOver ||= hasFailed;
   }
   busy.consumers--;
@@ -72,24 +72,24 @@ function* consume(me: Me, random: Prng, busy: Busy): Script {
 
 type Taken = { readonly queue: JobQueue; readonly claim: Claim; readonly called: Moment };
 
-function* work(me: Me, random: Prng, { queue, claim, called }: Taken): Script {
-  const { history } = me.world;
+function* work(ctx: ClientContext, random: Prng, { queue, claim, called }: Taken): Script {
+  const { history } = ctx.world;
   const { token, session } = claim;
   const [id, value] = [latin1FromBytes(claim.id), latin1FromBytes(claim.job.value)];
   const released = undefined as Moment | undefined;
-  const take = note(me, called, { kind: "take", id, value, token, lease: session.id, released });
+  const take = recordCall(ctx, called, { kind: "take", id, value, token, lease: session.id, released });
   session.ended(() => (take.released ??= history.now()));
-  if (!me.isStopping()) yield* sleep(me, random.below(MAX_WORK_MS));
-  const dice = me.isStopping() ? Number.POSITIVE_INFINITY : random.below(100);
+  if (!ctx.isStopping()) yield* sleep(ctx, random.below(MAX_WORK_MS));
+  const dice = ctx.isStopping() ? Number.POSITIVE_INFINITY : random.below(100);
   if (dice < 4) {
     session.stop(FINISHED);
-    return me.client.restart();
+    return ctx.client.restart();
   }
-  if (dice < 8) yield* holdWhileCutOff(me, random, claim);
+  if (dice < 8) yield* holdWhileCutOff(ctx, random, claim);
   else if (dice < 20) return yield* session.close(FINISHED);
   const ackCalled = history.now();
   take.released ??= ackCalled;
   const { error } = rethrowBug(yield* attempt(operationOf(queue.ack(claim))));
-  note(me, ackCalled, { kind: "ack", id, token, error: error?.code });
+  recordCall(ctx, ackCalled, { kind: "ack", id, token, error: error?.code });
   yield* session.close(FINISHED);
 }

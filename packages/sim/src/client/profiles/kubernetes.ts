@@ -1,7 +1,7 @@
 /**
- * Profile "kubernetes": what an API server asks of etcd. Objects are created, updated and deleted by transactions on their mod revision,
- * listed in pages at one revision, and watched (watchers.ts); events hang on leases that several share; one client compacts every few
- * seconds, at what was the present the last time.
+ * Profile "kubernetes": the requests of an API server. Objects are created, updated and deleted by transactions on
+ * their mod revision, listed in pages at one revision, and watched (watchers.ts). Events share leases. One client
+ * compacts every few seconds, to the revision that it saw the previous time.
  */
 import type { Prng } from "@quorate/base";
 import { Pages } from "@quorate/client";
@@ -11,7 +11,7 @@ import { deleteOp, ifModified, ifThenElse, ifVersion, putOp, rangeOp } from "../
 import { prefixed } from "../requests/keys.ts";
 import { randomValue } from "../requests/random-ops.ts";
 import { ask, range, type Script, tolerate, txn } from "../script.ts";
-import { aside, type Me, perform, swap, type Turn } from "./me.ts";
+import { type ClientContext, perform, sideRequest, swap, type Turn } from "./context.ts";
 
 export const REGISTRY = "registry/";
 
@@ -19,21 +19,21 @@ const NAMESPACES = 2;
 const COMPACT_KEY = encodeUtf8("compact_rev_key");
 const COMPACT_INTERVAL_MS = 2_000;
 const EVENT_TTL_SECONDS = 5;
-/** A lease takes events for this long, and lives longer than they do. */
+/** New events reuse a lease for this long, which is less than its TTL. */
 const EVENT_LEASE_REUSE_MS = 2_000;
 const EVENTS = 20;
-const ASIDE_CHANCE = 0.08;
+const SIDE_REQUEST_CHANCE = 0.08;
 
-export function kubernetesTurn(me: Me, { keys }: WorkloadOptions): Turn {
-  const compactor = me.client.home === 1 ? new Compactor(me) : undefined;
-  const events = new EventWriter(me);
+export function kubernetesTurn(ctx: ClientContext, { keys }: WorkloadOptions): Turn {
+  const compactor = ctx.client.clientId === 1 ? new Compactor(ctx) : undefined;
+  const events = new EventWriter(ctx);
   return function* (random) {
     if (compactor?.isDue) return yield* compactor.compact();
-    if (random.chance(ASIDE_CHANCE)) return yield* aside(me, random);
+    if (random.chance(SIDE_REQUEST_CHANCE)) return yield* sideRequest(ctx, random);
     const dice = random.below(100);
-    if (dice < 20) yield* tolerate(list(me, random));
+    if (dice < 20) yield* tolerate(list(ctx, random));
     else if (dice < 32) yield* events.write(random);
-    else yield* changeObject(me, random, objectKey(random, keys));
+    else yield* changeObject(ctx, random, objectKey(random, keys));
   };
 }
 
@@ -42,21 +42,21 @@ function objectKey(random: Prng, keys: number): Uint8Array {
   return encodeUtf8(`${REGISTRY}pods/ns${n % NAMESPACES}/p${n}`);
 }
 
-/** Gets an object and changes it if nobody has done so since, or tries again with what is there now. */
-function* changeObject(me: Me, random: Prng, key: Uint8Array): Script {
-  const read = yield* range(me, newRangeRequest({ key, serializable: random.chance(0.2) }));
+/** Reads an object and updates it by compare-and-swap, retrying on a conflict. */
+function* changeObject(ctx: ClientContext, random: Prng, key: Uint8Array): Script {
+  const read = yield* range(ctx, newRangeRequest({ key, serializable: random.chance(0.2) }));
   if (read === undefined) return;
-  yield* swap(me, read.kvs, ([pair]) => {
+  yield* swap(ctx, read.kvs, ([pair]) => {
     const isDelete = pair !== undefined && random.chance(0.2);
     const change = isDelete
       ? deleteOp({ key, rangeEnd: undefined })
-      : putOp(key, randomValue(random, me.alphabet.values));
+      : putOp(key, randomValue(random, ctx.inputs.values));
     return ifThenElse([ifModified(key, pair?.modRevision ?? 0)], [change], [rangeOp({ key })]);
   });
 }
 
-/** A list in pages: all of them at the revision of the first. */
-function* list({ client, world }: Me, random: Prng): Script {
+/** Lists in pages, all at the revision of the first page. */
+function* list({ client, world }: ClientContext, random: Prng): Script {
   const whole = prefixed(random.chance(0.5) ? `${REGISTRY}pods/` : `${REGISTRY}pods/ns${random.below(NAMESPACES)}/`);
   const pageSize = random.chance(0.3) ? undefined : 1 + random.below(4);
   const pages = new Pages(client.core, newRangeRequest({ ...whole, serializable: random.chance(0.3) }), { pageSize });
@@ -67,7 +67,7 @@ function* list({ client, world }: Me, random: Prng): Script {
   }
   const { history } = world;
   history.listing({
-    client: client.home,
+    client: client.clientId,
     source: "pages",
     ...whole,
     revision: pages.revision,
@@ -77,55 +77,55 @@ function* list({ client, world }: Me, random: Prng): Script {
 }
 
 class EventWriter {
-  readonly #me: Me;
+  readonly #ctx: ClientContext;
   #lease: { readonly id: bigint; readonly untilMs: number } | undefined;
 
-  constructor(me: Me) {
-    this.#me = me;
+  constructor(ctx: ClientContext) {
+    this.#ctx = ctx;
   }
 
   *write(random: Prng): Script {
     const id = yield* this.#leaseId();
     if (id === undefined) return;
     const key = encodeUtf8(`${REGISTRY}events/e${random.below(EVENTS)}`);
-    const put = putOp(key, this.#me.alphabet.values.next("event"), { lease: id });
-    const response = yield* txn(this.#me, ifThenElse([ifModified(key, 0)], [put], [rangeOp({ key })]));
-    // It may have ended while its answer was on the way.
+    const put = putOp(key, this.#ctx.inputs.values.next("event"), { lease: id });
+    const response = yield* txn(this.#ctx, ifThenElse([ifModified(key, 0)], [put], [rangeOp({ key })]));
+    // The lease may have expired while the grant's response was in flight.
     if (response === undefined) this.#lease = undefined;
   }
 
   *#leaseId(): Script<bigint | undefined> {
-    const { world, alphabet } = this.#me;
+    const { world, inputs } = this.#ctx;
     if (this.#lease !== undefined && this.#lease.untilMs > world.nowMs) return this.#lease.id;
-    const request = { ID: alphabet.leases.nextId(), TTL: EVENT_TTL_SECONDS };
-    const answer = yield* perform(this.#me, { kind: "leaseGrant", request });
+    const request = { ID: inputs.leases.nextId(), TTL: EVENT_TTL_SECONDS };
+    const answer = yield* perform(this.#ctx, { kind: "leaseGrant", request });
     if (answer?.kind !== "leaseGrant") return undefined;
     this.#lease = { id: answer.response.ID, untilMs: world.nowMs + EVENT_LEASE_REUSE_MS };
     return this.#lease.id;
   }
 }
 
-/** As the API server's: servers agree by a key on who compacts, and to where. */
+/** Like the API server's compactor: servers use a key to agree on which of them compacts, and to which revision. */
 class Compactor {
-  readonly #me: Me;
+  readonly #ctx: ClientContext;
   #dueMs = COMPACT_INTERVAL_MS;
   #version = 0;
   #revision = 0;
 
-  constructor(me: Me) {
-    this.#me = me;
+  constructor(ctx: ClientContext) {
+    this.#ctx = ctx;
   }
 
   get isDue(): boolean {
-    return this.#me.world.nowMs >= this.#dueMs;
+    return this.#ctx.world.nowMs >= this.#dueMs;
   }
 
   *compact(): Script {
-    const { world, alphabet } = this.#me;
+    const { world, inputs } = this.#ctx;
     this.#dueMs = world.nowMs + COMPACT_INTERVAL_MS;
-    const put = putOp(COMPACT_KEY, alphabet.values.next(`${this.#revision}`));
+    const put = putOp(COMPACT_KEY, inputs.values.next(`${this.#revision}`));
     const condition = ifVersion(COMPACT_KEY, this.#version);
-    const response = yield* txn(this.#me, ifThenElse([condition], [put], [rangeOp({ key: COMPACT_KEY })]));
+    const response = yield* txn(this.#ctx, ifThenElse([condition], [put], [rangeOp({ key: COMPACT_KEY })]));
     if (response === undefined) return;
     const found = response.responses[0]?.response;
     const revision = this.#revision;
@@ -135,6 +135,6 @@ class Compactor {
       return;
     }
     this.#version++;
-    if (revision > 0) yield* ask(this.#me, { kind: "compact", request: newCompactionRequest({ revision }) });
+    if (revision > 0) yield* ask(this.#ctx, { kind: "compact", request: newCompactionRequest({ revision }) });
   }
 }

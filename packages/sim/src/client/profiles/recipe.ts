@@ -9,10 +9,10 @@ import { newRangeRequest, type RangeRequest, type RangeResponse } from "@quorate
 import type { Moment } from "../../history/history.ts";
 import type { RecipeCall, RecipeOutcome } from "../../history/recipe-call.ts";
 import { range, rethrowBug, type Script, sleep } from "../script.ts";
-import type { Me } from "./me.ts";
+import type { ClientContext } from "./context.ts";
 
 const POLL_MS = 250;
-const MAX_PATIENCE_MS = 2_000;
+const MAX_WAIT_MS = 2_000;
 const MAX_STAGGER_MS = 20;
 /** Alarms, and errors that the client does not know. A wait outlasts all others. */
 const ENDS_A_WAIT: readonly string[] = ["NoSpace", "Corrupt", "Internal"];
@@ -22,55 +22,63 @@ export function randomTtl(random: Prng): number {
 }
 
 /** Records a call that ends now. */
-export function note<T extends RecipeOutcome>({ client, world: { history } }: Me, called: Moment, outcome: T): T {
-  const call = { ...outcome, client: client.home, called, returned: history.now() };
+export function recordCall<T extends RecipeOutcome>(
+  { client, world: { history } }: ClientContext,
+  called: Moment,
+  outcome: T,
+): T {
+  const call = { ...outcome, client: client.clientId, called, returned: history.now() };
   history.recipeCall(call as RecipeCall);
   return call;
 }
 
 /** `predicate` is the rest of a sentence whose subject is the client. */
-export function report(me: Me, rule: string, predicate: string): void {
-  note(me, me.world.history.now(), { kind: "problem", rule, predicate });
+export function report(ctx: ClientContext, rule: string, predicate: string): void {
+  recordCall(ctx, ctx.world.history.now(), { kind: "problem", rule, predicate });
 }
 
 /** A client that has logged in while auth was disabled passes as root, so it must start again to get a token. */
-export function seekToken({ client }: Me, random: Prng): void {
+export function seekToken({ client }: ClientContext, random: Prng): void {
   if (client.lacksToken && random.chance(0.3)) client.restart();
 }
 
-/** Ends a wait with this chance. */
-export function impatience({ client }: Me, random: Prng, chance: number): Operation<undefined> {
-  return delay(client.host, random.chance(chance) ? random.below(MAX_PATIENCE_MS) : Number.POSITIVE_INFINITY);
+/** Ends a wait after a random time with this chance, and otherwise never. */
+export function randomDeadline({ client }: ClientContext, random: Prng, chance: number): Operation<undefined> {
+  return delay(client.host, random.chance(chance) ? random.below(MAX_WAIT_MS) : Number.POSITIVE_INFINITY);
 }
 
 /** Runs a task that must wait through outages and expired tokens, unless one of `ends` comes first. */
 export function* outlast<T>(
-  me: Me,
+  ctx: ClientContext,
   task: Script<T>,
   ...ends: readonly Operation<undefined>[]
 ): Script<{ readonly value?: T | undefined; readonly hasFailed: boolean }> {
   const result = rethrowBug(yield* attempt(race<T | undefined>(operationOf(task), ...ends)));
   const { error } = result;
   if (error === undefined) return { value: result.value, hasFailed: false };
-  if (!ENDS_A_WAIT.includes(error.code)) report(me, "wait ended", `stopped waiting: ${error.code}, ${error.message}`);
+  if (!ENDS_A_WAIT.includes(error.code)) report(ctx, "wait ended", `stopped waiting: ${error.code}, ${error.message}`);
   return { hasFailed: true };
 }
 
-export function* until(me: Me, isDone: () => boolean): Script<undefined> {
-  while (!isDone()) yield* sleep(me, POLL_MS);
+export function* until(ctx: ClientContext, isDone: () => boolean): Script<undefined> {
+  while (!isDone()) yield* sleep(ctx, POLL_MS);
 }
 
-/** Reads until the response is as it should be. */
-export function* untilRead(me: Me, request: Partial<RangeRequest>, isDone: (read: RangeResponse) => boolean): Script {
+/** Repeats a read until its response satisfies `isDone`. */
+export function* untilRead(
+  ctx: ClientContext,
+  request: Partial<RangeRequest>,
+  isDone: (read: RangeResponse) => boolean,
+): Script {
   for (;;) {
-    const read = yield* range(me, newRangeRequest(request));
+    const read = yield* range(ctx, newRangeRequest(request));
     if (read !== undefined && isDone(read)) return;
-    yield* sleep(me, POLL_MS);
+    yield* sleep(ctx, POLL_MS);
   }
 }
 
 /** Makes up to four calls that overlap, so that they end up in one batch or in several. */
-export function* burst(me: Me, random: Prng, call: () => Script): Script {
+export function* burst(ctx: ClientContext, random: Prng, call: () => Script): Script {
   let pending = 0;
   let failure: Error | undefined;
   for (let i = 1 + random.below(4); i > 0; i--) {
@@ -79,9 +87,9 @@ export function* burst(me: Me, random: Prng, call: () => Script): Script {
       failure ??= error;
       pending--;
     });
-    if (random.chance(0.5)) yield* sleep(me, random.below(MAX_STAGGER_MS));
+    if (random.chance(0.5)) yield* sleep(ctx, random.below(MAX_STAGGER_MS));
   }
-  yield* sleep(me, MAX_STAGGER_MS);
-  yield* until(me, () => pending === 0);
+  yield* sleep(ctx, MAX_STAGGER_MS);
+  yield* until(ctx, () => pending === 0);
   if (failure !== undefined) throw failure;
 }

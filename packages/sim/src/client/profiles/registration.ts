@@ -7,8 +7,8 @@ import { type KeptKey, register } from "@quorate/client";
 import { encodeUtf8, type KeyValue, newDeleteRangeRequest } from "@quorate/proto";
 import { REGISTRY_PREFIX } from "../../history/recipe-call.ts";
 import { ask, type Script, sleep } from "../script.ts";
-import { aside, type CreateTurn, type Me } from "./me.ts";
-import { impatience, note, outlast, randomTtl, seekToken, untilRead } from "./recipe.ts";
+import { type ClientContext, type CreateTurn, sideRequest } from "./context.ts";
+import { outlast, randomDeadline, randomTtl, recordCall, seekToken, untilRead } from "./recipe.ts";
 
 const MAX_ROUNDS = 3;
 const MAX_CALM_MS = 600;
@@ -18,30 +18,30 @@ type Registered = { readonly key: Uint8Array; readonly ttl: number; readonly kep
 export function registrationTurns(): CreateTurn {
   /** The values of all clients' registrations that are open or being opened. */
   const open = new Set<string>();
-  return (me, { clients }) =>
+  return (ctx, { clients }) =>
     function* (random) {
-      seekToken(me, random);
-      if (random.chance(0.4)) return yield* aside(me, random);
-      yield* live(me, random, encodeUtf8(`${REGISTRY_PREFIX}${random.below(clients)}`), open);
+      seekToken(ctx, random);
+      if (random.chance(0.4)) return yield* sideRequest(ctx, random);
+      yield* live(ctx, random, encodeUtf8(`${REGISTRY_PREFIX}${random.below(clients)}`), open);
     };
 }
 
-function* live(me: Me, random: Prng, key: Uint8Array, open: Set<string>): Script {
-  const { client, world } = me;
-  const request = { key, value: me.alphabet.values.next(), ttl: randomTtl(random) };
+function* live(ctx: ClientContext, random: Prng, key: Uint8Array, open: Set<string>): Script {
+  const { client, world } = ctx;
+  const request = { key, value: ctx.inputs.values.next(), ttl: randomTtl(random) };
   const value = latin1FromBytes(request.value);
   open.add(value);
   client.calls += 4;
-  const { value: kept } = yield* outlast(me, register(client.core, request), impatience(me, random, 0.1));
+  const { value: kept } = yield* outlast(ctx, register(client.core, request), randomDeadline(ctx, random, 0.1));
   for (let rounds = 1 + random.below(MAX_ROUNDS); kept !== undefined && rounds > 0; rounds--) {
-    if (!me.isStopping()) yield* disturb(me, random, { ...request, kept });
-    yield* untilRead(me, { key }, ({ kvs }) => isRight(kvs[0], value, kept, open));
+    if (!ctx.isStopping()) yield* disturb(ctx, random, { ...request, kept });
+    yield* untilRead(ctx, { key }, ({ kvs }) => isRight(kvs[0], value, kept, open));
   }
   open.delete(value);
   if (random.chance(0.15)) client.restart();
   else if (kept !== undefined) yield* kept.close();
-  note(me, world.history.now(), { kind: "unregister", value });
-  yield* untilRead(me, { key }, ({ kvs: [row] }) => row === undefined || latin1FromBytes(row.value) !== value);
+  recordCall(ctx, world.history.now(), { kind: "unregister", value });
+  yield* untilRead(ctx, { key }, ({ kvs: [row] }) => row === undefined || latin1FromBytes(row.value) !== value);
 }
 
 /** The key belongs to an open registration, and this one knows whether it is the one. */
@@ -51,11 +51,11 @@ function isRight(row: KeyValue | undefined, own: string, kept: KeptKey, open: Re
   return value === own ? kept.isCurrent && row.lease === kept.lease : open.has(value) && !kept.isCurrent;
 }
 
-function* disturb(me: Me, random: Prng, { key, ttl, kept }: Registered): Script {
-  const { link, host } = me.client;
-  yield* sleep(me, random.below(MAX_CALM_MS));
+function* disturb(ctx: ClientContext, random: Prng, { key, ttl, kept }: Registered): Script {
+  const { link, host } = ctx.client;
+  yield* sleep(ctx, random.below(MAX_CALM_MS));
   const dice = random.below(100);
-  if (dice < 35) yield* ask(me, { kind: "deleteRange", request: newDeleteRangeRequest({ key }) });
-  else if (dice < 70) yield* ask(me, { kind: "leaseRevoke", request: { ID: kept.lease ?? 1n } });
+  if (dice < 35) yield* ask(ctx, { kind: "deleteRange", request: newDeleteRangeRequest({ key }) });
+  else if (dice < 70) yield* ask(ctx, { kind: "leaseRevoke", request: { ID: kept.lease ?? 1n } });
   else if (dice < 80) link.stalledUntilMs = host.now() + random.below(1_500 * ttl);
 }

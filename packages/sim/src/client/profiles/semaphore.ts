@@ -6,9 +6,9 @@ import { EMPTY_BYTES } from "@quorate/base";
 import { acquireLock, type Hold, tryLock } from "@quorate/client";
 import { encodeUtf8 } from "@quorate/proto";
 import { sleep, tolerate } from "../script.ts";
+import { type CreateTurn, FINISHED, sideRequest } from "./context.ts";
 import { evictOne, leave, record } from "./lock.ts";
-import { aside, type CreateTurn, FINISHED } from "./me.ts";
-import { impatience, outlast, randomTtl, seekToken, until } from "./recipe.ts";
+import { outlast, randomDeadline, randomTtl, seekToken, until } from "./recipe.ts";
 
 export const SEMAPHORE = "semaphore";
 const MAX_HOLD_MS = 800;
@@ -16,28 +16,28 @@ const MAX_HOLD_MS = 800;
 export function semaphoreTurns(): CreateTurn {
   const holders = new Set<Hold>();
   let waiters = 0;
-  return (me, { clients, keys }) =>
+  return (ctx, { clients, keys }) =>
     function* (random) {
-      const { client } = me;
-      seekToken(me, random);
-      if (random.chance(0.25)) return yield* aside(me, random);
-      if (random.chance(0.06)) return yield* evictOne(me, random, SEMAPHORE);
+      const { client } = ctx;
+      seekToken(ctx, random);
+      if (random.chance(0.25)) return yield* sideRequest(ctx, random);
+      if (random.chance(0.06)) return yield* evictOne(ctx, random, SEMAPHORE);
       const limit = clients > 4 ? 2 + (keys % 2) : 2;
       const request = { name: encodeUtf8(SEMAPHORE), value: EMPTY_BYTES, ttl: randomTtl(random), limit };
       client.calls += 3;
       waiters++;
       const hold = random.chance(0.1)
         ? yield* tolerate(tryLock(client.core, request))
-        : (yield* outlast(me, acquireLock(client.core, request), impatience(me, random, 0.2))).value;
+        : (yield* outlast(ctx, acquireLock(client.core, request), randomDeadline(ctx, random, 0.2))).value;
       waiters--;
       if (hold === undefined) return;
       const { session } = hold;
-      record(me, SEMAPHORE, hold, limit);
+      record(ctx, SEMAPHORE, hold, limit);
       holders.add(hold);
       session.ended(() => holders.delete(hold));
-      if (!me.isStopping()) yield* sleep(me, random.below(MAX_HOLD_MS));
-      if (random.chance(0.5)) yield* until(me, () => waiters === 0 || holders.size >= limit || !session.isAlive);
-      if (random.chance(0.97)) return yield* leave(me, random, hold);
+      if (!ctx.isStopping()) yield* sleep(ctx, random.below(MAX_HOLD_MS));
+      if (random.chance(0.5)) yield* until(ctx, () => waiters === 0 || holders.size >= limit || !session.isAlive);
+      if (random.chance(0.97)) return yield* leave(ctx, random, hold);
       session.stop(FINISHED);
       client.restart();
     };

@@ -1,10 +1,10 @@
-/** Profile "uniform": the whole alphabet on a few keys, every request for itself. */
+/** Profile "uniform": independent random requests of all kinds, on a few keys. */
 import { randomCall } from "../requests/random-call.ts";
-import type { Me, Turn } from "./me.ts";
-import { perform } from "./me.ts";
+import type { ClientContext, Turn } from "./context.ts";
+import { perform } from "./context.ts";
 
-export function uniformTurn(me: Me): Turn {
+export function uniformTurn(ctx: ClientContext): Turn {
   return function* (random) {
-    yield* perform(me, randomCall(random, me.alphabet));
+    yield* perform(ctx, randomCall(random, ctx.inputs));
   };
 }

@@ -26,8 +26,8 @@ import { shuffled, weighted } from "../../run/draw.ts";
 import { ifThenElse } from "../requests/build.ts";
 import { prefixed } from "../requests/keys.ts";
 import { ask, rethrowBug, run, type Script, tolerate } from "../script.ts";
-import { aside, FINISHED, type Me, type Turn } from "./me.ts";
-import { burst, note, outlast, randomTtl, report, seekToken, until } from "./recipe.ts";
+import { type ClientContext, FINISHED, sideRequest, type Turn } from "./context.ts";
+import { burst, outlast, randomTtl, recordCall, report, seekToken, until } from "./recipe.ts";
 
 export const UTILITIES_PREFIX = "misc/";
 const ALL = prefixed(UTILITIES_PREFIX);
@@ -37,64 +37,64 @@ const MANY_KEYS = 132;
 const MAX_WATCH_MS = 1_000;
 const OPEN_TIMEOUT_MS = 8_000;
 
-export function utilitiesTurn(me: Me): Turn {
+export function utilitiesTurn(ctx: ClientContext): Turn {
   return (random) => {
-    seekToken(me, random);
-    me.client.calls += 2;
-    return weighted<(me: Me, random: Prng) => Script>(random, [
+    seekToken(ctx, random);
+    ctx.client.calls += 2;
+    return weighted<(ctx: ClientContext, random: Prng) => Script>(random, [
       [increment, 35],
       [putExpiring, 25],
-      [aside, 20],
+      [sideRequest, 20],
       [readMany, 4],
       [watchWithValues, 6],
       [reachRevision, 7],
       [openSlowly, 3],
-    ])(me, random);
+    ])(ctx, random);
   };
 }
 
-function increment(me: Me, random: Prng): Script {
-  const { core, host } = me.client;
+function increment(ctx: ClientContext, random: Prng): Script {
+  const { core, host } = ctx.client;
   const batches = new Batches<number, number>(host);
   const newStep = () => incrementStep(core, encodeUtf8(COUNTER_KEY));
-  return burst(me, random, function* () {
-    const [by, called] = [1 + random.below(3), me.world.history.now()];
+  return burst(ctx, random, function* () {
+    const [by, called] = [1 + random.below(3), ctx.world.history.now()];
     const result = rethrowBug(yield* attempt(batches.submit("", { input: by, timeoutMs: core.timeoutMs }, newStep)));
     const count = result.error === undefined ? result.value : undefined;
-    note(me, called, { kind: "increment", by, count, error: result.error?.code });
+    recordCall(ctx, called, { kind: "increment", by, count, error: result.error?.code });
   });
 }
 
-function* putExpiring(me: Me, random: Prng): Script {
-  const { world } = me;
+function* putExpiring(ctx: ClientContext, random: Prng): Script {
+  const { world } = ctx;
   const called = world.history.now();
   const keys = shuffled(random, EXPIRING_KEYS).slice(0, random.pick([1, 1, 2, 3]));
   const puts = keys.map((key) => {
-    const [value, ttl] = [me.alphabet.values.next(), random.pick([1, 3, 3])];
-    note(me, called, { kind: "expiringPut", value: latin1FromBytes(value), ttl });
+    const [value, ttl] = [ctx.inputs.values.next(), random.pick([1, 3, 3])];
+    recordCall(ctx, called, { kind: "expiringPut", value: latin1FromBytes(value), ttl });
     // Without `prevKv` the client would remove the previous value from the response that has been recorded.
     const put = { ...newPutRequest({ key: encodeUtf8(key), value, prevKv: true }), ttl };
     return { request: { kind: "requestPut", value: put } } as const;
   });
-  rethrowBug(yield* attempt(sendTxn(me.client.core, ifThenElse([], puts, []), {}, (task) => run(task, world))));
+  rethrowBug(yield* attempt(sendTxn(ctx.client.core, ifThenElse([], puts, []), {}, (task) => run(task, world))));
 }
 
-function* readMany(me: Me, random: Prng): Script {
+function* readMany(ctx: ClientContext, random: Prng): Script {
   const keys = Array.from({ length: MANY_KEYS }, () => random.pick([COUNTER_KEY, ...EXPIRING_KEYS]));
-  const called = me.world.history.now();
+  const called = ctx.world.history.now();
   const options = { revision: 0, serializable: false, timeoutMs: undefined };
   const rows = yield* tolerate(
     getMany(
-      me.client.core,
+      ctx.client.core,
       keys.map((key) => encodeUtf8(key)),
       options,
     ),
   );
-  if (rows !== undefined) note(me, called, { kind: "getMany", keys, rows });
+  if (rows !== undefined) recordCall(ctx, called, { kind: "getMany", keys, rows });
 }
 
-function* watchWithValues(me: Me, random: Prng): Script {
-  const { client, world } = me;
+function* watchWithValues(ctx: ClientContext, random: Prng): Script {
+  const { client, world } = ctx;
   const copy = new Map<string, KeyValue>();
   const watched: Operation<undefined> = (done) => {
     const watch = watchFromList(client.core, newWatchCreateRequest(ALL), {
@@ -105,7 +105,7 @@ function* watchWithValues(me: Me, random: Prng): Script {
         }
         const rows = [...copy.keys()].sort().map((key) => copy.get(key)!);
         world.history.listing({
-          client: client.home,
+          client: client.clientId,
           source: "changes",
           ...ALL,
           revision,
@@ -117,34 +117,34 @@ function* watchWithValues(me: Me, random: Prng): Script {
     });
     return () => watch.close();
   };
-  yield* outlast(me, perform(watched), delay(client.host, random.below(MAX_WATCH_MS)));
+  yield* outlast(ctx, perform(watched), delay(client.host, random.below(MAX_WATCH_MS)));
 }
 
 /** The write is outside the view, so no event need come. */
-function* reachRevision(me: Me): Script {
-  const { client, world } = me;
+function* reachRevision(ctx: ClientContext): Script {
+  const { client, world } = ctx;
   const mirror = new Mirror(client.core, ALL);
   if ((yield* tolerate(mirror.load())) === undefined) return;
   function* writeAndWait(): Script<undefined> {
-    const request = newPutRequest({ key: encodeUtf8("elsewhere"), value: me.alphabet.values.next() });
-    const answer = yield* ask(me, { kind: "put", request });
+    const request = newPutRequest({ key: encodeUtf8("elsewhere"), value: ctx.inputs.values.next() });
+    const answer = yield* ask(ctx, { kind: "put", request });
     const wanted = answer?.response.header?.revision ?? 0;
     yield* mirror.reach(wanted);
     const { revision } = mirror;
-    if (revision < wanted) report(me, "view behind", `waited for revision ${wanted}, and got ${revision}`);
+    if (revision < wanted) report(ctx, "view behind", `waited for revision ${wanted}, and got ${revision}`);
     const at = world.history.now();
-    world.history.listing({ client: client.home, source: "view", ...ALL, revision, rows: mirror.rows(), at });
-    yield* until(me, () => mirror.isCurrent);
+    world.history.listing({ client: client.clientId, source: "view", ...ALL, revision, rows: mirror.rows(), at });
+    yield* until(ctx, () => mirror.isCurrent);
   }
-  yield* outlast(me, perform(race(operationOf(mirror.follow(ignore)), operationOf(writeAndWait()))));
+  yield* outlast(ctx, perform(race(operationOf(mirror.follow(ignore)), operationOf(writeAndWait()))));
 }
 
-function* openSlowly(me: Me, random: Prng): Script {
-  const { core, link, host } = me.client;
+function* openSlowly(ctx: ClientContext, random: Prng): Script {
+  const { core, link, host } = ctx.client;
   const ttl = randomTtl(random);
   link.stalledUntilMs = host.now() + random.below(1_500 * ttl);
   const session = yield* tolerate(openSession(core, ttl, OPEN_TIMEOUT_MS));
   if (session === undefined) return;
-  if (!session.isAlive) report(me, "dead session", "opened a session that had already ended");
+  if (!session.isAlive) report(ctx, "dead session", "opened a session that had already ended");
   yield* session.close(FINISHED);
 }

@@ -1,4 +1,4 @@
-/** Requests of the profiles in a few words. */
+/** Shorthands for building requests. */
 import {
   type Compare,
   CompareTarget,
@@ -26,12 +26,12 @@ export function deleteOp(interval: Interval, prevKv = false): RequestOp {
   return { request: { kind: "requestDeleteRange", value: newDeleteRangeRequest({ ...interval, prevKv }) } };
 }
 
-/** True while the key was last changed at this revision; 0: while there is none. */
+/** Holds if the key has this mod revision. 0 means that it does not exist. */
 export function ifModified(key: Uint8Array, revision: number): Compare {
   return newCompare({ key, target: CompareTarget.MOD, targetUnion: { kind: "modRevision", value: revision } });
 }
 
-/** True while the key is the one that was created at this revision; 0: while there is none. */
+/** Holds if the key has this create revision. 0 means that it does not exist. */
 export function ifCreated(key: Uint8Array, revision: number): Compare {
   return newCompare({ key, target: CompareTarget.CREATE, targetUnion: { kind: "createRevision", value: revision } });
 }

@@ -1,16 +1,16 @@
-/** The keys of a workload: few, in groups with common prefixes, so that ranges and prefixes hit several. */
+/** The keys of a workload. They are few, in groups with common prefixes, so that ranges match several. */
 import type { Prng } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
 
 const GROUPS = "abc";
-/** Keys that nobody writes unless by chance: reads of them find nothing. */
-const STRANGE_KEYS = 3;
-const STRANGE_KEY_CHANCE = 0.06;
+/** Keys outside the key space's list. They are rarely written, so reads usually find nothing. */
+const UNLISTED_KEYS = 3;
+const UNLISTED_KEY_CHANCE = 0.06;
 
-/** Stands for "no end" as an end, and for the first key as a key. */
+/** As a range end it means "no end", and as a key it is the smallest one. */
 export const ZERO: Uint8Array = Uint8Array.of(0);
 
-/** An interval of keys as requests have it. */
+/** A key range, as in a request. */
 export type Interval = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array | undefined };
 
 export type KeySpace = {
@@ -20,7 +20,7 @@ export type KeySpace = {
   readonly groups: readonly string[];
 };
 
-/** @param prefix of all keys, ends in "/". */
+/** @param prefix the prefix of all keys, which ends in "/". */
 export function newKeySpace(prefix: string, count: number): KeySpace {
   const keys: string[] = [];
   for (let i = 0; i < Math.max(1, count); i++) {
@@ -30,9 +30,9 @@ export function newKeySpace(prefix: string, count: number): KeySpace {
   return { prefix, keys, groups };
 }
 
-/** One key, seldom one that is not among them. */
+/** A random key, rarely one that is not in `keys`. */
 export function anyKey(random: Prng, { prefix, keys }: KeySpace): Uint8Array {
-  if (random.chance(STRANGE_KEY_CHANCE)) return encodeUtf8(`${prefix}strange${random.below(STRANGE_KEYS)}`);
+  if (random.chance(UNLISTED_KEY_CHANCE)) return encodeUtf8(`${prefix}strange${random.below(UNLISTED_KEYS)}`);
   return encodeUtf8(random.pick(keys));
 }
 
@@ -44,7 +44,7 @@ export function prefixed(prefix: string): { readonly key: Uint8Array; readonly r
   return { key, rangeEnd };
 }
 
-/** An interval inside the key space: a key, a group, all of it, or between two keys, which may be empty. */
+/** A range within the key space: a key, a group, everything, or the (possibly empty) range between two keys. */
 export function closedInterval(random: Prng, space: KeySpace): Interval {
   const dice = random.below(100);
   if (dice < 50) return { key: anyKey(random, space), rangeEnd: undefined };
@@ -53,7 +53,7 @@ export function closedInterval(random: Prng, space: KeySpace): Interval {
   return { key: anyKey(random, space), rangeEnd: anyKey(random, space) };
 }
 
-/** Any interval, of the whole store too. */
+/** Any range, including open-ended ones and the whole store. */
 export function anyInterval(random: Prng, space: KeySpace): Interval {
   const dice = random.below(100);
   if (dice < 6) return { key: anyKey(random, space), rangeEnd: ZERO };

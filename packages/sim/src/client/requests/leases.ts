@@ -1,4 +1,4 @@
-/** Leases that one client was granted, a few of the last ones: some have expired since, which is as it should be. */
+/** The last few leases that one client was granted. Some have expired since, which is intended. */
 import type { Prng } from "@quorate/base";
 import { type LeaseGrantRequest, newLeaseGrantRequest } from "@quorate/proto";
 import type { Answer } from "../../history/history.ts";
@@ -6,30 +6,30 @@ import type { Answer } from "../../history/history.ts";
 const MAX_KEPT = 6;
 /** More than etcd grants (9,000,000,000 s). */
 const TOO_LONG_TTL = 9_000_000_001;
-/** Ids of one client begin with its number. */
+/** The high bits of a lease id are the client's number. */
 const ID_BITS = 32n;
 
 export class Leases {
-  readonly #home: bigint;
+  readonly #clientId: bigint;
   #granted: bigint[] = [];
   #count = 0n;
 
-  constructor(home: number) {
-    this.#home = BigInt(home);
+  constructor(clientId: number) {
+    this.#clientId = BigInt(clientId);
   }
 
-  /** The last ones that were granted, oldest first. */
+  /** Oldest first. */
   get ids(): readonly bigint[] {
     return this.#granted;
   }
 
-  /** An id that no client has asked for. */
+  /** An id that no client has requested before. */
   nextId(): bigint {
     this.#count++;
-    return (this.#home << ID_BITS) | this.#count;
+    return (this.#clientId << ID_BITS) | this.#count;
   }
 
-  /** A request for a lease, with an id of the server's choice or of ours, seldom one that is refused. */
+  /** A grant with a server-chosen or a client-chosen id. A few are invalid on purpose. */
   randomGrant(random: Prng, ttl: { readonly min: number; readonly max: number }): LeaseGrantRequest {
     const TTL = random.chance(0.01) ? TOO_LONG_TTL : ttl.min + random.below(ttl.max - ttl.min + 1);
     const dice = random.below(100);
@@ -48,9 +48,9 @@ export class Leases {
     if (this.#granted.length > MAX_KEPT) this.#granted.shift();
   }
 
-  /** A lease to work with: seldom one of which nobody has heard. */
+  /** Picks a recent lease, or rarely an id that was never granted. */
   pick(random: Prng): bigint | undefined {
-    if (random.chance(0.05)) return (this.#home << ID_BITS) | 0xffffffffn;
+    if (random.chance(0.05)) return (this.#clientId << ID_BITS) | 0xffffffffn;
     return this.#granted.length === 0 ? undefined : random.pick(this.#granted);
   }
 }

@@ -17,7 +17,7 @@ import {
 } from "@quorate/proto";
 import { Seen } from "../seen.ts";
 import { valuesOf } from "../testing/history-form.ts";
-import type { Alphabet } from "./alphabet.ts";
+import type { RequestInputs } from "./inputs.ts";
 import { newKeySpace, prefixed } from "./keys.ts";
 import { Leases } from "./leases.ts";
 import { randomCall } from "./random-call.ts";
@@ -28,7 +28,7 @@ import { payloadOf, Values, withFreshValues } from "./values.ts";
 const ROUNDS = 3_000;
 
 /** A client that has seen a store at revision 100, compacted at 60, with one lease. */
-function setUp(hasOpenDeletes = true): { random: Prng; alphabet: Alphabet } {
+function setUp(hasOpenDeletes = true): { random: Prng; inputs: RequestInputs } {
   const seen = new Seen();
   const pair = newKeyValue({
     key: encodeUtf8("k/a/0"),
@@ -42,13 +42,13 @@ function setUp(hasOpenDeletes = true): { random: Prng; alphabet: Alphabet } {
   seen.compacted = 60;
   const leases = new Leases(1);
   leases.learn({ kind: "leaseGrant", response: { header: undefined, ID: 7n, TTL: 5, error: "" } });
-  const alphabet = { keys: newKeySpace("k/", 9), values: new Values(1), leases, seen, hasOpenDeletes };
-  return { random: new Prng("requests"), alphabet };
+  const inputs = { keys: newKeySpace("k/", 9), values: new Values(1), leases, seen, hasOpenDeletes };
+  return { random: new Prng("requests"), inputs };
 }
 
 function transactions(): TxnRequest[] {
-  const { random, alphabet } = setUp();
-  return Array.from({ length: ROUNDS }, () => randomTxn(random, alphabet));
+  const { random, inputs } = setUp();
+  return Array.from({ length: ROUNDS }, () => randomTxn(random, inputs));
 }
 
 function opsOf({ success, failure }: TxnRequest): RequestOp[] {
@@ -72,9 +72,9 @@ function depthOf({ success, failure }: TxnRequest): number {
 }
 
 describe("sim/client/requests", () => {
-  test("transactions keep the rule of duplicate keys", () => {
+  test("transactions have no duplicate keys", () => {
     for (const txn of transactions()) {
-      // Values and leases that exclude each other are drawn so that they do not meet.
+      // Puts never combine a value or a lease with the option that ignores it.
       checkTxn(txn, 128);
     }
   });
@@ -100,8 +100,8 @@ describe("sim/client/requests", () => {
   });
 
   test("ranges use every option", () => {
-    const { random, alphabet } = setUp();
-    const all = Array.from({ length: ROUNDS }, () => randomRange(random, alphabet));
+    const { random, inputs } = setUp();
+    const all = Array.from({ length: ROUNDS }, () => randomRange(random, inputs));
     for (const order of Object.values(SortOrder)) {
       for (const target of Object.values(SortTarget)) {
         assert.ok(
@@ -131,9 +131,9 @@ describe("sim/client/requests", () => {
     assert.ok(all.some(({ rangeEnd }) => rangeEnd === undefined));
   });
 
-  test("revisions are mostly readable, and sometimes gone or not there yet", () => {
-    const { random, alphabet } = setUp();
-    const all = Array.from({ length: ROUNDS }, () => randomRevision(random, alphabet));
+  test("revisions are mostly readable, and sometimes compacted or in the future", () => {
+    const { random, inputs } = setUp();
+    const all = Array.from({ length: ROUNDS }, () => randomRevision(random, inputs));
     const readable = all.filter((revision) => revision >= 60 && revision <= 100).length;
     assert.ok(readable > 0.7 * ROUNDS && readable < 0.95 * ROUNDS, `${readable}`);
     assert.ok(all.some((revision) => revision < 60));
@@ -141,21 +141,21 @@ describe("sim/client/requests", () => {
     assert.ok(all.every((revision) => revision >= 1 && revision <= 102));
   });
 
-  test("deletes stay among the keys unless they may not", () => {
+  test("deletes stay within the key space unless open deletes are allowed", () => {
     const closed = setUp(false);
     const { key: from, rangeEnd: to } = prefixed("k/");
     for (let i = 0; i < ROUNDS; i++) {
-      const { key, rangeEnd } = randomDelete(closed.random, closed.alphabet);
+      const { key, rangeEnd } = randomDelete(closed.random, closed.inputs);
       assert.ok(Buffer.compare(key, from) >= 0 && Buffer.compare(rangeEnd ?? key, to) <= 0);
     }
     const open = setUp(true);
-    const isOpen = (): boolean => randomDelete(open.random, open.alphabet).rangeEnd?.[0] === 0;
+    const isOpen = (): boolean => randomDelete(open.random, open.inputs).rangeEnd?.[0] === 0;
     assert.ok(Array.from({ length: ROUNDS }, isOpen).some(Boolean));
   });
 
   test("no value is written twice, and some are long", () => {
-    const { random, alphabet } = setUp();
-    const values = Array.from({ length: 2 * ROUNDS }, () => randomCall(random, alphabet))
+    const { random, inputs } = setUp();
+    const values = Array.from({ length: 2 * ROUNDS }, () => randomCall(random, inputs))
       .filter((call) => call.kind === "put")
       .flatMap(valuesOf)
       .filter(({ length }) => length > 1);
@@ -164,11 +164,11 @@ describe("sim/client/requests", () => {
     assert.ok(values.filter(({ length }) => length < 20).length > values.length / 2);
   });
 
-  test("a request with fresh values says the same with other tags", () => {
-    const { random, alphabet } = setUp();
+  test("fresh values keep their payloads and get new tags", () => {
+    const { random, inputs } = setUp();
     for (let i = 0; i < 300; i++) {
-      const call = { kind: "txn", request: randomTxn(random, alphabet) } as const;
-      const again = withFreshValues(call, alphabet.values);
+      const call = { kind: "txn", request: randomTxn(random, inputs) } as const;
+      const again = withFreshValues(call, inputs.values);
       const [before, after] = [valuesOf(call), valuesOf(again)];
       assert.deepEqual(after.map(payloadOf), before.map(payloadOf));
       before.forEach((value, n) => {
@@ -177,7 +177,7 @@ describe("sim/client/requests", () => {
     }
   });
 
-  test("a value of others has no payload", () => {
+  test("a foreign value has no payload", () => {
     assert.equal(payloadOf(EMPTY_BYTES), undefined);
     assert.equal(payloadOf(encodeUtf8("c1.2|a|b")), "a|b");
     assert.equal(payloadOf(Uint8Array.of(0xff)), undefined);

@@ -1,6 +1,6 @@
 /**
- * Random requests of the whole alphabet of KV and Lease. Most fit what the client has seen, so that they hit; a few are wrong on purpose, so
- * that refusals are seen too.
+ * Random requests of all kinds of the KV and Lease services. Most are based on what the client has seen, so that they
+ * match something. A few are invalid on purpose, to test errors.
  */
 import type { Prng } from "@quorate/base";
 import {
@@ -11,15 +11,15 @@ import {
 } from "@quorate/proto";
 import type { Call } from "../../history/history.ts";
 import { weighted } from "../../run/draw.ts";
-import type { Alphabet } from "./alphabet.ts";
+import type { RequestInputs } from "./inputs.ts";
+import { INVALID_CHANCE, invalidate } from "./invalidate.ts";
 import { anyKey } from "./keys.ts";
 import { randomDelete, randomPut, randomRange, randomRevision } from "./random-ops.ts";
 import { randomTxn } from "./random-txn.ts";
-import { SPOILED_CHANCE, spoil } from "./spoil.ts";
 
 type Kind = Call["kind"];
 
-/** How often each kind is drawn, of a hundred or so. */
+/** The weight of each kind, roughly in percent. */
 export type Weights = Readonly<Partial<Record<Kind, number>>>;
 
 const ALL_KINDS: Weights = {
@@ -34,35 +34,35 @@ const ALL_KINDS: Weights = {
   leaseRevoke: 2,
 };
 
-/** What every profile does now and then: reads, and puts of its own keys. */
+/** The side requests of every profile: mostly reads, and some writes. */
 export const SIDE_KINDS: Weights = { range: 60, put: 25, txn: 12, compact: 3 };
 
 const TTL_SECONDS = { min: 1, max: 20 };
-/** A compaction is asked for at this distance from what was seen: mostly behind, now and then too far ahead. */
+/** How far a compaction is from the last seen revision: usually before it, and occasionally in the future. */
 const COMPACT_BEHIND = 60;
 const COMPACT_AHEAD = 50;
 
-/** One request. It is sometimes spoiled. */
-export function randomCall(random: Prng, alphabet: Alphabet, weights: Weights = ALL_KINDS): Call {
-  const call = callOf(weighted(random, Object.entries(weights) as [Kind, number][]), random, alphabet);
-  return random.chance(SPOILED_CHANCE) ? spoil(random, call, alphabet.values) : call;
+/** A random request, which is occasionally invalid. */
+export function randomCall(random: Prng, inputs: RequestInputs, weights: Weights = ALL_KINDS): Call {
+  const call = callOf(weighted(random, Object.entries(weights) as [Kind, number][]), random, inputs);
+  return random.chance(INVALID_CHANCE) ? invalidate(random, call, inputs.values) : call;
 }
 
-function callOf(kind: Kind, random: Prng, alphabet: Alphabet): Call {
-  const { keys, leases } = alphabet;
+function callOf(kind: Kind, random: Prng, inputs: RequestInputs): Call {
+  const { keys, leases } = inputs;
   switch (kind) {
     case "range":
-      return { kind, request: randomRange(random, alphabet) };
+      return { kind, request: randomRange(random, inputs) };
     case "put":
-      return { kind, request: randomPut(random, alphabet, anyKey(random, keys)) };
+      return { kind, request: randomPut(random, inputs, anyKey(random, keys)) };
     case "deleteRange":
-      return { kind, request: randomDelete(random, alphabet) };
+      return { kind, request: randomDelete(random, inputs) };
     case "txn":
-      return { kind, request: randomTxn(random, alphabet) };
+      return { kind, request: randomTxn(random, inputs) };
     case "compact":
       return {
         kind,
-        request: newCompactionRequest({ revision: compactAt(random, alphabet), physical: random.chance(0.3) }),
+        request: newCompactionRequest({ revision: compactAt(random, inputs), physical: random.chance(0.3) }),
       };
     case "leaseGrant":
       return { kind, request: leases.randomGrant(random, TTL_SECONDS) };
@@ -75,9 +75,9 @@ function callOf(kind: Kind, random: Prng, alphabet: Alphabet): Call {
   }
 }
 
-function compactAt(random: Prng, alphabet: Alphabet): number {
-  const { revision } = alphabet.seen;
+function compactAt(random: Prng, inputs: RequestInputs): number {
+  const { revision } = inputs.seen;
   if (random.chance(0.08)) return revision + 1 + random.below(COMPACT_AHEAD);
-  if (random.chance(0.25)) return randomRevision(random, alphabet);
+  if (random.chance(0.25)) return randomRevision(random, inputs);
   return Math.max(1, revision - random.below(COMPACT_BEHIND));
 }

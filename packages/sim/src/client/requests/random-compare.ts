@@ -1,7 +1,10 @@
-/** Random conditions of transactions: every target with every relation, on one key or an interval, near what the client has seen. */
+/**
+ * Random comparisons for transactions: every target with every operator, on a key or a range, with operands near what
+ * the client has seen.
+ */
 import type { Prng } from "@quorate/base";
 import { type Compare, CompareResult, CompareTarget, type CompareTargetUnion, newCompare } from "@quorate/proto";
-import type { Alphabet } from "./alphabet.ts";
+import type { RequestInputs } from "./inputs.ts";
 import { anyInterval, anyKey } from "./keys.ts";
 
 const RESULTS = Object.values(CompareResult);
@@ -9,20 +12,20 @@ const TARGETS = Object.values(CompareTarget);
 const MAX_VERSION = 4;
 const NEAR_REVISIONS = 6;
 
-export function randomCompare(random: Prng, alphabet: Alphabet): Compare {
+export function randomCompare(random: Prng, inputs: RequestInputs): Compare {
   const interval = random.chance(0.15)
-    ? anyInterval(random, alphabet.keys)
-    : { key: anyKey(random, alphabet.keys), rangeEnd: undefined };
+    ? anyInterval(random, inputs.keys)
+    : { key: anyKey(random, inputs.keys), rangeEnd: undefined };
   const target = random.pick(TARGETS);
   const result = random.chance(0.5) ? CompareResult.EQUAL : random.pick(RESULTS);
-  return newCompare({ ...interval, target, result, targetUnion: operand(random, alphabet, { target, ...interval }) });
+  return newCompare({ ...interval, target, result, targetUnion: operand(random, inputs, { target, ...interval }) });
 }
 
 type Subject = { readonly target: CompareTarget; readonly key: Uint8Array };
 
-/** What it is compared with: mostly what the client saw last of the key, or zero where it saw none. */
-function operand(random: Prng, alphabet: Alphabet, { target, key }: Subject): CompareTargetUnion {
-  const { seen, values, leases } = alphabet;
+/** Usually the key's last seen state, or zero if the client has not seen it. */
+function operand(random: Prng, inputs: RequestInputs, { target, key }: Subject): CompareTargetUnion {
+  const { seen, values, leases } = inputs;
   const pair = seen.pair(key);
   const asSeen = random.chance(0.75);
   const near = Math.max(0, seen.revision - random.below(NEAR_REVISIONS));

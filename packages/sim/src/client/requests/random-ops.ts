@@ -1,4 +1,4 @@
-/** Random puts, ranges and deletes: alone, or as operations of a transaction. */
+/** Random puts, ranges and deletes, for use alone or in a transaction. */
 import { EMPTY_BYTES, type Prng } from "@quorate/base";
 import {
   type DeleteRangeRequest,
@@ -10,21 +10,21 @@ import {
   SortOrder,
   SortTarget,
 } from "@quorate/proto";
-import type { Alphabet } from "./alphabet.ts";
+import type { RequestInputs } from "./inputs.ts";
 import { anyInterval, closedInterval } from "./keys.ts";
 import type { Values } from "./values.ts";
 
 const SORT_ORDERS = Object.values(SortOrder);
 const SORT_TARGETS = Object.values(SortTarget);
 const MAX_LIMIT = 4;
-/** How far back reads of the past go, mostly. */
+/** How far back most historical reads go. */
 const PAST_REVISIONS = 20;
-/** Sizes of values in bytes: of nearly all, of some, of few. */
+/** Value sizes in bytes. Each is rarer than the one before. */
 const SMALL_VALUE = 200;
 const LARGE_VALUE = 2_000;
 const HUGE_VALUE = 20_000;
 
-/** A value that nobody has written, sometimes a long one. */
+/** A unique value, occasionally a long one. */
 export function randomValue(random: Prng, values: Values): Uint8Array {
   const dice = random.below(1000);
   const length =
@@ -32,8 +32,7 @@ export function randomValue(random: Prng, values: Values): Uint8Array {
   return values.next("x".repeat(length));
 }
 
-/** @param key where it goes. */
-export function randomPut(random: Prng, { values, leases }: Alphabet, key: Uint8Array): PutRequest {
+export function randomPut(random: Prng, { values, leases }: RequestInputs, key: Uint8Array): PutRequest {
   const ignoreValue = random.chance(0.04);
   const ignoreLease = random.chance(0.04);
   const lease = !ignoreLease && random.chance(0.15) ? leases.pick(random) : undefined;
@@ -41,29 +40,29 @@ export function randomPut(random: Prng, { values, leases }: Alphabet, key: Uint8
   return newPutRequest({ key, value, lease: lease ?? 0n, prevKv: random.chance(0.3), ignoreValue, ignoreLease });
 }
 
-export function randomDelete(random: Prng, { keys, hasOpenDeletes }: Alphabet): DeleteRangeRequest {
+export function randomDelete(random: Prng, { keys, hasOpenDeletes }: RequestInputs): DeleteRangeRequest {
   const interval = hasOpenDeletes ? anyInterval(random, keys) : closedInterval(random, keys);
   return newDeleteRangeRequest({ ...interval, prevKv: random.chance(0.4) });
 }
 
-/** A range with any of its options. */
-export function randomRange(random: Prng, alphabet: Alphabet): RangeRequest {
+/** A range request with random options. */
+export function randomRange(random: Prng, inputs: RequestInputs): RangeRequest {
   const isSorted = random.chance(0.3);
   return newRangeRequest({
-    ...anyInterval(random, alphabet.keys),
-    revision: random.chance(0.3) ? randomRevision(random, alphabet) : noNumber(random),
-    limit: random.chance(0.25) ? 1 + random.below(MAX_LIMIT) : noNumber(random),
+    ...anyInterval(random, inputs.keys),
+    revision: random.chance(0.3) ? randomRevision(random, inputs) : unsetNumber(random),
+    limit: random.chance(0.25) ? 1 + random.below(MAX_LIMIT) : unsetNumber(random),
     sortOrder: isSorted ? random.pick(SORT_ORDERS) : SortOrder.NONE,
     sortTarget: isSorted ? random.pick(SORT_TARGETS) : SortTarget.KEY,
     serializable: random.chance(0.25),
     keysOnly: random.chance(0.1),
     countOnly: random.chance(0.08),
-    ...randomBounds(random, alphabet),
+    ...randomBounds(random, inputs),
   });
 }
 
-/** A revision around what is readable: mostly in the window, sometimes compacted, sometimes in the future. */
-export function randomRevision(random: Prng, { seen }: Alphabet): number {
+/** A revision that is usually readable, and sometimes compacted or in the future. */
+export function randomRevision(random: Prng, { seen }: RequestInputs): number {
   const { revision, compacted } = seen;
   const dice = random.below(100);
   if (dice < 70) return Math.max(1, compacted, revision - random.below(PAST_REVISIONS));
@@ -72,14 +71,14 @@ export function randomRevision(random: Prng, { seen }: Alphabet): number {
   return 1 + random.below(revision);
 }
 
-/** Zero, and now and then a number below it, which etcd takes for the same here. */
-function noNumber(random: Prng): number {
+/** Zero, or rarely -1, which etcd treats the same in these fields. */
+function unsetNumber(random: Prng): number {
   return random.chance(0.01) ? -1 : 0;
 }
 
 type Bounds = Pick<RangeRequest, "minModRevision" | "maxModRevision" | "minCreateRevision" | "maxCreateRevision">;
 
-function randomBounds(random: Prng, { seen }: Alphabet): Bounds {
+function randomBounds(random: Prng, { seen }: RequestInputs): Bounds {
   const bound = (): number => (random.chance(0.05) ? Math.max(1, seen.revision - random.below(PAST_REVISIONS)) : 0);
   return {
     minModRevision: bound(),

@@ -1,5 +1,5 @@
 /**
- * Values that tell who wrote them: no two requests write the same, so a checker can find each one again.
+ * Unique values that name their writer, so that a checker can trace each one to its request.
  *
  *     c3.17|payload
  */
@@ -9,28 +9,28 @@ import type { Call } from "../../history/history.ts";
 const BAR = "|";
 
 export class Values {
-  readonly #home: number;
+  readonly #clientId: number;
   #count = 0;
 
-  constructor(home: number) {
-    this.#home = home;
+  constructor(clientId: number) {
+    this.#clientId = clientId;
   }
 
-  /** A value that nobody has written before, with something in it for those who read it. */
+  /** Returns a new unique value with this payload. */
   next(payload = ""): Uint8Array {
     this.#count++;
-    return encodeUtf8(`c${this.#home}.${this.#count}${BAR}${payload}`);
+    return encodeUtf8(`c${this.#clientId}.${this.#count}${BAR}${payload}`);
   }
 }
 
-/** What was put into a value; undefined where it is none of ours. */
+/** Returns undefined if the value is not in this format. */
 export function payloadOf(value: Uint8Array): string | undefined {
   const text = decodeUtf8(value);
   const bar = text?.indexOf(BAR) ?? -1;
   return bar < 0 ? undefined : text?.slice(bar + 1);
 }
 
-/** The same request with values that have not been written yet. */
+/** Copies a request, with new unique values. */
 export function withFreshValues(call: Call, values: Values): Call {
   if (call.kind === "put")
     return { kind: "put", request: { ...call.request, value: fresh(call.request.value, values) } };
@@ -54,7 +54,7 @@ function freshOp(op: RequestOp, values: Values): RequestOp {
   return op;
 }
 
-/** Values that are empty stay so: they belong to puts that keep what is there, and to keys of locks. */
+/** Empty values stay empty. They belong to puts with `ignoreValue`, and to lock keys. */
 function fresh(value: Uint8Array, values: Values): Uint8Array {
   const payload = payloadOf(value);
   return payload === undefined ? value : values.next(payload);

@@ -19,7 +19,7 @@ import type { Call } from "../../history/history.ts";
 import { type RequestOf, SERVICE_METHODS, type ServiceKind } from "../../history/service-call.ts";
 import { weighted } from "../../run/draw.ts";
 import { isRecipe, type WorkloadOptions } from "../../run/plan.ts";
-import type { Me, Turn } from "../profiles/me.ts";
+import type { ClientContext, Turn } from "../profiles/context.ts";
 import { ifModified, ifThenElse, putOp, rangeOp } from "../requests/build.ts";
 import { type Script, sleep } from "../script.ts";
 
@@ -43,17 +43,17 @@ type Request = { [K in ServiceKind]: readonly [K, RequestOf<K>] }[ServiceKind];
 /** The user of the recipes' clients. It may do everything, and its password never changes. */
 export const SERVICE_USER = { name: "service", password: "fixed" } as const;
 
-export function adminTurn(me: Me, { profile }: WorkloadOptions): Turn {
+export function adminTurn(ctx: ClientContext, { profile }: WorkloadOptions): Turn {
   // Before root, without which auth cannot be enabled.
   const first = isRecipe(profile) ? addUser(SERVICE_USER.name, SERVICE_USER.password, "root") : [];
   const setup = [...first, ...setupRequests()];
   const send = ([kind, request]: Request): Script<Result<unknown>> =>
-    me.client.call(SERVICE_METHODS[kind] as RpcMethod<object, unknown>, request);
+    ctx.client.call(SERVICE_METHODS[kind] as RpcMethod<object, unknown>, request);
   return function* (random) {
-    while (setup.length > 0 && !me.isStopping()) {
+    while (setup.length > 0 && !ctx.isStopping()) {
       const { error } = yield* send(setup[0]!);
       if (error === undefined || error.code === "AlreadyExists") setup.shift();
-      else yield* sleep(me, SETUP_RETRY_MS);
+      else yield* sleep(ctx, SETUP_RETRY_MS);
     }
     for (const request of randomRequests(random)) yield* send(request);
   };
@@ -112,17 +112,17 @@ function randomRequests(random: Prng): Request[] {
   ]);
 }
 
-export function userTurn(me: Me, { timeoutMs }: WorkloadOptions): Turn {
-  const { client } = me;
-  const name = USERS[client.home % USERS.length]!;
+export function userTurn(ctx: ClientContext, { timeoutMs }: WorkloadOptions): Turn {
+  const { client } = ctx;
+  const name = USERS[client.clientId % USERS.length]!;
   let guess = 0;
   const reconnect = (): void => client.reconnectAs(name, PASSWORDS[guess % PASSWORDS.length]!);
   reconnect();
   function act(random: Prng): Script<Result<unknown>> {
     const dice = random.below(100);
     if (dice < 6) return client.call(AuthService.roleList, {});
-    if (dice < 16) return attempt(race(createWatch(me, random), delay(client.host, timeoutMs)));
-    return client.ask(randomUserCall(random, me));
+    if (dice < 16) return attempt(race(createWatch(ctx, random), delay(client.host, timeoutMs)));
+    return client.ask(randomUserCall(random, ctx));
   }
   return function* (random) {
     const { error } = yield* act(random);
@@ -132,7 +132,7 @@ export function userTurn(me: Me, { timeoutMs }: WorkloadOptions): Turn {
 }
 
 /** Ends when the watch is established or refused. */
-function createWatch({ client }: Me, random: Prng): Operation<undefined> {
+function createWatch({ client }: ClientContext, random: Prng): Operation<undefined> {
   const { key, rangeEnd = EMPTY_BYTES } = randomInterval(random);
   return (done) => {
     const watch = client.core.watch(newWatchCreateRequest({ key, rangeEnd }), {
@@ -150,7 +150,7 @@ function randomInterval(random: Prng): { readonly key: Uint8Array; readonly rang
   return { key: KEYS[first]!, rangeEnd: random.chance(0.5) ? undefined : Uint8Array.of(...KEYS[last]!, 0x30) };
 }
 
-function randomUserCall(random: Prng, { alphabet: { values } }: Me): Call {
+function randomUserCall(random: Prng, { inputs: { values } }: ClientContext): Call {
   const [key, interval] = [random.pick(KEYS), randomInterval(random)];
   const read = { ...interval, serializable: random.chance(0.3) };
   const prevKv = random.chance(0.3);

@@ -1,24 +1,26 @@
-/** Whether a history is one at all, whatever was answered: moments in order, no value written twice. */
+/**
+ * Checks that a history is well formed, whatever the responses say: moments are ordered, and no value is written twice.
+ */
 import { toHex } from "@quorate/base";
 import type { RequestOp } from "@quorate/proto";
 import type { Call, History, Moment, Operation, WatchRecord } from "../../history/history.ts";
 
-/** What is wrong with the form of a history, as sentences. */
-export function faultsOfForm({ operations, watches, holds }: History): string[] {
+/** Returns one sentence per problem. */
+export function findMalformed({ operations, watches, holds }: History): string[] {
   const moments = [
     ...operations.flatMap(({ called, returned }) => [called, returned]),
     ...watches.flatMap(({ created, deliveries }) => [created, ...deliveries.map(({ at }) => at)]),
     ...holds.flatMap(({ acquired, released }) => [acquired, released]),
   ].filter((moment) => moment !== undefined);
   return [
-    ...faultsOfMoments(moments),
-    ...operations.flatMap((operation, i) => faultsOfOperation(operation, i)),
-    ...faultsOfValues(operations),
-    ...watches.flatMap((watch, i) => faultsOfWatch(watch, i)),
+    ...checkMoments(moments),
+    ...operations.flatMap((operation, i) => checkOperation(operation, i)),
+    ...checkValues(operations),
+    ...watches.flatMap((watch, i) => checkWatch(watch, i)),
   ];
 }
 
-function faultsOfMoments(moments: readonly Moment[]): string[] {
+function checkMoments(moments: readonly Moment[]): string[] {
   const sorted = [...moments].sort((a, b) => a.order - b.order);
   return sorted.flatMap((moment, i) => {
     const before = sorted[i - 1];
@@ -28,19 +30,20 @@ function faultsOfMoments(moments: readonly Moment[]): string[] {
   });
 }
 
-function faultsOfOperation({ called, returned, answer, call }: Operation, index: number): string[] {
-  if ((returned === undefined) !== (answer === undefined)) return [`operation ${index} is half over`];
+function checkOperation({ called, returned, answer, call }: Operation, index: number): string[] {
+  if ((returned === undefined) !== (answer === undefined))
+    return [`operation ${index} has only one of its response and its return time`];
   if (returned !== undefined && returned.order <= called.order) return [`operation ${index} returned before its call`];
   if (answer === undefined || answer.kind === "unknown" || answer.kind === "refused") return [];
   return answer.kind === call.kind ? [] : [`operation ${index}, a ${call.kind}, was answered as a ${answer.kind}`];
 }
 
-function faultsOfValues(operations: readonly Operation[]): string[] {
+function checkValues(operations: readonly Operation[]): string[] {
   const seen = new Set<string>();
   return operations.flatMap(({ call, answer }, i) => {
     // The client repeats a write that was refused.
     if (answer?.kind === "refused") return [];
-    // A spoiled transaction puts one key twice, and with it a value.
+    // An invalid transaction may put the same key and value twice.
     const values = new Set(valuesOf(call).map(toHex));
     return [...values].flatMap((value) => {
       if (value === "") return [];
@@ -63,14 +66,14 @@ function valuesOfOp({ request }: RequestOp): Uint8Array[] {
   return [];
 }
 
-function faultsOfWatch({ deliveries, resumes }: WatchRecord, index: number): string[] {
+function checkWatch({ deliveries, resumes }: WatchRecord, index: number): string[] {
   const faults: string[] = [];
   const [first] = deliveries;
   if (first !== undefined && first.kind !== "created" && first.kind !== "canceled") {
     faults.push(`watch ${index} begins with ${first.kind}`);
   }
   const end = deliveries.findIndex(({ kind }) => kind === "canceled" || kind === "lost");
-  if (end >= 0 && end < deliveries.length - 1) faults.push(`watch ${index} goes on after its end`);
+  if (end >= 0 && end < deliveries.length - 1) faults.push(`watch ${index} has deliveries after its end`);
   if (resumes !== undefined && resumes >= index) faults.push(`watch ${index} resumes a later one`);
   return faults;
 }

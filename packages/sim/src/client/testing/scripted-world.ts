@@ -1,4 +1,4 @@
-/** A world in which nothing happens but what a test says: streams wait until the test answers them. */
+/** A world that a test drives by hand: streams wait until the test responds. */
 import { fail, Prng } from "@quorate/base";
 import { Recorder } from "../../run/recorder.ts";
 import { silentTraceSink, type TraceSink } from "../../trace/trace-event.ts";

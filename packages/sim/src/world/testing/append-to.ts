@@ -1,4 +1,4 @@
-/** Hands appends to a log as a host does, and tells of each by a callback of its own. */
+/** Passes appends to a log as a host does, with one callback per append. */
 import type { Snapshot } from "@quorate/proto";
 import { type Append, AppendLine } from "@quorate/raft";
 import type { SimLog } from "../sim-log.ts";
@@ -18,7 +18,7 @@ export class AppendTo {
     this.#line.add(append);
   }
 
-  /** A snapshot that the member made, behind what it covers. */
+  /** Saves a local snapshot once the entries that it covers are durable. */
   saveSnapshot(snapshot: Snapshot, done: () => void): void {
     this.#line.whenDurable(() => this.#log.saveSnapshot(snapshot, done));
   }

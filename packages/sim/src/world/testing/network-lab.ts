@@ -1,4 +1,4 @@
-/** What tests of the network share: a host that writes down what it is told, and messages as members send them. */
+/** Shared by the network tests: a host that records its callbacks, and realistic messages. */
 import { Prng } from "@quorate/base";
 import {
   encodeMessage,
@@ -30,17 +30,17 @@ export class NetworkLab implements NetworkHost<string> {
   readonly network: SimNetwork<string>;
   readonly arrivals: Arrival[] = [];
   readonly snapshots: { readonly to: bigint; readonly message: Message; readonly image: string }[] = [];
-  /** Messages and snapshots, also those that a test has forgotten. */
+  /** Counts all messages and snapshots, even if a test clears the lists. */
   received = 0;
   /** "at>peer" of each report. */
   readonly unreachables: string[] = [];
   readonly outcomes: string[] = [];
-  readonly toldRemoved: bigint[] = [];
+  readonly removalReports: bigint[] = [];
   readonly down: Set<bigint> = new Set();
-  /** Removed members, as everybody sees it. */
+  /** Members that all others regard as removed. */
   readonly removedIds: Set<bigint> = new Set();
   readonly trace: TraceEvent[] = [];
-  /** Called before an arrival is written down. */
+  /** Called before an arrival is recorded. */
   onReceive: ((message: Message) => void) | undefined;
 
   constructor(options: Partial<NetworkOptions> = {}, seed: number | string = 1) {
@@ -48,7 +48,7 @@ export class NetworkLab implements NetworkHost<string> {
     this.network = new SimNetwork(this.world, new Prng(seed), { ...QUIET, ...options }, this, sink);
   }
 
-  /** Messages that left and neither arrived nor were lost. */
+  /** Messages that were sent, and have neither arrived nor been lost. */
   get inFlight(): number {
     const { sent, copies, delivered, lost } = this.network.counts;
     return sent + copies - delivered - lost;
@@ -68,7 +68,7 @@ export class NetworkLab implements NetworkHost<string> {
     this.down.delete(id);
   }
 
-  /** The indexes of what arrived at a member, in order. */
+  /** The indexes of the messages that a member has received, in order. */
   indexesAt(to: bigint): number[] {
     return this.arrivals.filter((arrival) => arrival.to === to).map(({ message }) => message.index);
   }
@@ -105,11 +105,11 @@ export class NetworkLab implements NetworkHost<string> {
   }
 
   removed(from: bigint): void {
-    this.toldRemoved.push(from);
+    this.removalReports.push(from);
   }
 }
 
-/** A message that says no more than its number. */
+/** A message that only carries a number, in `index`. */
 export function heartbeat(from: bigint, to: bigint, index: number): Message {
   return newMessage({ type: MessageType.MsgHeartbeat, from, to, term: 3, index });
 }
@@ -119,7 +119,7 @@ export function snapshotMessage(from: bigint, to: bigint, index: number): Messag
   return newMessage({ type: MessageType.MsgSnap, from, to, term: 3, snapshot });
 }
 
-/** Every type that members send each other, but snapshots. */
+/** Message types between peers, except appends and snapshots. */
 const TYPES = [
   MessageType.MsgProp,
   MessageType.MsgAppResp,
@@ -135,7 +135,7 @@ const TYPES = [
   MessageType.MsgPreVoteResp,
 ];
 
-/** Draws what one leader sends one follower: mostly appends that continue each other, and all other types between them. */
+/** Draws a leader's messages to one follower: mostly consecutive appends, mixed with all other types. */
 export class MessageSource {
   readonly #prng: Prng;
   readonly #ends: { readonly from: bigint; readonly to: bigint };
@@ -185,7 +185,7 @@ export class MessageSource {
   }
 }
 
-/** Messages as one comparable text each. */
+/** Encodes each message as hex, for comparison. */
 export function textsOf(messages: readonly Message[]): string[] {
   return messages.map((m) => Array.from(encodeMessage(m), (byte) => byte.toString(16).padStart(2, "0")).join(""));
 }

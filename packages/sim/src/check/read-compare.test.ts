@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { newLeaseKeepAliveResponse, newResponseHeader, SortOrder, SortTarget } from "@quorate/proto";
-import { type Museum, saidUnder } from "./testing/judged.ts";
+import { type Anomalies, messagesOf } from "./testing/anomalies.ts";
 import {
   b,
   del,
@@ -9,16 +9,16 @@ import {
   grant,
   list,
   put,
-  revised,
   revoke,
-  saying,
-  sayingOfFirst,
   txn,
   wasModifiedAt,
-} from "./testing/story.ts";
+  withFields,
+  withFirstKv,
+  withRevision,
+} from "./testing/history-builder.ts";
 
-/** Linearizable reads that break a promise: KV2, KV3, KV5, KV6. */
-const BAD: Museum = {
+/** Linearizable reads that violate KV2, KV3, KV5 or KV6. */
+const BAD: Anomalies = {
   "C1 stale read": {
     "a stale read": (s) => s.ask(get("a"), { as: 3 }),
     "a read that is older than another one before it": (s) => {
@@ -37,7 +37,7 @@ const BAD: Museum = {
       s.do(del("a"));
       s.ask(get("a"), { as: 5 });
     },
-    "a read that does not know a lease's end": (s) => {
+    "a read that misses a revocation": (s) => {
       s.do(grant(7n));
       s.put("c", "1", { lease: 7n });
       s.do(revoke(7n));
@@ -58,24 +58,24 @@ const BAD: Museum = {
     },
   },
   "C1 revision from nowhere": {
-    "a revision that the log has never made": (s) => s.ask(get("a"), { forge: revised(9) }),
-    "a revision below the first": (s) => s.ask(get("a"), { forge: revised(0) }),
-    "a revision in the header of a renewal that never was": (s) => {
+    "a revision that the log has never made": (s) => s.ask(get("a"), { forge: withRevision(9) }),
+    "a revision below the first": (s) => s.ask(get("a"), { forge: withRevision(0) }),
+    "a revision in the header of a renewal that never existed": (s) => {
       const response = newLeaseKeepAliveResponse({ header: newResponseHeader({ revision: 6 }), ID: 7n, TTL: 1 });
       s.call({ kind: "leaseKeepAlive", request: { ID: 7n } }).end({ kind: "leaseKeepAlive", response });
     },
   },
   "C1 wrong read": {
-    "a read of a value that was never written": (s) => s.ask(get("a"), { forge: sayingOfFirst({ value: b("?") }) }),
-    "a read that says it is new and is not": (s) => s.ask(get("a"), { as: 3, forge: revised(5) }),
-    "a write that got lost": (s) => s.ask(get("a"), { forge: saying({ kvs: [], count: 0 }) }),
-    "a wrong count": (s) => s.ask(list({ limit: 1 }), { forge: saying({ count: 1 }) }),
+    "a read of a value that was never written": (s) => s.ask(get("a"), { forge: withFirstKv({ value: b("?") }) }),
+    "a read that says it is new and is not": (s) => s.ask(get("a"), { as: 3, forge: withRevision(5) }),
+    "a write that got lost": (s) => s.ask(get("a"), { forge: withFields({ kvs: [], count: 0 }) }),
+    "a wrong count": (s) => s.ask(list({ limit: 1 }), { forge: withFields({ count: 1 }) }),
     "a count that counts a deleted key": (s) => {
       s.do(del("a"));
-      s.ask(list({ countOnly: true }), { forge: saying({ count: 2 }) });
+      s.ask(list({ countOnly: true }), { forge: withFields({ count: 2 }) });
     },
-    "no more, though there is": (s) => s.ask(list({ limit: 1 }), { forge: saying({ more: false }) }),
-    "more, though there is not": (s) => s.ask(list({ limit: 2 }), { forge: saying({ more: true }) }),
+    "no more, though there is": (s) => s.ask(list({ limit: 1 }), { forge: withFields({ more: false }) }),
+    "more, though there is not": (s) => s.ask(list({ limit: 2 }), { forge: withFields({ more: true }) }),
     "a limit that is not kept": (s) => s.ask(list({ limit: 1 }), { forge: ({ kvs }) => void kvs.push(s.kv("b", 5)) }),
     "a wrong order of a sort": (s) => {
       const sort = { sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.MOD };
@@ -85,10 +85,10 @@ const BAD: Museum = {
       s.put("a", "3");
       const sort = { sortOrder: SortOrder.NONE, sortTarget: SortTarget.MOD, limit: 1 };
       s.put("c", "1");
-      s.ask(list(sort), { forge: saying({ kvs: [s.kv("c", 7)] }) });
+      s.ask(list(sort), { forge: withFields({ kvs: [s.kv("c", 7)] }) });
     },
     "a value where only keys were asked for": (s) =>
-      s.ask(list({ keysOnly: true }), { forge: sayingOfFirst({ value: b("2") }) }),
+      s.ask(list({ keysOnly: true }), { forge: withFirstKv({ value: b("2") }) }),
     "a key beyond a bound of its revision": (s) =>
       s.ask(list({ maxModRevision: 4 }), { forge: ({ kvs }) => void kvs.push(s.kv("b", 5)) }),
     "a key outside of its interval": (s) =>
@@ -107,50 +107,49 @@ const BAD: Museum = {
       s.put("a", "3", { lease: 7n });
       s.put("b", "3", { lease: 7n });
       const slow = s.call(revoke(7n), 2).commit();
-      s.ask(list(), { forge: saying({ kvs: [s.kv("b", 7)], count: 1 }) });
+      s.ask(list(), { forge: withFields({ kvs: [s.kv("b", 7)], count: 1 }) });
       slow.answer();
     },
     "a version that is not reset by a delete": (s) => {
       s.do(del("a"));
       s.put("a", "3");
-      s.ask(get("a"), { forge: sayingOfFirst({ version: 3 }) });
+      s.ask(get("a"), { forge: withFirstKv({ version: 3 }) });
     },
     "a create revision from before a delete": (s) => {
       s.do(del("a"));
       s.put("a", "3");
-      s.ask(get("a"), { forge: sayingOfFirst({ createRevision: 2 }) });
+      s.ask(get("a"), { forge: withFirstKv({ createRevision: 2 }) });
     },
-    "a create revision that moves with each put": (s) =>
-      s.ask(get("a"), { forge: sayingOfFirst({ createRevision: 4 }) }),
+    "a create revision that moves with each put": (s) => s.ask(get("a"), { forge: withFirstKv({ createRevision: 4 }) }),
     "a key that kept its lease though it was put without one": (s) => {
       s.do(grant(7n));
       s.put("a", "3", { lease: 7n });
       s.put("a", "4");
-      s.ask(get("a"), { forge: sayingOfFirst({ lease: 7n }) });
+      s.ask(get("a"), { forge: withFirstKv({ lease: 7n }) });
     },
     "a key that outlives its lease": (s) => {
       s.do(grant(7n));
       s.put("c", "1", { lease: 7n });
       s.do(revoke(7n));
-      s.ask(get("c"), { as: 6, forge: revised(7) });
+      s.ask(get("c"), { as: 6, forge: withRevision(7) });
     },
     "a key that went with a lease that it had left": (s) => {
       s.do(grant(7n));
       s.put("a", "3", { lease: 7n });
       s.put("a", "4");
       s.do(revoke(7n));
-      s.ask(get("a"), { forge: saying({ kvs: [], count: 0 }) });
+      s.ask(get("a"), { forge: withFields({ kvs: [], count: 0 }) });
     },
     "a read-only transaction that takes the wrong branch": (s) =>
-      s.ask(txn([wasModifiedAt("a", 4)], [get("a")], [get("b")]), { forge: saying({ succeeded: false }) }),
+      s.ask(txn([wasModifiedAt("a", 4)], [get("a")], [get("b")]), { forge: withFields({ succeeded: false }) }),
   },
 };
 
-describe("sim/check/read-judge", () => {
-  for (const [rule, tales] of Object.entries(BAD)) {
-    for (const [anomaly, tell] of Object.entries(tales)) {
-      it(`refuses ${anomaly}`, () => {
-        for (const sentence of saidUnder(rule, tell)) assert.match(sentence, /^[A-Z].{20,}\.$/);
+describe("sim/check/read-compare", () => {
+  for (const [rule, anomalies] of Object.entries(BAD)) {
+    for (const [anomaly, build] of Object.entries(anomalies)) {
+      it(`rejects ${anomaly}`, () => {
+        for (const sentence of messagesOf(rule, build)) assert.match(sentence, /^[A-Z].{20,}\.$/);
       });
     }
   }

@@ -1,4 +1,4 @@
-/** Everything that is judged when a run is over: what clients saw, and whether the members that healed are the same. */
+/** The checks at the end of a run: the client history, and the convergence of the healed members. */
 import { minLeaseTtl } from "@quorate/member";
 import { checkConvergence, sameAsRebuilt } from "../check/convergence-check.ts";
 import type { LeaseCheckOptions } from "../check/lease-check.ts";
@@ -10,27 +10,27 @@ import { checkUsage } from "./limits-check.ts";
 import type { Plan } from "./plan.ts";
 import { liveDump, rebuiltDump } from "./rebuild.ts";
 
-export type Evidence = {
+export type FinishedRun = {
   readonly plan: Plan;
   readonly history: History;
   readonly log: readonly LogEntry[];
-  /** The members that healed, at one index. */
+  /** The healed members, all at the same applied index. */
   readonly core: readonly SimMember[];
-  /** Since when one of them leads for good; undefined where they did not heal. */
+  /** When the final leader took over; undefined if the cluster did not recover. */
   readonly healedMs: number | undefined;
   readonly endMs: number;
 };
 
-/** So many ticks of a jump of a clock may count for leases. */
+/** How many ticks of a clock jump may count against a lease. */
 const LATE_TICKS = 3;
-/** How late a healthy leader may be with the revocation of what has expired: one that was lost is asked for again after three seconds. */
+/** How late a healthy leader may revoke an expired lease. A lost revocation is retried after three seconds. */
 const LATE_REVOKE_MS = 5_000;
 
-/** All broken promises, the worst first: what went wrong inside before what clients saw of it. */
-export function judge(evidence: Evidence): Violation[] {
-  const { plan, history, log, core } = evidence;
+/** Returns all violations: first those in the members' state, then the symptoms that clients saw. */
+export function checkRun(finished: FinishedRun): Violation[] {
+  const { plan, history, log, core } = finished;
   const { workload } = plan.options;
-  const leases = leaseOptions(evidence);
+  const leases = leaseOptions(finished);
   const inside = [...checkMembers(core), ...checkUsage(core, plan)];
   return [...inside, ...judgeHistory(history, replayLog(log), { workload, leases })];
 }
@@ -44,7 +44,7 @@ function checkMembers(core: readonly SimMember[]): Violation[] {
   return [...checkConvergence(dumps), ...rebuilt];
 }
 
-function leaseOptions({ plan, healedMs, endMs }: Evidence): LeaseCheckOptions {
+function leaseOptions({ plan, healedMs, endMs }: FinishedRun): LeaseCheckOptions {
   const { clockRates, electionTicks, tickMs } = plan.options.member;
   const electionMs = electionTicks * tickMs;
   const jumps = plan.faults.reduce((n, { kind }) => (kind === "clockJump" ? n + 1 : n), 0);

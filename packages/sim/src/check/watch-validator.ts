@@ -1,44 +1,44 @@
 /**
- * One watch, walked through delivery by delivery beside the events that it should tell. The two move together, so that each delivery is
- * looked at once: what comes must be what is next. Only where it is not does anything look around, to say what went wrong.
+ * Validates one watch by stepping through its deliveries and its expected events together: each event must be the next
+ * expected one. So each delivery is read once, and only a mismatch needs a search, to name the violation.
  */
 import { latin1FromBytes } from "@quorate/base";
 import type { Event } from "@quorate/proto";
 import type { WatchDelivery, WatchRecord } from "../history/history.ts";
 import { isWithin } from "../model/model-range.ts";
 import { eventProblem, problem, type WatchProblem } from "./watch-events.ts";
-import { isWanted, type TrueEvent, type WatchHistory, watchedRange } from "./watch-history.ts";
+import { type ExpectedEvent, isWanted, type WatchHistory, watchedRange } from "./watch-history.ts";
 
 type Of<K extends WatchDelivery["kind"]> = Extract<WatchDelivery, { readonly kind: K }>;
 
-export class WatchWalk {
+export class WatchValidator {
   readonly #record: WatchRecord;
   readonly #history: WatchHistory;
-  /** Places of the events that it should tell. */
-  readonly places: readonly number[];
+  /** The indexes of the events that it should deliver. */
+  readonly indexes: readonly number[];
   phase: "asked" | "open" | "ended" = "asked";
-  /** How many of `places` it has told, or were before its beginning; undefined while it is not known where it begins. */
+  /** How many of `indexes` it has delivered, or started after; undefined until its start is known. */
   next: number | undefined;
-  /** The first revision that it has certainly not told. */
+  /** The first revision that it has certainly not delivered. */
   #from: number | undefined;
-  /** Of the last event. */
+  /** The revision of the last event. */
   #lastRevision = 0;
-  /** In the last header. */
+  /** The revision in the last header. */
   #header = 0;
-  /** It must be cancelled: what it asked for was compacted before it began. */
+  /** It must be cancelled, because its start revision was compacted before it was created. */
   #isTooLate = false;
-  /** It was told that history is missing. */
+  /** It was cancelled by a compaction. */
   isCompacted = false;
 
   constructor(record: WatchRecord, history: WatchHistory) {
     this.#record = record;
     this.#history = history;
-    this.places = history.matching(record.request);
+    this.indexes = history.matching(record.request);
     const { startRevision } = record.request;
     if (startRevision > 0) this.#begin(startRevision);
   }
 
-  /** Takes all deliveries, up to the first problem. */
+  /** Checks the deliveries, up to the first problem. */
   run(): WatchProblem | undefined {
     for (const [i, delivery] of this.#record.deliveries.entries()) {
       const wrong = this.#take(delivery, i);
@@ -66,12 +66,11 @@ export class WatchWalk {
 
   #begin(revision: number): void {
     this.#from = revision;
-    this.next = this.#history.countBelow(this.places, revision);
+    this.next = this.#history.countBelow(this.indexes, revision);
   }
 
-  /** The event that must come next; undefined where there is none. */
-  #nextEvent(): TrueEvent | undefined {
-    return this.#history.events[this.places[this.next ?? -1] ?? -1];
+  #nextEvent(): ExpectedEvent | undefined {
+    return this.#history.events[this.indexes[this.next ?? -1] ?? -1];
   }
 
   #created(delivery: Of<"created">): WatchProblem | undefined {
@@ -84,14 +83,14 @@ export class WatchWalk {
     return this.#headerProblem(delivery);
   }
 
-  /** Of every response but a cancellation: its revision is durable, and never below the one before. */
+  /** In every response except a cancellation, the header revision must be committed, and must not decrease. */
   #headerProblem({ revision, at }: Of<"created" | "events" | "progress">): WatchProblem | undefined {
     const before = this.#header;
     if (revision < before) return problem("header", `the header's revision went from ${before} back to ${revision}`);
     this.#header = revision;
     const committed = this.#history.committedRevision(at);
     if (revision <= committed) return undefined;
-    return problem("not durable", `revision ${revision} was told of while ${committed} was the last one committed`);
+    return problem("not durable", `revision ${revision} was delivered while ${committed} was the last one committed`);
   }
 
   #orderProblem(delivery: Of<"events" | "progress">): WatchProblem | undefined {
@@ -121,38 +120,38 @@ export class WatchWalk {
   #event(event: Event, { at: moment }: Of<"events">, at: number): WatchProblem | undefined {
     const { kv } = event;
     if (kv === undefined) return problem("content", "an event came without a key");
-    const truth = this.#nextEvent();
+    const expected = this.#nextEvent();
     const { modRevision: revision } = kv;
-    if (truth?.revision !== revision || truth.key !== latin1FromBytes(kv.key))
+    if (expected?.revision !== revision || expected.key !== latin1FromBytes(kv.key))
       return this.#misplaced({ key: latin1FromBytes(kv.key), revision, type: event.type }, at);
     const compacted = this.#history.compactedBefore(moment);
-    const wrong = eventProblem(event, truth, { compacted, wantsPrev: this.#record.request.prevKv });
+    const wrong = eventProblem(event, expected, { compacted, wantsPrev: this.#record.request.prevKv });
     if (wrong !== undefined) return wrong;
     this.next!++;
     this.#lastRevision = revision;
     this.#from = revision + 1;
-    if (truth.committed.order < moment.order) return undefined;
-    return problem("not durable", `revision ${revision} was told of before it was committed`);
+    if (expected.committed.order < moment.order) return undefined;
+    return problem("not durable", `revision ${revision} was delivered before it was committed`);
   }
 
-  /** An event that is not the next one: why. */
-  #misplaced({ key, revision, type }: Pick<TrueEvent, "key" | "revision" | "type">, at: number): WatchProblem {
+  /** Explains an event that is not the next expected one. */
+  #misplaced({ key, revision, type }: Pick<ExpectedEvent, "key" | "revision" | "type">, at: number): WatchProblem {
     const { request } = this.#record;
     const name = `${JSON.stringify(key)} at revision ${revision}`;
     if (!isWithin(watchedRange(request), key)) return problem("filter", `${name} is not in the range that it watches`);
     if (!isWanted(request, { type })) return problem("filter", `${name} is of a kind that it filters out`);
-    const place = this.#history.placeOf(key, revision);
-    if (place === undefined) return problem("invented", `nothing happened to ${name}`);
+    const index = this.#history.indexOf(key, revision);
+    if (index === undefined) return problem("invented", `nothing happened to ${name}`);
     if (revision < request.startRevision)
       return problem("below start", `${name} came, and it begins at ${request.startRevision}`);
     const next = this.#nextEvent();
-    if (next === undefined || place < this.places[this.next!]!) return this.#old(name, revision);
+    if (next === undefined || index < this.indexes[this.next!]!) return this.#old(name, revision);
     return this.#comesLater(next, at)
       ? problem("ordered", `${name} came before revision ${next.revision}`)
       : problem("reliable", `${name} came next, and revision ${next.revision} never did`);
   }
 
-  /** All that is behind a watch without gaps has been delivered, or was before it began. */
+  /** The watch has no gaps so far, so an earlier event has already been delivered, or is from before its start. */
   #old(name: string, revision: number): WatchProblem {
     const last = this.#lastRevision;
     if (last === 0) return problem("below start", `${name} came, and it begins after that`);
@@ -161,8 +160,8 @@ export class WatchWalk {
       : problem("ordered", `${name} came after revision ${last}`);
   }
 
-  /** Whether an event is delivered in a delivery or behind it. Looked at once, because the walk ends with it. */
-  #comesLater({ key, revision }: TrueEvent, at: number): boolean {
+  /** Whether an event is in the delivery `at` or a later one. The search runs once, because validation then stops. */
+  #comesLater({ key, revision }: ExpectedEvent, at: number): boolean {
     const later = this.#record.deliveries.slice(at).flatMap((one) => (one.kind === "events" ? one.events : []));
     return later.some(({ kv }) => kv?.modRevision === revision && latin1FromBytes(kv.key) === key);
   }
@@ -183,7 +182,7 @@ export class WatchWalk {
     if (compactRevision === 0) return undefined;
     this.isCompacted = true;
     if (!this.#history.wasCompactedTo(compactRevision, at))
-      return problem("gap", `it was cancelled by a compaction to ${compactRevision} that there was not`);
+      return problem("gap", `it was cancelled by a compaction to ${compactRevision} that never happened`);
     if (this.#from === undefined || this.#from < compactRevision) return undefined;
     return problem(
       "gap",

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { AlarmAction, AlarmType, newLeaseGrantResponse, newPutRequest, newTxnResponse } from "@quorate/proto";
 import { REFUSALS } from "../model/model-result.ts";
-import { type Museum, saidUnder } from "./testing/judged.ts";
+import { type Anomalies, messagesOf } from "./testing/anomalies.ts";
 import {
   b,
   compact,
@@ -11,15 +11,15 @@ import {
   grant,
   hasValue,
   put,
-  revised,
   revoke,
-  saying,
-  sayingOfRange,
   txn,
-} from "./testing/story.ts";
+  withFields,
+  withRangeAt,
+  withRevision,
+} from "./testing/history-builder.ts";
 
-/** Writes that break a promise: KV1, KV5, KV6, KV8. */
-const BAD: Museum = {
+/** Writes that violate KV1, KV5, KV6 or KV8. */
+const BAD: Anomalies = {
   "C1 lost write": {
     "an acknowledged write that is not in the log": (s) => s.call(put("a", "3")).acknowledge(6),
   },
@@ -48,7 +48,7 @@ const BAD: Museum = {
         .refuse(REFUSALS.keyNotFound),
   },
   "C1 refusal without an entry": {
-    "a refusal that nothing in the log came to": (s) => s.call(revoke(7n)).refuse(REFUSALS.leaseNotFound),
+    "an error that no log entry produced": (s) => s.call(revoke(7n)).refuse(REFUSALS.leaseNotFound),
   },
   "C1 real-time order": {
     "a write that is in the log before one that was complete when it was called": (s) => {
@@ -89,37 +89,38 @@ const BAD: Museum = {
     },
   },
   "C1 wrong revision": {
-    "a write that is told the revision before it": (s) => s.do(put("a", "3"), revised(5)),
-    "a revision that goes back after a crash": (s) => s.do(put("a", "3"), revised(4)),
-    "a write that takes two revisions": (s) => s.do(put("a", "3"), revised(7)),
-    "a delete of an absent key that takes a revision": (s) => s.do(del("zz"), revised(6)),
+    "a write that returns the previous revision": (s) => s.do(put("a", "3"), withRevision(5)),
+    "a revision that goes back after a crash": (s) => s.do(put("a", "3"), withRevision(4)),
+    "a write that takes two revisions": (s) => s.do(put("a", "3"), withRevision(7)),
+    "a delete of an absent key that takes a revision": (s) => s.do(del("zz"), withRevision(6)),
     "a transaction that takes a revision for each operation": (s) =>
-      s.do(txn([], [put("a", "3"), put("b", "3")]), revised(7)),
+      s.do(txn([], [put("a", "3"), put("b", "3")]), withRevision(7)),
     "a transaction that takes a revision and changes nothing": (s) =>
-      s.do(txn([], [del("zz"), txn([], [get("a")])]), revised(6)),
+      s.do(txn([], [del("zz"), txn([], [get("a")])]), withRevision(6)),
     "an operation of a transaction that shows the revision before it": (s) =>
       s.do(
         txn([], [put("a", "3"), get("a")]),
-        sayingOfRange(1, { header: { clusterId: 0n, memberId: 0n, raftTerm: 0, revision: 5 } }),
+        withRangeAt(1, { header: { clusterId: 0n, memberId: 0n, raftTerm: 0, revision: 5 } }),
       ),
     "a revocation that takes a revision for each key": (s) => {
       s.do(grant(7n));
       s.put("a", "3", { lease: 7n });
       s.put("b", "3", { lease: 7n });
-      s.do(revoke(7n), revised(9));
+      s.do(revoke(7n), withRevision(9));
     },
-    "a grant of a lease that takes a revision": (s) => s.do(grant(7n), revised(6)),
-    "a compaction that tells a revision from before it": (s) => s.do(compact(3), revised(4)),
+    "a grant of a lease that takes a revision": (s) => s.do(grant(7n), withRevision(6)),
+    "a compaction that returns an older revision": (s) => s.do(compact(3), withRevision(4)),
   },
   "C1 wrong answer": {
-    "a previous value that is too old": (s) => s.do(put("a", "3", { prevKv: true }), saying({ prevKv: s.kv("a", 2) })),
-    "a previous value that nobody asked for": (s) => s.do(put("a", "3"), saying({ prevKv: s.kv("a", 5) })),
-    "a delete that counts wrong": (s) => s.do(del("a", "c"), saying({ deleted: 1 })),
-    "a delete that forgets a previous value": (s) => s.do(del("a", "c"), saying({ prevKvs: [s.kv("a", 5)] })),
+    "a previous value that is too old": (s) =>
+      s.do(put("a", "3", { prevKv: true }), withFields({ prevKv: s.kv("a", 2) })),
+    "a previous value that nobody asked for": (s) => s.do(put("a", "3"), withFields({ prevKv: s.kv("a", 5) })),
+    "a delete that counts wrong": (s) => s.do(del("a", "c"), withFields({ deleted: 1 })),
+    "a delete that forgets a previous value": (s) => s.do(del("a", "c"), withFields({ prevKvs: [s.kv("a", 5)] })),
     "a transaction that takes the wrong branch": (s) =>
-      s.do(txn([hasValue("a", "1")], [put("a", "3")], [put("a", "4")]), saying({ succeeded: true })),
+      s.do(txn([hasValue("a", "1")], [put("a", "3")], [put("a", "4")]), withFields({ succeeded: true })),
     "a range in a transaction that does not see its own write": (s) =>
-      s.do(txn([], [put("a", "3"), get("a")]), sayingOfRange(1, { kvs: [s.kv("a", 5)] })),
+      s.do(txn([], [put("a", "3"), get("a")]), withRangeAt(1, { kvs: [s.kv("a", 5)] })),
     "a transaction with an answer too few": (s) =>
       s.do(txn([], [put("a", "3"), put("b", "3")]), ({ responses }) => void responses.pop()),
     "a put with a lease that is gone, acknowledged": (s) =>
@@ -136,14 +137,14 @@ const BAD: Museum = {
       s.append({ kind: "alarm", value: { action: AlarmAction.ACTIVATE, memberID: 1n, alarm: AlarmType.NOSPACE } });
       s.call(put("a", "3")).commit().acknowledge(6);
     },
-    "a lease with another id than was asked for": (s) => s.do(grant(7n), saying({ ID: 8n })),
-    "a lease that lives shorter than was asked for": (s) => s.do(grant(7n, 60), saying({ TTL: 59 })),
+    "a lease with another id than was asked for": (s) => s.do(grant(7n), withFields({ ID: 8n })),
+    "a lease that lives shorter than was asked for": (s) => s.do(grant(7n, 60), withFields({ TTL: 59 })),
     "two leases that are raised to different times": (s) => {
-      s.do(grant(7n, 1), saying({ TTL: 2 }));
-      s.do(grant(8n, 1), saying({ TTL: 3 }));
+      s.do(grant(7n, 1), withFields({ TTL: 2 }));
+      s.do(grant(8n, 1), withFields({ TTL: 3 }));
     },
     "a short lease that is not raised as another was": (s) => {
-      s.do(grant(7n, 1), saying({ TTL: 5 }));
+      s.do(grant(7n, 1), withFields({ TTL: 5 }));
       s.do(grant(8n, 3));
     },
     "a grant of a lease that is there already": (s) => {
@@ -167,11 +168,11 @@ const BAD: Museum = {
   },
 };
 
-describe("sim/check/write-judge", () => {
-  for (const [rule, tales] of Object.entries(BAD)) {
-    for (const [anomaly, tell] of Object.entries(tales)) {
-      it(`refuses ${anomaly}`, () => {
-        for (const sentence of saidUnder(rule, tell)) assert.match(sentence, /^[A-Z].{20,}\.$/);
+describe("sim/check/write-check", () => {
+  for (const [rule, anomalies] of Object.entries(BAD)) {
+    for (const [anomaly, build] of Object.entries(anomalies)) {
+      it(`rejects ${anomaly}`, () => {
+        for (const sentence of messagesOf(rule, build)) assert.match(sentence, /^[A-Z].{20,}\.$/);
       });
     }
   }

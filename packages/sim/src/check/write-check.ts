@@ -1,6 +1,6 @@
 /**
- * A write against the log: that it is there where it was acknowledged, once, as it was asked for, and came to what its client was told;
- * and that a refusal left nothing behind (KV1, KV5, KV6, KV8). Time between operations is judged elsewhere.
+ * Compares each write with the log. An acknowledged write must be there once, unaltered, with the outcome that its
+ * client got, and a rejected one must have had no effect (KV1, KV5, KV6, KV8). real-time.ts checks the order.
  */
 
 import { equalBytes } from "@quorate/base";
@@ -10,51 +10,54 @@ import type { Answer, Call } from "../history/history.ts";
 import { queueKeyOf } from "../history/service-call.ts";
 import { bodyOf } from "../history/txn-parts.ts";
 import { type ModelResult, REFUSALS } from "../model/model-result.ts";
-import { pointAt } from "./describe.ts";
+import { shortName } from "./describe.ts";
 import { answerDifference, type Difference } from "./difference.ts";
-import { type Case, isBefore, type Place, proposedAs } from "./replay.ts";
+import { type CheckContext, isBefore, type Positions, proposedAs } from "./replay.ts";
 
 const KNOWN_REFUSALS: ReadonlySet<string> = new Set<string>(Object.values(REFUSALS));
-/** Those that only an entry of the log can have come to, where the request was not a transaction; alarms are known without one. */
-const SAID_BY_THE_LOG: ReadonlySet<string> = new Set(
+/** Errors that only applying an entry can produce, except in a transaction. Alarm errors need no entry. */
+const APPLY_ERRORS: ReadonlySet<string> = new Set(
   [...KNOWN_REFUSALS].filter((text) => text !== REFUSALS.noSpace && text !== REFUSALS.corrupt),
 );
 
-export class WriteJudge {
-  readonly #run: Case;
-  /** By place in the log: the operation that it belongs to. */
+export class WriteChecker {
+  readonly #run: CheckContext;
+  /** By offset in the log: the operation that proposed the entry. */
   readonly #owners = new Map<number, number>();
-  readonly #ttl = new LeastTtl();
+  readonly #ttl = new MinTtl();
 
-  constructor(run: Case) {
+  constructor(run: CheckContext) {
     this.#run = run;
   }
 
-  /** Judges a write and says where in the log it took effect, or was refused; undefined where it is not there. */
-  judge(at: number): Place | undefined {
+  /**
+   * Checks a write, and returns the log position at which it was applied or rejected; undefined if it is not in the
+   * log.
+   */
+  check(at: number): Positions | undefined {
     const { history, replay, findings } = this.#run;
     const { log, results } = replay;
     const entries = proposedAs(replay, history.operations[at]!.proposals);
-    for (const place of entries) this.#own(place, at);
-    const done = entries.filter((place) => results[place]!.answer.kind !== "refused");
+    for (const offset of entries) this.#own(offset, at);
+    const done = entries.filter((offset) => results[offset]!.answer.kind !== "refused");
     if (done.length > 1) {
-      const where = entries.map((place) => log[place]!.index).join(" and ");
+      const where = entries.map((offset) => log[offset]!.index).join(" and ");
       const text = `was sent once, but the log did it more than once, at indexes ${where}.`;
       findings.about(at, "duplicated write", text);
     }
-    const place = done[0] ?? entries[0];
-    this.#answer(at, entries, place);
-    if (place === undefined) return undefined;
-    const { index } = log[place]!;
+    const offset = done[0] ?? entries[0];
+    this.#answer(at, entries, offset);
+    if (offset === undefined) return undefined;
+    const { index } = log[offset]!;
     return { low: 2 * index, high: 2 * index };
   }
 
-  /** Finds writes in the log that no client has asked for. To be called after all operations. */
-  judgeOwners(): void {
+  /** Finds writes in the log that no client requested. Call it after all operations have been checked. */
+  checkOwners(): void {
     const { history, replay, findings } = this.#run;
     const ofServices = new Set(history.serviceCalls?.flatMap(({ proposals }) => proposals));
-    replay.log.forEach(({ body, requestId, index }, place) => {
-      if (this.#owners.has(place) || body === undefined || requestId === 0n || !ONLY_CLIENTS.has(body.kind)) return;
+    replay.log.forEach(({ body, requestId, index }, offset) => {
+      if (this.#owners.has(offset) || body === undefined || requestId === 0n || !ONLY_CLIENTS.has(body.kind)) return;
       if (body.kind === "leaseGrant" && body.value.TTL === LEARNER_LEASE_SECONDS) return;
       // queue-check.ts checks these.
       if (ofServices.has(requestId) || queueKeyOf(body) !== undefined) return;
@@ -63,80 +66,80 @@ export class WriteJudge {
     });
   }
 
-  #own(place: number, at: number): void {
+  #own(offset: number, at: number): void {
     const { history, replay, findings } = this.#run;
     const { call, called } = history.operations[at]!;
-    const { index, proposed, body, requestId } = replay.log[place]!;
-    const before = this.#owners.get(place);
+    const { index, proposed, body, requestId } = replay.log[offset]!;
+    const before = this.#owners.get(offset);
     if (before !== undefined)
-      findings.about(at, "shared write", `has the same entry of the log, ${index}, as ${pointAt(history, before)}.`);
-    this.#owners.set(place, at);
+      findings.about(at, "shared write", `has the same entry of the log, ${index}, as ${shortName(history, before)}.`);
+    this.#owners.set(offset, at);
     if (isBefore(proposed, called))
-      findings.about(at, "write before its call", `is in the log at index ${index} since before it was called.`);
+      findings.about(at, "write before its call", `was in the log at index ${index} before it was called.`);
     if (body === undefined || isSameRequest(call, body)) return;
     const text = `was proposed under request id ${requestId}, but log entry ${index} asks for something else (a ${body.kind}).`;
     findings.about(at, "altered write", text);
   }
 
-  #answer(at: number, entries: readonly number[], place: number | undefined): void {
+  #answer(at: number, entries: readonly number[], offset: number | undefined): void {
     const { history, replay, findings } = this.#run;
     const { call, answer, returned } = history.operations[at]!;
     if (answer === undefined || answer.kind === "unknown" || returned === undefined) return;
     if (answer.kind === "refused") return this.#refused(at, answer.message, entries);
-    if (place === undefined) {
+    if (offset === undefined) {
       findings.about(at, "lost write", "was acknowledged, but none of its proposals is in the committed log.");
       return;
     }
-    const { index, committed } = replay.log[place]!;
+    const { index, committed } = replay.log[offset]!;
     if (!isBefore(committed, returned)) {
       const text = `was acknowledged before its log entry ${index} was committed.`;
       findings.about(at, "acknowledged before commit", text);
     }
-    const difference = this.#difference(call, answer, replay.results[place]!);
+    const difference = this.#difference(call, answer, replay.results[offset]!);
     if (difference === undefined) return;
     const rule = difference.path.endsWith("header.revision") ? "wrong revision" : "wrong answer";
     const text = `was answered with ${difference.path}, which ${difference.text} by log entry ${index} and what came before it.`;
     findings.about(at, rule, text);
   }
 
-  /** A refusal promises that nothing was done. */
+  /** A rejected write must have had no effect. */
   #refused(at: number, message: string, entries: readonly number[]): void {
     const { history, replay, findings } = this.#run;
     const refused = `was refused with "${message}", `;
-    for (const place of entries) {
-      const { answer, changed } = replay.results[place]!;
-      const entry = `log entry ${replay.log[place]!.index}`;
-      // A member whose own quota is exceeded does what the log says, and tells its client that there is no space: as etcd does.
+    for (const offset of entries) {
+      const { answer, changed } = replay.results[offset]!;
+      const entry = `log entry ${replay.log[offset]!.index}`;
+      // As in etcd, a member that is over its own quota applies the entry, but returns NOSPACE to its client.
       if (changed && message !== REFUSALS.noSpace)
         findings.about(at, "refused write took effect", `${refused}but ${entry} did it.`);
       else if (answer.kind === "refused" && KNOWN_REFUSALS.has(message) && answer.text !== message)
-        findings.about(at, "wrong refusal", `${refused}but ${entry} comes to "${answer.text}".`);
-      else if (answer.kind !== "refused" && SAID_BY_THE_LOG.has(message))
+        findings.about(at, "wrong refusal", `${refused}but ${entry} results in "${answer.text}".`);
+      else if (answer.kind !== "refused" && APPLY_ERRORS.has(message))
         findings.about(at, "wrong refusal", `${refused}but ${entry} had no reason to.`);
     }
-    if (entries.length > 0 || history.operations[at]!.call.kind === "txn" || !SAID_BY_THE_LOG.has(message)) return;
-    const text = `${refused}which only applying it can find out, but none of its proposals is in the log.`;
+    if (entries.length > 0 || history.operations[at]!.call.kind === "txn" || !APPLY_ERRORS.has(message)) return;
+    const text = `${refused}which only applying it can detect, but none of its proposals is in the log.`;
     findings.about(at, "refusal without an entry", text);
   }
 
-  #difference(call: Call, answer: Answer, { answer: promised, revision }: ModelResult): Difference | undefined {
-    if (promised.kind === "refused")
-      return { path: "success", text: `is no answer to what is refused with "${promised.text}"` };
-    if (answer.kind === "leaseGrant" && promised.kind === "leaseGrant" && call.kind === "leaseGrant") {
+  #difference(call: Call, answer: Answer, { answer: expected, revision }: ModelResult): Difference | undefined {
+    if (expected.kind === "refused")
+      return { path: "success", text: `contradicts the expected error "${expected.text}"` };
+    if (answer.kind === "leaseGrant" && expected.kind === "leaseGrant" && call.kind === "leaseGrant") {
       const { ID, TTL } = answer.response;
-      const { ID: wanted } = promised.response;
-      if (ID !== wanted) return { path: "ID", text: `is ${ID} where ${wanted} was promised` };
+      const { ID: wanted } = expected.response;
+      if (ID !== wanted) return { path: "ID", text: `is ${ID} where ${wanted} was expected` };
       const shorter = this.#ttl.difference(call.request.TTL, TTL);
       if (shorter !== undefined) return shorter;
     }
-    const difference = answerDifference(answer, promised);
-    // A compaction tells the revision at the time of the answer, which may be a later one.
+    const difference = answerDifference(answer, expected);
+    // A compaction's response has the revision at the time of the response, which may be later.
     const isLater = answer.kind === "compact" && (answer.response.header?.revision ?? 0) >= revision;
-    return isLater && promised.kind === "compact" ? undefined : difference;
+    return isLater && expected.kind === "compact" ? undefined : difference;
   }
 }
 
-/** Kinds of entries that nobody but a client proposes. */
+/** The kinds of entries that only clients propose. */
 const ONLY_CLIENTS: ReadonlySet<string> = new Set<InternalRaftRequestBody["kind"]>([
   "put",
   "deleteRange",
@@ -145,10 +148,10 @@ const ONLY_CLIENTS: ReadonlySet<string> = new Set<InternalRaftRequestBody["kind"
 ]);
 
 /**
- * The shortest lease that a cluster grants is an option of its members that clients do not know; but it is one number, and whoever asks
- * for less gets exactly that.
+ * Infers the cluster's minimum TTL, which clients do not know. It must be one constant, and a grant that requests less
+ * must get exactly that.
  */
-class LeastTtl {
+class MinTtl {
   #least: number | undefined;
   #mostBelow = Number.POSITIVE_INFINITY;
 
@@ -156,20 +159,20 @@ class LeastTtl {
     if (got === asked) {
       this.#mostBelow = Math.min(this.#mostBelow, asked);
       if (this.#least === undefined || asked >= this.#least) return undefined;
-      return { path: "TTL", text: `is ${got} where ${this.#least} was promised, the least that is granted` };
+      return { path: "TTL", text: `is ${got} where ${this.#least} was expected, the minimum TTL` };
     }
-    if (got < asked) return { path: "TTL", text: `is ${got} where ${asked} was promised` };
+    if (got < asked) return { path: "TTL", text: `is ${got} where ${asked} was expected` };
     this.#least ??= got;
     if (got === this.#least && got <= this.#mostBelow) return undefined;
-    return { path: "TTL", text: `is ${got} where ${Math.max(asked, this.#least)} was promised` };
+    return { path: "TTL", text: `is ${got} where ${Math.max(asked, this.#least)} was expected` };
   }
 }
 
-/** Whether an entry asks for what its client did. */
+/** Whether an entry has the request that its client sent. */
 function isSameRequest(call: Call, body: InternalRaftRequestBody): boolean {
   if (call.request === body.value) return true;
   const asked = bodyOf(call);
-  // Without an id the server draws one.
+  // The server chooses the id if the client does not.
   if (asked?.kind === "leaseGrant" && body.kind === "leaseGrant" && asked.value.ID === 0n)
     return asked.value.TTL === body.value.TTL;
   const encode = (one: typeof asked): Uint8Array => encodeInternalRaftRequest(newInternalRaftRequest({ body: one }));

@@ -1,13 +1,13 @@
 /**
- * Histories made by hand. A story is told in order: clients call, entries are committed, answers come; what is not forged is what the
- * reference model promises, so that a test only says where its history lies. A museum of anomalies is a list of such stories.
+ * Builds histories by hand, in order: clients call, entries are committed, responses arrive. A response is the
+ * reference model's unless the test forges it, so a test only states what is wrong.
  *
- *     const story = new Story();
- *     story.put("a", "1");                                   called, committed and answered
- *     const slow = story.call(put("a", "2"));                called ...
- *     slow.commit();                                         ... in the log ...
- *     slow.answer();                                         ... and answered with the truth
- *     story.ask(get("a"), { as: 2 });                        a read that is answered from revision 2
+ *     const builder = new HistoryBuilder();
+ *     builder.put("a", "1");                                 called, committed and answered
+ *     const slow = builder.call(put("a", "2"));              called ...
+ *     slow.commit();                                         ... committed ...
+ *     slow.answer();                                         ... and answered correctly
+ *     builder.ask(get("a"), { as: 2 });                      a read that is served from revision 2
  */
 import { assert, bytesFromLatin1 } from "@quorate/base";
 import {
@@ -39,7 +39,7 @@ import { ReferenceModel } from "../../model/reference-model.ts";
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** Any response, as who forges it sees it: the fields that its kind does not have are not there. */
+/** The fields of all response types, for forging. A response has only those of its own type. */
 export type Forged = {
   header: ResponseHeader;
   kvs: KeyValue[];
@@ -54,60 +54,60 @@ export type Forged = {
   TTL: number;
 };
 
-/** How an answer lies: it changes a copy of the true one. */
+/** Falsifies a copy of the correct response. */
 export type Forge = (response: Forged) => void;
 
-/** A lie about fields of the response. */
-export function saying(fields: Partial<Forged>): Forge {
+/** Overwrites fields of the response. */
+export function withFields(fields: Partial<Forged>): Forge {
   return (response) => void Object.assign(response, fields);
 }
 
-/** A lie about the revision in its header. */
-export function revised(revision: number): Forge {
+/** Overwrites the revision in the header. */
+export function withRevision(revision: number): Forge {
   return (response) => void Object.assign(response.header, { revision });
 }
 
-/** A lie about the first key that was read. */
-export function sayingOfFirst(fields: Partial<KeyValue>): Forge {
+/** Overwrites fields of the first key that was read. */
+export function withFirstKv(fields: Partial<KeyValue>): Forge {
   return ({ kvs }) => void Object.assign(kvs[0]!, fields);
 }
 
-/** A lie about a read inside a transaction. */
-export function sayingOfRange(at: number, fields: Partial<RangeResponse>): Forge {
+/** Overwrites fields of a range response in a transaction. */
+export function withRangeAt(at: number, fields: Partial<RangeResponse>): Forge {
   return ({ responses }) => void Object.assign(responses[at]!.response!.value, fields);
 }
 
 export class Pending {
-  readonly #story: Story;
+  readonly #builder: HistoryBuilder;
   readonly operation: Mutable<Operation>;
-  #truth: Answer | undefined;
+  #expected: Answer | undefined;
 
-  constructor(story: Story, operation: Mutable<Operation>) {
-    this.#story = story;
+  constructor(builder: HistoryBuilder, operation: Mutable<Operation>) {
+    this.#builder = builder;
     this.operation = operation;
   }
 
-  /** Its entry goes into the log and is committed. Again: it does so twice. */
+  /** Appends and commits its entry. A second call commits a duplicate. */
   commit(): this {
-    const truth = this.#story.enter(this.operation);
-    this.#truth ??= truth;
+    const expected = this.#builder.enter(this.operation);
+    this.#expected ??= expected;
     return this;
   }
 
-  /** The answer comes: the truth, changed by `forge`. @param as the revision that a read is answered from. */
+  /** Returns the correct response, modified by `forge`. @param as the revision that a read is served from. */
   answer({ forge, as }: { readonly forge?: Forge; readonly as?: number } = {}): Operation {
-    const truth = this.#truth ?? this.#story.read(this.operation.call, as ?? this.#story.model.revision);
-    const copy = structuredClone(truth);
+    const expected = this.#expected ?? this.#builder.read(this.operation.call, as ?? this.#builder.model.revision);
+    const copy = structuredClone(expected);
     if ("response" in copy) forge?.(copy.response as Forged);
     return this.end(copy);
   }
 
-  /** Nobody knows what became of it. */
+  /** Ends it with an unknown outcome. */
   lose(): Operation {
     return this.end({ kind: "unknown", message: "etcdserver: request timed out" });
   }
 
-  /** A put that is told a revision, whatever became of it. */
+  /** Acknowledges a put with this revision, whether or not it was committed. */
   acknowledge(revision: number): Operation {
     const header = newResponseHeader({ revision });
     return this.end({ kind: "put", response: newPutResponse({ header }) });
@@ -119,12 +119,12 @@ export class Pending {
 
   end(answer: Answer): Operation {
     this.operation.answer = answer;
-    this.operation.returned = this.#story.moment();
+    this.operation.returned = this.#builder.moment();
     return this.operation;
   }
 }
 
-export class Story {
+export class HistoryBuilder {
   readonly model: ReferenceModel = new ReferenceModel();
   readonly operations: Operation[] = [];
   readonly log: LogEntry[] = [];
@@ -141,7 +141,7 @@ export class Story {
     return this;
   }
 
-  /** A key as it was, for who wants to show it out of its time. */
+  /** A key at an earlier revision, for forging stale results. */
   kv(key: string, revision: number): KeyValue {
     const kv = this.model.valueAt(key, revision);
     assert(kv !== undefined, "the key was there");
@@ -169,12 +169,12 @@ export class Story {
     return new Pending(this, operation);
   }
 
-  /** A read, from its call to its answer. */
+  /** A complete read, from call to response. */
   ask(call: Call, options: { readonly forge?: Forge; readonly as?: number } = {}): Operation {
     return this.call(call).answer(options);
   }
 
-  /** Someone reads what is in the log and only committed later. */
+  /** A read that sees an entry before it is committed. */
   askUncommitted(call: Call): void {
     this.call(put("a", "3"), 2).commit();
     const entry = this.log.pop()!;
@@ -182,7 +182,7 @@ export class Story {
     this.log.push({ ...entry, committed: this.moment() });
   }
 
-  /** A write, from its call to its answer. */
+  /** A complete write, from call to response. */
   do(call: Call, forge?: Forge): Operation {
     const pending = this.call(call).commit();
     return pending.answer(forge === undefined ? {} : { forge });
@@ -196,7 +196,7 @@ export class Story {
     return this.ask(get(key));
   }
 
-  /** Puts an entry into the log that no client asked for. */
+  /** Appends an entry that no client requested. */
   append(body: InternalRaftRequestBody, requestId = 0n): Answer {
     return this.#append(body, requestId);
   }
@@ -205,7 +205,7 @@ export class Story {
     return this.#append(toBody(call), proposals[0] ?? 0n);
   }
 
-  /** What a read is answered by one for whom `revision` is current. */
+  /** The correct response to a read when `revision` is current. */
   read(call: Call, revision: number): Answer {
     return this.model.read(call, revision) ?? { kind: "unknown", message: "never committed" };
   }
@@ -224,7 +224,7 @@ function toAnswer(answer: ModelAnswer): Answer {
   return answer.kind === "none" ? { kind: "unknown", message: "not a client's" } : answer;
 }
 
-/** What a write puts into the log. */
+/** The body of a write's log entry. */
 export function toBody(call: Call): InternalRaftRequestBody {
   const body = bodyOf(call);
   assert(body !== undefined, "reads are in no log");
@@ -237,7 +237,7 @@ export function get(key: string, init: Partial<RangeRequest> = {}): Call {
   return { kind: "range", request: newRangeRequest({ key: b(key), ...init }) };
 }
 
-/** Everything there is. */
+/** Reads all keys. */
 export function list(init: Partial<RangeRequest> = {}): Call {
   return get("\0", { rangeEnd: b("\0"), ...init });
 }
