@@ -15,7 +15,7 @@ export class Operator {
   constructor(world: RealWorld, random: Prng) {
     const counts = { called: 0, answered: 0, unknown: 0 };
     this.#world = world;
-    this.#client = new EtcdClient(world, { home: HOME, timeoutMs: TIMEOUT_MS, random, counts });
+    this.#client = new EtcdClient(world, { clientId: HOME, timeoutMs: TIMEOUT_MS, random, counts });
   }
 
   /** Resolves to undefined if the call fails. */
