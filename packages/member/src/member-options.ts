@@ -55,7 +55,7 @@ export type MemberOptions = {
   readonly startedAtMs: number;
   readonly random: Random;
   readonly logger?: Logger;
-  /** Receives raft's state changes, for checking a run against the TLA+ model. */
+  /** Receives raft's state changes. */
   readonly raftTrace?: TraceLogger;
 };
 

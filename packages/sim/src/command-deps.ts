@@ -5,7 +5,7 @@ export type CommandDeps = {
   readonly runPlan: RunPlan;
   /** The file that a job's process runs. */
   readonly jobMain: string;
-  /** The page that holds the ledger. */
+  /** The page that holds the ledger. It is created if it is missing. */
   readonly ledgerPage: string;
   /** Holds regressions.txt. */
   readonly regressionsFolder: string;

@@ -24,7 +24,7 @@ many runs
   --stop-at-first  starts no seed after the first failure
   --quiet          a line of JSON for each seed that fails, and nothing else
   --json           the same, and a last line with the totals
-  --ledger         adds the totals to docs/reliability.md
+  --ledger         adds the totals to data-sim/ledger.md
 
 both
   --hint JSON      what the drawn plans must have: {"favour":["crash"],"voters":3}

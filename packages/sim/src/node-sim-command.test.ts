@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, type SpawnSyncReturns, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
@@ -13,7 +13,7 @@ import { runToy, TOY_KEYS } from "./testing/toy-run.ts";
 const MAIN = join(import.meta.dirname, "testing/toy-sim-main.js");
 const JOB = join(import.meta.dirname, "testing/toy-job-main.js");
 const folder = mkdtempSync(join(tmpdir(), "quorate-sim-"));
-const env = { ...process.env, LEDGER_PAGE: join(folder, "ledger.md"), REGRESSIONS_FOLDER: join(folder, "stored") };
+const env = { ...process.env, LEDGER_PAGE: join(folder, "new/ledger.md"), REGRESSIONS_FOLDER: join(folder, "stored") };
 after(() => rmSync(folder, { recursive: true }));
 
 /** In a process of its own, in the folder. */
@@ -240,16 +240,14 @@ describe("sim/node-sim-command", () => {
   });
 
   it("adds the totals to the ledger, run by run", async () => {
-    cpSync(join(import.meta.dirname, "../../../docs/reliability.md"), env.LEDGER_PAGE);
-    const before = operationsOf(readFileSync(env.LEDGER_PAGE, "utf8"));
     for (const from of ["1", "6"])
       assert.equal((await sim("--seeds", "5", "--from", from, "--jobs", "1", "--ledger")).status, 0);
-    assert.equal(operationsOf(readFileSync(env.LEDGER_PAGE, "utf8")), before + 100);
+    assert.equal(operationsOf(readFileSync(env.LEDGER_PAGE, "utf8")), 100);
   });
 
-  it("says so when there is no ledger to write", async () => {
-    rmSync(env.LEDGER_PAGE, { force: true });
-    assert.match((await sim("--seeds", "1", "--ledger")).stderr, /the ledger was not written: ENOENT/);
+  it("says so when the page holds no ledger", async () => {
+    writeFileSync(env.LEDGER_PAGE, "# Notes\n");
+    assert.match((await sim("--seeds", "1", "--ledger")).stderr, /the ledger was not written: .*no ledger markers/);
   });
 
   it("replays the regressions", async () => {

@@ -1,6 +1,6 @@
 /** `npm run sim -- --seeds N`: many runs in several processes; failing seeds, progress, totals, and the ledger. */
 import { execFileSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { dirname } from "node:path";
 import process from "node:process";
@@ -12,7 +12,7 @@ import type { FailureFiles } from "./node-failure-files.ts";
 import { JobPool, type PoolEvents } from "./node-job-pool.ts";
 import { hintArgument } from "./node-sim-one.ts";
 import { Campaign } from "./run/campaign.ts";
-import { addToLedger } from "./run/ledger.ts";
+import { addToLedger, EMPTY_LEDGER } from "./run/ledger.ts";
 import type { Failure } from "./run/run-seed.ts";
 import { describeTotals, grouped } from "./run/totals.ts";
 
@@ -80,7 +80,8 @@ function finish(command: ManyCommand, campaign: Campaign, pool: JobPool, deps: C
 function writeLedger({ totals }: Campaign, { ledgerPage, printError }: CommandDeps): void {
   try {
     const date = new Date().toISOString().slice(0, 10);
-    const page = readFileSync(ledgerPage, "utf8");
+    const page = existsSync(ledgerPage) ? readFileSync(ledgerPage, "utf8") : EMPTY_LEDGER;
+    mkdirSync(dirname(ledgerPage), { recursive: true });
     writeFileSync(ledgerPage, addToLedger(page, { date, version: versionAt(dirname(ledgerPage)), totals }));
   } catch (error) {
     printError(`the ledger was not written: ${messageOf(error)}\n`);

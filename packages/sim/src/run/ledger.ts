@@ -9,6 +9,7 @@ import { addFaults, faultCount, grouped, type Totals } from "./totals.ts";
 
 const BEGIN = "<!-- ledger: written by `npm run sim -- --seeds N --ledger` -->";
 const END = "<!-- /ledger -->";
+export const EMPTY_LEDGER: string = `${BEGIN}\n${END}\n`;
 
 /** The page lacks the markers, or the text between them is not a ledger. */
 export class LedgerError extends CodedError<{ readonly code: "LEDGER" }> {
