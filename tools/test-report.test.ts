@@ -33,7 +33,11 @@ describe("tools/test-report", () => {
     };
     const failure = "FAIL  opens\n      a skip that is not expected: no browser here";
     assert.deepEqual(finish(["no etcd"]), [false, failure, "1 passed, 1 failed, 0 skipped"]);
-    assert.deepEqual(finish(["no browser"]), [true, "skipped: opens (no browser here)", "1 passed, 0 failed, 1 skipped"]);
+    assert.deepEqual(finish(["no browser"]), [
+      true,
+      "skipped: opens (no browser here)",
+      "1 passed, 0 failed, 1 skipped",
+    ]);
   });
 
   it("reports a skipped suite with its reason", () => {

@@ -10,8 +10,6 @@ export type Finding = { readonly path: string; readonly line: number; readonly m
 
 const MAX_FILE_LINES = 500;
 const MAX_COMMENT_COLUMNS = 120;
-/** The packages whose comments are not checked for width yet. Remove a package once its comments fit. */
-const WIDTH_UNCHECKED: readonly string[] = ["raft", "raftexample", "replicate", "sim", "testkit"];
 const NODE_FILE = /\/node-[^/]+\.ts$/;
 const NODE_GLOBAL = /\b(Buffer|NodeJS|process|setImmediate)\b|\.unref\(/;
 
@@ -160,7 +158,7 @@ function checkShape(file: SourceFile): Finding[] {
 
 /** The formatter wraps code, but not comments. */
 function checkCommentWidth({ packageName, path, lines }: SourceFile): Finding[] {
-  if (packageName === undefined || WIDTH_UNCHECKED.includes(packageName)) return [];
+  if (packageName === undefined) return [];
   const message = `wrap this comment at ${MAX_COMMENT_COLUMNS} columns`;
   return lines.flatMap((content, i) =>
     content.length > MAX_COMMENT_COLUMNS && /^\s*(\/\/|\/?\*)/.test(content) ? [{ path, line: i + 1, message }] : [],

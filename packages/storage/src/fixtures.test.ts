@@ -52,7 +52,6 @@ function recoded({ type, data }: Record): Uint8Array | undefined {
   }
 }
 
-
 describe("storage/fixtures", () => {
   for (const version of VERSIONS) {
     describe(`a log that etcd ${version} wrote`, () => {

@@ -54,9 +54,9 @@ export {
   type MemberStatus,
   ProcessCluster,
 } from "./node-process-cluster.ts";
-export { fixturePath, readFixture, releasedProgram, releasedVersions, unpackReleased } from "./node-samples.ts";
 export { rounds } from "./node-rounds.ts";
 export { type S3Server, skipWithoutS3, startS3 } from "./node-s3-server.ts";
+export { fixturePath, readFixture, releasedProgram, releasedVersions, unpackReleased } from "./node-samples.ts";
 export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";
 export { tempFolder } from "./node-temp-folder.ts";
 export { collectWarnings, until } from "./node-wait.ts";

@@ -15,13 +15,7 @@ import {
   newHashKVRequest,
   newLeaseTimeToLiveRequest,
 } from "@quorate/proto";
-import {
-  canListen,
-  freePort,
-  releasedVersions,
-  tempFolder,
-  unpackReleased,
-} from "@quorate/testkit";
+import { canListen, freePort, releasedVersions, tempFolder, unpackReleased } from "@quorate/testkit";
 
 describe("server/released data", () => {
   for (const version of releasedVersions("data")) {
