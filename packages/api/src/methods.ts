@@ -1,6 +1,7 @@
 /**
  * Every method, its requirements and what it does. The compiler rejects a method without a row, so nothing is served by
- * accident. The leader requirement applies to all methods, and is in no row.
+ * accident. The leader requirement applies to all methods, and is in no row. Whether a call is safe to retry is in
+ * proto/src/method-traits.ts, which clients share.
  */
 import { idToHex } from "@quorate/base";
 import { memberBehavior, putCost, quotaCost, txnCost } from "@quorate/machine";

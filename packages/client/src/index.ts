@@ -10,7 +10,6 @@ export { differ, type Identity } from "./core/identity.ts";
 export { watchFromList } from "./core/initial-watch.ts";
 export { acquireLock, type Hold, tryLock } from "./core/lock.ts";
 export type { Credentials } from "./core/login.ts";
-export { kindOf } from "./core/methods.ts";
 export { Mirror } from "./core/mirror.ts";
 export { type Translation, translationsInto } from "./core/namespace.ts";
 export { Pages } from "./core/pages.ts";

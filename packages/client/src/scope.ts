@@ -3,11 +3,10 @@
  * the waits for them. Closing the scope closes those.
  */
 import { type Cancel, latin1FromBytes } from "@quorate/base";
-import { KVService, type TxnRequest, type TxnResponse } from "@quorate/proto";
+import { KVService, kindOf, type TxnRequest, type TxnResponse } from "@quorate/proto";
 import { Batches } from "./core/batches.ts";
 import { ClientError, clientClosed, invalidArgument, outcomeUnknown } from "./core/errors.ts";
 import { sendTxn } from "./core/expiring-puts.ts";
-import { kindOf } from "./core/methods.ts";
 import { inNamespace } from "./core/namespace.ts";
 import type { Host, RpcMethod } from "./core/ports.ts";
 import type { Rpc } from "./core/rpc.ts";

@@ -23,6 +23,7 @@ export * from "./gen/snappb.ts";
 export * from "./gen/v2.ts";
 export * from "./gen/walpb.ts";
 export * from "./gen/watch.ts";
+export { kindOf, type MethodTraits, type RequestKind, traitsOf } from "./method-traits.ts";
 export { ProtoError, type ProtoErrorCode } from "./wire/errors.ts";
 export type { Method } from "./wire/method.ts";
 export { MAX_DEPTH, Reader, WireType } from "./wire/reader.ts";

@@ -3,9 +3,9 @@
  * command line's user. Credentials that the browser sends are ignored.
  */
 import { messageOf, StatusCode } from "@quorate/base";
-import { type ClientCore, ClientError, kindOf, type Result } from "@quorate/client";
+import { type ClientCore, ClientError, type Result } from "@quorate/client";
 import type { GatewayMethods } from "@quorate/fronts";
-import { DashboardService, type Method, type WatchRequest, WatchService } from "@quorate/proto";
+import { DashboardService, kindOf, type Method, traitsOf, type WatchRequest, WatchService } from "@quorate/proto";
 import { ALL_SERVICES } from "@quorate/telemetry";
 import type { Upstream } from "./upstream.ts";
 
@@ -25,8 +25,6 @@ type Status = { readonly code: Parameters<Call["fail"]>[0]; readonly message: st
 const LONGEST_CALL_MS = 24 * 3_600_000;
 /** A page cannot ask for progress, so this asks for it. That ends a search through the history early. */
 const PROGRESS_INTERVAL_MS = 250;
-/** The client may repeat these, but they do change something. */
-const REPEATABLE_WRITE = /\/(Defragment|LeaseKeepAlive)$/;
 const READ_ONLY = "quorate ui runs with --read-only";
 /** The client knows this text of a proxy, and concludes that a write had no effect. */
 const NOT_SENT = "there is no connection available";
@@ -47,7 +45,7 @@ export function relayedMethods(deps: RelayDeps): GatewayMethods {
 
 function relay({ upstream, isReadOnly, timeoutMs }: RelayDeps, method: AnyMethod, request: unknown, call: Call): void {
   const { core } = upstream.member;
-  if (isReadOnly && (kindOf(method.path, request) === "write" || REPEATABLE_WRITE.test(method.path)))
+  if (isReadOnly && (kindOf(method.path, request) === "write" || traitsOf(method.path)?.hasEffect))
     return call.fail(StatusCode.FailedPrecondition, READ_ONLY);
   const ended = (result: Result<unknown>): void => {
     if (result.error !== undefined) fail(call, result.error);

@@ -3,10 +3,10 @@
  * failure. A write is repeated only if it certainly had no effect; otherwise it ends with OutcomeUnknown.
  */
 import { StatusCode } from "@quorate/base";
+import { kindOf } from "@quorate/proto";
 import type { CallWindow } from "./call-window.ts";
 import { ClientError, outcomeUnknown } from "./errors.ts";
 import { classify } from "./failures.ts";
-import { kindOf } from "./methods.ts";
 import type { RpcMethod, UnaryEnd } from "./ports.ts";
 import { Retries, type RetryDeps, type Route, timedOut } from "./retries.ts";
 import { ignore, type Operation, perform, type Task } from "./task.ts";

@@ -3,6 +3,7 @@
  * status codes are too coarse and vary between versions, so known messages come first, as in etcd's own client.
  */
 import { StatusCode } from "@quorate/base";
+import { traitsOf } from "@quorate/proto";
 import { CLUSTER_CHANGED, type ClientErrorCode } from "./errors.ts";
 import type { Status } from "./ports.ts";
 
@@ -101,13 +102,8 @@ const BY_CODE: Readonly<Record<number, Failure>> = {
   [StatusCode.Unauthenticated]: refused("Unauthenticated", "newToken"),
 };
 
-/**
- * Methods that can lose the leader after they have started. For all others "no leader" is a refusal at the entrance.
- */
-const FORWARDED = /\/MemberPromote$|^\/v3(lock|election)pb\./;
-
 export function classify(path: string, { code, message }: Status): Failure {
-  if (message === NO_LEADER && FORWARDED.test(path)) return LOST;
+  if (message === NO_LEADER && traitsOf(path)?.mayLoseLeader) return LOST;
   return BY_MESSAGE.find(([start]) => message.startsWith(start))?.[1] ?? BY_CODE[code] ?? uncertain("Internal");
 }
 

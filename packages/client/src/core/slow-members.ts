@@ -7,9 +7,14 @@
  * an idle client sends nothing, and neither does one whose calls are quick. No call is ever cancelled or sent twice.
  */
 import { type Cancel, StatusCode } from "@quorate/base";
-import { ClusterService } from "@quorate/proto";
+import {
+  ClusterService,
+  type DeleteRangeResponse,
+  type RangeResponse,
+  type TxnResponse,
+  traitsOf,
+} from "@quorate/proto";
 import type { Endpoint } from "./endpoint.ts";
-import { isRoutine, keysIn } from "./methods.ts";
 import type { CallHeaders, Host, UnaryEnd } from "./ports.ts";
 import { ignore } from "./task.ts";
 
@@ -125,4 +130,14 @@ export class SlowMembers {
 function nextStanding(before: Standing | undefined, hasLost: boolean): Standing | undefined {
   if (hasLost) return before === undefined ? SUSPECT : SLOW;
   return before === undefined || before.passesLeft === 1 ? undefined : { ...before, passesLeft: before.passesLeft - 1 };
+}
+
+function isRoutine(path: string): boolean {
+  return traitsOf(path)?.isRoutine === true;
+}
+
+/** How many keys the ranges and deletions of a routine call have covered. */
+function keysIn(response: unknown): number {
+  const { count, deleted, responses = [] } = response as Partial<RangeResponse & DeleteRangeResponse & TxnResponse>;
+  return count ?? deleted ?? responses.reduce((sum, op) => sum + keysIn(op.response?.value ?? {}), 0);
 }

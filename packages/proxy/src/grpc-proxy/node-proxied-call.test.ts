@@ -58,6 +58,7 @@ describe("proxy/grpc-proxy/proxied-call", () => {
   for (const [method, seenStatus, repeats] of [
     [KVService.put, StatusCode.Unavailable, 0],
     [KVService.range, StatusCode.OK, CONNECTIONS],
+    [KVService.rangeStream, StatusCode.OK, CONNECTIONS],
   ] as const) {
     it(`repeats ${method.path} if the lost member has not seen it, or if it is a read`, async (t) => {
       const seen = { lost: 0, good: 0 };

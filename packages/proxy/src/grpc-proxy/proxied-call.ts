@@ -3,7 +3,7 @@
  * member only if that is safe: it had no effect, or is a read. Otherwise it ends with the member's status.
  */
 import type { Cancel } from "@quorate/base";
-import { classify, type GrpcChannel, ignore, kindOf } from "@quorate/client";
+import { classify, type GrpcChannel, ignore } from "@quorate/client";
 import {
   type ClientCall,
   type Metadata,
@@ -13,6 +13,7 @@ import {
   type Status,
   StatusCode,
 } from "@quorate/grpc";
+import { kindOf, type RequestKind } from "@quorate/proto";
 import { NOT_SENT } from "./caller.ts";
 import type { Member, MemberNeeds, MemberPicker } from "./member-picker.ts";
 
@@ -120,7 +121,7 @@ export class ProxiedCall implements MemberNeeds {
     else this.#send(other);
   }
 
-  #kind(): ReturnType<typeof kindOf> {
+  #kind(): RequestKind {
     try {
       return kindOf(this.#method.upstream.path, this.#method.decodeRequest(this.#request));
     } catch {

@@ -1,0 +1,31 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import * as proto from "./index.ts";
+
+const { KVService, MaintenanceService, DowngradeAction } = proto;
+
+describe("proto/method-traits", () => {
+  it("has a row for every method of a member that takes a single request", () => {
+    const paths = Object.entries(proto)
+      .filter(([name]) => name.endsWith("Service") && name !== "TraceService")
+      .flatMap(([, service]) => Object.values(service as Record<string, proto.Method<unknown, unknown>>))
+      .flatMap(({ path, isClientStreaming }) => (isClientStreaming ? [] : path));
+    assert.ok(paths.includes(KVService.put.path));
+    const missing = paths.filter((path) => proto.traitsOf(path) === undefined);
+    assert.deepEqual(missing, []);
+  });
+
+  for (const [{ path }, request, kind] of [
+    [KVService.rangeStream, { serializable: false }, "read"],
+    [KVService.rangeStream, { serializable: true }, "local"],
+    [proto.ElectionService.observe, {}, "read"],
+    [proto.HealthService.check, {}, "local"],
+    [MaintenanceService.downgrade, { action: DowngradeAction.VALIDATE }, "read"],
+    [MaintenanceService.downgrade, { action: DowngradeAction.ENABLE }, "write"],
+    [{ path: "/other.Service/Status" }, {}, "write"],
+  ] as const) {
+    it(`takes ${path} ${JSON.stringify(request)} for a ${kind} call`, () => {
+      assert.equal(proto.kindOf(path, request), kind);
+    });
+  }
+});

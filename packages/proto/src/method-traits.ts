@@ -1,0 +1,155 @@
+/**
+ * What a client or proxy must know of each method to route a call and to retry it. The compiler rejects a method
+ * without a row, and a test a service without one. What the server requires of a call is in api/src/methods.ts.
+ */
+import type { AuthService } from "./gen/auth.ts";
+import type { ClusterService } from "./gen/cluster.ts";
+import type { DashboardService } from "./gen/dashboard.ts";
+import type { ElectionService } from "./gen/electionpb.ts";
+import type { HealthService } from "./gen/health.ts";
+import type { KVService, RangeRequest, RequestOp, TxnRequest } from "./gen/kv.ts";
+import type { LeaseService } from "./gen/lease.ts";
+import type { LoadService } from "./gen/load.ts";
+import type { LockService } from "./gen/lockpb.ts";
+import { AlarmAction, DowngradeAction, type MaintenanceService } from "./gen/maintenance.ts";
+import type { WatchService } from "./gen/watch.ts";
+import type { Method } from "./wire/method.ts";
+
+export type RequestKind =
+  /** Changes something, so it must not be sent twice. */
+  | "write"
+  /** Safe to repeat. It needs a member with a leader. */
+  | "read"
+  /** Safe to repeat, and answered by the member alone. */
+  | "local";
+
+export type MethodTraits<Req = never> = {
+  readonly kind: RequestKind | ((request: Req) => RequestKind);
+  /** Safe to repeat, but it does change something. */
+  readonly hasEffect?: true;
+  /** It can lose the leader after it has begun. For other methods "no leader" means that nothing was done. */
+  readonly mayLoseLeader?: true;
+  /** A healthy member responds at once, unless there are many keys. A Lock or a Defragment may take any time. */
+  readonly isRoutine?: true;
+};
+
+type TraitsOf<Service> = {
+  readonly [Name in keyof Service]: Service[Name] extends Method<infer Req, infer _Res> ? MethodTraits<Req> : never;
+};
+
+const WRITE = { kind: "write" } as const;
+const READ = { kind: "read" } as const;
+const LOCAL = { kind: "local" } as const;
+const ROUTINE_WRITE = { kind: "write", isRoutine: true } as const;
+const FORWARDED_WRITE = { kind: "write", mayLoseLeader: true } as const;
+const DEFRAGMENT = { kind: "local", hasEffect: true } as const;
+
+const SERVICES = {
+  "etcdserverpb.KV": {
+    range: { kind: rangeKind, isRoutine: true },
+    rangeStream: { kind: rangeKind },
+    put: ROUTINE_WRITE,
+    deleteRange: ROUTINE_WRITE,
+    txn: { kind: txnKind, isRoutine: true },
+    compact: WRITE,
+  } satisfies TraitsOf<typeof KVService>,
+  "etcdserverpb.Watch": { watch: READ } satisfies TraitsOf<typeof WatchService>,
+  "etcdserverpb.Lease": {
+    leaseGrant: ROUTINE_WRITE,
+    leaseRevoke: WRITE,
+    leaseKeepAlive: { kind: "read", hasEffect: true, isRoutine: true },
+    leaseTimeToLive: READ,
+    leaseLeases: READ,
+  } satisfies TraitsOf<typeof LeaseService>,
+  "etcdserverpb.Cluster": {
+    memberAdd: WRITE,
+    memberRemove: WRITE,
+    memberUpdate: WRITE,
+    memberList: { kind: ({ linearizable }) => (linearizable ? "read" : "local") },
+    memberPromote: FORWARDED_WRITE,
+  } satisfies TraitsOf<typeof ClusterService>,
+  "etcdserverpb.Maintenance": {
+    alarm: { kind: ({ action }) => (action === AlarmAction.GET ? "read" : "write") },
+    status: LOCAL,
+    defragment: DEFRAGMENT,
+    hash: LOCAL,
+    hashKV: LOCAL,
+    snapshot: LOCAL,
+    moveLeader: WRITE,
+    downgrade: { kind: ({ action }) => (action === DowngradeAction.VALIDATE ? "read" : "write") },
+  } satisfies TraitsOf<typeof MaintenanceService>,
+  "etcdserverpb.Auth": {
+    authEnable: WRITE,
+    authDisable: WRITE,
+    authStatus: READ,
+    authenticate: READ,
+    userAdd: WRITE,
+    userGet: READ,
+    userList: READ,
+    userDelete: WRITE,
+    userChangePassword: WRITE,
+    userGrantRole: WRITE,
+    userRevokeRole: WRITE,
+    roleAdd: WRITE,
+    roleGet: READ,
+    roleList: READ,
+    roleDelete: WRITE,
+    roleGrantPermission: WRITE,
+    roleRevokePermission: WRITE,
+  } satisfies TraitsOf<typeof AuthService>,
+  "grpc.health.v1.Health": { check: LOCAL, list: LOCAL, watch: LOCAL } satisfies TraitsOf<typeof HealthService>,
+  "v3lockpb.Lock": { lock: FORWARDED_WRITE, unlock: FORWARDED_WRITE } satisfies TraitsOf<typeof LockService>,
+  "v3electionpb.Election": {
+    campaign: FORWARDED_WRITE,
+    proclaim: FORWARDED_WRITE,
+    leader: READ,
+    observe: READ,
+    resign: FORWARDED_WRITE,
+  } satisfies TraitsOf<typeof ElectionService>,
+  "quoratepb.Dashboard": {
+    report: LOCAL,
+    reportByPassword: LOCAL,
+    traceWrite: WRITE,
+    moveLeader: WRITE,
+    defragment: DEFRAGMENT,
+  } satisfies TraitsOf<typeof DashboardService>,
+  "quoratepb.Load": { report: LOCAL } satisfies TraitsOf<typeof LoadService>,
+};
+
+/** Built on first use, so that a bundle that makes no calls leaves the table out. */
+let byPath: ReadonlyMap<string, MethodTraits> | undefined;
+
+/** Undefined for an unknown method. */
+export function traitsOf(path: string): MethodTraits | undefined {
+  byPath ??= new Map(
+    Object.entries(SERVICES).flatMap(([service, methods]) =>
+      Object.entries(methods).map(([name, row]) => [`/${service}/${name[0]!.toUpperCase()}${name.slice(1)}`, row]),
+    ),
+  );
+  return byPath.get(path);
+}
+
+/** An unknown method is a write. */
+export function kindOf(path: string, request: unknown): RequestKind {
+  const kind = traitsOf(path)?.kind ?? "write";
+  return typeof kind === "string" ? kind : kind(request as never);
+}
+
+function rangeKind({ serializable }: RangeRequest): RequestKind {
+  return serializable ? "local" : "read";
+}
+
+/** One without any operation only compares, which callers expect to be current. */
+function txnKind({ success, failure }: TxnRequest): RequestKind {
+  if (!success.every(isRead) || !failure.every(isRead)) return "write";
+  const hasOps = success.length + failure.length > 0;
+  return hasOps && success.every(isSerializableRange) && failure.every(isSerializableRange) ? "local" : "read";
+}
+
+function isRead({ request }: RequestOp): boolean {
+  return request?.kind === "requestRange" || (request?.kind === "requestTxn" && txnKind(request.value) !== "write");
+}
+
+function isSerializableRange({ request }: RequestOp): boolean {
+  return request?.kind === "requestRange" && request.value.serializable;
+}
