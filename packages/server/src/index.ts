@@ -56,8 +56,8 @@ export {
 export { checkStamp, STAMP_BYTES } from "./etcd-backend/copy-stamp.ts";
 export { findEtcdBackend, positionOf, readEtcdBackend, writeEtcdBackend } from "./etcd-backend/node-etcd-data.ts";
 export { tuneMemory } from "./memory/node-tuned-memory.ts";
+export { startServer } from "./node-start-server.ts";
 export { optimizeSooner } from "./node-v8.ts";
 export { dashboardFiles } from "./ports/node-dashboard-files.ts";
-export { startServer } from "./repair/node-repairing-server.ts";
 export type { BackupAccess, BackupCall, BackupPort, MemberRestore } from "./restore/backup-port.ts";
 export type { RunningServer, ServerDeps, ServerEnd } from "./running-server.ts";

@@ -10,7 +10,7 @@ import type { Config } from "../config/config.ts";
 import { flagNamed } from "../config/flags.ts";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
-import { startServer } from "../repair/node-repairing-server.ts";
+import { startServer } from "../node-start-server.ts";
 import type { RunningServer, ServerDeps, ServerEnd } from "../running-server.ts";
 import {
   type EmbeddedClientOptions,

@@ -20,7 +20,7 @@ import { createLogger } from "@quorate/telemetry";
 import { createCertificateAuthority, freePort, request, tempFolder, waitUntil } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
-import { startServer } from "../repair/node-repairing-server.ts";
+import { startServer } from "../node-start-server.ts";
 
 const HOST = "127.0.0.1";
 const WITHIN_MS = 120_000;

@@ -10,7 +10,7 @@ import { createLogger } from "@quorate/telemetry";
 import { createCertificateAuthority, freePort, request, tempFolder, waitUntil } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { type Reading, readConfig } from "../config/read-config.ts";
-import { startServer } from "../repair/node-repairing-server.ts";
+import { startServer } from "../node-start-server.ts";
 
 /** Where one member of a test is, and its certificates. */
 type Place = {

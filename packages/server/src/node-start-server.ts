@@ -7,16 +7,16 @@
 import type { AuditLog } from "@quorate/api";
 import { assert } from "@quorate/base";
 import { createNodeDisk, hasWal } from "@quorate/storage";
-import { type OpenedAudit, openAudit } from "../audit/node-audit.ts";
-import { recordStart } from "../bootstrap/node-forced-start.ts";
-import type { Config } from "../config/config.ts";
-import type { MemberServer } from "../member/node-member-server.ts";
-import { openServer } from "../node-server.ts";
-import { dataDirOf } from "../node-server-options.ts";
-import type { RunningServer, ServerDeps, ServerEnd } from "../running-server.ts";
-import { runRepair } from "./node-repair.ts";
-import { RepairJournal } from "./node-repair-journal.ts";
-import { RepairNeeded, repairRequestOf } from "./repair-needed.ts";
+import { type OpenedAudit, openAudit } from "./audit/node-audit.ts";
+import { recordStart } from "./bootstrap/node-forced-start.ts";
+import type { Config } from "./config/config.ts";
+import type { MemberServer } from "./member/node-member-server.ts";
+import { openServer } from "./node-server.ts";
+import { dataDirOf } from "./node-server-options.ts";
+import { runRepair } from "./repair/node-repair.ts";
+import { RepairJournal } from "./repair/node-repair-journal.ts";
+import { RepairNeeded, repairRequestOf } from "./repair/repair-needed.ts";
+import type { RunningServer, ServerDeps, ServerEnd } from "./running-server.ts";
 
 type Exit = "stop" | "abandon" | "kill";
 
