@@ -68,23 +68,23 @@ export class FlagValues {
 
   /** True if the value equals the default, whether or not it was given. */
   isDefault(name: string): boolean {
-    return JSON.stringify(this.#read(name)) === JSON.stringify(this.#initial(name));
+    return JSON.stringify(this.get(name)) === JSON.stringify(this.defaultOf(name));
   }
 
   text(name: string): string {
-    const value = this.#read(name);
+    const value = this.get(name);
     assert(typeof value === "string", `--${name} is a string`);
     return value;
   }
 
   number(name: string): number {
-    const value = this.#read(name);
+    const value = this.get(name);
     assert(typeof value === "number", `--${name} is a number`);
     return value;
   }
 
   isOn(name: string): boolean {
-    const value = this.#read(name);
+    const value = this.get(name);
     assert(typeof value === "boolean", `--${name} is a switch`);
     return value;
   }
@@ -108,16 +108,16 @@ export class FlagValues {
   }
 
   #list(name: string): readonly (string | MemberUrl)[] {
-    const value = this.#read(name);
+    const value = this.get(name);
     assert(typeof value === "object", `--${name} is a list`);
     return value;
   }
 
-  #read(name: string): FlagValue {
-    return this.#given.get(name) ?? this.#initial(name);
+  get(name: string): FlagValue {
+    return this.#given.get(name) ?? this.defaultOf(name);
   }
 
-  #initial(name: string): FlagValue {
+  defaultOf(name: string): FlagValue {
     const known = this.#flags.get(name);
     assert(known !== undefined, `--${name} is in the table`);
     const parsed = known.parse(known.initial);

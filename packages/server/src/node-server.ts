@@ -303,6 +303,7 @@ class QuorateServer implements RunningServer {
       electionTimeoutMs: options.electionTimeoutMs,
     };
     const served: MemberServerOptions = {
+      config: options,
       member,
       limits,
       signedTokens: options.auth.token.kind === "jwt" ? new NodeSignedTokens(options.auth.token) : undefined,
@@ -311,14 +312,6 @@ class QuorateServer implements RunningServer {
       peerTls,
       dir,
       backend: this.#backendOptions(),
-      autoDefrag: options.autoDefrag ?? true,
-      leadership: { transfers: options.autoLeaderTransfer ?? true, priority: options.leaderPriority ?? 0 },
-      autoDisarmNospace: options.autoDisarmNospace ?? true,
-      autoRepair: options.autoRepair ?? "all",
-      etcdCopy: options.etcdCopy ?? "stop",
-      memoryLimitBytes: options.memoryLimitBytes ?? 0,
-      priorityRequests: options.featureGates.PriorityRequest,
-      initialElectionTickAdvance: options.initialElectionTickAdvance,
       peerLimits: {
         readTimeoutMs: options.raftReadTimeoutMs,
         writeTimeoutMs: options.raftWriteTimeoutMs,

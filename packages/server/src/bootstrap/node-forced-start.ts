@@ -16,7 +16,7 @@ import { readHistoryRecord } from "./node-history-file.ts";
 
 /** For a locked directory that has a log. @throws StartError `BadCluster`, `BadData` */
 export async function verifyForcedStart(options: Config, dir: DataDir, client: PeerClient): Promise<void> {
-  if (options.forceNewClusterIgnoresQuorum === true) return;
+  if (options.forceNewClusterIgnoreQuorum) return;
   const log = readLog(dir);
   const { nodeId: memberId, clusterId } = decodeWalMetadata(log.metadata);
   const label = { clusterId, memberId, history: await readHistoryRecord(dir, silentLogger) };

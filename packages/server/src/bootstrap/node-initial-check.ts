@@ -11,7 +11,7 @@ import type { KnownPeers } from "./node-lost-disk.ts";
 export async function verifyHash(
   { id: memberId, others: members, client }: KnownPeers,
   { state, clusterId }: OpenedMember,
-  { initialCorruptCheck: extent, autoRepair = "all" }: Config,
+  { initialCorruptCheck: extent, autoRepair }: Config,
   logger: StructuredLogger,
 ): Promise<void> {
   if (extent === "off") return;

@@ -50,31 +50,26 @@ export type AuthHost = {
   readonly findKeyFault?: ((tokens: JwtTokens) => string | undefined) | undefined;
 };
 
-const DEFAULT_TTL_MS = 300_000;
-const BCRYPT = { min: 4, max: 31, initial: 10 };
+const BCRYPT = { min: 4, max: 31 };
 const INVALID = "auth: invalid auth options";
 const KNOWN_OPTIONS: ReadonlySet<string> = new Set(["sign-method", "pub-key", "priv-key", "ttl"]);
 
 export function authOf(values: FlagValues, host: AuthHost, notices: Notice[]): Parsed<AuthConfig> {
   const token = tokenKind(values.text("auth-token"), host, notices);
   if ("problem" in token) return token;
-  const bcryptCost = costOf(values.number("bcrypt-cost"), notices);
-  const tokenTtlMs = values.number("auth-token-ttl") * 1_000 || DEFAULT_TTL_MS;
+  const bcryptCost = costOf(values, notices);
+  const tokenTtlMs = (values.number("auth-token-ttl") || Number(values.defaultOf("auth-token-ttl"))) * 1_000;
   const takesCommonNames = values.isOn("client-cert-auth");
   return { value: { token: token.value, takesCommonNames, bcryptCost, tokenTtlMs } };
 }
 
-function costOf(given: number, notices: Notice[]): number {
+function costOf(values: FlagValues, notices: Notice[]): number {
+  const [given, initial] = [values.number("bcrypt-cost"), Number(values.defaultOf("bcrypt-cost"))];
   if (given >= BCRYPT.min && given <= BCRYPT.max) return given;
   const line = "use default bcrypt cost instead of the invalid given cost";
-  const fields = {
-    "min-cost": BCRYPT.min,
-    "max-cost": BCRYPT.max,
-    "default-cost": BCRYPT.initial,
-    "given-cost": given,
-  };
+  const fields = { "min-cost": BCRYPT.min, "max-cost": BCRYPT.max, "default-cost": initial, "given-cost": given };
   notices.push({ level: "warn", line, fields });
-  return BCRYPT.initial;
+  return initial;
 }
 
 function tokenKind(text: string, host: AuthHost, notices: Notice[]): Parsed<AuthTokenKind> {

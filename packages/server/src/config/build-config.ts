@@ -21,6 +21,7 @@ import type { AutoCompaction, Config, TracingConfig } from "./config.ts";
 import { discoveryOf } from "./discovery.ts";
 import { applyFallbacks } from "./fallbacks.ts";
 import { type GateSettings, OLD_GATE_FLAGS, parseFeatureGates, resolveFeatureGates } from "./feature-gates.ts";
+import { type FlagFields, flagFields } from "./flag-fields.ts";
 import { FLAGS } from "./flags.ts";
 import { joinOf } from "./join.ts";
 import { logOptions, type Refusal } from "./logging.ts";
@@ -29,20 +30,14 @@ import { restoreOf } from "./restore.ts";
 import { tlsOf } from "./tls.ts";
 import { validate } from "./validate.ts";
 
-const DEFAULT_NAME = "default";
-const DEFAULT_PEER_URL = "http://localhost:2380";
-const DEFAULT_CLIENT_URL = "http://localhost:2379";
-const DEFAULT_CLUSTER = "default=http://localhost:2380";
-const DEFAULT_QUOTA_BYTES = 2 * 1024 * 1024 * 1024;
 /** No machine can map more. A larger quota, usually the largest 64-bit number, means no limit. */
 const LARGEST_QUOTA_BYTES = 2 ** 44;
-const DEFAULT_SNAPSHOT_COUNT = 10_000;
 const RECOMMENDED_REQUEST_BYTES = 10 * 1024 * 1024;
 const RECOMMENDED_QUOTA_BYTES = 8 * 1024 * 1024 * 1024;
 const MIN_RAFT_TIMEOUT_MS = 5_000;
 const MIN_PROGRESS_NOTIFY_MS = 100;
 
-export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
+export function buildConfig(input: BuildInput): Parsed<Omit<Config, "limits">> | Refusal {
   const { values } = input;
   applyFallbacks(values, input.notices);
   const log = logOptions(values);
@@ -51,7 +46,8 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
   if (problem !== undefined) return { problem };
   const cluster = clusterSettings(input);
   if ("problem" in cluster) return cluster;
-  const join = joinOf(values, bareText(values.text("name")), cluster.value);
+  const fields = flagFields(values);
+  const join = joinOf(values, bareText(fields.name), { ...fields, ...cluster.value });
   if ("problem" in join) return join;
   const restore = restoreOf(values, cluster.value);
   if ("problem" in restore) return restore;
@@ -60,7 +56,7 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
   const autoCompaction = autoCompactionOf(input);
   if ("problem" in autoCompaction) return autoCompaction;
   // Uses the name exactly as given, because that directory may already hold data.
-  const dataDir = values.text("data-dir") || `${values.text("name")}.etcd`;
+  const dataDir = fields.dataDir || `${fields.name}.etcd`;
   const tls = tlsOf(input, dataDir);
   if ("problem" in tls) return tls;
   const tracing = tracingOf(values);
@@ -68,16 +64,13 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
   const audit = auditOf(values);
   if ("problem" in audit) return audit;
   addNotices(input);
-  const walDir = values.text("wal-dir");
   const auth = authOf(values, input, input.notices);
   if ("problem" in auth) return auth;
   return {
     value: {
-      name: bareText(values.text("name")),
+      ...fields,
+      ...adjusted(fields, values),
       dataDir,
-      walDir: walDir === "" ? undefined : walDir,
-      ...clocks(values),
-      ...limits(values),
       ...cluster.value,
       ...join.value,
       ...restore.value,
@@ -87,81 +80,29 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
       log: log.value,
       ...audit.value,
       ...(tracing === undefined ? {} : { tracing: tracing.value }),
-      listenPeerUrls: values.urls("listen-peer-urls"),
       auth: auth.value,
-      listenClientUrls: values.urls("listen-client-urls"),
-      listenClientHttpUrls: values.urls("listen-client-http-urls"),
-      listenMetricsUrls: values.urls("listen-metrics-urls"),
-      initialElectionTickAdvance: values.isOn("initial-election-tick-advance"),
-      strictReconfigCheck: values.isOn("strict-reconfig-check"),
-      preVote: values.isOn("pre-vote"),
-      peerSkipClientSanVerification: values.isOn("peer-skip-client-san-verification"),
-      cors: values.texts("cors"),
-      hostWhitelist: values.texts("host-whitelist"),
-      metrics: values.text("metrics").toLowerCase() === "extensive" ? "extensive" : "basic",
-      enableGrpcGateway: values.isOn("enable-grpc-gateway"),
-      dashboard: values.text("dashboard") as Config["dashboard"],
-      etcdCopy: values.text("etcd-copy") === "continuous" ? "continuous" : "stop",
-      enablePprof: values.isOn("enable-pprof") || log.value.level === "debug",
-      forceNewCluster: values.isOn("force-new-cluster"),
-      forceNewClusterIgnoresQuorum: values.isOn("force-new-cluster-ignore-quorum"),
-      hasGivenPeerUrls: values.isGiven("initial-advertise-peer-urls"),
-      advertiseVersion: values.isGiven("advertise-version") ? values.text("advertise-version") : undefined,
+      enablePprof: fields.enablePprof || log.value.level === "debug",
     },
   };
 }
 
-function clocks(values: FlagValues) {
+/** The fields that are not simply the value of their flag, and cannot be invalid. */
+function adjusted(fields: FlagFields, values: FlagValues) {
+  const quota = fields.quotaBackendBytes;
+  // A continuous copy for etcd is made from the last commit, so then none is deferred.
+  const defers = values.isDefault("backend-batch-interval") && fields.etcdCopy !== "continuous";
   return {
-    heartbeatIntervalMs: values.number("heartbeat-interval"),
-    electionTimeoutMs: values.number("election-timeout"),
-    backendBatchIntervalMs: values.number("backend-batch-interval") || 100,
-    backendDeferMs: backendDeferMs(values),
-    grpcKeepaliveMinTimeMs: values.number("grpc-keepalive-min-time"),
-    grpcKeepaliveIntervalMs: values.number("grpc-keepalive-interval"),
-    grpcKeepaliveTimeoutMs: values.number("grpc-keepalive-timeout"),
-    raftReadTimeoutMs: Math.max(values.number("raft-read-timeout"), MIN_RAFT_TIMEOUT_MS),
-    raftWriteTimeoutMs: Math.max(values.number("raft-write-timeout"), MIN_RAFT_TIMEOUT_MS),
-    warningUnaryRequestDurationMs: values.number("warning-unary-request-duration") || 300,
-    warningApplyDurationMs: values.number("warning-apply-duration"),
-    corruptCheckTimeMs: values.number("corrupt-check-time"),
-    compactHashCheckTimeMs: values.number("compact-hash-check-time"),
-    compactionSleepIntervalMs: values.number("compaction-sleep-interval") || 10,
-    watchProgressNotifyIntervalMs: Math.max(
-      values.number("watch-progress-notify-interval") || 600_000,
-      MIN_PROGRESS_NOTIFY_MS,
-    ),
-  } satisfies Partial<Config>;
-}
-
-/** A continuous copy for etcd is made from the last commit, so then none is deferred. */
-function backendDeferMs(values: FlagValues): number | undefined {
-  return values.number("backend-batch-interval") === 0 && values.text("etcd-copy") !== "continuous"
-    ? 10_000
-    : undefined;
-}
-
-function limits(values: FlagValues) {
-  const quota = values.number("quota-backend-bytes");
-  return {
-    snapshotCount: values.number("snapshot-count") || DEFAULT_SNAPSHOT_COUNT,
-    snapshotCatchupEntries: values.number("snapshot-catchup-entries") || 5_000,
-    maxSnapshots: values.number("max-snapshots") || Number.POSITIVE_INFINITY,
-    maxWals: values.number("max-wals") || Number.POSITIVE_INFINITY,
-    quotaBackendBytes:
-      quota < 0 || quota > LARGEST_QUOTA_BYTES ? Number.POSITIVE_INFINITY : quota || DEFAULT_QUOTA_BYTES,
-    backendBatchLimit: values.number("backend-batch-limit") || 10_000,
-    maxTxnOps: values.number("max-txn-ops"),
-    maxRequestBytes: values.number("max-request-bytes"),
-    maxConcurrentStreams: values.number("max-concurrent-streams") || 0xffff_ffff,
-    compactionBatchLimit: values.number("compaction-batch-limit") || 1_000,
-    bootstrapDefragThresholdMegabytes: values.number("bootstrap-defrag-threshold-megabytes"),
-    autoDefrag: values.isOn("auto-defrag"),
-    autoLeaderTransfer: values.isOn("auto-leader-transfer"),
-    leaderPriority: values.number("leader-priority"),
-    autoDisarmNospace: values.isOn("auto-disarm-nospace"),
-    memoryLimitBytes: values.number("memory-limit-bytes"),
-    maxLearners: values.number("max-learners"),
+    name: bareText(fields.name),
+    walDir: fields.walDir || undefined,
+    backendDeferMs: defers ? 10_000 : undefined,
+    quotaBackendBytes: quota < 0 || quota > LARGEST_QUOTA_BYTES ? Number.POSITIVE_INFINITY : quota,
+    raftReadTimeoutMs: Math.max(fields.raftReadTimeoutMs, MIN_RAFT_TIMEOUT_MS),
+    raftWriteTimeoutMs: Math.max(fields.raftWriteTimeoutMs, MIN_RAFT_TIMEOUT_MS),
+    watchProgressNotifyIntervalMs: Math.max(fields.watchProgressNotifyIntervalMs, MIN_PROGRESS_NOTIFY_MS),
+    peerSkipClientSanVerification: values.isOn("peer-skip-client-san-verification"),
+    metrics: fields.metrics.toLowerCase() === "extensive" ? "extensive" : "basic",
+    hasGivenPeerUrls: values.isGiven("initial-advertise-peer-urls"),
+    advertiseVersion: values.isGiven("advertise-version") ? fields.advertiseVersion : undefined,
   } satisfies Partial<Config>;
 }
 
@@ -240,12 +181,7 @@ function autoCompactionOf({ values, notices }: BuildInput): Parsed<AutoCompactio
 
 type ClusterSettings = Pick<
   Config,
-  | "initialAdvertisePeerUrls"
-  | "advertiseClientUrls"
-  | "initialCluster"
-  | "initialClusterState"
-  | "initialClusterToken"
-  | "discovery"
+  "initialAdvertisePeerUrls" | "advertiseClientUrls" | "initialCluster" | "discovery"
 >;
 
 /**
@@ -254,46 +190,29 @@ type ClusterSettings = Pick<
  */
 function clusterSettings(input: BuildInput): Parsed<ClusterSettings> {
   const { values } = input;
-  const initialAdvertisePeerUrls = reachable(
-    input,
-    "initial-advertise-peer-urls",
-    DEFAULT_PEER_URL,
-    "listen-peer-urls",
-  );
-  const advertiseClientUrls = reachable(input, "advertise-client-urls", DEFAULT_CLIENT_URL, "listen-client-urls");
+  const initialAdvertisePeerUrls = reachable(input, "initial-advertise-peer-urls", "listen-peer-urls");
+  const advertiseClientUrls = reachable(input, "advertise-client-urls", "listen-client-urls");
   const name = bareText(values.text("name"));
   let text = values.text("initial-cluster");
-  if (name !== DEFAULT_NAME && text === DEFAULT_CLUSTER) {
+  const defaultName = values.defaultOf("name");
+  if (name !== defaultName && values.isDefault("initial-cluster")) {
     text = textsOf(initialAdvertisePeerUrls)
-      .map((url) => `${name === "" ? DEFAULT_NAME : name}=${url}`)
+      .map((url) => `${name || defaultName}=${url}`)
       .join(",");
   }
   const discovery = discoveryOf(values);
   if (discovery !== undefined && "problem" in discovery) return discovery;
   const initialCluster = parseInitialCluster(discovery === undefined ? text : "");
   if ("problem" in initialCluster) return { problem: `error setting up initial cluster: ${initialCluster.problem}` };
-  return {
-    value: {
-      initialAdvertisePeerUrls,
-      advertiseClientUrls,
-      initialCluster: initialCluster.value,
-      initialClusterState: values.text("initial-cluster-state") === "existing" ? "existing" : "new",
-      initialClusterToken: values.text("initial-cluster-token"),
-      ...discovery?.value,
-    },
-  };
+  const urls = { initialAdvertisePeerUrls, advertiseClientUrls };
+  return { value: { ...urls, initialCluster: initialCluster.value, ...discovery?.value } };
 }
 
-function reachable(
-  { values, defaultAddress }: BuildInput,
-  advertise: string,
-  initial: string,
-  listen: string,
-): readonly MemberUrl[] {
+function reachable({ values, defaultAddress }: BuildInput, advertise: string, listen: string): readonly MemberUrl[] {
   const urls = values.urls(advertise);
   const [first] = urls;
   const [listener] = values.urls(listen);
-  if (urls.length !== 1 || first?.text !== initial || listener?.host !== "0.0.0.0") return urls;
+  if (first === undefined || !values.isDefault(advertise) || listener?.host !== "0.0.0.0") return urls;
   const host = defaultAddress();
   if (host === undefined) return urls;
   return [{ ...first, text: `http://${host}:${listener.port}`, host, port: listener.port }];
@@ -314,7 +233,7 @@ function addNotices({ values, notices, fromFile }: BuildInput): void {
     }
   }
   const name = values.text("name");
-  if (name === DEFAULT_NAME)
+  if (values.isDefault("name"))
     warn("the member has the default name; give each member of a cluster a unique name", { name });
   if (values.text("data-dir") === "") warn("'data-dir' was empty; using default", { "data-dir": `${name}.etcd` });
   const request = values.number("max-request-bytes");

@@ -11,6 +11,7 @@ import type { Discovery, RemoteCluster } from "../discovery/discovery.ts";
 import type { LimitsConfig } from "../limits/limits-config.ts";
 import type { AuthConfig } from "./auth.ts";
 import type { FeatureGates } from "./feature-gates.ts";
+import type { FlagFields } from "./flag-fields.ts";
 
 export type AutoCompaction =
   | { readonly mode: "off" }
@@ -44,109 +45,40 @@ export type RestoreConfig = {
   readonly identityFile: string | undefined;
 };
 
-export type Config = {
-  readonly name: string;
-  readonly dataDir: string;
+/** A field for each row of flags-member.ts, and what is derived from several flags or has a type of its own. */
+export type Config = Omit<FlagFields, keyof Derived> & Derived;
+
+type Derived = {
   /** Undefined: inside the data directory. */
   readonly walDir: string | undefined;
-  readonly snapshotCount: number;
-  readonly snapshotCatchupEntries: number;
-  /** Also the length of a tick. */
-  readonly heartbeatIntervalMs: number;
-  readonly electionTimeoutMs: number;
-  readonly initialElectionTickAdvance: boolean;
-  /** Sets of URLs are sorted by text. */
-  readonly listenPeerUrls: readonly MemberUrl[];
-  readonly listenClientUrls: readonly MemberUrl[];
-  /** If not empty, HTTP is served here instead of at `listenClientUrls`. */
-  readonly listenClientHttpUrls: readonly MemberUrl[];
-  readonly listenMetricsUrls: readonly MemberUrl[];
-  readonly maxSnapshots: number;
-  readonly maxWals: number;
-  readonly quotaBackendBytes: number;
-  readonly backendBatchIntervalMs: number;
-  /** How long a small commit may wait instead. Undefined if none may. */
+  /** How long a small commit may wait instead of `backendBatchIntervalMs`. Undefined if none may. */
   readonly backendDeferMs: number | undefined;
-  readonly backendBatchLimit: number;
-  readonly maxTxnOps: number;
-  readonly maxRequestBytes: number;
-  readonly maxConcurrentStreams: number;
-  readonly grpcKeepaliveMinTimeMs: number;
-  /** 0: no pings. */
-  readonly grpcKeepaliveIntervalMs: number;
-  /** 0: no pings. */
-  readonly grpcKeepaliveTimeoutMs: number;
-  readonly raftReadTimeoutMs: number;
-  readonly raftWriteTimeoutMs: number;
   readonly featureGates: FeatureGates;
-  readonly initialAdvertisePeerUrls: readonly MemberUrl[];
   /** By member name. May be empty: a member that has started before does not need it. */
   readonly initialCluster: ReadonlyMap<string, readonly MemberUrl[]>;
-  readonly initialClusterState: "new" | "existing";
-  readonly initialClusterToken: string;
   /** Replaces `initialCluster` as the source of a new cluster's members. */
   readonly discovery?: Discovery;
   readonly join?: JoinConfig;
   readonly restore?: RestoreConfig;
-  readonly advertiseClientUrls: readonly MemberUrl[];
-  readonly strictReconfigCheck: boolean;
-  readonly preVote: boolean;
   readonly autoCompaction: AutoCompaction;
   /** For the https URLs among the client and metrics listeners. */
   readonly clientTls: TlsConfig | undefined;
   readonly peerTls: TlsConfig | undefined;
   readonly peerSkipClientSanVerification: boolean;
   readonly auth: AuthConfig;
-  /** Origins, or a lone "*" or "" for all. */
-  readonly cors: readonly string[];
-  /** Host names. An empty list or "*" allows all. */
-  readonly hostWhitelist: readonly string[];
   readonly metrics: "basic" | "extensive";
-  /** The JSON gateway. */
-  readonly enableGrpcGateway: boolean;
-  /** The pages at /ui/. */
-  readonly dashboard: "on" | "read-only" | "off";
-  /** /debug/pprof/. */
-  readonly enablePprof: boolean;
   /** Undefined: nothing is traced. */
   readonly tracing?: TracingConfig;
   readonly log: LogOptions;
   /** Absent without --audit-log. */
   readonly audit?: AuditConfig;
-  readonly warningUnaryRequestDurationMs: number;
-  readonly warningApplyDurationMs: number;
-  readonly compactionBatchLimit: number;
-  readonly compactionSleepIntervalMs: number;
-  /** The interval of periodic corruption checks; 0 disables them. */
-  readonly corruptCheckTimeMs: number;
-  /** The interval at which compaction hashes are compared, if CompactHashCheck is enabled. */
-  readonly compactHashCheckTimeMs: number;
   /** "full" if InitialCorruptCheck was set explicitly: the start then waits for the check however long it takes. */
   readonly initialCorruptCheck: "off" | "quick" | "full";
-  readonly watchProgressNotifyIntervalMs: number;
-  /** 0: no defragmentation on boot. */
-  readonly bootstrapDefragThresholdMegabytes: number;
-  /** On unless false. */
-  readonly autoDefrag?: boolean;
-  /** On unless false. */
-  readonly autoLeaderTransfer?: boolean;
-  /** Absent: 0. */
-  readonly leaderPriority?: number;
-  /** On unless false. */
-  readonly autoDisarmNospace?: boolean;
-  /** Absent: "all". */
-  readonly autoRepair?: RepairMode;
-  /** When `member/snap/db` is written. Absent: "stop". */
-  readonly etcdCopy?: "stop" | "continuous";
-  /** 0 or absent: the limit of the container or machine. Below 0: no memory guard. */
-  readonly memoryLimitBytes?: number;
-  /** Absent without `--limits`. */
-  readonly limits?: LimitsConfig;
-  readonly maxLearners: number;
-  readonly forceNewCluster: boolean;
-  readonly forceNewClusterIgnoresQuorum?: boolean;
+  readonly autoRepair: RepairMode;
+  /** Undefined without --limits. */
+  readonly limits: LimitsConfig | undefined;
   /** `initialAdvertisePeerUrls` were set explicitly. */
-  readonly hasGivenPeerUrls?: boolean;
+  readonly hasGivenPeerUrls: boolean;
   /** The etcd version (N.N.N) that this member reports. Undefined: the cluster version. */
   readonly advertiseVersion: string | undefined;
 };

@@ -23,6 +23,10 @@ const BETA: ReadonlySet<string> = new Set(["TxnModeWriteWithSharedBuffer", "Fast
 /** Divergence: etcd has these off by default. Corruption should be detected without any configuration. */
 const ON_HERE: ReadonlySet<string> = new Set(["InitialCorruptCheck", "CompactHashCheck"]);
 
+export function isOnByDefault(name: GateName): boolean {
+  return BETA.has(name) || ON_HERE.has(name);
+}
+
 /** Flags of etcd 3.5 that have become gates. */
 export const OLD_GATE_FLAGS: ReadonlyMap<string, GateName> = new Map([
   ["experimental-initial-corrupt-check", "InitialCorruptCheck"],
@@ -61,21 +65,10 @@ export function parseFeatureGates(text: string): Parsed<GateSettings> {
 
 /** Applies the defaults, and checks the dependencies between gates. */
 export function resolveFeatureGates(asked: GateSettings): Parsed<FeatureGates> {
-  const isOn = (name: GateName): boolean => {
-    const beta = BETA.has(name);
-    return asked.get(name) ?? asked.get(beta ? "AllBeta" : "AllAlpha") ?? (beta || ON_HERE.has(name));
-  };
-  const gates: FeatureGates = {
-    StopGRPCServiceOnDefrag: isOn("StopGRPCServiceOnDefrag"),
-    InitialCorruptCheck: isOn("InitialCorruptCheck"),
-    CompactHashCheck: isOn("CompactHashCheck"),
-    TxnModeWriteWithSharedBuffer: isOn("TxnModeWriteWithSharedBuffer"),
-    LeaseCheckpoint: isOn("LeaseCheckpoint"),
-    LeaseCheckpointPersist: isOn("LeaseCheckpointPersist"),
-    SetMemberLocalAddr: false,
-    FastLeaseKeepAlive: isOn("FastLeaseKeepAlive"),
-    PriorityRequest: isOn("PriorityRequest"),
-  };
+  const isOn = (name: GateName): boolean =>
+    name !== "SetMemberLocalAddr" &&
+    (asked.get(name) ?? asked.get(BETA.has(name) ? "AllBeta" : "AllAlpha") ?? isOnByDefault(name));
+  const gates = Object.fromEntries(GATE_NAMES.map((name) => [name, isOn(name)])) as FeatureGates;
   if (gates.LeaseCheckpointPersist && !gates.LeaseCheckpoint) {
     return {
       problem: "enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint",

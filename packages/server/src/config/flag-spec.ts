@@ -4,6 +4,7 @@ import {
   bareText,
   type Flag,
   type FlagValue,
+  type MemberUrl,
   type Parsed,
   parseGoBool,
   parseGoDuration,
@@ -13,46 +14,32 @@ import {
 } from "@quorate/flags";
 import { parseFeatureGates } from "./feature-gates.ts";
 
-export type FlagKind =
+/** The kinds of flags, and the types of their values. */
+export type ValueByKind<Choice = string> = {
   /** Any text, kept exactly. */
-  | "string"
+  string: string;
   /** A keyword or similar value, validated later. */
-  | "word"
-  | "bool"
-  /** Integers: unsigned, unsigned below 2^32, and signed. */
-  | "uint"
-  | "uint32"
-  | "int"
+  word: string;
+  bool: boolean;
+  uint: number;
+  uint32: number;
+  int: number;
   /** "1m30s"; milliseconds in the configuration, integer nanoseconds in the file. */
-  | "duration"
-  /** Comma-separated URLs. */
-  | "urls"
+  duration: number;
+  /** Comma-separated; sorted by text. */
+  urls: readonly MemberUrl[];
   /** name=url,name=url */
-  | "members"
+  members: string;
   /** "*" or comma-separated URLs. */
-  | "origins"
+  origins: readonly string[];
   /** Comma-separated words; the file may also use a list. */
-  | "strings"
-  /** One of a few words. */
-  | "choice"
+  strings: readonly string[];
+  choice: Choice;
   /** A=true,B=false. */
-  | "gates";
+  gates: string;
+};
 
-export const FLAG_GROUPS = [
-  "Member",
-  "Clustering",
-  "Security",
-  "Auth",
-  "Profiling and Monitoring",
-  "Logging",
-  "Distributed tracing",
-  "Features",
-  "Unsafe",
-  "Quorate",
-  "Removed after etcd 3.5",
-] as const;
-
-export type FlagGroup = (typeof FLAG_GROUPS)[number];
+type FlagKind = keyof ValueByKind;
 
 type Support = {
   /** Why any value but the default is rejected. */
@@ -66,7 +53,7 @@ type Support = {
 export type FlagSpec = Flag &
   Support & {
     readonly kind: FlagKind;
-    readonly group: FlagGroup;
+    readonly group: string;
     /** The path in the configuration file, with sections joined by "/"; undefined if the file cannot set it. */
     readonly fileKey: string | undefined;
     readonly choices: readonly string[];
@@ -80,9 +67,14 @@ type RowOptions = Support & {
   /** etcd 3.5 prefixes the name with "experimental-". */
   readonly experimental?: true;
   readonly choices?: readonly string[];
+  /** The value of the field in `Config` if the flag is 0. */
+  readonly zero?: number | "default" | "unlimited";
+  /** Ends the name of the field of an integer that is a time. */
+  readonly unit?: "Ms";
 };
 
-export function specsOf(group: FlagGroup, rows: readonly FlagRow[]): FlagSpec[] {
+export function specsOf(group: string, ...tables: (readonly FlagRow[])[]): FlagSpec[] {
+  const rows = tables.flat();
   return rows.map(([name, kind, initial, help, { file = name, experimental, choices = [], ...support } = {}]) => ({
     name,
     kind,

@@ -1,43 +1,61 @@
-/** The member and clustering flags. Except for --join, names, types and defaults are etcd's. */
-import { type FlagRow, type FlagSpec, specsOf } from "./flag-spec.ts";
+/**
+ * The flags that are fields of `Config`: flag-fields.ts derives a field's name and type from its row. The compiler
+ * infers those types only from literals, so a row cannot refer to a constant. Outside the group Quorate, names, types
+ * and defaults are etcd's.
+ */
 
-const NO_MLOCK = "Node.js cannot lock pages in memory";
-const NO_REUSE_PORT = "Node.js 20 cannot set SO_REUSEPORT";
-const NO_FREE_LIST = "LMDB has its own free list";
-
-const MEMBER: readonly FlagRow[] = [
+export const MEMBER = [
   ["name", "string", "default", "Human-readable name for this member."],
   ["data-dir", "string", "", "Path to the data directory; NAME.etcd if empty."],
   ["wal-dir", "string", "", "Path to a dedicated directory for the write-ahead log."],
-  ["snapshot-count", "uint", "10000", "Number of applied entries between two raft snapshots."],
+  ["snapshot-count", "uint", "10000", "Number of applied entries between two raft snapshots.", { zero: "default" }],
   [
     "snapshot-catchup-entries",
     "uint",
     "5000",
     "Entries kept after a snapshot for slow followers.",
-    { experimental: true },
+    { experimental: true, zero: "default" },
   ],
-  ["heartbeat-interval", "uint", "100", "Milliseconds between heartbeats; one tick."],
-  ["election-timeout", "uint", "1000", "Milliseconds without a leader before an election."],
+  ["heartbeat-interval", "uint", "100", "Milliseconds between heartbeats; one tick.", { unit: "Ms" }],
+  ["election-timeout", "uint", "1000", "Milliseconds without a leader before an election.", { unit: "Ms" }],
   ["initial-election-tick-advance", "bool", "true", "Whether to shorten the wait for the first election on boot."],
   ["listen-peer-urls", "urls", "http://localhost:2380", "URLs to listen on for peer traffic."],
   ["listen-client-urls", "urls", "http://localhost:2379", "URLs to listen on for clients: gRPC and HTTP."],
   ["listen-client-http-urls", "urls", "", "URLs for HTTP only; --listen-client-urls then serves gRPC only."],
-  ["max-snapshots", "uint", "5", "Snapshot files to keep (0 is unlimited)."],
-  ["max-wals", "uint", "5", "WAL files to keep (0 is unlimited)."],
-  ["memory-mlock", "bool", "false", "Lock pages in memory.", { experimental: true, noEffect: NO_MLOCK }],
-  ["quota-backend-bytes", "int", "0", "Maximum database size in bytes: 0 is 2 GiB, negative is unlimited."],
-  ["backend-bbolt-freelist-type", "word", "map", "Free list type: map or array.", { noEffect: NO_FREE_LIST }],
+  ["max-snapshots", "uint", "5", "Snapshot files to keep (0 is unlimited).", { zero: "unlimited" }],
+  ["max-wals", "uint", "5", "WAL files to keep (0 is unlimited).", { zero: "unlimited" }],
+  [
+    "memory-mlock",
+    "bool",
+    "false",
+    "Lock pages in memory.",
+    { experimental: true, noEffect: "Node.js cannot lock pages in memory" },
+  ],
+  [
+    "quota-backend-bytes",
+    "int",
+    "0",
+    "Maximum database size in bytes: 0 is 2 GiB, negative is unlimited.",
+    { zero: 2_147_483_648 },
+  ],
+  [
+    "backend-bbolt-freelist-type",
+    "word",
+    "map",
+    "Free list type: map or array.",
+    { noEffect: "LMDB has its own free list" },
+  ],
   [
     "backend-batch-interval",
     "duration",
     "0s",
     "Maximum time before the backend commits; 0 is 100ms, or 10s for few changes.",
+    { zero: 100 },
   ],
-  ["backend-batch-limit", "int", "0", "Maximum changes before the backend commits; 0 is 10000."],
+  ["backend-batch-limit", "int", "0", "Maximum changes before the backend commits; 0 is 10000.", { zero: 10_000 }],
   ["max-txn-ops", "uint", "128", "Maximum number of operations in a transaction."],
   ["max-request-bytes", "uint", "1572864", "Maximum client request size in bytes."],
-  ["max-concurrent-streams", "uint32", "4294967295", "Maximum concurrent streams per connection."],
+  ["max-concurrent-streams", "uint32", "4294967295", "Maximum concurrent streams per connection.", { zero: "default" }],
   ["grpc-keepalive-min-time", "duration", "5s", "Minimum interval between client pings."],
   ["grpc-keepalive-interval", "duration", "2h0m0s", "Interval between server pings (0 to disable)."],
   ["grpc-keepalive-timeout", "duration", "20s", "Time to wait for a ping response (0 to disable)."],
@@ -46,7 +64,7 @@ const MEMBER: readonly FlagRow[] = [
     "bool",
     "false",
     "Set SO_REUSEPORT on listeners.",
-    { file: "socket-options/reuse-port", noEffect: NO_REUSE_PORT },
+    { file: "socket-options/reuse-port", noEffect: "Node.js 20 cannot set SO_REUSEPORT" },
   ],
   [
     "socket-reuse-address",
@@ -59,9 +77,9 @@ const MEMBER: readonly FlagRow[] = [
   ["raft-read-timeout", "duration", "5s", "Read timeout of peer connections, at least 5s.", { file: "none" }],
   ["raft-write-timeout", "duration", "5s", "Write timeout of peer connections, at least 5s.", { file: "none" }],
   ["feature-gates", "gates", "", "Features to turn on or off: A=true,B=false. SetMemberLocalAddr has no effect."],
-];
+] as const;
 
-const CLUSTERING: readonly FlagRow[] = [
+export const CLUSTERING = [
   ["initial-advertise-peer-urls", "urls", "http://localhost:2380", "Peer URLs to advertise to the cluster."],
   ["initial-cluster", "members", "default=http://localhost:2380", "Initial members of the cluster: name=url,name=url."],
   [
@@ -79,70 +97,122 @@ const CLUSTERING: readonly FlagRow[] = [
   ["pre-vote", "bool", "true", "Check that an election can be won before starting it."],
   ["auto-compaction-mode", "word", "periodic", "Retention type: periodic (a duration) or revision (a count)."],
   ["auto-compaction-retention", "word", "0", "History to keep, in hours, as a duration or a count; 0 is off."],
-];
+] as const;
 
-const JOIN: readonly FlagRow[] = [
-  ["join", "strings", "", "Client endpoints of the cluster to join, if this member has no data."],
-  ["replace", "bool", "false", "With --join, first remove the dead member of the same name."],
-  ["join-learner-timeout", "duration", "2m0s", "With --join, remove the learner of a join that is dead for this long."],
-  ["join-user", "string", "", "User with the root role, for --join."],
-  ["join-password", "string", "", "Password of --join-user. Prefer ETCD_JOIN_PASSWORD, which ps does not show."],
-  ["join-cacert", "string", "", "CA of the endpoints of --join."],
-  ["join-cert", "string", "", "Client certificate for --join."],
-  ["join-key", "string", "", "Key of --join-cert."],
-  ["restore-from", "string", "", "Backup to restore if all initial members are empty: a folder or s3://BUCKET/PREFIX."],
-  ["restore-identity", "string", "", "File with the age identity that decrypts the backup of --restore-from."],
-];
+export const HTTP_ACCESS = [
+  ["cors", "origins", "*", "Origins that browsers may call from (empty or * for all)."],
+  ["host-whitelist", "strings", "*", "Host names accepted in HTTP requests without TLS (empty or * for all)."],
+] as const;
 
-const CLIENT = "discovery-config/client";
+export const MONITORING = [
+  ["enable-pprof", "bool", "false", "Serve profiles at /debug/pprof/."],
+  ["metrics", "word", "basic", "Detail of metrics: basic or extensive."],
+  ["listen-metrics-urls", "urls", "", "Additional URLs for /metrics and /health."],
+] as const;
 
-const DISCOVERY: readonly FlagRow[] = [
+export const SLOW_CALLS = [
   [
-    "discovery-token",
-    "string",
-    "",
-    "Token of the new cluster at the discovery service.",
-    { file: "discovery-config/token" },
+    "warning-unary-request-duration",
+    "duration",
+    "300ms",
+    "Calls longer than this are logged.",
+    { experimental: true, zero: "default" },
+  ],
+] as const;
+
+export const FEATURES = [
+  ["corrupt-check-time", "duration", "0s", "Interval between corruption checks.", { experimental: true }],
+  ["compact-hash-check-time", "duration", "1m0s", "Interval of compaction hash checks.", { experimental: true }],
+  [
+    "compaction-batch-limit",
+    "int",
+    "0",
+    "Revisions compacted in one batch; 0 is 1000.",
+    { experimental: true, zero: 1_000 },
   ],
   [
-    "discovery-endpoints",
-    "strings",
-    "",
-    "Endpoints of the cluster that serves as the discovery service.",
-    { file: `${CLIENT}/endpoints` },
-  ],
-  ["discovery-dial-timeout", "duration", "2s", "Discovery dial timeout.", { file: `${CLIENT}/dial-timeout` }],
-  ["discovery-request-timeout", "duration", "5s", "Discovery request timeout.", { file: `${CLIENT}/request-timeout` }],
-  ["discovery-keepalive-time", "duration", "2s", "Discovery ping interval.", { file: `${CLIENT}/keepalive-time` }],
-  ["discovery-keepalive-timeout", "duration", "6s", "Discovery ping timeout.", { file: `${CLIENT}/keepalive-timeout` }],
-  [
-    "discovery-insecure-transport",
-    "bool",
-    "true",
-    "Connect to the discovery service without TLS.",
-    { file: `${CLIENT}/secure/insecure-transport` },
+    "compaction-sleep-interval",
+    "duration",
+    "0s",
+    "Pause between batches; 0 is 10ms.",
+    { experimental: true, zero: 10 },
   ],
   [
-    "discovery-insecure-skip-tls-verify",
+    "watch-progress-notify-interval",
+    "duration",
+    "0s",
+    "Watch progress interval; 0 is 10m.",
+    { experimental: true, zero: 600_000 },
+  ],
+  [
+    "downgrade-check-time",
+    "duration",
+    "5s",
+    "Interval between downgrade checks.",
+    { experimental: true, noEffect: "downgrades are checked together with member versions, every 4 seconds" },
+  ],
+  ["warning-apply-duration", "duration", "100ms", "Applies longer than this are logged.", { experimental: true }],
+  [
+    "bootstrap-defrag-threshold-megabytes",
+    "uint",
+    "0",
+    "Defragment on boot if that frees at least this many megabytes; 0 is off.",
+    { experimental: true },
+  ],
+  ["max-learners", "int", "1", "Maximum number of learners.", { experimental: true }],
+] as const;
+
+export const UNSAFE = [
+  ["force-new-cluster", "bool", "false", "Restart as a new cluster with only this member, if the quorum is lost."],
+  [
+    "unsafe-no-fsync",
     "bool",
     "false",
-    "Do not verify the discovery service's certificate.",
-    { file: `${CLIENT}/secure/insecure-skip-tls-verify` },
+    "Do not sync the disk.",
+    { noEffect: "writes are always synced before they are acknowledged" },
   ],
-  ["discovery-cert", "string", "", "Client certificate for discovery.", { file: `${CLIENT}/secure/cert` }],
-  ["discovery-key", "string", "", "Key of --discovery-cert.", { file: `${CLIENT}/secure/key` }],
-  ["discovery-cacert", "string", "", "CA of the discovery service.", { file: `${CLIENT}/secure/cacert` }],
-  ["discovery-user", "string", "", "User name for discovery.", { file: `${CLIENT}/auth/username` }],
-  ["discovery-password", "string", "", "Password for discovery.", { file: `${CLIENT}/auth/password` }],
-  [
-    "discovery-fallback",
-    "choice",
-    "exit",
-    "What to do when discovery fails.",
-    { choices: ["exit", "proxy"], file: "none", unsupported: "the v2 proxy is not part of Quorate" },
-  ],
-];
+] as const;
 
-export function memberFlags(): FlagSpec[] {
-  return [...specsOf("Member", MEMBER), ...specsOf("Clustering", [...CLUSTERING, ...JOIN, ...DISCOVERY])];
-}
+export const VERSION = [
+  ["advertise-version", "word", "3.5.30", "The etcd version to report, N.N.N; if not set, the cluster version."],
+] as const;
+
+export const QUORATE = [
+  ["auto-defrag", "bool", "true", "Defragment online, one member at a time, when much of the database is free."],
+  [
+    "auto-leader-transfer",
+    "bool",
+    "true",
+    "Give up leadership when much slower than the peers, or to a preferred member.",
+  ],
+  ["auto-disarm-nospace", "bool", "true", "Disarm the NOSPACE alarm once every member is well below its quota."],
+  ["auto-repair", "bool", "true", "Replace a damaged or diverged backend with the state of a healthy member."],
+  [
+    "dashboard",
+    "choice",
+    "on",
+    "The web pages at /ui/: on, off, or read-only, which hides their controls but does not restrict the API.",
+    { choices: ["on", "read-only", "off"] },
+  ],
+  [
+    "etcd-copy",
+    "choice",
+    "stop",
+    "When member/snap/db is written for etcd and its tools: at a clean stop, or continuous, which rewrites it after writes.",
+    { choices: ["stop", "continuous"] },
+  ],
+  ["leader-priority", "uint", "0", "The healthy member with the highest priority becomes the leader."],
+  [
+    "force-new-cluster-ignore-quorum",
+    "bool",
+    "false",
+    "Let --force-new-cluster proceed although the old cluster may have a quorum, as for a copy of a data directory.",
+  ],
+  ["limits", "string", "", "YAML file of rate limits and prefix quotas. It is reloaded when it changes."],
+  [
+    "memory-limit-bytes",
+    "int",
+    "0",
+    "Writes are rejected near this memory usage: 0 detects the limit, negative disables it.",
+  ],
+] as const;

@@ -1,11 +1,23 @@
 /** All flags of a member: lookup by any of a flag's names, and the command line. */
 import { type CommandLine, type Flag, flag, parseFlags } from "@quorate/flags";
-import type { FlagSpec } from "./flag-spec.ts";
-import { memberFlags } from "./flags-member.ts";
-import { operationFlags } from "./flags-operation.ts";
+import { type FlagSpec, specsOf } from "./flag-spec.ts";
+import * as member from "./flags-member.ts";
+import * as sections from "./flags-sections.ts";
 
 /** Every flag but --help, --version and --config-file, in the order of --help. */
-export const FLAGS: readonly FlagSpec[] = [...memberFlags(), ...operationFlags()];
+export const FLAGS: readonly FlagSpec[] = [
+  ...specsOf("Member", member.MEMBER),
+  ...specsOf("Clustering", member.CLUSTERING, sections.JOIN, sections.DISCOVERY),
+  ...specsOf("Security", sections.TLS, member.HTTP_ACCESS),
+  ...specsOf("Auth", sections.AUTH),
+  ...specsOf("Profiling and Monitoring", member.MONITORING),
+  ...specsOf("Logging", sections.LOGGING, member.SLOW_CALLS),
+  ...specsOf("Distributed tracing", sections.TRACING),
+  ...specsOf("Features", member.FEATURES),
+  ...specsOf("Unsafe", member.UNSAFE),
+  ...specsOf("Quorate", member.VERSION, sections.AUDIT, member.QUORATE),
+  ...specsOf("Removed after etcd 3.5", sections.OLD),
+];
 
 /** Flags of etcd v2: accepted with or without "=value", and ignored. */
 export const IGNORED_FLAGS: ReadonlySet<string> = new Set([

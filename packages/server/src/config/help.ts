@@ -1,7 +1,7 @@
 /** The output of a member's --help and --version. */
 
 import { type Flag, formatHelp } from "@quorate/flags";
-import { FLAG_GROUPS, type FlagSpec } from "./flag-spec.ts";
+import type { FlagSpec } from "./flag-spec.ts";
 import { FLAGS } from "./flags.ts";
 
 const USAGE = [
@@ -21,7 +21,7 @@ const USAGE = [
 const NOTE = "Each flag can also be set by an environment variable: ETCD_DATA_DIR for --data-dir, and so on.";
 
 export function helpText(): string {
-  const sections = FLAG_GROUPS.map(
+  const sections = [...new Set(FLAGS.map(({ group }) => group))].map(
     (group) => [group, FLAGS.filter((spec) => spec.group === group).map(withSupport)] as const,
   );
   return formatHelp({ usage: USAGE, notes: [NOTE], sections }, "go");

@@ -16,9 +16,9 @@ export function logOptions(values: FlagValues): Parsed<LogOptions> | Refusal {
   }
   const rotation = rotationOf(values, outputs);
   if ("problem" in rotation) return rotation;
-  const level = levelOf(values.text("log-level"));
+  const level = levelOf(values.text("log-level") || String(values.defaultOf("log-level")));
   if (level === undefined) return { problem: `unrecognized level: ${quote(values.text("log-level"))}`, exitCode: 2 };
-  const format = values.text("log-format") || "json";
+  const format = values.text("log-format") || values.defaultOf("log-format");
   if (format !== "json" && format !== "console") {
     return { problem: `unknown log format: ${format}, supported values json, console` };
   }
@@ -26,10 +26,9 @@ export function logOptions(values: FlagValues): Parsed<LogOptions> | Refusal {
   return { value: rotation.value === undefined ? options : { ...options, rotation: rotation.value } };
 }
 
-/** Accepts zap's spellings: any case, "" for the default, and dpanic. */
+/** Accepts zap's spellings: any case, and dpanic. */
 function levelOf(text: string): LogLevel | undefined {
   const word = text.toLowerCase();
-  if (word === "") return "info";
   return word === "dpanic" ? "panic" : LOG_LEVELS.find((level) => level === word);
 }
 

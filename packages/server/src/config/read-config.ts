@@ -62,15 +62,7 @@ export function readConfig(argv: readonly string[], env: Environment, host: Conf
   const configFile = line.values.text("config-file") || env["ETCD_CONFIG_FILE"] || "";
   const values = configFile === "" ? fromFlags(line.values, env, notices) : fromFile(configFile, host, notices);
   if ("problem" in values) return refuse(values.problem);
-  const built = buildConfig({
-    values: values.value,
-    fromFile: configFile !== "",
-    readFile: host.readFile,
-    findTlsFault: host.findTlsFault,
-    findKeyFault: host.findKeyFault,
-    defaultAddress: host.defaultAddress,
-    notices,
-  });
+  const built = buildConfig({ ...host, values: values.value, fromFile: configFile !== "", notices });
   if (!("problem" in built)) {
     const limits = limitsOf(values.value.text("limits"), host);
     if ("problem" in limits) return refuse(limits.problem);
@@ -81,7 +73,7 @@ export function readConfig(argv: readonly string[], env: Environment, host: Conf
 }
 
 function limitsOf(file: string, host: ConfigHost): Parsed<Pick<Config, "limits">> {
-  if (file === "") return { value: {} };
+  if (file === "") return { value: { limits: undefined } };
   const rules = host.readLimits(file);
   if ("problem" in rules) return { problem: `--limits: ${rules.problem}` };
   return { value: { limits: { file, rules: rules.value } } };

@@ -1,23 +1,18 @@
 /** Validates flag values: etcd's checks in etcd's order and wording, then the flags that Quorate does not support. */
 
 import { addressOfUrl, type FlagValues, formatGoDuration, isIp, quote, textsOf } from "@quorate/flags";
+import type { BuildInput } from "./build-input.ts";
 import { FLAGS } from "./flags.ts";
 
 const MAX_ELECTION_MS = 50_000;
 /** A tracing rate is per million. */
 const MAX_SAMPLING_RATE = 1_000_000;
 
-type Checked = {
-  readonly values: FlagValues;
-  /** True if the values come from a file, where listen URLs do not require advertise URLs. */
-  readonly fromFile: boolean;
-};
-
 /** Returns the first error. */
-export function validate(checked: Checked): string | undefined {
-  const { values } = checked;
+export function validate(input: BuildInput): string | undefined {
+  const { values } = input;
   return (
-    urlProblem(checked) ??
+    urlProblem(input) ??
     bootstrapProblem(values) ??
     timingProblem(values) ??
     boundsProblem(values) ??
@@ -25,7 +20,7 @@ export function validate(checked: Checked): string | undefined {
   );
 }
 
-function urlProblem({ values, fromFile }: Checked): string | undefined {
+function urlProblem({ values, fromFile }: BuildInput): string | undefined {
   for (const flag of ["listen-peer-urls", "listen-client-urls", "listen-client-http-urls", "listen-metrics-urls"]) {
     for (const url of values.urls(flag)) {
       if (url.socket === undefined && url.host.toLowerCase() !== "localhost" && !isIp(url.host))

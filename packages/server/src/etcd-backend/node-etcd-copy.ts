@@ -13,7 +13,7 @@ import { removeEtcdBackend, writeEtcdBackend } from "./node-etcd-data.ts";
 /** A larger copy would occupy the disk for seconds, and double the space needed. */
 const MAX_BYTES = 256 * 1024 * 1024;
 
-export type EtcdCopyMode = "stop" | "continuous";
+type EtcdCopyMode = "stop" | "continuous";
 
 export type EtcdCopyDeps = {
   readonly dir: DataDir;

@@ -10,7 +10,7 @@ import {
 } from "@quorate/control";
 import { nodeTimers } from "@quorate/http";
 
-export type LeadershipOptions = Pick<LeaderPolicyOptions, "transfers" | "priority">;
+type LeadershipOptions = Pick<LeaderPolicyOptions, "transfers" | "priority">;
 
 export type NodeLeadershipDeps = LeaderPolicyDeps &
   Pick<HandOverDeps, "hasDiskSpace" | "lastForwardedMs"> & { readonly member: Omit<StoppingMember, "moveLeader"> };

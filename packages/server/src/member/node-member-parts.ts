@@ -1,34 +1,24 @@
 /** What a running member is made from: its options and callbacks, and the host, transport and backends. */
 import type { ServiceLimits, SignedTokens } from "@quorate/api";
-import type { RepairMode, RepairRequest, RepairStatus } from "@quorate/control";
+import type { RepairRequest, RepairStatus } from "@quorate/control";
 import { MemberHost } from "@quorate/host";
 import { nodeTimers } from "@quorate/http";
 import type { MemberOptions } from "@quorate/member";
 import { type LmdbBackend, withCallbacks } from "@quorate/storage";
 import type { SlowLog } from "@quorate/telemetry";
-import type { EtcdCopyMode } from "../etcd-backend/node-etcd-copy.ts";
+import type { Config } from "../config/config.ts";
 import { memberObserver } from "../metrics/observers.ts";
 import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
 import { NodeBackends } from "./node-backends.ts";
 import type { NodeHistoryDeps } from "./node-history.ts";
-import type { LeadershipOptions } from "./node-leadership.ts";
 import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
 
 export type MemberServerOptions = PeerLinksOptions & {
+  readonly config: Config;
   readonly member: MemberOptions;
   readonly limits: ServiceLimits;
   readonly signedTokens: SignedTokens | undefined;
   readonly backend: BackendOptions;
-  /** etcd's feature gate PriorityRequest: lease revocations are accepted even when the proposal queue is full. */
-  readonly priorityRequests: boolean;
-  readonly initialElectionTickAdvance: boolean;
-  readonly autoDefrag: boolean;
-  readonly leadership: LeadershipOptions;
-  readonly autoDisarmNospace: boolean;
-  readonly autoRepair: RepairMode;
-  readonly etcdCopy: EtcdCopyMode;
-  /** As `--memory-limit-bytes`. */
-  readonly memoryLimitBytes: number;
 };
 
 export type MemberServerDeps = Omit<PeerLinksDeps, "host"> &

@@ -109,7 +109,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.observer = new ServiceTimes(deps.metrics, () => performance.now());
     this.#guard = this.#newDiskGuard();
     this.#history = new NodeHistory(opened, { ...deps, server: this, name: options.member.name, dir: options.dir });
-    this.etcdCopy = new EtcdCopy(options.etcdCopy, {
+    this.etcdCopy = new EtcdCopy(options.config.etcdCopy, {
       dir: options.dir,
       backend: () => backends.maintenance.backend,
       raft: this.raft,
@@ -122,17 +122,17 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       hasSpace: (bytes) => (this.disk.freeBytes ?? Infinity) > bytes + 2 * LOW_DISK_BYTES,
       logger: deps.logger,
     });
-    this.memory = new NodeMemory(() => this.machine, options.memoryLimitBytes);
+    this.memory = new NodeMemory(() => this.machine, options.config.memoryLimitBytes);
     host.watchable.maxRevisionEvents = this.memory.maxRevisionEvents;
     this.controller = this.#newController();
     this.leadership = this.#newLeadership();
-    this.noSpace = new NoSpaceDisarmer(options.autoDisarmNospace, {
+    this.noSpace = new NoSpaceDisarmer(options.config.autoDisarmNospace, {
       server: this,
       timers: this.housekeeping,
       requestSpace: (id, done) => void this.#askPeer(id, { method: "GET", path: SPACE_PATH }).then(done),
       logger: deps.logger,
     });
-    this.repairMonitor = new RepairMonitor(options.autoRepair, {
+    this.repairMonitor = new RepairMonitor(options.config.autoRepair, {
       server: this,
       history: () => this.history.label,
       get: deps.peerClient.get,
@@ -167,7 +167,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   }
 
   #newController(): Controller {
-    const { memoryLimitBytes, autoDefrag } = this.#options;
+    const { memoryLimitBytes, autoDefrag } = this.#options.config;
     return new Controller(
       { guardsMemory: memoryLimitBytes >= 0, autoDefrag: autoDefrag ? DEFAULT_DEFRAG_OPTIONS : undefined },
       {
@@ -190,7 +190,8 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
 
   #newLeadership(): NodeLeadership {
     const { logger, metrics } = this.#deps;
-    return new NodeLeadership(this.#options.leadership, this.#options.member.tickMs, {
+    const { autoLeaderTransfer: transfers, leaderPriority: priority } = this.#options.config;
+    return new NodeLeadership({ transfers, priority }, this.#options.member.tickMs, {
       member: this,
       requestStatus: (id, done) => this.#requestStatus(id, done),
       moveLeader: (target, done) => super.moveLeader(target, done),
@@ -224,7 +225,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       damaged: (error, isFatal) => this.repairMonitor.damaged(this.#backends.locate(error), isFatal),
       failed: (error) => onFatal(this.#backends.locate(error)),
     });
-    if (this.#options.initialElectionTickAdvance) void this.#advanceTicks(peers.map(([id]) => id));
+    if (this.#options.config.initialElectionTickAdvance) void this.#advanceTicks(peers.map(([id]) => id));
     this.#guard.start();
     this.controller.start();
     this.history.start();
@@ -369,7 +370,8 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   }
 
   protected override isUrgent({ kind }: InternalRaftRequestBody): boolean {
-    return this.#options.priorityRequests && kind === "leaseRevoke";
+    // With etcd's feature gate, lease revocations are accepted even when the proposal queue is full.
+    return this.#options.config.featureGates.PriorityRequest && kind === "leaseRevoke";
   }
 
   askLeader(

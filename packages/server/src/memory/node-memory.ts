@@ -88,7 +88,7 @@ export class NodeMemory implements MemoryPort {
 }
 
 /** The configured limit if it is positive, or else that of the container or machine. */
-export function processLimitBytes(configuredBytes = 0): number {
+export function processLimitBytes(configuredBytes: number): number {
   return configuredBytes > 0 ? configuredBytes : Math.min(totalmem(), cgroupLimitBytes(readText));
 }
 

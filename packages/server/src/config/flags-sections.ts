@@ -1,18 +1,81 @@
-/** The security, auth, monitoring, logging and feature flags. An unsupported flag carries the reason. */
-import { type FlagRow, type FlagSpec, specsOf } from "./flag-spec.ts";
+/**
+ * The flags that are read together into one section of `Config`, such as `log` or `peerTls`, and those that etcd has
+ * removed. An unsupported flag carries the reason.
+ */
+import { isOnByDefault, OLD_GATE_FLAGS } from "./feature-gates.ts";
+import type { FlagRow } from "./flag-spec.ts";
 
-const CHECKED_WITH_VERSIONS = "downgrades are checked together with member versions, every 4 seconds";
 const NO_V2 = "the v2 API is not served";
 const NO_V2_PROXY = "the v2 proxy is not part of Quorate";
-const ALWAYS_SYNCED = "writes are always synced before they are acknowledged";
 const NO_V2_DISCOVERY =
   "the v2 discovery service is not part of Quorate; use --discovery-token and --discovery-endpoints";
 const NO_CLIENT = "the server never connects to its own client port";
 
+const CLIENT = "discovery-config/client";
 const C = "client-transport-security";
 const P = "peer-transport-security";
 
-const SECURITY: readonly FlagRow[] = [
+export const JOIN: readonly FlagRow[] = [
+  ["join", "strings", "", "Client endpoints of the cluster to join, if this member has no data."],
+  ["replace", "bool", "false", "With --join, first remove the dead member of the same name."],
+  ["join-learner-timeout", "duration", "2m0s", "With --join, remove the learner of a join that is dead for this long."],
+  ["join-user", "string", "", "User with the root role, for --join."],
+  ["join-password", "string", "", "Password of --join-user. Prefer ETCD_JOIN_PASSWORD, which ps does not show."],
+  ["join-cacert", "string", "", "CA of the endpoints of --join."],
+  ["join-cert", "string", "", "Client certificate for --join."],
+  ["join-key", "string", "", "Key of --join-cert."],
+  ["restore-from", "string", "", "Backup to restore if all initial members are empty: a folder or s3://BUCKET/PREFIX."],
+  ["restore-identity", "string", "", "File with the age identity that decrypts the backup of --restore-from."],
+];
+
+export const DISCOVERY: readonly FlagRow[] = [
+  [
+    "discovery-token",
+    "string",
+    "",
+    "Token of the new cluster at the discovery service.",
+    { file: "discovery-config/token" },
+  ],
+  [
+    "discovery-endpoints",
+    "strings",
+    "",
+    "Endpoints of the cluster that serves as the discovery service.",
+    { file: `${CLIENT}/endpoints` },
+  ],
+  ["discovery-dial-timeout", "duration", "2s", "Discovery dial timeout.", { file: `${CLIENT}/dial-timeout` }],
+  ["discovery-request-timeout", "duration", "5s", "Discovery request timeout.", { file: `${CLIENT}/request-timeout` }],
+  ["discovery-keepalive-time", "duration", "2s", "Discovery ping interval.", { file: `${CLIENT}/keepalive-time` }],
+  ["discovery-keepalive-timeout", "duration", "6s", "Discovery ping timeout.", { file: `${CLIENT}/keepalive-timeout` }],
+  [
+    "discovery-insecure-transport",
+    "bool",
+    "true",
+    "Connect to the discovery service without TLS.",
+    { file: `${CLIENT}/secure/insecure-transport` },
+  ],
+  [
+    "discovery-insecure-skip-tls-verify",
+    "bool",
+    "false",
+    "Do not verify the discovery service's certificate.",
+    { file: `${CLIENT}/secure/insecure-skip-tls-verify` },
+  ],
+  ["discovery-cert", "string", "", "Client certificate for discovery.", { file: `${CLIENT}/secure/cert` }],
+  ["discovery-key", "string", "", "Key of --discovery-cert.", { file: `${CLIENT}/secure/key` }],
+  ["discovery-cacert", "string", "", "CA of the discovery service.", { file: `${CLIENT}/secure/cacert` }],
+  ["discovery-user", "string", "", "User name for discovery.", { file: `${CLIENT}/auth/username` }],
+  ["discovery-password", "string", "", "Password for discovery.", { file: `${CLIENT}/auth/password` }],
+  [
+    "discovery-fallback",
+    "choice",
+    "exit",
+    "What to do when discovery fails.",
+    { choices: ["exit", "proxy"], file: "none", unsupported: "the v2 proxy is not part of Quorate" },
+  ],
+];
+
+export const TLS: readonly FlagRow[] = [
   ["cert-file", "string", "", "Server certificate for client connections, a PEM file.", { file: `${C}/cert-file` }],
   ["key-file", "string", "", "Key of --cert-file.", { file: `${C}/key-file` }],
   ["client-cert-auth", "bool", "false", "Require client certificates.", { file: `${C}/client-cert-auth` }],
@@ -85,11 +148,9 @@ const SECURITY: readonly FlagRow[] = [
   ["cipher-suites", "strings", "", "TLS 1.2 cipher suites, by Go's names."],
   ["tls-min-version", "word", "TLS1.2", "Minimum TLS version: TLS1.2 or TLS1.3."],
   ["tls-max-version", "word", "", "Maximum TLS version: TLS1.2 or TLS1.3."],
-  ["cors", "origins", "*", "Origins that browsers may call from (empty or * for all)."],
-  ["host-whitelist", "strings", "*", "Host names accepted in HTTP requests without TLS (empty or * for all)."],
 ];
 
-const AUTH: readonly FlagRow[] = [
+export const AUTH: readonly FlagRow[] = [
   [
     "auth-token",
     "string",
@@ -100,13 +161,7 @@ const AUTH: readonly FlagRow[] = [
   ["auth-token-ttl", "uint", "300", "Seconds after which an unused simple token expires."],
 ];
 
-const MONITORING: readonly FlagRow[] = [
-  ["enable-pprof", "bool", "false", "Serve profiles at /debug/pprof/."],
-  ["metrics", "word", "basic", "Detail of metrics: basic or extensive."],
-  ["listen-metrics-urls", "urls", "", "Additional URLs for /metrics and /health."],
-];
-
-const LOGGING: readonly FlagRow[] = [
+export const LOGGING: readonly FlagRow[] = [
   ["logger", "word", "zap", "Log line style; only zap is supported."],
   ["log-outputs", "strings", "default", "stderr, stdout or paths of files; default is stderr."],
   ["log-level", "word", "info", "debug, info, warn, error, panic or fatal."],
@@ -118,10 +173,9 @@ const LOGGING: readonly FlagRow[] = [
     '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}',
     "Rotation size in megabytes, and the days and number of old files to keep (0 is unlimited).",
   ],
-  ["warning-unary-request-duration", "duration", "300ms", "Calls longer than this are logged.", { experimental: true }],
 ];
 
-const TRACING: readonly FlagRow[] = [
+export const TRACING: readonly FlagRow[] = [
   ["enable-distributed-tracing", "bool", "false", "Send traces of calls to a collector.", { experimental: true }],
   [
     "distributed-tracing-address",
@@ -141,37 +195,7 @@ const TRACING: readonly FlagRow[] = [
   ],
 ];
 
-const FEATURES: readonly FlagRow[] = [
-  ["corrupt-check-time", "duration", "0s", "Interval between corruption checks.", { experimental: true }],
-  ["compact-hash-check-time", "duration", "1m0s", "Interval of compaction hash checks.", { experimental: true }],
-  ["compaction-batch-limit", "int", "0", "Revisions compacted in one batch; 0 is 1000.", { experimental: true }],
-  ["compaction-sleep-interval", "duration", "0s", "Pause between batches; 0 is 10ms.", { experimental: true }],
-  ["watch-progress-notify-interval", "duration", "0s", "Watch progress interval; 0 is 10m.", { experimental: true }],
-  [
-    "downgrade-check-time",
-    "duration",
-    "5s",
-    "Interval between downgrade checks.",
-    { experimental: true, noEffect: CHECKED_WITH_VERSIONS },
-  ],
-  ["warning-apply-duration", "duration", "100ms", "Applies longer than this are logged.", { experimental: true }],
-  [
-    "bootstrap-defrag-threshold-megabytes",
-    "uint",
-    "0",
-    "Defragment on boot if that frees at least this many megabytes; 0 is off.",
-    { experimental: true },
-  ],
-  ["max-learners", "int", "1", "Maximum number of learners.", { experimental: true }],
-];
-
-const UNSAFE: readonly FlagRow[] = [
-  ["force-new-cluster", "bool", "false", "Restart as a new cluster with only this member, if the quorum is lost."],
-  ["unsafe-no-fsync", "bool", "false", "Do not sync the disk.", { noEffect: ALWAYS_SYNCED }],
-];
-
-const QUORATE: readonly FlagRow[] = [
-  ["advertise-version", "word", "3.5.30", "The etcd version to report, N.N.N; if not set, the cluster version."],
+export const AUDIT: readonly FlagRow[] = [
   ["audit-log", "string", "", "Record writes, logins, refusals and administration in this file; - is standard output."],
   ["audit-policy", "string", "", "A YAML file of rules that add records to the audit log, or drop them."],
   [
@@ -181,47 +205,10 @@ const QUORATE: readonly FlagRow[] = [
     "Rotation of the audit log, with the keys of --log-rotation-config-json.",
   ],
   ["audit-strict", "bool", "false", "Sync each audit record before responding, and refuse changes if that fails."],
-  ["auto-defrag", "bool", "true", "Defragment online, one member at a time, when much of the database is free."],
-  [
-    "auto-leader-transfer",
-    "bool",
-    "true",
-    "Give up leadership when much slower than the peers, or to a preferred member.",
-  ],
-  ["auto-disarm-nospace", "bool", "true", "Disarm the NOSPACE alarm once every member is well below its quota."],
-  ["auto-repair", "bool", "true", "Replace a damaged or diverged backend with the state of a healthy member."],
-  [
-    "dashboard",
-    "choice",
-    "on",
-    "The web pages at /ui/: on, off, or read-only, which hides their controls but does not restrict the API.",
-    { choices: ["on", "read-only", "off"] },
-  ],
-  [
-    "etcd-copy",
-    "choice",
-    "stop",
-    "When member/snap/db is written for etcd and its tools: at a clean stop, or continuous, which rewrites it after writes.",
-    { choices: ["stop", "continuous"] },
-  ],
-  ["leader-priority", "uint", "0", "The healthy member with the highest priority becomes the leader."],
-  [
-    "force-new-cluster-ignore-quorum",
-    "bool",
-    "false",
-    "Let --force-new-cluster proceed although the old cluster may have a quorum, as for a copy of a data directory.",
-  ],
-  ["limits", "string", "", "YAML file of rate limits and prefix quotas. It is reloaded when it changes."],
-  [
-    "memory-limit-bytes",
-    "int",
-    "0",
-    "Writes are rejected near this memory usage: 0 detects the limit, negative disables it.",
-  ],
 ];
 
 /** Flags of etcd 3.5 that later versions have removed. */
-const OLD: readonly FlagRow[] = [
+export const OLD: readonly FlagRow[] = [
   ["enable-v2", "bool", "false", "Serve the v2 API.", { noEffect: NO_V2, isRetired: true }],
   ["experimental-enable-v2v3", "string", "", "Serve the v2 API from v3 data.", { noEffect: NO_V2, isRetired: true }],
   ["discovery", "string", "", "URL of the v2 discovery service.", { unsupported: NO_V2_DISCOVERY }],
@@ -253,30 +240,8 @@ const OLD: readonly FlagRow[] = [
   ...["failure-wait", "refresh-interval", "dial-timeout", "write-timeout", "read-timeout"].map(
     (name): FlagRow => [`proxy-${name}`, "uint", "0", "A v2 proxy timing.", { noEffect: NO_V2_PROXY, isRetired: true }],
   ),
-  ["experimental-initial-corrupt-check", "bool", "true", "Feature gate InitialCorruptCheck."],
-  ["experimental-compact-hash-check-enabled", "bool", "true", "Feature gate CompactHashCheck."],
-  ["experimental-enable-lease-checkpoint", "bool", "false", "Feature gate LeaseCheckpoint."],
-  ["experimental-enable-lease-checkpoint-persist", "bool", "false", "Feature gate LeaseCheckpointPersist."],
-  [
-    "experimental-txn-mode-write-with-shared-buffer",
-    "bool",
-    "true",
-    "Feature gate TxnModeWriteWithSharedBuffer.",
-    { noEffect: "there is only one mode" },
-  ],
-  ["experimental-stop-grpc-service-on-defrag", "bool", "false", "Feature gate StopGRPCServiceOnDefrag."],
+  ...Array.from(OLD_GATE_FLAGS, ([name, gate]): FlagRow => {
+    const support = gate === "TxnModeWriteWithSharedBuffer" ? { noEffect: "there is only one mode" } : {};
+    return [name, "bool", `${isOnByDefault(gate)}`, `Feature gate ${gate}.`, support];
+  }),
 ];
-
-export function operationFlags(): FlagSpec[] {
-  return [
-    ...specsOf("Security", SECURITY),
-    ...specsOf("Auth", AUTH),
-    ...specsOf("Profiling and Monitoring", MONITORING),
-    ...specsOf("Logging", LOGGING),
-    ...specsOf("Distributed tracing", TRACING),
-    ...specsOf("Features", FEATURES),
-    ...specsOf("Unsafe", UNSAFE),
-    ...specsOf("Quorate", QUORATE),
-    ...specsOf("Removed after etcd 3.5", OLD),
-  ];
-}
