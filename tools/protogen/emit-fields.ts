@@ -5,7 +5,7 @@
 import type { EnumDecl, Field, MessageDecl, ProtoFile } from "./parse.ts";
 
 /** Spoken by gRPC alone. */
-const ONLY_GRPC: readonly string[] = ["grpc.health.v1", "opentelemetry.proto.collector.trace.v1"];
+const ONLY_GRPC: readonly string[] = ["grpc.health.v1", "grpc.reflection.v1", "opentelemetry.proto.collector.trace.v1"];
 
 export function emitFields(files: readonly ProtoFile[]): string {
   const rpcs = files

@@ -82,7 +82,7 @@ message Empty {}
 `,
     );
     const [kind, message, empty] = file.declarations;
-    assert.deepEqual(kind, { kind: "enum", name: "Kind", doc: [], values: [{ name: "A", number: 0 }] });
+    assert.deepEqual(kind, { kind: "enum", name: "Kind", parent: "T", doc: [], values: [{ name: "A", number: 0 }] });
     assert.ok(message?.kind === "message" && empty?.kind === "message");
     assert.deepEqual([message.doc, empty.fields], [[], []]);
     assert.deepEqual(

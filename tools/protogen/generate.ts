@@ -1,5 +1,6 @@
 /** Converts .proto texts to TypeScript texts without file I/O, for protogen-main.ts and the up-to-date test. */
 import { emitFile } from "./emit.ts";
+import { emitDescriptors } from "./emit-descriptors.ts";
 import { emitFields } from "./emit-fields.ts";
 import { type ProtoFile, parseProto } from "./parse.ts";
 
@@ -20,6 +21,7 @@ export function generate(sources: ReadonlyMap<string, string>): Map<string, stri
     out.set(file.path.replace(/\.proto$/, ".ts"), emitFile(file, names, origins));
   }
   out.set("fields.ts", emitFields(files));
+  out.set("descriptors.ts", emitDescriptors(files));
   return out;
 }
 

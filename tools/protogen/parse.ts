@@ -43,6 +43,8 @@ export type MessageDecl = {
 export type EnumDecl = {
   readonly kind: "enum";
   readonly name: string;
+  /** The message that it is declared in. */
+  readonly parent?: string;
   readonly doc: readonly string[];
   readonly values: readonly { readonly name: string; readonly number: number }[];
 };
@@ -165,7 +167,7 @@ function parseMessage(cursor: Cursor, opening: Line, syntax: Syntax): (MessageDe
   for (const line of lines) {
     const oneof = /^oneof (\w+) \{$/.exec(line.text);
     if (/^reserved \d+;$/.test(line.text)) continue;
-    if (line.text.startsWith("enum ")) enums.push(parseEnum(cursor, line));
+    if (line.text.startsWith("enum ")) enums.push({ ...parseEnum(cursor, line), parent: name });
     else if (oneof === null) fields.push(parseField(cursor, line, { syntax, saturates, oneof: undefined }));
     else {
       const named = { syntax, saturates, oneof: camelCase(oneof[1] ?? "") };

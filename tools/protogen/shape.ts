@@ -59,6 +59,7 @@ const SCALARS = {
   id: scalar("bigint", "0n", "id", "sizeId"),
   signedId: { ...scalar("bigint", "0n", "id", "sizeId"), read: "r.signedId()" },
   fixed64: { ...scalar("bigint", "0n", "fixed64", "sizeFixed64"), wire: 1 },
+  int32: { ...INT, read: "r.int32()" },
   uint32: { ...NUMBER, read: "r.uint32()" },
   bool: { ...scalar("boolean", "false", "bool", ""), read: "r.bool()" },
   string: scalar("string", '""', "string", "sizeString"),
@@ -92,6 +93,7 @@ function enumOf(type: string, isProto3: boolean): Scalar {
 function scalarOf({ type, isNumber, saturates }: Field): Scalar | undefined {
   switch (type) {
     case "bool":
+    case "int32":
     case "uint32":
     case "fixed64":
     case "string":

@@ -25,6 +25,7 @@ import {
   type Method,
   type PutRequest,
   permissionTypeName,
+  type ServerReflectionService,
   type TxnRequest,
   type WatchRequest,
   type WatchService,
@@ -59,7 +60,7 @@ export type Needs<Req> = {
   readonly isSmall?: (request: Req) => boolean;
   /** Which requests anybody may send, whatever `permission` says; without it none. */
   readonly isPublic?: (request: Req) => boolean;
-  /** Which requests a learner serves too; without it none. */
+  /** Which requests a learner serves too; without it none. A client stream that has it is served as a whole. */
   readonly onLearner?: (request: Req) => boolean;
   /** The bytes that a request adds to the database, which must fit into the quota. */
   readonly growth?: (request: Req) => number;
@@ -103,6 +104,7 @@ export const METHODS: {
   readonly maintenance: NeedsOf<typeof MaintenanceService>;
   readonly auth: NeedsOf<typeof AuthService>;
   readonly health: NeedsOf<typeof HealthService>;
+  readonly serverReflection: NeedsOf<typeof ServerReflectionService>;
   readonly lock: NeedsOf<typeof LockService>;
   readonly election: NeedsOf<typeof ElectionService>;
   readonly dashboard: NeedsOf<typeof DashboardService>;
@@ -221,6 +223,10 @@ export const METHODS: {
     check: { permission: "anybody", describe: healthCheck },
     list: { permission: "anybody", describe: healthCheck },
     watch: { permission: "anybody", describe: healthCheck },
+  },
+  // Both versions. A client needs the descriptors before it can log in.
+  serverReflection: {
+    serverReflectionInfo: { permission: "anybody", describe: read, onLearner: always },
   },
   // What these add to the database is reckoned by the requests that they make (lock/inner-requests.ts).
   lock: {

@@ -16,6 +16,7 @@ import { LockQueue } from "./lock/lock-queue.ts";
 import { LockService } from "./lock/lock-service.ts";
 import { MaintenanceService } from "./maintenance/maintenance-service.ts";
 import type { Digest } from "./maintenance/snapshot.ts";
+import { registerReflection } from "./reflection-service.ts";
 import { WatchPump } from "./watch/pump.ts";
 import { WatchService } from "./watch/watch-service.ts";
 
@@ -59,6 +60,7 @@ export class Services {
     new ElectionService(queue).register(registry);
     new DashboardService(server, deps).register(registry);
     new LoadService(server, this.pump, deps).register(registry);
+    registerReflection(registry);
   }
 
   get methods(): readonly MethodName[] {

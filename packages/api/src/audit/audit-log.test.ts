@@ -201,6 +201,7 @@ describe("api/audit/audit-log", () => {
 
   it("knows each method by the name that its records have", () => {
     const served = new UsersLab().services.methods.map(({ service, name }) => `${service.split(".").at(-1)}.${name}`);
-    assert.deepEqual(methodsMatching("*").sort(), [...served, ...OWN_METHODS].sort());
+    // Both versions of reflection have one name.
+    assert.deepEqual(methodsMatching("*").sort(), [...new Set(served), ...OWN_METHODS].sort());
   });
 });

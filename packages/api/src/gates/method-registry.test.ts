@@ -11,6 +11,8 @@ import {
   newPutRequest,
   newRequestOp,
   newTxnRequest,
+  ServerReflectionService,
+  WatchService,
 } from "@quorate/proto";
 import { METHODS } from "../methods.ts";
 import { Services } from "../services.ts";
@@ -46,7 +48,17 @@ describe("api/gates/method-registry", () => {
     const { lab } = start();
     const rows = Object.values(METHODS).flatMap((service) => Object.keys(service));
     const served = lab.registry.methods.map(({ name }) => `${name[0]!.toLowerCase()}${name.slice(1)}`);
-    assert.deepEqual(served.sort(), rows.sort());
+    // Reflection is served under two paths.
+    assert.deepEqual(served.sort(), [...rows, "serverReflectionInfo"].sort());
+  });
+
+  it("serves reflection on a learner, and no other client stream", async () => {
+    const { lab } = start({ isLearner: true });
+    const reflection = lab.stream(ServerReflectionService.serverReflectionInfo);
+    reflection.write({ host: "", messageRequest: { kind: "listServices", value: "" } });
+    assert.equal((await reflection.until(1))[0]?.messageResponse?.kind, "listServicesResponse");
+    assert.equal((await lab.stream(WatchService.watch).ended).message, "etcdserver: rpc not supported for learner");
+    lab.close();
   });
 
   it("checks a put on the fast path like any other", async () => {

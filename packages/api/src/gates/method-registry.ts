@@ -117,7 +117,8 @@ export class MethodRegistry {
       });
     };
     const onCall: CallHandler<Req, Res> = (call) => {
-      if (isLearner(this.#server)) failCallAs(this.#server.version, call, "NotSupportedForLearner");
+      if (isLearner(this.#server) && needs.onLearner === undefined)
+        failCallAs(this.#server.version, call, "NotSupportedForLearner");
       else if (!this.#admit(call, true)) return;
       else if (call.client.wantsLeader) openWithLeader(call);
       else open(call);

@@ -97,7 +97,7 @@ export function decodeResponseHeader(bytes: Uint8Array): ResponseHeader {
   return readResponseHeader(new Reader(bytes));
 }
 
-/** Ours: asks for the ID of the cluster's history, which every bootstrap, restore and forced cluster changes. etcd ignores it. The response's `history_id` is 0 if the cluster has no ID, as with members of etcd or an earlier release. */
+/** Ours: asks for the ID of the cluster's history, which every bootstrap, restore and forced cluster changes. etcd ignores it. The response's `history_id` is 0 if the cluster has no ID, as with members of etcd or Quorate 0.1. */
 export type HistoryQuery = {
   /** The ID that the caller saw last, if any. A member that is about to get its ID then fails with Unavailable. */
   knownId: bigint;

@@ -1,7 +1,15 @@
 /** Routes all of a member's methods: each is forwarded as bytes, unless the proxy handles it itself. */
 import type { Caller, ClientCore, Translation } from "@quorate/client";
 import { bytesMethod, type MethodObserver, Router, type ServerCall } from "@quorate/grpc";
-import { LeaseService, type Method, type WatchRequest, type WatchResponse, WatchService } from "@quorate/proto";
+import {
+  LeaseService,
+  type Method,
+  REFLECTION_METHODS,
+  reflect,
+  type WatchRequest,
+  type WatchResponse,
+  WatchService,
+} from "@quorate/proto";
 import { ALL_SERVICES, type GrpcMetrics } from "@quorate/telemetry";
 import { credentialsOf } from "./caller.ts";
 import { ProxiedCall, type ProxiedCallDeps } from "./proxied-call.ts";
@@ -27,10 +35,26 @@ export function proxyRouter(deps: RouterDeps): Router {
   addStreams(router, deps);
   const methods = ALL_SERVICES.flatMap((service) => Object.values(service) as AnyMethod[]);
   for (const method of methods) if (!method.isClientStreaming) addForwarded(router, method, deps);
+  addReflection(router, methods, deps.metrics);
   return router;
 }
 
-/** The two methods whose clients stream. Their streams end in the proxy, so that they outlive a member. */
+/** The proxy responds itself: it serves fewer services than a member, and etcd members have no reflection. */
+function addReflection(router: Router, methods: readonly AnyMethod[], metrics: GrpcMetrics): void {
+  for (const method of REFLECTION_METHODS) {
+    router.handleStream(
+      method,
+      (call) => {
+        const services = [...methods, ...REFLECTION_METHODS].map(({ path }) => path.slice(1, path.lastIndexOf("/")));
+        call.onMessage = (request) => void call.write(reflect(request, services));
+        call.onEnd = () => call.end();
+      },
+      observerOf(method.path, metrics),
+    );
+  }
+}
+
+/** The two methods of etcd whose clients stream. Their streams end in the proxy, so that they outlive a member. */
 function addStreams(router: Router, { client, metrics, translations }: RouterDeps): void {
   const callerOf = ({ metadata }: Pick<ServerCall, "metadata">): Caller => client.actAs(credentialsOf(metadata));
   const { watch } = WatchService;

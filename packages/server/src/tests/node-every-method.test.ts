@@ -110,6 +110,7 @@ function visitsOf(member: LabMember, clusterId: bigint): Visit[] {
   });
   return [
     ...tableMethods().map((method) => grpcVisit(member, method)),
+    grpcVisit(member, proto.REFLECTION_METHODS[1] as Method),
     ...json,
     rest("key", { method: "PUT", body: "1" }, "KV.Put"),
     rest("key", { method: "PUT", body: "1", headers: { "if-match": "*" } }, "KV.Txn"),

@@ -15,6 +15,7 @@ import {
   LoadService,
   LockService,
   MaintenanceService,
+  REFLECTION_METHODS,
   WatchService,
 } from "@quorate/proto";
 import type { Exposition, Labels } from "./exposition.ts";
@@ -54,7 +55,7 @@ export class GrpcMetrics {
 
   /** @param isExtensive measure durations too: `--metrics=extensive`. */
   constructor(isExtensive: boolean) {
-    const unlisted = [...UNLISTED_SERVICES, DashboardService, LoadService];
+    const unlisted = [...UNLISTED_SERVICES, DashboardService, LoadService, REFLECTION_METHODS];
     this.#methods = [...countedMethods(LISTED_SERVICES, true), ...countedMethods(unlisted, false)];
     const { length } = this.#methods;
     this.#started = new Float64Array(length);
