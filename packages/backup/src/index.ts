@@ -27,6 +27,6 @@ export { type Verification, verifyBackup } from "./folder/node-verify.ts";
 export type { AuthState } from "./folder/summary.ts";
 export { formatTime, type Period, type RevisionAtTime, unobservedPeriods } from "./folder/time.ts";
 export { type Digest, KeysDigest } from "./run/keys-digest.ts";
-export { type BackupStatus, renderBackupMetrics } from "./run/metrics.ts";
+export { type BackupStatus, NOT_STARTED, renderBackupMetrics } from "./run/metrics.ts";
 export { type BackupOptions, type RunningBackup, startBackup } from "./run/node-backup.ts";
 export type { LocalFile } from "./store/node-scratch-file.ts";

@@ -3,7 +3,7 @@ export { BasicLogins } from "./calls/basic-logins.ts";
 export type { HttpMethods } from "./calls/http-call.ts";
 export { originOf } from "./calls/origin.ts";
 export { ResponseBudget } from "./calls/response-budget.ts";
-export { clientHandlers, clientStreams, metricsHandlers, route } from "./endpoints/client-handlers.ts";
+export { clientEndpoints, clientHandlers, clientStreams, metricsHandlers, route } from "./endpoints/client-handlers.ts";
 export { dashboardHandler } from "./endpoints/dashboard-handler.ts";
 export type { HandledServer, HashedRevision, RaftStatus } from "./endpoints/handled-server.ts";
 export { type HealthDeps, healthResponse } from "./endpoints/health-handlers.ts";

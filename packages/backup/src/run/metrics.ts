@@ -85,10 +85,10 @@ export function renderBackupMetrics(status: BackupStatus): string {
     .gauge("quorate_backup_size_bytes", "Size of the snapshots and the change log.", status.bytes)
     .gauge("quorate_backup_gap_age_seconds", "Age of the newest gap, or +Inf.", status.gapAgeMs / 1000)
     .gauge("quorate_backup_missing_revisions", "Revisions whose files are missing.", status.missingRevisions)
-    .gauge("quorate_backup_damaged_files", "Files that were found to be damaged.", status.damagedFiles)
+    .gauge("quorate_backup_damaged_files", "Damaged files that this run has found.", status.damagedFiles)
     .gauge("quorate_backup_failing_tasks", "Tasks whose last attempt has failed.", status.failingTasks)
     .counter("quorate_backup_gaps_total", "Changes that were compacted, or too large to send.", status.gaps)
-    .family("quorate_backup_failures_total", "counter", "Failed attempts, which are repeated.");
+    .family("quorate_backup_failures_total", "counter", "Failed attempts of changes, snapshot, retention or auth.");
   for (const [task, count] of Object.entries(status.failures)) metrics.sample(count, ["task", task]);
   if (status.verify !== undefined) addVerifyMetrics(metrics, status.verify);
   return metrics.text();
@@ -96,7 +96,7 @@ export function renderBackupMetrics(status: BackupStatus): string {
 
 function addVerifyMetrics(metrics: Exposition, { method, failures, hasPassed, passedMs }: VerifyStatus): void {
   metrics.counter("quorate_backup_verify_failures_total", "Tests of a restore that have failed.", failures);
-  metrics.family("quorate_backup_verify_success", "gauge", "Whether the last test of a restore has passed.");
+  metrics.family("quorate_backup_verify_success", "gauge", "1 if the last test, by restore or checksums, passed.");
   if (hasPassed !== undefined) metrics.sample(Number(hasPassed), ["method", method]);
   metrics.family("quorate_backup_last_verified_timestamp_seconds", "gauge", "When a test of a restore last passed.");
   if (passedMs !== undefined) metrics.sample(passedMs / 1000);

@@ -36,7 +36,7 @@ const FLAGS: readonly Flag[] = [
   flag("bool", "json", "false", "print the records as they are in the files"),
 ];
 
-const AUDIT: Command = {
+export const AUDIT: Command = {
   name: "quorate audit",
   about: [
     "Merges the files of --audit-log by time, and prints the records that match all flags. Each member records only " +

@@ -19,7 +19,7 @@ const FLAGS: readonly Flag[] = [
   flag("string", "wal-dir", "", "the member's WAL directory, if it was started with --wal-dir"),
 ];
 
-const EXPORT: Command = {
+export const EXPORT: Command = {
   name: "quorate export",
   about: [
     "Writes a data directory from which etcd starts as this member, with all acknowledged writes. Stop the member " +

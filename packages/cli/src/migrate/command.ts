@@ -70,7 +70,7 @@ const MIGRATE: Command = {
   usage: [["quorate migrate check [flags]", 'See "quorate migrate check --help".']],
 };
 
-const CHECK: Command = {
+export const CHECK: Command = {
   name: "quorate migrate check",
   about: [
     "Inspects a running cluster as a client, without changing it. Prints its findings, and the commands that migrate " +

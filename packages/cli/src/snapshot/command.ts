@@ -68,7 +68,7 @@ const SNAPSHOT: Command = {
   hidden: [WRITE_OUT],
 };
 
-const RESTORE: Command = {
+export const RESTORE: Command = {
   name: "quorate snapshot restore",
   about: [
     "Creates the data directory of a new cluster's member from a snapshot. Run it for every member with the same " +
@@ -80,7 +80,7 @@ const RESTORE: Command = {
   hidden: [WRITE_OUT],
 };
 
-const STATUS: Command = {
+export const STATUS: Command = {
   name: "quorate snapshot status",
   about: ["Prints a snapshot's hash, revision, number of keys and size, and detects damaged pages."],
   usage: [["quorate snapshot status FILE [flags]"]],

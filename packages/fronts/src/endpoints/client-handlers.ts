@@ -35,14 +35,17 @@ export function clientHandlers(
   more: readonly (readonly [path: string, handler: Handler])[] = [],
   otherwise?: Handler,
 ): Handler {
-  const handlers = new Map<string, Handler>([
+  return controlAccess(route(new Map([...clientEndpoints(deps), ...more]), otherwise), accessCheck(rules));
+}
+
+/** The endpoints that no flag disables, by path. tools/reference/endpoints.ts describes them. */
+export function clientEndpoints(deps: HealthDeps): ReadonlyMap<string, Handler> {
+  return new Map<string, Handler>([
     ...healthHandlers(deps),
     ["/metrics", metricsHandler(deps)],
     ["/version", versionHandler(deps.server)],
     ["/debug/vars", debugVarsHandler(deps.server)],
-    ...more,
   ]);
-  return controlAccess(route(handlers, otherwise), accessCheck(rules));
 }
 
 /** A front over plain HTTP: its paths and their handler. */

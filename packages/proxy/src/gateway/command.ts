@@ -25,7 +25,7 @@ const FLAGS: readonly Flag[] = [
   flag("string", "trusted-ca-file", "", "CA that must have signed discovered members' certificates for the domain"),
 ];
 
-const START: Command = {
+export const START: Command = {
   name: "quorate gateway start",
   about: ["Forwards each TCP connection to the next reachable member. Traffic is not inspected: TLS is end to end."],
   usage: [["quorate gateway start [flags]"]],

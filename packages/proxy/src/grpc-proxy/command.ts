@@ -61,7 +61,7 @@ const PROXY: Command = {
   usage: [["quorate grpc-proxy start [flags]", 'See "quorate grpc-proxy start --help".']],
 };
 
-const START: Command = {
+export const START: Command = {
   name: "quorate grpc-proxy start",
   about: ["Forwards each gRPC call to the next reachable member of a cluster."],
   usage: [["quorate grpc-proxy start [flags]"]],

@@ -19,11 +19,15 @@ const UNUSED = [
 
 export function ownMetrics(calls: GrpcMetrics, figures: () => ProcessStats): Handler {
   return (_request, respond) => {
-    const out = new Exposition();
-    for (const [type, name, help] of UNUSED) out.family(`etcd_grpc_proxy_${name}`, type, help).sample(0);
-    calls.writeTo(out);
-    writeProcessFamilies(out, figures());
     const headers = [["Content-Type", EXPOSITION_CONTENT_TYPE]] as const;
-    respond({ status: 200, headers, body: out.text(), isCompressible: true });
+    respond({ status: 200, headers, body: renderProxyMetrics(calls, figures()), isCompressible: true });
   };
+}
+
+export function renderProxyMetrics(calls: GrpcMetrics, stats: ProcessStats): string {
+  const out = new Exposition();
+  for (const [type, name, help] of UNUSED) out.family(`etcd_grpc_proxy_${name}`, type, help).sample(0);
+  calls.writeTo(out);
+  writeProcessFamilies(out, stats);
+  return out.text();
 }

@@ -1,59 +1,11 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { StatusCode } from "@quorate/grpc";
 import { startEtcd } from "@quorate/harness";
 import { request, skipWithoutEtcd } from "@quorate/testkit";
+import { busyMetrics, FIGURES, SOURCES } from "../testing/index.ts";
 import { EXPOSITION_CONTENT_TYPE } from "./exposition.ts";
-import { Metrics, Operation } from "./metrics.ts";
+import { Metrics } from "./metrics.ts";
 import { renderMetrics } from "./render.ts";
-import type { MetricsSources, ProcessStats } from "./sources.ts";
-
-const PEER = 0x4da2fe8b2af6917dn;
-
-const SOURCES: MetricsSources = {
-  memberId: 0xec1314ea52838568n,
-  serverVersion: "3.5.30",
-  clusterVersion: () => "3.5",
-  features: () => [{ name: "StopGRPCServiceOnDefrag", stage: "ALPHA", isEnabled: false }],
-  hasLeader: () => true,
-  isLeader: () => false,
-  isLearner: () => true,
-  appliedIndex: () => 11,
-  committedIndex: () => 12,
-  lastEntry: () => ({ term: 2, index: 13 }),
-  pendingProposals: () => 3,
-  alarms: () => [{ memberId: PEER, alarm: "NOSPACE" }],
-  authRevision: () => 1,
-  quotaBytes: () => 2 ** 31,
-  diskFreeBytes: () => 2 ** 33,
-  backendSizeBytes: () => 20480,
-  backendSizeInUseBytes: () => 16384,
-  openReadTransactions: () => 1,
-  currentRevision: () => 5,
-  compactRevision: () => -1,
-  keyCount: () => 2,
-  watchStreams: () => 4,
-  watchers: () => 6,
-  slowWatchers: () => 1,
-  pendingEvents: () => 7,
-  peers: () => [
-    { id: PEER, isActive: true, stats: { sentBytes: 100, receivedBytes: 50, dropped: 2, sendFailures: 1 } },
-  ],
-};
-
-const FIGURES: ProcessStats = {
-  runtimeVersion: "node20.20.2",
-  cpuSeconds: 1.5,
-  startTimeSeconds: 1795559975.1,
-  residentBytes: 36274176,
-  virtualBytes: 12585943040,
-  virtualMaxBytes: 2 ** 64,
-  openFds: 17,
-  maxFds: 20000,
-  networkReceivedBytes: 10,
-  networkSentBytes: 20,
-  eventLoopDelay: { quantiles: [{ quantile: 0.999, seconds: 0.004 }], sum: 0.5, count: 1000 },
-};
 
 type Sample = { readonly name: string; readonly labels: Readonly<Record<string, string>>; readonly value: number };
 type Family = { readonly type: string; readonly samples: Sample[] };
@@ -94,36 +46,6 @@ function parse(text: string): Map<string, Family> {
     current.family.samples.push({ name, labels, value: Number(value.replace("+Inf", "Infinity")) });
   }
   return families;
-}
-
-/** A server in which everything has happened once, so that no family is without series. */
-function busyMetrics(): Metrics {
-  const metrics = new Metrics({ isExtensive: true });
-  const { server, network, health } = metrics;
-  server.applySeconds.observe(Operation.Put, true, 0.001);
-  server.requestSeconds.observe(Operation.Txn, false, 0.001);
-  server.rangeSeconds.observe(0, true, 0.001);
-  server.unaryRequests.increment("3.5");
-  server.streamRequests.increment("unknown");
-  server.learnerPromoteFailures.increment("membership: ID not found");
-  health.checks.count("readyz", "non_learner", true);
-  network.watchReceiveFailuresTotal++;
-  const peer = network.peer(PEER);
-  peer.disconnectedTotal++;
-  peer.receiveFailuresTotal++;
-  peer.snapshotSendSuccesses++;
-  peer.snapshotSendFailures++;
-  peer.snapshotReceiveSuccesses++;
-  peer.snapshotReceiveFailures++;
-  for (const histogram of [peer.roundTripSeconds, peer.snapshotSendSeconds, peer.snapshotReceiveSeconds]) {
-    histogram.observe(0.3);
-  }
-  const put = metrics.grpc.indexOf("/etcdserverpb.KV/Put");
-  metrics.grpc.started(put);
-  metrics.grpc.received(put);
-  metrics.grpc.sent(put);
-  metrics.grpc.handled(put, StatusCode.OK, 0.01);
-  return metrics;
 }
 
 const page = (metrics: Metrics): Map<string, Family> => parse(renderMetrics(metrics, SOURCES, FIGURES));

@@ -202,7 +202,11 @@ export const auth: Command = {
   name: "auth",
   summary: "turn auth on or off",
   commands: [
-    change({ name: "enable", summary: "require a login; needs a user root" }, enable, () => "Authentication Enabled"),
+    change(
+      { name: "enable", summary: "require a login; gives the user root the role root" },
+      enable,
+      () => "Authentication Enabled",
+    ),
     change(
       { name: "disable", summary: "give everyone full access" },
       (api) => api.disable(),

@@ -78,7 +78,7 @@ export const defrag: Command = command({
   summary: "release free space",
   about:
     "Shrinks the database files of the members at the endpoints: one at a time, and the leader last. " +
-    "A member of etcd serves no requests meanwhile.",
+    "It skips learners, and has no time limit without --command-timeout. A member of etcd serves no requests meanwhile.",
   flags: { cluster: toggle("all members of the cluster") },
   async run(context, _, { cluster }) {
     const { out } = context;
