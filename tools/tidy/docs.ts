@@ -24,7 +24,9 @@ export function checkPages(pages: ReadonlyMap<string, string>, exists: (path: st
 /** Finds the relative links of one page whose targets do not exist. */
 export function checkLinks(path: string, text: string, exists: (path: string) => boolean): Finding[] {
   const folder = path.includes("/") ? path.slice(0, path.lastIndexOf("/")) : "";
-  return [...text.matchAll(/\]\((?!https?:|#|mailto:)([^)#\s]+)(?:#[^)]*)?\)/g)]
+  // In a code block, `[key](argument)` is no link.
+  const outsideCode = text.replace(/^```[\s\S]*?^```/gm, (block) => block.replaceAll("]", " "));
+  return [...outsideCode.matchAll(/\]\((?!https?:|#|mailto:)([^)#\s]+)(?:#[^)]*)?\)/g)]
     .filter((match) => !exists(join(folder, match[1] as string)))
     .map((match) => ({ path, line: lineAt(text, match.index), message: `broken link: ${match[1]}` }));
 }

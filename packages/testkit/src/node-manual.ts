@@ -27,7 +27,7 @@ export function codeBlocksOf(page: string): CodeBlock[] {
   });
 }
 
-/** `page` is a path from the repository's root. */
+/** `page` is a path from the repository's root. The folders of docs, such as the reference, are left out. */
 export function manualBlocks(): (CodeBlock & { readonly page: string })[] {
   const docs = readdirSync(join(ROOT, "docs")).filter((name) => name.endsWith(".md") && !NOT_THE_MANUAL.includes(name));
   return ["README.md", ...docs.map((name) => `docs/${name}`)].flatMap((page) =>

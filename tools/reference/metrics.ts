@@ -1,0 +1,40 @@
+/** metrics.md, from the expositions of programs in which every metric has a series. */
+import { NOT_STARTED, renderBackupMetrics } from "@quorate/backup";
+import { renderProxyMetrics } from "@quorate/proxy";
+import { GrpcMetrics, renderMetrics } from "@quorate/telemetry";
+import { busyMetrics, EVERY_SOURCE, FIGURES } from "@quorate/telemetry/testing";
+import { code, page, prose, table } from "./markdown.ts";
+
+const HEAD = ["name", "type", "labels", "help"];
+
+export function metricsPage(): string {
+  const member = rowsOf(renderMetrics(busyMetrics(), EVERY_SOURCE, FIGURES));
+  const verify = { method: "restore", failures: 0, hasPassed: true, passedMs: 0 } as const;
+  const isOurs = ([name]: readonly string[]): boolean => name?.includes("quorate_") === true;
+  return page("Metrics", [
+    "A metric with labels appears with its first series, and one of an optional feature when that is enabled. " +
+      "[operate.md](../operate.md#monitoring) says which to watch.",
+    "## Member",
+    "At `/metrics` of the client URLs and of `--listen-metrics-urls`. Only Quorate has these:",
+    table(HEAD, member.filter(isOurs)),
+    "These have etcd's names. `grpc_server_handling_seconds` needs `--metrics=extensive`.",
+    table(
+      HEAD,
+      member.filter((row) => !isOurs(row)),
+    ),
+    "## Backup",
+    "At `/metrics` of `quorate backup run --listen-metrics`.",
+    table(HEAD, rowsOf(renderBackupMetrics({ ...NOT_STARTED, verify }))),
+    "## gRPC proxy",
+    "At `/proxy/metrics` of `quorate grpc-proxy start`. Its `/metrics` are those of a member.",
+    table(HEAD, rowsOf(renderProxyMetrics(new GrpcMetrics(false), FIGURES))),
+  ]);
+}
+
+function rowsOf(exposition: string): string[][] {
+  const families = exposition.matchAll(/^# HELP (\w+) (.*)\n# TYPE \1 (\w+)\n((?:\w.*\n)+)/gm);
+  return Array.from(families, ([, name, help = "", type = "", series = ""]) => {
+    const labels = new Set(series.match(/(?<=[{,])(?!le=|quantile=)\w+(?==")/g));
+    return [code(name), type, [...labels].map(code).join(", "), prose(help)];
+  });
+}
