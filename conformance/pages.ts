@@ -10,6 +10,7 @@ import type { Part, PartResult } from "./part.ts";
 /** The download that each tool needs, tried first: a tool cannot be tested without its registry. */
 const TOOLS: Readonly<Record<string, readonly string[]>> = {
   go: ["mod", "download", "go.etcd.io/etcd/client/v3@v3.5.30"],
+  grpcurl: ["-version"],
   python3: ["-m", "pip", "download", "--quiet", "--no-deps", "etcd-sdk-python==0.0.7"],
 };
 /** They download and compile for minutes. */
