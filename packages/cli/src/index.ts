@@ -9,9 +9,10 @@ import { CHECK } from "./migrate/command.ts";
 import { RESTORE, STATUS } from "./snapshot/command.ts";
 import { ui } from "./ui/node-command.ts";
 
-export { type Command, type Flags, flagName } from "./ctl/command.ts";
+export type { Command } from "./ctl/command.ts";
 export { GLOBAL_FLAGS } from "./ctl/global-flags.ts";
 export { COMMANDS } from "./ctl/node-commands.ts";
+export { type Flags, flagName } from "./ctl/values.ts";
 export { PROGRAMS } from "./dispatch.ts";
 
 /** The separate programs that work like client commands. */
