@@ -5,11 +5,11 @@ import * as proto from "./index.ts";
 const { KVService, MaintenanceService, DowngradeAction } = proto;
 
 describe("proto/method-traits", () => {
-  it("has a row for every method of a member that takes a single request", () => {
+  it("has a row for every method that a member serves", () => {
+    // Our client never calls reflection, and the proxy does not forward it.
     const paths = Object.entries(proto)
-      .filter(([name]) => name.endsWith("Service") && name !== "TraceService")
-      .flatMap(([, service]) => Object.values(service as Record<string, proto.Method<unknown, unknown>>))
-      .flatMap(({ path, isClientStreaming }) => (isClientStreaming ? [] : path));
+      .filter(([name]) => name.endsWith("Service") && name !== "TraceService" && name !== "ServerReflectionService")
+      .flatMap(([, service]) => Object.values(service as Record<string, { path: string }>).map(({ path }) => path));
     assert.ok(paths.includes(KVService.put.path));
     const missing = paths.filter((path) => proto.traitsOf(path) === undefined);
     assert.deepEqual(missing, []);
