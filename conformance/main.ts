@@ -8,11 +8,11 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { messageOf } from "@quorate/base";
 import { drawSeed } from "@quorate/testkit";
-import { cleanUpAtExit } from "./children.ts";
-import { Falsifier } from "./falsifier.ts";
-import type { Part } from "./part.ts";
+import { cleanUpAtExit } from "./common/children.ts";
+import { Falsifier } from "./common/falsifier.ts";
+import type { Part } from "./common/part.ts";
+import { findReference } from "./common/reference.ts";
 import { type Entry, partsNamed, runParts } from "./parts.ts";
-import { findReference } from "./reference.ts";
 
 const SUBJECT = join(import.meta.dirname, "../../bin/quorate");
 const MAX_SHOWN_WHOLE = 10;

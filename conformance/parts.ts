@@ -1,17 +1,18 @@
 /** The parts of `npm run test:clients`: what each needs beforehand, and which may run at the same time. */
-import { allEnded } from "./all-ended.ts";
-import { prepareClientSuite, testClientSuite } from "./client-suite.ts";
-import { prepareClientv3, testClientv3 } from "./clientv3.ts";
-import { testDifferential } from "./differential.ts";
-import { testEtcd3 } from "./etcd3.ts";
-import { testEtcdctl } from "./etcdctl.ts";
-import { testGrpcJs, testGrpcJsMany } from "./grpc-js.ts";
-import { testJetcd } from "./jetcd.ts";
-import { testKubernetes } from "./kubernetes.ts";
-import { testPages } from "./pages.ts";
-import type { Part, PartResult } from "./part.ts";
-import { preparePatroni, testPatroni } from "./patroni.ts";
-import { preparePython, testPython } from "./python-clients.ts";
+
+import { testKubernetes } from "./applications/kubernetes.ts";
+import { preparePatroni, testPatroni } from "./applications/patroni.ts";
+import { prepareClientSuite, testClientSuite } from "./clients/client-suite.ts";
+import { prepareClientv3, testClientv3 } from "./clients/clientv3/clientv3.ts";
+import { testEtcd3 } from "./clients/etcd3/etcd3.ts";
+import { testGrpcJs, testGrpcJsMany } from "./clients/grpc-js/grpc-js.ts";
+import { testJetcd } from "./clients/jetcd/jetcd.ts";
+import { preparePython, testPython } from "./clients/python/python.ts";
+import { allEnded } from "./common/all-ended.ts";
+import type { Part, PartResult } from "./common/part.ts";
+import { testDifferential } from "./differential/differential.ts";
+import { testEtcdctl } from "./etcdctl/etcdctl.ts";
+import { testPages } from "./manual/manual.ts";
 
 /** The stages run one after the other, and the lanes of a stage at the same time. */
 const STAGES = [

@@ -5,9 +5,9 @@
 export const LONG_TESTS: readonly string[] = [
   "conformance/contrib/process-containers.test.ts",
   "conformance/contrib/process-disaster.test.ts",
-  "conformance/node-migrate.test.ts",
-  "conformance/process-kubernetes-ui.test.ts",
-  "conformance/process-recover.test.ts",
+  "conformance/manual/node-migrate.test.ts",
+  "conformance/applications/process-kubernetes-ui.test.ts",
+  "conformance/manual/process-recover.test.ts",
   "packages/cli/src/tests/process-lost-quorum.test.ts",
   "packages/cli/src/tests/process-proxy-failover.test.ts",
   "packages/cli/src/tests/process-restore-from-cluster.test.ts",

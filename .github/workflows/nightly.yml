@@ -39,7 +39,7 @@ jobs:
         uses: actions/setup-go@v6
         with:
           go-version: stable
-          cache-dependency-path: conformance/clientv3/go.sum
+          cache-dependency-path: conformance/clients/clientv3/go.sum
       - uses: ./.github/actions/install-etcd
       - uses: ./.github/actions/install-s3
       - run: npm ci

@@ -8,8 +8,8 @@ import { describe, it } from "node:test";
 import { LabCluster, spawnMember } from "@quorate/harness";
 import { freePort, request } from "@quorate/testkit";
 import { parse } from "yaml";
-import { findKubeApiserver, KubeApiserver } from "../kube-apiserver.ts";
-import { System } from "../system.ts";
+import { findKubeApiserver, KubeApiserver } from "../applications/kube-apiserver.ts";
+import { System } from "../common/system.ts";
 import { COMPOSE_FILE, CONTRIB, kubernetesObjects, NAMESPACE } from "./testing/containers.ts";
 import { QUORATE } from "./testing/sandbox.ts";
 

@@ -19,7 +19,7 @@ import {
   type StatusResponse,
 } from "@quorate/proto";
 import { waitUntil } from "@quorate/testkit";
-import { type Place, System } from "../system.ts";
+import { type Place, System } from "../common/system.ts";
 import type { Side, Sides } from "./lines.ts";
 import { MEMBERS } from "./plan.ts";
 

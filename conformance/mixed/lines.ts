@@ -1,7 +1,7 @@
 /** The release lines of etcd that members are mixed with, and the flags that differ between them. */
 import { join } from "node:path";
 import { findOrBuildEtcd } from "@quorate/testkit";
-import type { Recipe } from "../system.ts";
+import type { Recipe } from "../common/system.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 

@@ -6,7 +6,7 @@
 import { parseArgs } from "node:util";
 import { messageOf } from "@quorate/base";
 import { drawSeed } from "@quorate/testkit";
-import { cleanUpAtExit } from "../children.ts";
+import { cleanUpAtExit } from "../common/children.ts";
 import { findSides, LINES, type Sides } from "./lines.ts";
 import { drawPlan, type RoundPlan } from "./plan.ts";
 import { runRound } from "./round.ts";

@@ -1,0 +1,99 @@
+/** A kube-apiserver on loopback that stores its state in the cluster under test, and the requests sent to it. */
+import { generateKeyPairSync, randomUUID } from "node:crypto";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import { request } from "node:https";
+import { delimiter, join } from "node:path";
+import { freePort, waitUntil } from "@quorate/testkit";
+import { Running } from "../common/children.ts";
+
+/** Its own folder, and the members. */
+type Store = { readonly root: string; readonly places: readonly { readonly clientUrl: string }[] };
+
+const HOST = "127.0.0.1";
+const READY_WITHIN_MS = 300_000;
+const MAX_LIFE_MS = 1_800_000;
+
+/** The binary in QUORATE_KUBE_APISERVER, or on the PATH. @throws if the variable names a file that does not exist. */
+export function findKubeApiserver(): string | undefined {
+  const named = process.env["QUORATE_KUBE_APISERVER"];
+  if (named !== undefined && !existsSync(named)) throw new Error(`QUORATE_KUBE_APISERVER: there is no ${named}`);
+  const folders = (process.env["PATH"] ?? "").split(delimiter);
+  return named ?? folders.map((folder) => join(folder, "kube-apiserver")).find((path) => existsSync(path));
+}
+
+export class KubeApiserver {
+  readonly #process: Running;
+  readonly #port: number;
+  readonly #token = randomUUID();
+  /** It makes this certificate when it starts. */
+  readonly #certificateFile: string;
+
+  private constructor(binary: string, { root, places }: Store, port: number, flags: readonly string[]) {
+    const [keyFile, tokenFile] = [join(root, "service-accounts.key"), join(root, "tokens.csv")];
+    const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+    writeFileSync(keyFile, privateKey.export({ type: "sec1", format: "pem" }));
+    writeFileSync(tokenFile, `${this.#token},admin,admin,system:masters\n`);
+    const args = [
+      `--etcd-servers=${places.map(({ clientUrl }) => clientUrl).join(",")}`,
+      `--bind-address=${HOST}`,
+      `--advertise-address=${HOST}`,
+      // The reconcilers refuse a loopback address.
+      "--endpoint-reconciler-type=none",
+      `--secure-port=${port}`,
+      `--cert-dir=${root}`,
+      `--token-auth-file=${tokenFile}`,
+      `--service-account-key-file=${keyFile}`,
+      `--service-account-signing-key-file=${keyFile}`,
+      `--service-account-issuer=https://${HOST}:${port}`,
+      "--service-cluster-ip-range=10.0.0.0/24",
+      ...flags,
+    ];
+    this.#port = port;
+    this.#certificateFile = join(root, "apiserver.crt");
+    this.#process = new Running(binary, args, { cwd: root, timeoutMs: MAX_LIFE_MS });
+  }
+
+  /** Resolves when it is ready. */
+  static async start(binary: string, store: Store, flags: readonly string[] = []): Promise<KubeApiserver> {
+    const server = new KubeApiserver(binary, store, await freePort(), flags);
+    try {
+      await waitUntil("kube-apiserver is ready", READY_WITHIN_MS, async () => {
+        if (server.#process.child.exitCode !== null) throw new Error(`kube-apiserver has exited:\n${server.log}`);
+        return (await server.statusOf("GET", "/readyz")) === 200 || undefined;
+      });
+    } catch (error) {
+      await server.kill();
+      throw error;
+    }
+    return server;
+  }
+
+  get log(): string {
+    return this.#process.stderr;
+  }
+
+  /** Resolves with the head of the response. */
+  open(method: string, path: string, body?: unknown): Promise<IncomingMessage> {
+    return new Promise((resolve, reject) => {
+      const headers = { authorization: `Bearer ${this.#token}`, "content-type": "application/json" };
+      const ca = readFileSync(this.#certificateFile);
+      request({ host: HOST, port: this.#port, method, path, headers, ca, agent: false }, resolve)
+        .on("error", reject)
+        .end(JSON.stringify(body));
+    });
+  }
+
+  /** The HTTP status, or undefined if there is no response. */
+  statusOf(method: string, path: string, body?: unknown): Promise<number | undefined> {
+    return this.open(method, path, body).then(
+      (response) => response.resume().statusCode,
+      () => undefined,
+    );
+  }
+
+  async kill(): Promise<void> {
+    this.#process.child.kill("SIGKILL");
+    await this.#process.ended;
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * The part "clientv3": etcd's Go client runs ordinary and heavy workloads on both servers. The scenarios are in
+ * conformance/clients/clientv3; this file builds that program, starts the servers, and compares the reports.
+ */
+import { execFile } from "node:child_process";
+import { devNull, tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { messageOf } from "@quorate/base";
+import { allEnded } from "../../common/all-ended.ts";
+import { makeFolder, removeFolder } from "../../common/children.ts";
+import { type Difference, differenceOf, type Part, type PartResult } from "../../common/part.ts";
+import { type Recipe, type System, startPair } from "../../common/system.ts";
+import { freeze } from "./frozen-watchers.ts";
+import { type Asked, type Report, runProgram } from "./program.ts";
+
+const SOURCE = join(import.meta.dirname, "../../../clients/clientv3");
+/** Compiling has no limit: at a low priority it may take any time. */
+const DOWNLOAD_MS = 600_000;
+/**
+ * Lets requests that queue behind 200 MB finish on a slow machine too: their timeout is 5 s plus two election timeouts.
+ */
+const PATIENT = ["--heartbeat-interval=1000", "--election-timeout=10000"];
+
+/** Groups of scenarios that run one after the other on the same servers. */
+type Stage = {
+  readonly groups: readonly string[];
+  readonly members: number;
+  readonly args: readonly string[];
+  /** One server at a time, since each needs the whole machine. */
+  readonly isInTurns: boolean;
+};
+
+/** It takes a minute but little CPU, since its watcher is mostly frozen, so it runs in parallel with the others. */
+const QUIET: Stage = { groups: ["ordinary", "frozen"], members: 1, args: [], isInTurns: false };
+const LOADS: Stage = { groups: ["loads"], members: 1, args: PATIENT, isInTurns: true };
+/** A short lifetime of auth tokens, in seconds. */
+const CLUSTER: Stage = {
+  groups: ["cluster"],
+  members: 3,
+  args: ["--auth-token-ttl=5", "--bcrypt-cost=4"],
+  isInTurns: false,
+};
+
+export async function testClientv3(part: Part): Promise<PartResult> {
+  const folder = makeFolder(tmpdir());
+  try {
+    const program = join(folder, "clientv3");
+    const missing = await build(program);
+    if (missing !== undefined) return { count: 0, unit: "scenarios", failures: [], skipped: missing };
+    const perform = (stage: Stage): Promise<Pair[]> => runStage(part, program, stage);
+    const busy = async (): Promise<Pair[]> => [...(await perform(LOADS)), ...(await perform(CLUSTER))];
+    return resultOf((await allEnded([busy(), perform(QUIET)])).flat());
+  } finally {
+    removeFolder(folder);
+  }
+}
+
+/** Fills Go's caches. */
+export function prepareClientv3(): Promise<string | undefined> {
+  return build(devNull);
+}
+
+/** @returns the reason if the program is unavailable. @throws if it does not compile. */
+async function build(program: string): Promise<string | undefined> {
+  const run = promisify(execFile);
+  try {
+    await run("go", ["mod", "download"], { cwd: SOURCE, timeout: DOWNLOAD_MS });
+  } catch (error) {
+    return `no Go here, or no modules for it (${messageOf(error).split("\n")[0]})`;
+  }
+  await run("go", ["build", "-o", program, "."], { cwd: SOURCE });
+  return undefined;
+}
+
+/** Both reports of a scenario. */
+type Pair = { readonly expected: Report; readonly actual: Report };
+
+/** Starts the stage's servers and runs its groups on both. */
+async function runStage(part: Part, program: string, { groups, members, args, isInTurns }: Stage): Promise<Pair[]> {
+  const recipes = part.recipes.map((recipe) => ({ ...recipe, args })) as [Recipe, Recipe];
+  const systems = await startPair(recipes, members);
+  const runOn = async (system: System): Promise<Report[]> => {
+    const { endpoints } = system;
+    const onAsk = (asked: Asked): Promise<void> => change(part, system, asked);
+    const reports: Report[] = [];
+    for (const group of groups) reports.push(...(await runProgram({ program, endpoints, group, onAsk })));
+    return reports;
+  };
+  try {
+    const first = runOn(systems[0]);
+    if (isInTurns) await first;
+    const [expected, actual] = await allEnded([first, runOn(systems[1])]);
+    const deaths = systems.map((system) => system.deaths()).join("");
+    if (deaths !== "") throw new Error(deaths);
+    return expected!.map((report, i) => ({ expected: report, actual: actual![i]! }));
+  } finally {
+    await Promise.all(systems.map((system) => system.stop()));
+  }
+}
+
+function resultOf(pairs: readonly Pair[]): PartResult {
+  const failures: Difference[] = [];
+  for (const { expected, actual } of pairs) {
+    const [a, b] = [textOf(expected), textOf(actual)];
+    if (expected.failed !== undefined) failures.push(differenceOf(`${expected.name}, on the reference`, "to hold", a));
+    if (a !== b) failures.push(differenceOf(expected.name, a, b));
+  }
+  const slowest = (side: keyof Pair): number => Math.max(...pairs.map((pair) => pair[side].slowestMs ?? 0));
+  const note = `, the slowest put beside a load ${slowest("actual")} ms (reference ${slowest("expected")} ms)`;
+  return { count: pairs.length, unit: "scenarios", failures, note };
+}
+
+function textOf({ saw, failed }: Report): string {
+  return failed === undefined ? `saw ${JSON.stringify(saw)}` : `failed: ${failed}`;
+}
+
+/** Does what a scenario asks for. */
+async function change(part: Part, system: System, asked: Asked): Promise<void> {
+  const [verb, member = ""] = asked.what.split(" ");
+  if (verb === "freeze") await freeze(part, system, asked);
+  else if (verb === "restart") await system.restart(member);
+  else if (verb === "pause") system.signal(member, "SIGSTOP");
+  else if (verb === "resume") system.signal(member, "SIGCONT");
+  else throw new Error(`unknown action: ${asked.what}`);
+}

@@ -1,0 +1,24 @@
+/** Runs the commands of the manual's pages in order, if etcdctl is available. Skips those that need other tools. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { delimiter, join, relative } from "node:path";
+import { describe, it } from "node:test";
+import { PAGES, ROOT, runPage } from "./run-page.ts";
+
+function findEtcdctl(): string | undefined {
+  const folders = [process.env["QUORATE_ETCD_DIR"] ?? "", ...(process.env["PATH"] ?? "").split(delimiter)];
+  return folders.map((folder) => join(folder, "etcdctl")).find((path) => existsSync(path));
+}
+
+describe("conformance/manual", () => {
+  const etcdctl = findEtcdctl();
+  const skip = etcdctl === undefined ? "no etcdctl on the PATH or in QUORATE_ETCD_DIR" : false;
+  for (const page of PAGES) {
+    it(`${relative(ROOT, page)} works as it is written`, { skip }, async (t) => {
+      const { blocks, leftOut, failure } = await runPage(page, etcdctl ?? "", []);
+      assert.equal(failure, undefined);
+      assert.ok(blocks > 0, "there is something to run");
+      for (const block of leftOut) t.diagnostic(`left out: ${block}`);
+    });
+  }
+});
