@@ -1,5 +1,5 @@
 /** The test harness: starts Quorate or etcd, in this process or in child processes, and sends them requests. */
-export { AcknowledgedLoad } from "./acknowledged-load.ts";
+export { ETCD_RELEASES } from "@quorate/testkit";
 export * from "./bulk-data.ts";
 export { isFailure, runCampaign } from "./damage/node-damage-campaign.ts";
 export { haveEqualHashes } from "./equal-hashes.ts";
@@ -18,7 +18,7 @@ export {
 } from "./node-lab-member.ts";
 export { LabProxy } from "./node-lab-proxy.ts";
 export { type LabUi, startUi } from "./node-lab-ui.ts";
-export { ETCD_RELEASES, type LiveEtcd, startEtcd } from "./node-live-etcd.ts";
+export { type LiveEtcd, startEtcd } from "./node-live-etcd.ts";
 export { automaticTransfers, metricSum } from "./node-metrics.ts";
 export { MixedCluster } from "./node-mixed-cluster.ts";
 export { buildSlowSync, type Wrapper } from "./node-slow-sync.ts";
@@ -26,4 +26,4 @@ export { starve } from "./node-starve.ts";
 export { detachedKeys, keysAt, RandomWrites } from "./random-writes.ts";
 export * from "./requests.ts";
 export { stateOf, writeSome } from "./some-state.ts";
-export { SteadyWrites } from "./steady-writes.ts";
+export { type LabLoad, startFailoverLoad, startSteadyLoad } from "./write-loads.ts";

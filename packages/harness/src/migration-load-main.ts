@@ -4,8 +4,8 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { MaintenanceService, newStatusRequest } from "@quorate/proto";
-import { AcknowledgedLoad } from "./acknowledged-load.ts";
 import { LabClient } from "./lab-client.ts";
+import { startFailoverLoad } from "./write-loads.ts";
 
 const WRITERS = 8;
 /** No write may need retries for longer than this, even on a busy machine. */
@@ -17,12 +17,7 @@ const STATUS_MS = 5_000;
 const LEAST_MEMBERS = 3;
 
 const ports = process.argv.slice(2).map(Number);
-const load = new AcknowledgedLoad({
-  ports,
-  writers: WRITERS,
-  now: () => performance.now(),
-  rest: (ms) => sleep(ms),
-});
+const load = startFailoverLoad(ports, WRITERS);
 
 while (load.acknowledged === 0) await sleep(10);
 load.resetGap();
@@ -43,6 +38,6 @@ if (load.longestGapMs > MAX_PAUSE_MS) problems.push("a write had to wait too lon
 for (const problem of problems) process.stdout.write(`${problem}\n`);
 const pause = (load.longestGapMs / 1_000).toFixed(1);
 process.stdout.write(
-  `${load.acknowledged} writes, ${load.unanswered} tries failed, longest pause ${pause} s, ${problems.length} problems\n`,
+  `${load.acknowledged} writes, ${load.failures.length} tries failed, longest pause ${pause} s, ${problems.length} problems\n`,
 );
 process.exit(problems.length === 0 ? 0 : 1);

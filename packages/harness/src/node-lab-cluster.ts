@@ -2,11 +2,21 @@
  * A cluster under test, on loopback, with its data in a temporary directory. It starts and stops members and waits for
  * conditions, which it observes as a client does.
  */
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { initialCluster, LabMember, type LabMode, newPlace, type Probe, waitWithLogs } from "./node-lab-member.ts";
+import { MaintenanceService } from "@quorate/proto";
+import { removeFolder } from "@quorate/testkit";
+import {
+  initialCluster,
+  LabMember,
+  type LabMode,
+  newPlace,
+  type Probe,
+  WITHIN_MS,
+  waitWithLogs,
+} from "./node-lab-member.ts";
 
 export type LabClusterOptions = {
   readonly mode: LabMode;
@@ -19,25 +29,29 @@ export type LabClusterOptions = {
   /** The command of the initial members, if it is not Quorate. */
   readonly program?: readonly string[];
   /** Called before a member's first start. */
-  readonly onPlaced?: (member: LabMember) => void;
+  readonly onPlaced?: (member: LabMember, index: number) => void;
+  /** The folder for data and logs. Default: a temporary one. */
+  readonly root?: string;
+  /** The deadline of its waits and its members'. */
+  readonly withinMs?: number;
 };
 
 export class LabCluster {
-  readonly root: string = mkdtempSync(join(tmpdir(), "quorate-server-"));
+  readonly root: string;
   readonly members: LabMember[] = [];
   readonly #options: LabClusterOptions;
 
   /** Has no members yet; most tests call `start` instead. */
   constructor(options: LabClusterOptions) {
     this.#options = options;
+    this.root = options.root ?? mkdtempSync(join(tmpdir(), "quorate-server-"));
   }
 
   /** Resolves when all started members know the leader. */
   static async start(options: LabClusterOptions): Promise<LabCluster> {
     const cluster = new LabCluster(options);
     try {
-      for (let i = 0; i < options.size; i++) await cluster.place();
-      const first = cluster.members.slice(0, options.size - (options.later ?? 0));
+      const first = (await cluster.placeAll()).slice(0, options.size - (options.later ?? 0));
       await Promise.all(first.map((member) => cluster.boot(member)));
       await cluster.leader();
       return cluster;
@@ -56,12 +70,18 @@ export class LabCluster {
 
   /** Creates one more member, without starting it. */
   async place(): Promise<LabMember> {
-    const { mode, size, program } = this.#options;
+    const { mode, size, program, withinMs = WITHIN_MS } = this.#options;
     const place = await newPlace(this.root, `m${this.members.length + 1}`);
-    const member = new LabMember(place, mode, this.members.length < size ? program : undefined);
+    const member = new LabMember(place, mode, this.members.length < size ? program : undefined, { withinMs });
     this.members.push(member);
-    this.#options.onPlaced?.(member);
+    this.#options.onPlaced?.(member, this.members.length - 1);
     return member;
+  }
+
+  /** Creates the initial members, without starting them. */
+  async placeAll(): Promise<LabMember[]> {
+    while (this.members.length < this.#options.size) await this.place();
+    return this.members;
   }
 
   /** Starts or restarts an initial member. */
@@ -107,16 +127,33 @@ export class LabCluster {
 
   /** Polls until `probe` returns a value. A failure shows the end of every log. */
   wait<T>(what: string, probe: Probe<T>): Promise<T> {
-    return waitWithLogs(this.members, what, probe);
+    return waitWithLogs(this.members, what, probe, this.#options.withinMs);
+  }
+
+  /** Stops all members the fastest way, and keeps their data and logs. */
+  async dispose(): Promise<void> {
+    await Promise.all(this.members.map((member) => member.dispose()));
   }
 
   /** Stops all members and removes the directory. */
   async stop(): Promise<void> {
-    await Promise.all(this.members.map((member) => member.dispose()));
-    rmSync(this.root, { recursive: true, force: true });
+    await this.dispose();
+    removeFolder(this.root);
   }
 
   #start(member: LabMember, cluster: readonly LabMember[], flags: readonly string[]): Promise<void> {
     return member.start([initialCluster(cluster.map(({ place }) => place)), ...(this.#options.flags ?? []), ...flags]);
   }
+}
+
+/** Transfers the leadership until all `members` follow `target`. */
+export async function moveLeader(members: readonly LabMember[], target: LabMember): Promise<void> {
+  const targetID = (await target.ready()).header?.memberId ?? 0n;
+  await waitWithLogs(members, `${target.place.name} leads`, async () => {
+    const statuses = await Promise.all(members.map((member) => member.status()));
+    if (statuses.every((status) => status?.leader === targetID)) return true;
+    const leader = members[statuses.findIndex((status) => status && status.leader === status.header?.memberId)];
+    if (leader !== target) await leader?.client.call(MaintenanceService.moveLeader, { targetID });
+    return undefined;
+  });
 }

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { messageOf } from "@quorate/base";
 import { MaintenanceService, newStatusRequest, type StatusResponse } from "@quorate/proto";
 import type { RunningServer, ServerEnd } from "@quorate/server";
-import { type Exit, freePort, type Spawned, spawnLogged, waitUntil } from "@quorate/testkit";
+import { type Exit, freePort, request, type Spawned, spawnLogged, waitUntil } from "@quorate/testkit";
 import { LabClient } from "./lab-client.ts";
 
 /** What `bin/quorate` runs. */
@@ -47,9 +47,9 @@ type Running = ({ readonly kind: "spawned" } & Spawned) | { readonly kind: "insi
 export class LabMember {
   readonly place: LabPlace;
   readonly #mode: LabMode;
-  readonly #program: readonly string[];
-  readonly #options: Required<LabMemberOptions>;
   readonly #lines: string[] = [];
+  #program: readonly string[];
+  #options: Required<LabMemberOptions>;
   #running: Running | undefined;
   #client: LabClient | undefined;
 
@@ -59,6 +59,16 @@ export class LabMember {
     this.#mode = mode;
     this.#program = program;
     this.#options = { logFile: `${place.dataDir}.log`, withinMs: WITHIN_MS, spawn: {}, ...options };
+  }
+
+  /** Changes the command and options of its next starts. */
+  use(program: readonly string[], options: LabMemberOptions = {}): void {
+    this.#program = program;
+    this.#options = { ...this.#options, ...options };
+  }
+
+  get clientUrl(): string {
+    return urlOf(this.place.clientPort);
   }
 
   get peerUrl(): string {
@@ -104,12 +114,12 @@ export class LabMember {
    * @throws StartError in mode "inside".
    */
   async start(flags: readonly string[]): Promise<void> {
-    const { name, dataDir, clientPort } = this.place;
+    const { name, dataDir } = this.place;
     const all = [
       `--name=${name}`,
       `--data-dir=${dataDir}`,
-      `--listen-client-urls=${urlOf(clientPort)}`,
-      `--advertise-client-urls=${urlOf(clientPort)}`,
+      `--listen-client-urls=${this.clientUrl}`,
+      `--advertise-client-urls=${this.clientUrl}`,
       `--listen-peer-urls=${this.peerUrl}`,
       `--initial-advertise-peer-urls=${this.peerUrl}`,
       ...flags,
@@ -130,10 +140,9 @@ export class LabMember {
   }
 
   async kill(): Promise<void> {
-    const { child, exited } = this.process;
+    const { stop } = this.process;
     this.#detach();
-    child.kill("SIGKILL");
-    await exited;
+    await stop("SIGKILL");
   }
 
   /** Stops it the fastest way, if it is running. */
@@ -166,6 +175,14 @@ export class LabMember {
   /** Waits until its process logs that it serves. Unlike `ready`, this sends no request that would count in metrics. */
   loggedReady(): Promise<true> {
     return this.waitAlive(`${this.place.name} serves`, () => this.process.output().includes(READY_LINE) || undefined);
+  }
+
+  /** Waits until /health reports no problem. Unlike `ready`, this leaves no connection open. */
+  healthy(): Promise<true> {
+    return this.waitAlive(`${this.place.name} is healthy`, async () => {
+      const reply = await request(this.place.clientPort, "GET", "/health", { timeoutMs: 2_000 }).catch(() => undefined);
+      return reply?.status === 200 || undefined;
+    });
   }
 
   logged(text: string): Promise<true> {

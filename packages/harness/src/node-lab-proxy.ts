@@ -32,7 +32,6 @@ export class LabProxy {
   }
 
   stop(): Promise<Exit> {
-    this.#process.child.kill("SIGTERM");
-    return this.#process.exited;
+    return this.#process.stop("SIGTERM");
   }
 }

@@ -7,11 +7,9 @@ import {
   MaintenanceService,
   newAlarmRequest,
   newMemberAddRequest,
-  newMoveLeaderRequest,
-  type StatusResponse,
 } from "@quorate/proto";
 import type { LabClient } from "./lab-client.ts";
-import { LabCluster } from "./node-lab-cluster.ts";
+import { LabCluster, moveLeader } from "./node-lab-cluster.ts";
 import { initialCluster, LabMember, type Probe } from "./node-lab-member.ts";
 import { ETCD } from "./node-live-etcd.ts";
 
@@ -93,16 +91,9 @@ export class MixedCluster {
   }
 
   /** Moves the leadership to `member`. */
-  async letLead(member: MixedMember): Promise<void> {
-    const targetID = await this.idOf(member);
-    await this.wait(`${member.ours.place.name} leads`, async () => {
-      const statuses = await Promise.all(this.members.map(({ current }) => current.status()));
-      if (statuses.every((status) => status?.leader === targetID)) return true;
-      const leader = this.members[statuses.findIndex(isLeader)];
-      if (leader !== member)
-        await leader?.client.call(MaintenanceService.moveLeader, newMoveLeaderRequest({ targetID }));
-      return undefined;
-    });
+  letLead({ current }: MixedMember): Promise<void> {
+    const members = this.members.map((member) => member.current);
+    return moveLeader(members, current);
   }
 
   idOf({ current }: MixedMember): Promise<bigint> {
@@ -123,8 +114,4 @@ export class MixedCluster {
       return alarms.length > 0 ? alarms : undefined;
     });
   }
-}
-
-function isLeader(status: StatusResponse | undefined): boolean {
-  return status !== undefined && status.leader === status.header?.memberId;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { ProcessCluster, request, rounds, WriteLoad } from "@quorate/testkit";
+import { ProcessCluster, request, rounds } from "@quorate/testkit";
 
 const KILLS = rounds(6, 20);
 const MEMBERS = [1, 2, 3];
@@ -15,12 +15,7 @@ describe("raftexample/processes, killed", () => {
   after(() => cluster.stop());
 
   it(`loses no acknowledged write while the leader is killed ${KILLS} times under load, and all stores end equal`, async () => {
-    const load = new WriteLoad({
-      ports: () => MEMBERS.map((id) => cluster.apiPort(id)),
-      clients: 4,
-      keysPerClient: 20,
-      restMs: 15,
-    });
+    const load = cluster.startLoad(4, 20, 15);
     try {
       for (let kill = 1; kill <= KILLS; kill++) {
         const leader = await cluster.leader(MEMBERS);
@@ -40,10 +35,10 @@ describe("raftexample/processes, killed", () => {
     }
     await cluster.settled(MEMBERS);
     assert.deepEqual(load.problems, []);
-    for (const id of MEMBERS) assert.deepEqual(await load.lostWrites(cluster.apiPort(id)), [], `read through ${id}`);
+    for (const id of MEMBERS) assert.deepEqual(await load.lostWrites(id), [], `read through ${id}`);
     // The load was effective: writes and reads succeeded between kills, and the kills interrupted some.
     assert.ok(load.acknowledged >= KILLS, `${load.acknowledged} writes were acknowledged`);
-    assert.ok(load.confirmedReads > 0 && load.unanswered > 0);
+    assert.ok(load.reads > 0 && load.failures.length > 0);
     await cluster.settled(MEMBERS);
     const stores = await Promise.all(MEMBERS.map((id) => readStore(cluster.apiPort(id), load.keys)));
     assert.deepEqual(stores[1], stores[0]);

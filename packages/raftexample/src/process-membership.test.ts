@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { Agent } from "node:http";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
-import { ProcessCluster, request, WriteLoad } from "@quorate/testkit";
+import { ProcessCluster, request } from "@quorate/testkit";
 
 /** More entries than a leader keeps after compaction, so that a member that was down needs a snapshot. */
 const ENTRIES_WHILE_AWAY = 5_700;
@@ -18,12 +18,7 @@ describe("raftexample/processes, joined and removed", () => {
   after(() => cluster.stop());
 
   it("adds a member and removes it again under load, and the removed one stops by itself", async () => {
-    const load = new WriteLoad({
-      ports: () => [1, 2, 3].map((id) => cluster.apiPort(id)),
-      clients: 3,
-      keysPerClient: 10,
-      restMs: 10,
-    });
+    const load = cluster.startLoad(3, 10, 10);
     try {
       assert.equal((await change("POST", 4, cluster.peerUrl(4))).status, 204);
       const joined = cluster.startMember(4, { join: true });
@@ -47,7 +42,7 @@ describe("raftexample/processes, joined and removed", () => {
       await load.stop();
     }
     assert.deepEqual(load.problems, []);
-    assert.deepEqual(await load.lostWrites(cluster.apiPort(1)), []);
+    assert.deepEqual(await load.lostWrites(1), []);
     const back = await change("POST", 4, cluster.peerUrl(4));
     assert.deepEqual([back.status, back.body], [409, "member 4 was removed; an id is never used twice\n"]);
   });

@@ -25,9 +25,24 @@ export { type PowerLossOptions, SECTOR_BYTES } from "./memory-file.ts";
 export { repeated } from "./mutations.ts";
 export { type Certificate, type CertificateAuthority, createCertificateAuthority } from "./node-certificates.ts";
 export { findChromium, NO_CHROMIUM } from "./node-chromium.ts";
+export {
+  type Command,
+  type CommandResult,
+  commandOutput,
+  findOnPath,
+  runCommand,
+  startCommand,
+} from "./node-command.ts";
 export { type CorpusResult, corpusFolder, replayCorpus } from "./node-corpus.ts";
 export { DnsServer } from "./node-dns-server.ts";
-export { etcdBinary, findOrBuildEtcd, skipWithoutEtcd } from "./node-etcd-lines.ts";
+export {
+  ETCD_RELEASES,
+  etcdBinary,
+  etcdVersion,
+  findEtcdProgram,
+  findOrBuildEtcd,
+  skipWithoutEtcd,
+} from "./node-etcd-lines.ts";
 export { canListen, freePort } from "./node-free-port.ts";
 export { fuzz } from "./node-fuzz.ts";
 export { GivenTime } from "./node-given-time.ts";
@@ -58,9 +73,9 @@ export { rounds } from "./node-rounds.ts";
 export { type S3Server, skipWithoutS3, startS3 } from "./node-s3-server.ts";
 export { fixturePath, readFixture, releasedProgram, releasedVersions, unpackReleased } from "./node-samples.ts";
 export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";
-export { tempFolder } from "./node-temp-folder.ts";
+export { removeFolder, tempFolder } from "./node-temp-folder.ts";
 export { collectWarnings, until } from "./node-wait.ts";
-export { WriteLoad } from "./node-write-load.ts";
+export { WriteLoad, type Writer } from "./node-write-load.ts";
 export { RaftCluster, runSchedule, type ScheduleReport } from "./raft-cluster.ts";
 export { termIn as raftTermIn } from "./raft-cluster-disk.ts";
 export { Member as RaftMember } from "./raft-cluster-member.ts";

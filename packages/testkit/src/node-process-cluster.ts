@@ -3,18 +3,22 @@
  * directory. It kills, pauses and wipes members, and observes them as a client does.
  */
 import { mkdtempSync, rmSync } from "node:fs";
+import { Agent } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { messageOf } from "@quorate/base";
 import { freePort } from "./node-free-port.ts";
-import { request, waitUntil } from "./node-http-probe.ts";
+import { type RequestOptions, request, waitUntil } from "./node-http-probe.ts";
 import { type Exit, type Spawned, spawnNode } from "./node-spawn.ts";
+import { WriteLoad, type Writer } from "./node-write-load.ts";
 
 /** What `bin/raftexample` runs. */
 export const MEMBER_MAIN: string = join(import.meta.dirname, "../../../dist/raftexample.js");
 
 /** The deadline of every wait. A busy machine can take 15 seconds to start three processes. */
 const WITHIN_MS = 60_000;
+/** After this time a writer abandons a request and tries the next member. */
+const REQUEST_TIMEOUT_MS = 1_000;
 
 /** The part of GET /status that tests look at. */
 export type MemberStatus = {
@@ -56,7 +60,7 @@ export class ProcessCluster {
     this.#options = options;
   }
 
-  /** Starts the founders and waits until all of them know a leader. */
+  /** Starts the initial members and waits until all of them know a leader. */
   static async start(options: ClusterOptions): Promise<ProcessCluster> {
     const cluster = new ProcessCluster(mkdtempSync(options.prefix ?? join(tmpdir(), "quorate-processes-")), options);
     for (let id = 1; id <= options.places; id++) {
@@ -104,13 +108,11 @@ export class ProcessCluster {
   }
 
   /** Sends a signal to a member and waits until it exits. */
-  async end(id: number, signal: NodeJS.Signals): Promise<Exit> {
-    const { child, exited } = this.process(id);
-    child.kill(signal);
-    return exited;
+  end(id: number, signal: NodeJS.Signals): Promise<Exit> {
+    return this.process(id).stop(signal);
   }
 
-  /** Freezes a member, sockets and all. */
+  /** Suspends a member; its connections stay open. */
   pause(id: number): void {
     this.process(id).child.kill("SIGSTOP");
   }
@@ -163,12 +165,39 @@ export class ProcessCluster {
     }
   }
 
+  /** Writes to the initial members over keep-alive connections. `lostWrites` takes a member's id. */
+  startLoad(clients: number, keysPerClient: number, pauseMs: number): WriteLoad<number> {
+    const ports = this.founders.map((id) => this.apiPort(id));
+    const agent = new Agent({ keepAlive: true });
+    const options = { agent, timeoutMs: REQUEST_TIMEOUT_MS };
+    const writers = Array.from({ length: clients }, (_, client): Writer => {
+      let turn = client;
+      return {
+        keyOf: (value) => `load-${client}-${value % keysPerClient}`,
+        put: async (key, value) => {
+          const reply = request(ports[turn % ports.length]!, "PUT", `/${key}`, { ...options, body: `${value}` });
+          const status = (await reply.catch(() => undefined))?.status;
+          if (status === 204) return undefined;
+          if (status !== undefined && status !== 503) load.problems.push(`PUT /${key} returned ${status}`);
+          turn++;
+          return { outcome: "unknown", reason: `${status ?? "no response"}` };
+        },
+        // Through another member than the write.
+        get: (key) => read(ports[(turn + 1) % ports.length]!, key, options).catch(() => undefined),
+      };
+    });
+    const readAll = async (id: number, keys: readonly string[]): Promise<Map<string, number>> => {
+      const found = new Map<string, number>();
+      for (const key of keys) found.set(key, (await read(this.apiPort(id), key)) ?? Number.NaN);
+      return found;
+    };
+    const load = new WriteLoad({ writers, pauseMs, readEvery: 5, readAll, close: () => agent.destroy() });
+    return load;
+  }
+
   /** Kills every process and removes the folder. */
   async stop(): Promise<void> {
-    for (const { process: running } of this.#places) {
-      running?.child.kill("SIGKILL");
-      await running?.exited;
-    }
+    for (const { process: running } of this.#places) await running?.stop("SIGKILL");
     rmSync(this.root, { recursive: true, force: true });
   }
 
@@ -186,4 +215,11 @@ export class ProcessCluster {
     if (place === undefined) throw new Error(`there is no place for member ${id}`);
     return place;
   }
+}
+
+/** A linearizable read: 0 for a missing key, undefined if the member is unavailable. */
+async function read(port: number, key: string, options?: RequestOptions): Promise<number | undefined> {
+  const { status, body } = await request(port, "GET", `/${key}?consistent=linearizable`, options);
+  if (status === 503) return undefined;
+  return status === 404 ? 0 : Number(body);
 }

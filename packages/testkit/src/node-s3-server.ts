@@ -54,10 +54,7 @@ export async function startS3(): Promise<S3Server> {
       AWS_CONFIG_FILE: none,
       AWS_SHARED_CREDENTIALS_FILE: none,
     },
-    async stop() {
-      server.child.kill("SIGKILL");
-      await server.exited;
-    },
+    stop: async () => void (await server.stop("SIGKILL")),
   };
 }
 

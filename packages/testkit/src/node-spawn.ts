@@ -1,4 +1,4 @@
-/** Starts the processes of tests. None outlives its test, even if the test hangs and is terminated from outside. */
+/** Starts the servers of tests. None outlives its test, even if the test hangs and is terminated from outside. */
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { appendFileSync, closeSync, fstatSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
@@ -10,6 +10,8 @@ export type Spawned = {
   readonly exited: Promise<Exit>;
   /** What this process has written to its log file. */
   readonly output: () => string;
+  /** Sends a signal and waits until the process exits. */
+  readonly stop: (signal: NodeJS.Signals) => Promise<Exit>;
 };
 
 /** Runs a command and appends its output to `logFile`. */
@@ -24,7 +26,11 @@ export function spawnLogged(argv: readonly string[], logFile: string, options: S
   child.once("error", (error) => appendFileSync(logFile, `${error.message}\n`));
   // Unlike "exit", "close" is also emitted for a command that does not exist.
   const exited = new Promise<Exit>((done) => child.once("close", (code, signal) => done({ code, signal })));
-  return { child, exited, output: () => readFileSync(logFile).toString("utf8", size) };
+  const stop = (signal: NodeJS.Signals): Promise<Exit> => {
+    child.kill(signal);
+    return exited;
+  };
+  return { child, exited, stop, output: () => readFileSync(logFile).toString("utf8", size) };
 }
 
 /** Runs a Node program. */

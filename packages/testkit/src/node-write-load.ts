@@ -1,142 +1,113 @@
 /**
- * Clients that write and read over keep-alive connections while a cluster is being hurt, and remember what was acknowledged. A
- * write without an answer may take effect at any later time, or never; one with an answer must not be lost.
+ * Writes during faults and records what was acknowledged. An acknowledged write must not be lost, and a refused one
+ * never applied; one with an unknown outcome may take effect at any later time, or never. Values are numbers that
+ * increase from 1, and a missing key counts as 0. The protocol is left to the writers.
  */
-import { Agent } from "node:http";
-import { request } from "./node-http-probe.ts";
+import { setTimeout as sleep } from "node:timers/promises";
 
-export type LoadOptions = {
-  /** API ports to choose from; asked again for every choice. */
-  readonly ports: () => readonly number[];
-  readonly clients: number;
-  readonly keysPerClient: number;
-  /** A client rests this long after each write, so that the load leaves the machine to the cluster. */
-  readonly restMs: number;
+export type WriteFailure = { readonly outcome: "refused" | "unknown"; readonly reason: string };
+
+/** One client, with one request at a time. No other writer uses its keys. */
+export type Writer = {
+  readonly keyOf: (value: number) => string;
+  /** Undefined if the write is acknowledged. */
+  readonly put: (key: string, value: number) => Promise<WriteFailure | undefined>;
+  /** A linearizable read, after every `readEvery` writes. Undefined if it fails. */
+  readonly get?: (key: string) => Promise<number | undefined>;
 };
 
-/** What is known of a key. Values are numbers that only grow. */
-type KeyHistory = { acknowledged: number | undefined; readonly unknown: Set<number> };
+export type LoadOptions<Member> = {
+  readonly writers: readonly Writer[];
+  /** The pause after each write, which leaves the CPU to the cluster. */
+  readonly pauseMs: number;
+  readonly readEvery?: number;
+  /** Monotonic milliseconds. */
+  readonly now?: () => number;
+  /** Reads the keys linearizably through one member. */
+  readonly readAll: (member: Member, keys: readonly string[]) => Promise<ReadonlyMap<string, number>>;
+  /** Closes the writers' connections. */
+  readonly close?: () => unknown;
+};
 
-/** A client gives up on an answer after this long and asks another member: its write is of unknown outcome. */
-const PATIENCE_MS = 1_000;
-/** A pause after a failure, so that a client does not spin on a member that is down. */
-const BACK_OFF_MS = 10;
-/** Every so many writes a client also reads what it wrote, through another member. */
-const READ_EVERY = 5;
+type KeyHistory = { acknowledged: number; readonly unknown: number[] };
 
-export class WriteLoad {
+export class WriteLoad<Member> {
   acknowledged = 0;
-  unanswered = 0;
-  confirmedReads = 0;
-  /** Broken promises seen while running. */
+  reads = 0;
+  /** The longest time in which no writer got an acknowledgement. */
+  longestGapMs = 0;
+  /** The key and reason of each write that failed. */
+  readonly failures: string[] = [];
+  /** The violations seen so far. */
   readonly problems: string[] = [];
-  readonly #options: LoadOptions;
+  readonly #options: LoadOptions<Member>;
+  readonly #now: () => number;
   readonly #keys = new Map<string, KeyHistory>();
-  readonly #clients: Promise<void>[] = [];
-  #running = true;
+  readonly #writers: Promise<void>[];
+  #lastMs: number;
+  #isRunning = true;
 
-  constructor(options: LoadOptions) {
+  constructor(options: LoadOptions<Member>) {
     this.#options = options;
-    for (let client = 0; client < options.clients; client++) this.#clients.push(this.#run(client));
+    this.#now = options.now ?? (() => performance.now());
+    this.#lastMs = this.#now();
+    this.#writers = options.writers.map((writer) => this.#run(writer));
   }
 
   get keys(): string[] {
     return [...this.#keys.keys()];
   }
 
-  /** Stops writing and waits for the last answers. */
+  /** Stops writing and waits for the last responses. */
   async stop(): Promise<void> {
-    this.#running = false;
-    await Promise.all(this.#clients);
+    this.#isRunning = false;
+    await Promise.all(this.#writers);
+    await this.#options.close?.();
   }
 
-  /** Reads every key through `port`, linearizably, and tells which acknowledged writes are gone. */
-  async lostWrites(port: number): Promise<string[]> {
-    const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-    const lost: string[] = [];
-    for (const [key, history] of this.#keys) {
-      const { status, body } = await request(port, "GET", `/${key}?consistent=linearizable`, { agent });
-      const value = status === 404 ? undefined : Number(body);
-      if (!isPossible(history, value)) lost.push(describe(key, history, value));
-    }
-    agent.destroy();
-    return lost;
+  resetGap(): void {
+    this.longestGapMs = 0;
+    this.#lastMs = this.#now();
   }
 
-  async #run(client: number): Promise<void> {
-    const { keysPerClient, restMs } = this.#options;
-    const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-    let choice = client;
-    for (let n = 1; this.#running; n++) {
-      const key = `load-${client}-${n % keysPerClient}`;
-      const history = this.#history(key);
-      if (await this.#write(this.#port(choice), key, n, history, agent)) {
-        if (n % READ_EVERY === 0) await this.#read(this.#port(choice + 1), key, history, agent);
-        await rest(restMs);
-      } else {
-        choice++;
-        await rest(BACK_OFF_MS);
-      }
-    }
-    agent.destroy();
+  /** The keys whose value at this member is impossible. Call it after `stop`. */
+  async lostWrites(member: Member): Promise<string[]> {
+    const found = await this.#options.readAll(member, this.keys);
+    return [...this.#keys].flatMap(([key, history]) => problemsOf(key, history, found.get(key) ?? 0));
   }
 
-  async #write(port: number, key: string, n: number, history: KeyHistory, agent: Agent): Promise<boolean> {
-    // Of unknown outcome until the answer is here.
-    history.unknown.add(n);
-    try {
-      const { status } = await request(port, "PUT", `/${key}`, { body: `${n}`, agent, timeoutMs: PATIENCE_MS });
-      if (status === 204) {
-        history.unknown.delete(n);
-        history.acknowledged = n;
-        this.acknowledged++;
-        return true;
-      }
-      if (status !== 503) this.problems.push(`PUT /${key} was answered ${status}`);
-    } catch {
-      // The member is down or slow, which is what the test does to it.
-    }
-    this.unanswered++;
-    return false;
-  }
-
-  async #read(port: number, key: string, history: KeyHistory, agent: Agent): Promise<void> {
-    try {
-      const target = `/${key}?consistent=linearizable`;
-      const { status, body } = await request(port, "GET", target, { agent, timeoutMs: PATIENCE_MS });
-      if (status === 503) return;
-      const value = status === 404 ? undefined : Number(body);
-      if (!isPossible(history, value)) this.problems.push(`stale read: ${describe(key, history, value)}`);
-      this.confirmedReads++;
-    } catch {
-      // As above.
-    }
-  }
-
-  #port(choice: number): number {
-    const ports = this.#options.ports();
-    return ports[choice % ports.length] ?? 0;
-  }
-
-  #history(key: string): KeyHistory {
-    let history = this.#keys.get(key);
-    if (history === undefined) {
-      history = { acknowledged: undefined, unknown: new Set() };
+  async #run({ keyOf, put, get }: Writer): Promise<void> {
+    const { pauseMs, readEvery = 1 } = this.#options;
+    for (let value = 1; this.#isRunning; value++) {
+      const key = keyOf(value);
+      const history = this.#keys.get(key) ?? { acknowledged: 0, unknown: [] };
       this.#keys.set(key, history);
+      const failure = await put(key, value);
+      if (failure === undefined) this.#acknowledge(history, value);
+      else this.failures.push(`${key}: ${failure.reason}`);
+      if (failure?.outcome === "unknown") history.unknown.push(value);
+      const found = value % readEvery === 0 ? await get?.(key) : undefined;
+      if (found !== undefined) {
+        this.reads++;
+        this.problems.push(...problemsOf(`a read of ${key}`, history, found));
+      }
+      await sleep(pauseMs);
     }
-    return history;
+  }
+
+  #acknowledge(history: KeyHistory, value: number): void {
+    history.acknowledged = value;
+    this.acknowledged++;
+    const nowMs = this.#now();
+    this.longestGapMs = Math.max(this.longestGapMs, nowMs - this.#lastMs);
+    this.#lastMs = nowMs;
   }
 }
 
-function rest(ms: number): Promise<void> {
-  return new Promise((next) => setTimeout(next, ms));
-}
-
-/** The last acknowledged value, or one that may have been written behind it. */
-function isPossible({ acknowledged, unknown }: KeyHistory, value: number | undefined): boolean {
-  return value === acknowledged || (value !== undefined && unknown.has(value));
-}
-
-function describe(key: string, { acknowledged, unknown }: KeyHistory, value: number | undefined): string {
-  return `${key} is ${value}, acknowledged ${acknowledged}, of unknown outcome ${[...unknown].join(" ") || "none"}`;
+/** A key has its last acknowledged value, or one with an unknown outcome: a late write may overwrite later ones. */
+function problemsOf(what: string, { acknowledged, unknown }: KeyHistory, value: number): string[] {
+  if (value === acknowledged || unknown.includes(value)) return [];
+  return [
+    `${what}: ${value}, but ${acknowledged} was acknowledged; of unknown outcome: ${unknown.join(" ") || "none"}`,
+  ];
 }

@@ -2,10 +2,8 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { GrpcClient, Metadata, StatusCode } from "@quorate/grpc";
 import {
-  AcknowledgedLoad,
   get,
   getPrefix,
   type LabClient,
@@ -13,6 +11,7 @@ import {
   LabProxy,
   pairs,
   put,
+  startFailoverLoad,
   swap,
   watchPrefix,
 } from "@quorate/harness";
@@ -247,12 +246,7 @@ describe("cli/process-proxy with failures", () => {
     );
     const client = proxy.client();
     const time = new GivenTime();
-    const load = new AcknowledgedLoad({
-      ports: [proxy.port],
-      writers: 8,
-      now: () => time.now(),
-      rest: (ms) => sleep(ms),
-    });
+    const load = startFailoverLoad([proxy.port], 8, () => time.now());
     t.after(async () => {
       await load.stop();
       client.close();

@@ -4,21 +4,14 @@
  */
 import { closeSync, existsSync, ftruncateSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Prng } from "@quorate/base";
-import {
-  KVService,
-  MaintenanceService,
-  newDefragmentRequest,
-  newHashRequest,
-  newMoveLeaderRequest,
-} from "@quorate/proto";
+import { KVService, MaintenanceService, newDefragmentRequest, newHashRequest } from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
 import { compactAll, scatteredPuts } from "../bulk-data.ts";
 import { haveEqualHashes } from "../equal-hashes.ts";
-import { LabCluster } from "../node-lab-cluster.ts";
+import { LabCluster, moveLeader } from "../node-lab-cluster.ts";
 import type { LabMember } from "../node-lab-member.ts";
-import { SteadyWrites } from "../steady-writes.ts";
+import { type LabLoad, startSteadyLoad } from "../write-loads.ts";
 import { drawDamage } from "./damage-kinds.ts";
 
 /** More than a start verifies before it serves. */
@@ -71,12 +64,12 @@ export class RepairTrial {
 
   async round(prng: Prng, { isRunning, isLeader }: Situation): Promise<RoundResult> {
     const victim = this.#victim;
-    await this.#makeLeader(isLeader ? victim : this.#others[0]!);
+    await moveLeader(this.#cluster.members, isLeader ? victim : this.#others[0]!);
     // Otherwise most pages may be free, and damage to them has no effect.
     await victim.client.ok(MaintenanceService.defragment, newDefragmentRequest());
     const repairsBefore = this.#repairs;
     const clients = this.#others.map(({ client }) => client);
-    const writes = new SteadyWrites(clients, `round${++this.#rounds}/`, () => sleep(REST_MS));
+    const writes = startSteadyLoad(clients, `round${++this.#rounds}/`, REST_MS);
     const exits: (number | string)[] = [];
     let damage: string;
     try {
@@ -102,12 +95,6 @@ export class RepairTrial {
     return this.#victim.log.split('"repaired the backend"').length - 1;
   }
 
-  async #makeLeader(member: LabMember): Promise<void> {
-    const leader = await this.#cluster.leader();
-    const targetID = (await member.ready()).header?.memberId ?? 0n;
-    if (leader !== member) await leader.client.ok(MaintenanceService.moveLeader, newMoveLeaderRequest({ targetID }));
-  }
-
   /** Also forgets its earlier repairs, after which it would back off for a minute each time. */
   async #stopVictim(exits: (number | string)[]): Promise<void> {
     const end = await this.#victim.stop();
@@ -131,13 +118,13 @@ export class RepairTrial {
     });
   }
 
-  async #check(writes: SteadyWrites): Promise<string[]> {
+  async #check(writes: LabLoad): Promise<string[]> {
     const cluster = this.#cluster;
     const problems: string[] = [];
     const isEqual = await cluster.wait("all members serve", () => haveEqualHashes(cluster.members));
     if (!isEqual) problems.push("the hashes differ");
     for (const member of cluster.members) {
-      const lost = await writes.lostAt(member.client);
+      const lost = await writes.lostWrites(member.client);
       if (lost.length > 0) problems.push(`${member.place.name} has lost ${lost.length} writes, first ${lost[0]}`);
     }
     if (this.#rounds % 10 === 0) await compactAll(this.#others[0]!.client);

@@ -4,9 +4,8 @@ import assert from "node:assert/strict";
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { idToHex } from "@quorate/base";
-import { compactAll, get, haveEqualHashes, LabCluster, put, SteadyWrites, swap, urlOf } from "@quorate/harness";
+import { compactAll, get, haveEqualHashes, LabCluster, put, startSteadyLoad, swap, urlOf } from "@quorate/harness";
 import { KVService, MaintenanceService, newAlarmRequest, newHashRequest } from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
 import { alterNewestRow } from "../testing/node-altered-row.ts";
@@ -69,7 +68,7 @@ describe("server/repair", () => {
   async function underWrites(victim, harm) {
     const before = repairs(victim);
     const clients = cluster.members.filter((member) => member !== victim).map(({ client }) => client);
-    const writes = new SteadyWrites(clients, `w${victim.log.length}/`, () => sleep(5));
+    const writes = startSteadyLoad(clients, `w${victim.log.length}/`, 5);
     try {
       await cluster.wait("writes", () => writes.acknowledged > 30 || undefined);
       await harm();
@@ -78,7 +77,7 @@ describe("server/repair", () => {
     } finally {
       await writes.stop();
     }
-    assert.deepEqual([writes.failures, await writes.lostAt(victim.client)], [[], []]);
+    assert.deepEqual([writes.failures, await writes.lostWrites(victim.client)], [[], []]);
     await assertHealthy();
   }
 

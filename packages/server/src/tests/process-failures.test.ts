@@ -1,8 +1,7 @@
 /** Processes are killed, stopped and restarted: acknowledged writes survive, and service resumes soon. */
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
-import { AcknowledgedLoad, get, getPrefix, LabCluster, pairs, put } from "@quorate/harness";
+import { get, getPrefix, LabCluster, type LabLoad, pairs, put, startFailoverLoad } from "@quorate/harness";
 import {
   ClusterService,
   KVService,
@@ -138,15 +137,11 @@ async function startCluster(t: TestContext, size: number, flags: readonly string
   return LabCluster.startFor(t, { mode: "spawned", size, flags });
 }
 
-function startLoad(t: TestContext, cluster: LabCluster): AcknowledgedLoad {
+function startLoad(t: TestContext, cluster: LabCluster): LabLoad {
   const time = new GivenTime();
   t.after(() => time.stop());
-  const load = new AcknowledgedLoad({
-    ports: cluster.members.map(({ place }) => place.clientPort),
-    writers: 8,
-    now: () => time.now(),
-    rest: (ms) => sleep(ms),
-  });
+  const ports = cluster.members.map(({ place }) => place.clientPort);
+  const load = startFailoverLoad(ports, 8, () => time.now());
   t.after(() => load.stop());
   return load;
 }

@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { setTimeout as rest } from "node:timers/promises";
-import { AcknowledgedLoad, ETCD_RELEASES, haveEqualHashes, LabCluster, LabMember } from "@quorate/harness";
+import { ETCD_RELEASES, haveEqualHashes, LabCluster, LabMember, startFailoverLoad } from "@quorate/harness";
 
 const earlier = process.env["QUORATE_EARLIER"];
 const PROGRAMS = [
@@ -28,7 +27,7 @@ describe("server/process-history-upgrade", () => {
       const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, program });
       const { members } = cluster;
       const ports = members.map(({ place }) => place.clientPort);
-      const load = new AcknowledgedLoad({ ports, writers: 3, now: () => performance.now(), rest });
+      const load = startFailoverLoad(ports, 3);
       t.after(() => load.stop());
       const progress = () => {
         const goal = load.acknowledged + 100;

@@ -14,7 +14,7 @@ import {
   newPlace,
   put,
   SERVER_MAIN,
-  SteadyWrites,
+  startSteadyLoad,
   starve,
 } from "@quorate/harness";
 import { KVService, LeaseService, MaintenanceService } from "@quorate/proto";
@@ -32,7 +32,7 @@ async function underLoad(cluster: LabCluster, holder: LabMember, during: () => P
   const renewals = client.stream(LeaseService.leaseKeepAlive);
   const renewing = setInterval(() => renewals.call.write({ ID: LEASE }), 1_000);
   const clients = cluster.running.map((member) => member.client);
-  const writes = new SteadyWrites(clients, "w/", () => delay(50));
+  const writes = startSteadyLoad(clients, "w/", 50);
   try {
     await during();
     assert.equal((await client.ok(KVService.range, get("leased"))).count, 1, "the lease is alive");
@@ -41,7 +41,7 @@ async function underLoad(cluster: LabCluster, holder: LabMember, during: () => P
     await writes.stop();
   }
   assert.deepEqual(writes.failures, []);
-  assert.deepEqual(await writes.lostAt(client), []);
+  assert.deepEqual(await writes.lostWrites(client), []);
   assert.ok(writes.acknowledged > 0);
 }
 
