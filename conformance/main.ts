@@ -8,7 +8,6 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { messageOf } from "@quorate/base";
 import { drawSeed } from "@quorate/testkit";
-import { cleanUpAtExit } from "./common/children.ts";
 import { Falsifier } from "./common/falsifier.ts";
 import type { Part } from "./common/part.ts";
 import { findReference } from "./common/reference.ts";
@@ -94,7 +93,8 @@ function say(line: string): void {
 
 // The tools' environment variables must not affect the comparison.
 for (const name of Object.keys(process.env)) if (/^ETCD(CTL|UTL)?_/.test(name)) delete process.env[name];
-cleanUpAtExit();
+// Exiting kills the child processes and removes the temporary folders.
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1));
 try {
   if (values.quick && values.slow) throw new Error("--quick and --slow exclude each other");
   const entries = partsNamed(positionals, values.quick);

@@ -3,39 +3,36 @@ import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
-import { delimiter, join } from "node:path";
-import { freePort, waitUntil } from "@quorate/testkit";
-import { Running } from "../common/children.ts";
+import { join } from "node:path";
+import { findOnPath, freePort, type Spawned, spawnLogged, waitUntil } from "@quorate/testkit";
 
-/** Its own folder, and the members. */
-type Store = { readonly root: string; readonly places: readonly { readonly clientUrl: string }[] };
+/** A folder for its files, and the members of its store. */
+type Store = { readonly root: string; readonly members: readonly { readonly clientUrl: string }[] };
 
 const HOST = "127.0.0.1";
 const READY_WITHIN_MS = 300_000;
-const MAX_LIFE_MS = 1_800_000;
 
 /** The binary in QUORATE_KUBE_APISERVER, or on the PATH. @throws if the variable names a file that does not exist. */
 export function findKubeApiserver(): string | undefined {
   const named = process.env["QUORATE_KUBE_APISERVER"];
   if (named !== undefined && !existsSync(named)) throw new Error(`QUORATE_KUBE_APISERVER: there is no ${named}`);
-  const folders = (process.env["PATH"] ?? "").split(delimiter);
-  return named ?? folders.map((folder) => join(folder, "kube-apiserver")).find((path) => existsSync(path));
+  return named ?? findOnPath("kube-apiserver");
 }
 
 export class KubeApiserver {
-  readonly #process: Running;
+  readonly #process: Spawned;
   readonly #port: number;
   readonly #token = randomUUID();
   /** It makes this certificate when it starts. */
   readonly #certificateFile: string;
 
-  private constructor(binary: string, { root, places }: Store, port: number, flags: readonly string[]) {
+  private constructor(binary: string, { root, members }: Store, port: number, flags: readonly string[]) {
     const [keyFile, tokenFile] = [join(root, "service-accounts.key"), join(root, "tokens.csv")];
     const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
     writeFileSync(keyFile, privateKey.export({ type: "sec1", format: "pem" }));
     writeFileSync(tokenFile, `${this.#token},admin,admin,system:masters\n`);
     const args = [
-      `--etcd-servers=${places.map(({ clientUrl }) => clientUrl).join(",")}`,
+      `--etcd-servers=${members.map(({ clientUrl }) => clientUrl).join(",")}`,
       `--bind-address=${HOST}`,
       `--advertise-address=${HOST}`,
       // The reconcilers refuse a loopback address.
@@ -51,7 +48,7 @@ export class KubeApiserver {
     ];
     this.#port = port;
     this.#certificateFile = join(root, "apiserver.crt");
-    this.#process = new Running(binary, args, { cwd: root, timeoutMs: MAX_LIFE_MS });
+    this.#process = spawnLogged([binary, ...args], join(root, "kube-apiserver.log"), { cwd: root });
   }
 
   /** Resolves when it is ready. */
@@ -70,7 +67,7 @@ export class KubeApiserver {
   }
 
   get log(): string {
-    return this.#process.stderr;
+    return this.#process.output();
   }
 
   /** Resolves with the head of the response. */
@@ -93,7 +90,6 @@ export class KubeApiserver {
   }
 
   async kill(): Promise<void> {
-    this.#process.child.kill("SIGKILL");
-    await this.#process.ended;
+    await this.#process.stop("SIGKILL");
   }
 }

@@ -4,9 +4,10 @@
  * object once. Only the subject is run.
  */
 import { createInterface } from "node:readline";
-import { request, waitUntil } from "@quorate/testkit";
+import { metricSum } from "@quorate/harness";
+import { waitUntil } from "@quorate/testkit";
 import { type Difference, differenceOf, type Part, type PartResult } from "../common/part.ts";
-import { type Place, System } from "../common/system.ts";
+import { System } from "../common/system.ts";
 import { findKubeApiserver, KubeApiserver } from "./kube-apiserver.ts";
 
 const ROUNDS = 6;
@@ -22,9 +23,10 @@ export async function testKubernetes({ recipes }: Part): Promise<PartResult> {
   const binary = findKubeApiserver();
   const skipped = "no kube-apiserver on the PATH or in QUORATE_KUBE_APISERVER";
   if (binary === undefined) return { count: 0, unit, failures: [], skipped };
-  const system = await System.start(recipes[1], 3);
+  const system = new System(recipes[1], 3);
   let server: KubeApiserver | undefined;
   try {
+    await system.startAll();
     server = await KubeApiserver.start(binary, system);
     const watchers = await countWatchers(system);
     const failures = await changeLeaders(system, server, watchers);
@@ -41,7 +43,7 @@ async function changeLeaders(system: System, server: KubeApiserver, watchers: nu
   const created: string[] = [];
   for (const signal of ["SIGKILL", "SIGTERM"] as const) {
     for (let round = 1; round <= ROUNDS; round++) {
-      const leader = await waitUntil("there is a leader", WITHIN_MS, () => findLeader(system));
+      const leader = (await system.leader()).place;
       await system.terminate(leader.name, signal);
       const name = `${signal.toLowerCase()}-${round}`;
       await createConfigMap(server, name);
@@ -87,19 +89,7 @@ async function createConfigMap(server: KubeApiserver, name: string): Promise<voi
   });
 }
 
-async function findLeader(system: System): Promise<Place | undefined> {
-  return system.places[(await gauges(system, "etcd_server_is_leader")).indexOf(1)];
-}
-
-async function countWatchers(system: System): Promise<number> {
-  return (await gauges(system, "etcd_debugging_mvcc_watcher_total")).reduce((sum, count) => sum + count);
-}
-
-/** The value of a metric on each member. */
-function gauges({ places }: System, name: string): Promise<number[]> {
-  const read = async ({ clientPort }: Place): Promise<number> => {
-    const { body } = await request(clientPort, "GET", "/metrics");
-    return Number(new RegExp(`^${name} (\\S+)$`, "m").exec(body)?.[1]);
-  };
-  return Promise.all(places.map(read));
+async function countWatchers({ members }: System): Promise<number> {
+  const counts = await Promise.all(members.map((member) => metricSum(member, "etcd_debugging_mvcc_watcher_total ")));
+  return counts.reduce((sum, count) => sum + count);
 }

@@ -1,19 +1,7 @@
 /** One PostgreSQL under Patroni: starts, kills and queries both processes. They write only to one folder. */
-import type { ChildProcess } from "node:child_process";
-import { once } from "node:events";
-import {
-  chmodSync,
-  closeSync,
-  existsSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  writeFileSync,
-} from "node:fs";
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePort, request } from "@quorate/testkit";
-import { run, start } from "../common/children.ts";
+import { commandOutput, freePort, request, type Spawned, spawnLogged } from "@quorate/testkit";
 
 /** The fields of Patroni's status that are used here. */
 export type NodeState = {
@@ -52,7 +40,7 @@ export class DatabaseNode {
   readonly #folder: string;
   readonly #restPort: number;
   readonly #port: number;
-  #patroni: ChildProcess | undefined;
+  #patroni: Spawned | undefined;
 
   private constructor(name: string, python: string, folder: string, ports: readonly [number, number]) {
     this.name = name;
@@ -72,12 +60,10 @@ export class DatabaseNode {
   }
 
   start(): void {
-    const log = openSync(join(this.#folder, "patroni.log"), "a");
-    const [program, ...args] = [...asNobody(), join(this.#python, "bin/patroni"), this.#config];
+    const command = [...asNobody(), join(this.#python, "bin/patroni"), this.#config];
     const env = { ...process.env, HOME: this.#folder, LC_ALL: "C.UTF-8" };
-    this.#patroni = start(program!, args, { cwd: this.#folder, stdio: ["ignore", log, log], env });
-    closeSync(log);
-    process.once("exit", this.#killPostgres);
+    this.#patroni = spawnLogged(command, join(this.#folder, "patroni.log"), { cwd: this.#folder, env });
+    process.prependOnceListener("exit", this.#killPostgres);
   }
 
   /** Kills both at once, as a power failure does. */
@@ -85,8 +71,7 @@ export class DatabaseNode {
     const patroni = this.#patroni;
     if (patroni === undefined) return;
     this.#patroni = undefined;
-    const ended = patroni.exitCode === null && patroni.signalCode === null ? once(patroni, "exit") : undefined;
-    patroni.kill("SIGKILL");
+    const ended = patroni.stop("SIGKILL");
     this.#killPostgres();
     process.off("exit", this.#killPostgres);
     await ended;
@@ -94,7 +79,7 @@ export class DatabaseNode {
 
   /** Undefined while Patroni does not respond. @throws if it has exited. */
   async state(): Promise<NodeState | undefined> {
-    if (this.#patroni !== undefined && this.#patroni.exitCode !== null) throw new Error(`${this.name} ended`);
+    if (this.#patroni !== undefined && this.#patroni.child.exitCode !== null) throw new Error(`${this.name} ended`);
     try {
       return JSON.parse((await request(this.#restPort, "GET", "/patroni")).body) as NodeState;
     } catch {
@@ -121,9 +106,7 @@ export class DatabaseNode {
   }
 
   async #run(program: string, args: readonly string[]): Promise<string> {
-    const { stdout, stderr, exitCode } = await run(program, args, { cwd: this.#folder });
-    if (exitCode !== 0) throw new Error(`${program} ${args.join(" ")}: ${stderr}`);
-    return Buffer.from(stdout).toString("utf8").trim();
+    return (await commandOutput(program, args, { cwd: this.#folder })).trim();
   }
 
   get #config(): string {

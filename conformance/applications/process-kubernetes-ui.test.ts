@@ -119,7 +119,7 @@ if (apiserver === undefined || !existsSync(kubeadm)) {
         makeCertificates(root);
         const clientUrl = await startMember(t, root, store.program);
         const flags = [...storageFlags(root), `--feature-gates=CBORServingAndStorage=${store.customFormat === "CBOR"}`];
-        const server = await KubeApiserver.start(apiserver, { root, places: [{ clientUrl }] }, flags);
+        const server = await KubeApiserver.start(apiserver, { root, members: [{ clientUrl }] }, flags);
         t.after(() => server.kill());
         const objects = await createObjects(server);
         await server.kill();

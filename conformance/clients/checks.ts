@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { messageOf } from "@quorate/base";
 import { type Difference, differenceOf, type Part, type PartResult } from "../common/part.ts";
-import { type System, startPair } from "../common/system.ts";
+import { deathsOf, type System, withSystems } from "../common/system.ts";
 import { describe } from "../differential/wire.ts";
 
 /** Checks by name. Each gets a client of one system and returns its observations. */
@@ -23,21 +23,18 @@ const CHECK_MS = 20_000;
 
 /** Runs every check on both systems, each with a client of its own. */
 export async function runChecks<Client>({ recipes }: Part, kit: Kit<Client>): Promise<PartResult> {
-  const systems = await startPair(recipes, 1);
   const failures: Difference[] = [];
   const names = Object.keys(kit.checks);
-  try {
+  await withSystems(recipes, { size: 1 }, async (systems) => {
     for (const name of names) {
       const [expected, actual] = await Promise.all(systems.map((system) => runCheck(system, name, kit)));
       if (expected?.startsWith(FAILED) === true)
         failures.push(differenceOf(`${name}, on the reference`, "to hold", expected));
       if (expected !== actual) failures.push(differenceOf(name, expected, actual));
     }
-    const deaths = systems.map((system) => system.deaths()).join("");
+    const deaths = deathsOf(systems);
     if (deaths !== "") failures.push({ short: "a member ended", whole: deaths });
-  } finally {
-    await Promise.all(systems.map((system) => system.stop()));
-  }
+  });
   return { count: names.length, unit: "checks", failures };
 }
 

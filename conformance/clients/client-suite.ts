@@ -1,7 +1,6 @@
 /** The part `client`: the suite of `quorate/client` against etcd 3.5 and 3.7, which `npm test` does not fetch. */
 import { join } from "node:path";
-import { findOrBuildEtcd } from "@quorate/testkit";
-import { run } from "../common/children.ts";
+import { findOrBuildEtcd, runCommand } from "@quorate/testkit";
 import type { Part, PartResult } from "../common/part.ts";
 
 const RUN_TESTS = join(import.meta.dirname, "../../../tools/dist/run-tests.js");
@@ -18,13 +17,16 @@ export async function testClientSuite({ reference, seed, isQuick }: Part): Promi
   const servers =
     newest.kind === "found" ? { CLIENT_SUITE: "3.5,3.7", QUORATE_ETCD_37: newest.binary } : { CLIENT_SUITE: "3.5" };
   const env = { ...process.env, ...servers, QUORATE_ETCD: reference.etcd, SEED: String(seed) };
-  const options = { cwd: process.cwd(), env, timeoutMs: SUITE_MS };
-  const outcome = await run(process.execPath, [RUN_TESTS, "client/dist/tests/process-"], options);
-  const stdout = Buffer.from(outcome.stdout).toString("utf8");
+  const options = { env, timeoutMs: SUITE_MS };
+  const { stdout, stderr, exitCode } = await runCommand(
+    process.execPath,
+    [RUN_TESTS, "client/dist/tests/process-"],
+    options,
+  );
   return {
     count: Number(/^(\d+) passed,/m.exec(stdout)?.[1] ?? 0),
     unit: `tests of quorate/client with etcd ${servers.CLIENT_SUITE.replace(",", " and ")}`,
-    failures: outcome.exitCode === 0 ? [] : [{ short: "the client's suite fails", whole: stdout + outcome.stderr }],
+    failures: exitCode === 0 ? [] : [{ short: "the client's suite fails", whole: stdout + stderr }],
     note: newest.kind === "found" ? "" : `; SKIPPED etcd 3.7: ${newest.reason}`,
   };
 }

@@ -1,7 +1,7 @@
 /** Programs in other languages use both servers and print a JSON line per check. This file reads and compares them. */
-import type { Outcome } from "../common/children.ts";
+import type { CommandResult } from "@quorate/testkit";
 import { type Difference, differenceOf, type Part, type PartResult } from "../common/part.ts";
-import { type System, startPair } from "../common/system.ts";
+import { deathsOf, type System, withSystems } from "../common/system.ts";
 
 const MEMBERS = 3;
 
@@ -9,29 +9,26 @@ const MEMBERS = 3;
 export type ProgramReport = { readonly name: string; readonly saw?: unknown; readonly failed?: string };
 
 /** The reports of a program. If it failed, the last one says so, and where it hung. */
-export function reportsOf(program: string, { stdout, stderr, exitCode }: Outcome): ProgramReport[] {
+export function reportsOf(program: string, { stdout, stderr, exitCode }: CommandResult): ProgramReport[] {
   // Maven prints a colour reset before the first line.
-  const lines = Buffer.from(stdout).toString("utf8").match(/\{.*/g) ?? [];
+  const lines = stdout.match(/\{.*/g) ?? [];
   const reports = lines.map((line) => JSON.parse(line) as ProgramReport);
   if (exitCode !== 0) reports.push({ name: "ends well", failed: `exit code ${exitCode}: ${stderr}` });
   return reports.map((report) => ({ ...report, name: `${program}: ${report.name}` }));
 }
 
 /** Starts three members of each server, since membership changes too, runs the programs, and compares the reports. */
-export async function testPrograms(
+export function testPrograms(
   part: Part,
   use: (system: System) => Promise<readonly ProgramReport[]>,
 ): Promise<PartResult> {
-  const systems = await startPair(part.recipes, MEMBERS);
-  try {
+  return withSystems(part.recipes, { size: MEMBERS }, async (systems) => {
     const [expected, actual] = await Promise.all([use(systems[0]), use(systems[1])]);
     const failures = compare(expected, actual);
-    const deaths = systems.map((system) => system.deaths()).join("");
+    const deaths = deathsOf(systems);
     if (deaths !== "") failures.push({ short: "a member ended", whole: deaths });
     return { count: expected.length, unit: "checks", failures };
-  } finally {
-    await Promise.all(systems.map((system) => system.stop()));
-  }
+  });
 }
 
 function compare(expected: readonly ProgramReport[], actual: readonly ProgramReport[]): Difference[] {

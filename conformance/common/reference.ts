@@ -6,6 +6,7 @@ import { execFileSync } from "node:child_process";
 import { accessSync, constants, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { messageOf } from "@quorate/base";
+import { etcdVersion } from "@quorate/testkit";
 
 export type Reference = {
   readonly etcd: string;
@@ -50,8 +51,7 @@ function inFolder(folder: string): Reference | undefined {
   const [etcd, etcdctl, etcdutl] = PROGRAMS.map((name) => join(folder, name)) as [string, string, string];
   try {
     for (const path of [etcd, etcdctl, etcdutl]) accessSync(path, constants.X_OK);
-    const text = execFileSync(etcd, ["--version"], { encoding: "utf8" });
-    return { etcd, etcdctl, etcdutl, version: /etcd Version: (\S+)/.exec(text)?.[1] ?? "unknown" };
+    return { etcd, etcdctl, etcdutl, version: etcdVersion(etcd) };
   } catch {
     // Missing, or not executable here.
     return undefined;

@@ -6,12 +6,10 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { describe, it } from "node:test";
 import { LabCluster, spawnMember } from "@quorate/harness";
-import { freePort, request } from "@quorate/testkit";
+import { findOnPath, freePort, request } from "@quorate/testkit";
 import { parse } from "yaml";
 import { findKubeApiserver, KubeApiserver } from "../applications/kube-apiserver.ts";
-import { System } from "../common/system.ts";
 import { COMPOSE_FILE, CONTRIB, kubernetesObjects, NAMESPACE } from "./testing/containers.ts";
-import { QUORATE } from "./testing/sandbox.ts";
 
 const ALERTS = join(CONTRIB, "prometheus/alerts.yaml");
 const ALERT_TESTS = join(CONTRIB, "prometheus/alerts.test.yaml");
@@ -19,7 +17,7 @@ const ALERT_TESTS = join(CONTRIB, "prometheus/alerts.test.yaml");
 type Rules = { readonly groups: readonly { readonly rules: readonly { alert: string; expr: string }[] }[] };
 
 function skipWithout(program: string): string | false {
-  return spawnSync(program, ["--version"]).error === undefined ? false : `no ${program} on the PATH`;
+  return findOnPath(program) === undefined && `no ${program} on the PATH`;
 }
 
 function succeed(program: string, ...args: readonly string[]): { readonly stderr: string } {
@@ -34,9 +32,8 @@ describe("conformance/contrib/validation", () => {
   it("kube-apiserver accepts every object, strictly and under the restricted pod security level", {
     skip,
   }, async (t) => {
-    const system = await System.start({ label: "quorate", binary: QUORATE }, 1);
-    t.after(() => system.stop());
-    const server = await KubeApiserver.start(binary!, system);
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
+    const server = await KubeApiserver.start(binary!, cluster);
     const create = async (path: string, object: object): Promise<void> => {
       const response = await server.open("POST", `${path}?fieldValidation=Strict`, object);
       const body = await text(response);
@@ -76,8 +73,7 @@ describe("conformance/contrib/validation", () => {
       await cluster.wait("a restore has been tested", () => backup.output().includes("Verified") || undefined);
       for (const port of ports) metrics += (await request(port, "GET", "/metrics")).body;
     } finally {
-      backup.child.kill("SIGKILL");
-      await backup.exited;
+      await backup.stop("SIGKILL");
     }
     const tests = readFileSync(ALERT_TESTS, "utf8");
     for (const { alert, expr } of (parse(readFileSync(ALERTS, "utf8")) as Rules).groups.flatMap(({ rules }) => rules)) {

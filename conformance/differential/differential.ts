@@ -6,7 +6,7 @@
 import { messageOf } from "@quorate/base";
 import { newCompactionRequest, newHashKVRequest, newPutRequest } from "@quorate/proto";
 import type { Part, PartResult } from "../common/part.ts";
-import { type System, startPair } from "../common/system.ts";
+import { deathsOf, type System, withSystems } from "../common/system.ts";
 import { DivergedError, Pair } from "./pair.ts";
 import { Draw, LEASES } from "./random-requests.ts";
 import { runScenarios } from "./scenarios.ts";
@@ -21,8 +21,11 @@ const CREATE_CHANCE = 0.02;
 const KEEP_ALIVE_CHANCE = 0.015;
 
 /** Runs the random requests, then the scenarios that they would not produce. */
-export async function testDifferential({ recipes, seed, falsifier }: Part): Promise<PartResult> {
-  const systems = await startPair(recipes, 1);
+export function testDifferential(part: Part): Promise<PartResult> {
+  return withSystems(part.recipes, { size: 1 }, (systems) => compare(systems, part));
+}
+
+async function compare(systems: readonly [System, System], { seed, falsifier }: Part): Promise<PartResult> {
   const pair = new Pair(systems, falsifier);
   const draw = new Draw(seed);
   const watches = new WatchPairs(pair, draw, falsifier);
@@ -36,7 +39,6 @@ export async function testDifferential({ recipes, seed, falsifier }: Part): Prom
     if (!(error instanceof DivergedError)) pair.differences.push(broken(systems, error));
   } finally {
     pair.close();
-    await Promise.all(systems.map((system) => system.stop()));
   }
   const errors = [...pair.errors.values()].reduce((sum, n) => sum + n, 0);
   return {
@@ -98,7 +100,6 @@ async function run(pair: Pair, draw: Draw, next: Operation): Promise<void> {
 }
 
 function broken(systems: readonly System[], error: unknown): { short: string; whole: string } {
-  const deaths = systems.map((system) => system.deaths()).join("\n");
   const short = `the test could not go on: ${messageOf(error)}`;
-  return { short, whole: `${short}\n${deaths}` };
+  return { short, whole: `${short}\n${deathsOf(systems)}` };
 }

@@ -35,8 +35,7 @@ export class Pair {
 
   constructor(systems: readonly [System, System], falsifier: Falsifier | undefined) {
     this.#falsifier = falsifier;
-    const connect = ({ places }: System): LabClient => new LabClient(places[0]?.clientPort ?? 0);
-    this.clients = [connect(systems[0]), connect(systems[1])];
+    this.clients = [new LabClient(systems[0].port), new LabClient(systems[1].port)];
     this.#keepAlives = [new KeepAlive(this.clients[0]), new KeepAlive(this.clients[1])];
   }
 

@@ -1,7 +1,7 @@
 /** The part "etcdctl": runs the scripts step by step on both systems; output and exit codes must be equal. */
 import { messageOf } from "@quorate/base";
 import { type Difference, differenceOf, type Part, type PartResult } from "../common/part.ts";
-import { type System, startPair } from "../common/system.ts";
+import { deathsOf, withSystems } from "../common/system.ts";
 import { isCommand, parseScript, type Step } from "./script.ts";
 import { CLUSTER_SCRIPT } from "./script-cluster.ts";
 import { KV_SCRIPT } from "./script-kv.ts";
@@ -38,8 +38,7 @@ async function compareScript(
 ): Promise<ScriptResult> {
   const failures: Difference[] = [];
   const steps = parseScript(text);
-  const systems = await startPair(recipes, members);
-  try {
+  await withSystems(recipes, { size: members }, async (systems) => {
     const sessions = await Promise.all(
       systems.map((system, i) => Session.open(system, reference, i === 1 ? falsifier : undefined)),
     );
@@ -51,9 +50,7 @@ async function compareScript(
       failures.push({ short: `a member ended after ${where}`, whole: deaths });
       break;
     }
-  } finally {
-    await Promise.all(systems.map((system) => system.stop()));
-  }
+  });
   return { commands: steps.filter(isCommand).length, failures };
 }
 
@@ -72,8 +69,4 @@ async function compareStep(where: string, step: Step, sessions: readonly Session
   );
   if (broken.length > 0) return broken;
   return expected === actual ? [] : [differenceOf(where, expected, actual)];
-}
-
-function deathsOf(systems: readonly System[]): string {
-  return systems.map((system) => system.deaths()).join("");
 }

@@ -9,8 +9,15 @@ import {
   type Method,
   newMemberListRequest,
 } from "@quorate/proto";
-import { request } from "@quorate/testkit";
-import { type Outcome, Running, run } from "../common/children.ts";
+import {
+  type Command,
+  type CommandResult,
+  commandOutput,
+  request,
+  runCommand,
+  startCommand,
+  until,
+} from "@quorate/testkit";
 import type { Falsifier } from "../common/falsifier.ts";
 import type { Reference } from "../common/reference.ts";
 import type { System } from "../common/system.ts";
@@ -55,7 +62,7 @@ export class Session {
   readonly #falsifier: Falsifier | undefined;
   readonly #values = new Map<string, string>();
   readonly #known: Known[] = [];
-  readonly #beside = new Map<string, Running>();
+  readonly #beside = new Map<string, Command>();
 
   private constructor(system: System, reference: Reference, falsifier: Falsifier | undefined) {
     this.system = system;
@@ -86,22 +93,21 @@ export class Session {
         return undefined;
       case "bg": {
         const [name = "", ...args] = words;
-        const timeoutMs = 2 * UNTIL_MS;
-        this.#beside.set(
-          name,
-          new Running(this.#reference.etcdctl, this.#args(args), this.#options(undefined, timeoutMs)),
-        );
+        const options = { cwd: this.system.root, timeoutMs: 2 * UNTIL_MS };
+        this.#beside.set(name, startCommand(this.#reference.etcdctl, this.#args(args), options));
         return undefined;
       }
       case "until": {
         const [name = "", text = "", times = "1"] = words;
-        const running = this.#besideCalled(name);
-        if (await running.until(text.replaceAll("\\n", "\n"), Number(times), UNTIL_MS)) return undefined;
-        throw new Error(`${name} did not print "${text}" ${times} times; it printed:\n${running.stdout}`);
+        const { stdout } = this.#besideCalled(name);
+        const isPrinted = (): boolean => stdout().split(text.replaceAll("\\n", "\n")).length > Number(times);
+        await until(isPrinted, () => `${name} to print "${text}" ${times} times; it printed:\n${stdout()}`, UNTIL_MS);
+        return undefined;
       }
       case "stop": {
-        const running = this.#besideCalled(words[0] ?? "");
-        return this.#text(step, ["etcdctl"], await running.interrupt());
+        const { child, result } = this.#besideCalled(words[0] ?? "");
+        child.kill("SIGINT");
+        return this.#text(step, ["etcdctl"], await result);
       }
       case "system":
         return this.#change(words);
@@ -116,7 +122,7 @@ export class Session {
     const all = tool === "etcdutl" ? args : this.#args(args);
     const deadline = performance.now() + RETRY_MS;
     for (;;) {
-      const outcome = await run(binary, all, this.#options(step.stdin));
+      const outcome = await runCommand(binary, all, { cwd: this.system.root, stdin: step.stdin });
       const isOver = step.retryWhile === undefined || !outcome.stderr.includes(step.retryWhile);
       if (isOver || performance.now() > deadline) return this.#text(step, words, outcome);
       await new Promise((resolve) => setTimeout(resolve, RETRY_AGAIN_MS));
@@ -125,16 +131,15 @@ export class Session {
 
   async #http(step: Step, [method = "GET", path = "/"]: readonly string[]): Promise<string> {
     const isNames = method === "NAMES";
-    const reply = await request(this.system.places[0]?.clientPort ?? 0, isNames ? "GET" : method, path);
+    const reply = await request(this.system.port, isNames ? "GET" : method, path);
     const body = isNames ? namesOfMetrics(reply.body) : reply.body;
     const type = isNames ? "" : String(reply.headers["content-type"]);
     return normalise(`${reply.status} ${type}\n${body}`, this.#known, step.rules);
   }
 
-  #text(step: Step, words: readonly string[], { stdout, stderr, exitCode }: Outcome): string {
+  #text(step: Step, words: readonly string[], { stdout, stdoutBytes, stderr, exitCode }: CommandResult): string {
     const isBinary = words.includes("protobuf") || words.includes("--write-out=protobuf");
-    const printed =
-      isBinary && exitCode === 0 ? describeMessage(words[1] ?? "", stdout) : Buffer.from(stdout).toString("utf8");
+    const printed = isBinary && exitCode === 0 ? describeMessage(words[1] ?? "", stdoutBytes) : stdout;
     if (step.capture !== undefined) this.#capture(step.capture, printed, stderr);
     const show = (text: string): string =>
       normalise(`exit ${exitCode}\nstdout:\n${text}\nstderr:\n${stderr}`, this.#known, step.rules);
@@ -156,18 +161,10 @@ export class Session {
 
   #args(args: readonly string[]): string[] {
     const isAimed = args.some((word) => word.startsWith("--endpoints"));
-    return isAimed ? [...args] : [`--endpoints=127.0.0.1:${this.system.places[0]?.clientPort ?? 0}`, ...args];
+    return isAimed ? [...args] : [`--endpoints=127.0.0.1:${this.system.port}`, ...args];
   }
 
-  #options(stdin?: string, timeoutMs?: number): { cwd: string; stdin?: string; timeoutMs?: number } {
-    return {
-      cwd: this.system.root,
-      ...(stdin === undefined ? {} : { stdin }),
-      ...(timeoutMs === undefined ? {} : { timeoutMs }),
-    };
-  }
-
-  #besideCalled(name: string): Running {
+  #besideCalled(name: string): Command {
     const running = this.#beside.get(name);
     if (running === undefined) throw new Error(`nothing called ${name} runs`);
     return running;
@@ -179,8 +176,8 @@ export class Session {
 
   async #change([what, name = ""]: readonly string[]): Promise<string | undefined> {
     let said: string | undefined;
-    if (what === "reserve") await this.system.reserve();
-    else if (what === "start") await this.system.startMember(this.system.place(name), this.system.places, "existing");
+    if (what === "reserve") await this.system.place();
+    else if (what === "start") await this.system.startMember(this.system.member(name), this.system.members);
     else if (what === "lead") await this.#lead(name);
     else if (what === "leaving") this.system.mayEnd(name);
     else if (what === "ends") said = `${name} ended with ${await this.system.ended(name)}`;
@@ -192,14 +189,12 @@ export class Session {
   /** Moves the leadership to a member. */
   async #lead(name: string): Promise<void> {
     const target = this.#values.get(name.toUpperCase()) ?? "";
-    const args = [`--endpoints=${this.system.endpoints}`, "move-leader", target];
-    const { exitCode, stderr } = await run(this.#reference.etcdctl, args, this.#options());
-    if (exitCode !== 0) throw new Error(`${this.system.label}: move-leader: ${stderr}`);
+    await commandOutput(this.#reference.etcdctl, [`--endpoints=${this.system.endpoints}`, "move-leader", target]);
   }
 
   /** Collects the texts that are specific to this system: ids, ports, folder. */
   async #learn(): Promise<void> {
-    const { header, members } = await LabClient.with(this.system.places[0]?.clientPort ?? 0, (client) =>
+    const { header, members } = await LabClient.with(this.system.port, (client) =>
       client.ok(ClusterService.memberList, newMemberListRequest()),
     );
     this.#known.push(...formsOfId(header?.clusterId ?? 0n, "<cluster>"), [this.system.root, "<root>"]);
@@ -209,7 +204,7 @@ export class Session {
   }
 
   #learnPlaces(members: MemberListResponse["members"]): void {
-    this.system.places.forEach(({ name, clientPort, peerPort, clientUrl, peerUrl }, i) => {
+    this.system.members.forEach(({ place: { name, clientPort, peerPort }, clientUrl, peerUrl }, i) => {
       this.#known.push([`127.0.0.1:${clientPort}`, `<client-${i + 1}>`], [`127.0.0.1:${peerPort}`, `<peer-${i + 1}>`]);
       this.#values.set(`EP${i + 1}`, `127.0.0.1:${clientPort}`);
       this.#values.set(`URL${i + 1}`, clientUrl);
@@ -222,8 +217,8 @@ export class Session {
   }
 
   async #revision(): Promise<number> {
-    const { stdout } = await run(this.#reference.etcdctl, this.#args(["get", "x", "-w", "json"]), this.#options());
-    return Number(/"revision":(\d+)/.exec(Buffer.from(stdout).toString("utf8"))?.[1]);
+    const { stdout } = await runCommand(this.#reference.etcdctl, this.#args(["get", "x", "-w", "json"]));
+    return Number(/"revision":(\d+)/.exec(stdout)?.[1]);
   }
 }
 

@@ -1,8 +1,7 @@
 /** The part `manual`: every command of the pages for users, run as written, with the reference's etcdctl. */
 import { spawnSync } from "node:child_process";
-import { tmpdir } from "node:os";
 import { relative } from "node:path";
-import { makeFolder } from "../common/children.ts";
+import { tempFolder } from "@quorate/testkit";
 import type { Part, PartResult } from "../common/part.ts";
 import { testMigration } from "./node-migrate.ts";
 import { PAGES, ROOT, runPage } from "./run-page.ts";
@@ -17,7 +16,7 @@ const TOOLS: Readonly<Record<string, readonly string[]>> = {
 const SLOW_TOOLS = ["mvn", "cargo", "protoc"];
 
 export async function testPages({ reference, isPatient, isQuick }: Part): Promise<PartResult> {
-  const cwd = makeFolder(tmpdir());
+  const cwd = tempFolder();
   const wanted = isQuick ? [] : Object.keys(TOOLS);
   const ready = wanted.filter((tool) => spawnSync(tool, TOOLS[tool], { cwd }).status === 0);
   const tools = isPatient ? [...ready, ...SLOW_TOOLS] : ready;

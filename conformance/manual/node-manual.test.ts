@@ -1,17 +1,12 @@
 /** Runs the commands of the manual's pages in order, if etcdctl is available. Skips those that need other tools. */
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
-import { delimiter, join, relative } from "node:path";
+import { relative } from "node:path";
 import { describe, it } from "node:test";
+import { findEtcdProgram } from "@quorate/testkit";
 import { PAGES, ROOT, runPage } from "./run-page.ts";
 
-function findEtcdctl(): string | undefined {
-  const folders = [process.env["QUORATE_ETCD_DIR"] ?? "", ...(process.env["PATH"] ?? "").split(delimiter)];
-  return folders.map((folder) => join(folder, "etcdctl")).find((path) => existsSync(path));
-}
-
 describe("conformance/manual", () => {
-  const etcdctl = findEtcdctl();
+  const etcdctl = findEtcdProgram("etcdctl");
   const skip = etcdctl === undefined ? "no etcdctl on the PATH or in QUORATE_ETCD_DIR" : false;
   for (const page of PAGES) {
     it(`${relative(ROOT, page)} works as it is written`, { skip }, async (t) => {

@@ -3,11 +3,11 @@
  * "```sh TOOL,TOOL" is run if those tools are selected and installed; "```js FILE", in any language, is written to that
  * file. Only the ports are replaced, by free ones.
  */
-import { spawn, spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
-import { homedir, tmpdir } from "node:os";
+import { spawn } from "node:child_process";
+import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
+import { homedir } from "node:os";
 import { delimiter, dirname, join, relative } from "node:path";
-import { type CodeBlock, codeBlocksOf, freePort } from "@quorate/testkit";
+import { type CodeBlock, codeBlocksOf, findOnPath, freePort, removeFolder, tempFolder } from "@quorate/testkit";
 
 type Block = { readonly line: number; readonly script: string; readonly tools: readonly string[] };
 
@@ -62,7 +62,7 @@ export async function runPage(
 ): Promise<PageRun> {
   const name = relative(ROOT, path);
   const all = blocksOf(readFileSync(path, "utf8"));
-  const there = new Set(tools.filter((tool) => spawnSync(tool, ["--version"]).error === undefined));
+  const there = new Set(tools.filter((tool) => findOnPath(tool) !== undefined));
   const blocks = all.filter((block) => block.tools.every((tool) => there.has(tool)));
   const leftOut = all
     .filter((block) => !blocks.includes(block))
@@ -89,13 +89,13 @@ function scriptOf(blocks: readonly Block[]): string {
  * @param programs folders for the PATH.
  */
 export async function runScript(script: string, programs: readonly string[] = []): Promise<Ended> {
-  const folder = mkdtempSync(join(tmpdir(), "quorate-manual-"));
+  const folder = tempFolder();
   for (const name of ["work", "home", "node_modules"]) mkdirSync(join(folder, name));
   for (const [name, path] of Object.entries(PACKAGES)) symlinkSync(path, join(folder, "node_modules", name));
   try {
     return await runShell(await onFreePorts(script), folder, [join(ROOT, "bin"), ...programs]);
   } finally {
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+    removeFolder(folder);
   }
 }
 
@@ -132,7 +132,7 @@ function runShell(script: string, folder: string, programs: readonly string[]): 
       // The whole group has exited.
     }
   };
-  process.once("exit", endGroup);
+  process.prependOnceListener("exit", endGroup);
   const output: Buffer[] = [];
   shell.stdout.on("data", (chunk: Buffer) => output.push(chunk));
   shell.stderr.on("data", (chunk: Buffer) => output.push(chunk));

@@ -4,7 +4,7 @@
  */
 import { messageOf } from "@quorate/base";
 import { type Metadata, type MethodDescriptor, NO_METADATA } from "@quorate/grpc";
-import { CallError, LabClient } from "@quorate/harness";
+import { CallError, type LabPlace } from "@quorate/harness";
 import {
   ClusterService,
   KVService,
@@ -19,12 +19,12 @@ import {
   type StatusResponse,
 } from "@quorate/proto";
 import { waitUntil } from "@quorate/testkit";
-import { type Place, System } from "../common/system.ts";
+import { System } from "../common/system.ts";
 import type { Side, Sides } from "./lines.ts";
 import { MEMBERS } from "./plan.ts";
 
 /** A member that is running or about to restart. */
-export type Seat = { readonly place: Place; readonly id: bigint; side: Side; isUp: boolean };
+export type Seat = { readonly place: LabPlace; readonly id: bigint; side: Side; isUp: boolean };
 
 /** Generous, for busy machines; only a failing round waits this long. */
 const PATIENCE_MS = 300_000;
@@ -40,8 +40,6 @@ export class MixedCluster {
   readonly system: System;
   readonly seats: Seat[] = [];
   readonly #options: ClusterOptions;
-  /** By port. */
-  readonly #clients = new Map<number, LabClient>();
   /** How often HashKV was equal on all members. */
   hashes = 0;
   changes = 0;
@@ -53,15 +51,16 @@ export class MixedCluster {
 
   /** Three members of etcd. */
   static async start(options: ClusterOptions): Promise<MixedCluster> {
-    const system = await System.start(options.sides.etcd, MEMBERS);
+    const system = new System(options.sides.etcd, MEMBERS);
     const cluster = new MixedCluster(system, options);
     try {
-      for (const place of system.places) {
+      await system.startAll();
+      for (const { place } of system.members) {
         const { header } = await cluster.ask(place, MaintenanceService.status, newStatusRequest());
         cluster.seats.push({ place, id: header?.memberId ?? 0n, side: "etcd", isUp: true });
       }
     } catch (error) {
-      await cluster.stop();
+      await system.stop();
       throw error;
     }
     return cluster;
@@ -77,23 +76,12 @@ export class MixedCluster {
 
   /** One call to one member. @throws CallError */
   ask<Req, Res>(
-    { clientPort }: Place,
+    { name }: LabPlace,
     method: MethodDescriptor<Req, Res>,
     request: Req,
     metadata: Metadata = NO_METADATA,
   ): Promise<Res> {
-    let client = this.#clients.get(clientPort);
-    if (client === undefined || client.isClosing) {
-      client = new LabClient(clientPort);
-      this.#clients.set(clientPort, client);
-    }
-    return client.ok(method, request, { metadata, timeoutMs: CALL_MS });
-  }
-
-  /** Kills all members, and removes what they wrote. */
-  async stop(): Promise<void> {
-    for (const client of this.#clients.values()) client.close();
-    await this.system.stop();
+    return this.system.member(name).client.ok(method, request, { metadata, timeoutMs: CALL_MS });
   }
 
   /** Polls until `probe` returns a value. A failed call is retried; a crashed member fails the wait. */
@@ -174,7 +162,7 @@ export class MixedCluster {
     });
   }
 
-  async #isEmptyAt(place: Place, revision: number): Promise<boolean> {
+  async #isEmptyAt(place: LabPlace, revision: number): Promise<boolean> {
     const all = newRangeRequest({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0), revision, countOnly: true });
     // A failed request does not count as empty.
     const answer = await this.ask(place, KVService.range, all).catch(() => undefined);
@@ -212,17 +200,18 @@ export class MixedCluster {
   }
 
   async add(side: Side, isLearner: boolean): Promise<Seat> {
-    const place = await this.system.reserve();
-    const request = newMemberAddRequest({ peerURLs: [place.peerUrl], isLearner });
+    const member = await this.system.place();
+    const { place, peerUrl } = member;
+    const request = newMemberAddRequest({ peerURLs: [peerUrl], isLearner });
     const id = await this.wait(`${place.name} is added`, async () => {
       const [helper] = this.running;
       // A response may have been lost.
       const { members } = await this.ask(helper!.place, ClusterService.memberList, { linearizable: true });
-      const known = members.find(({ peerURLs }) => peerURLs.includes(place.peerUrl));
+      const known = members.find(({ peerURLs }) => peerURLs.includes(peerUrl));
       return known?.ID ?? (await this.ask(helper!.place, ClusterService.memberAdd, request)).member?.ID;
     });
-    const cluster = [...this.seats.map((seat) => seat.place), place];
-    await this.system.startMember(place, cluster, "existing", this.#options.sides[side]);
+    const others = this.seats.map((seat) => this.system.member(seat.place.name));
+    await this.system.startMember(member, others, this.#options.sides[side]);
     const seat = { place, id, side, isUp: true };
     this.seats.push(seat);
     return seat;

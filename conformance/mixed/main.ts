@@ -6,7 +6,6 @@
 import { parseArgs } from "node:util";
 import { messageOf } from "@quorate/base";
 import { drawSeed } from "@quorate/testkit";
-import { cleanUpAtExit } from "../common/children.ts";
 import { findSides, LINES, type Sides } from "./lines.ts";
 import { drawPlan, type RoundPlan } from "./plan.ts";
 import { runRound } from "./round.ts";
@@ -95,7 +94,8 @@ function say(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-cleanUpAtExit();
+// Exiting kills the child processes and removes the temporary folders.
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1));
 try {
   process.exitCode = (await main()) ? 0 : 1;
 } catch (error) {

@@ -58,7 +58,7 @@ export async function runRound({ plan, line, sides, isKept }: RoundOptions): Pro
     return await round.run();
   } finally {
     time.stop();
-    await cluster.stop();
+    await cluster.system.stop();
   }
 }
 

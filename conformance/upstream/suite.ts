@@ -2,10 +2,10 @@
  * etcd's own end-to-end suite, built from Debian's packages, with Quorate in place of `etcd`. Each test has its own
  * process, since a panic would abort the others, and its own network namespace, since all use the same ports.
  */
-import { spawn, spawnSync } from "node:child_process";
-import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { endWithTest } from "@quorate/testkit";
+import { removeFolder, spawnLogged } from "@quorate/testkit";
 
 /** Below the folder that the suite was built in. */
 const SOURCE = "go/usr/share/gocode/src/go.etcd.io/etcd/tests/e2e";
@@ -58,30 +58,18 @@ export class Suite {
   /** Whether the test passes. Its output is in `logOf(name)`. */
   async run(name: string): Promise<boolean> {
     const place = mkdtempSync(join(this.#folder, "run-"));
-    const log = openSync(this.logOf(name), "w");
     const test = [join(this.#folder, "e2e.test"), "-bin-dir", this.#programs, "-test.v", "-test.run", `^${name}$`];
-    const [program, ...args] = [...this.#prefix, "timeout", "-k", "5", `${TEST_SECONDS}`, ...test];
-    const child = spawn(program!, args, {
-      cwd: join(this.#folder, SOURCE),
-      env: {
-        ...process.env,
-        ...(OPENS_BACKEND.test(name) && FRESH_COPY),
-        TMPDIR: place,
-        ETCD_UNSUPPORTED_ARCH: "amd64",
-      },
-      stdio: ["ignore", log, log],
-    });
-    endWithTest(child);
-    await new Promise((resolve, reject) => {
-      child.once("error", reject);
-      child.once("exit", resolve);
-    });
-    closeSync(log);
-    rmSync(place, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });
-    return readFileSync(this.logOf(name), "utf8").includes(`--- PASS: ${name} `);
+    const command = [...this.#prefix, "timeout", "-k", "5", `${TEST_SECONDS}`, ...test];
+    const own = { ...(OPENS_BACKEND.test(name) && FRESH_COPY), TMPDIR: place, ETCD_UNSUPPORTED_ARCH: "amd64" };
+    const options = { cwd: join(this.#folder, SOURCE), env: { ...process.env, ...own } };
+    rmSync(this.logOf(name), { force: true });
+    const { exited, output } = spawnLogged(command, this.logOf(name), options);
+    await exited;
+    removeFolder(place);
+    return output().includes(`--- PASS: ${name} `);
   }
 
   close(): void {
-    if (existsSync(this.#programs)) rmSync(this.#programs, { recursive: true });
+    removeFolder(this.#programs);
   }
 }

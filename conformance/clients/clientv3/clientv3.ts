@@ -1,16 +1,14 @@
 /**
- * The part "clientv3": etcd's Go client runs ordinary and heavy workloads on both servers. The scenarios are in
- * conformance/clients/clientv3; this file builds that program, starts the servers, and compares the reports.
+ * The part "clientv3": etcd's Go client runs ordinary and heavy workloads on both servers. The scenarios are the Go
+ * files here; this file builds that program, starts the servers, and compares the reports.
  */
-import { execFile } from "node:child_process";
-import { devNull, tmpdir } from "node:os";
+import { devNull } from "node:os";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { messageOf } from "@quorate/base";
+import { commandOutput, tempFolder } from "@quorate/testkit";
 import { allEnded } from "../../common/all-ended.ts";
-import { makeFolder, removeFolder } from "../../common/children.ts";
 import { type Difference, differenceOf, type Part, type PartResult } from "../../common/part.ts";
-import { type Recipe, type System, startPair } from "../../common/system.ts";
+import { deathsOf, type System, withSystems } from "../../common/system.ts";
 import { freeze } from "./frozen-watchers.ts";
 import { type Asked, type Report, runProgram } from "./program.ts";
 
@@ -43,17 +41,12 @@ const CLUSTER: Stage = {
 };
 
 export async function testClientv3(part: Part): Promise<PartResult> {
-  const folder = makeFolder(tmpdir());
-  try {
-    const program = join(folder, "clientv3");
-    const missing = await build(program);
-    if (missing !== undefined) return { count: 0, unit: "scenarios", failures: [], skipped: missing };
-    const perform = (stage: Stage): Promise<Pair[]> => runStage(part, program, stage);
-    const busy = async (): Promise<Pair[]> => [...(await perform(LOADS)), ...(await perform(CLUSTER))];
-    return resultOf((await allEnded([busy(), perform(QUIET)])).flat());
-  } finally {
-    removeFolder(folder);
-  }
+  const program = join(tempFolder(), "clientv3");
+  const missing = await build(program);
+  if (missing !== undefined) return { count: 0, unit: "scenarios", failures: [], skipped: missing };
+  const perform = (stage: Stage): Promise<Pair[]> => runStage(part, program, stage);
+  const busy = async (): Promise<Pair[]> => [...(await perform(LOADS)), ...(await perform(CLUSTER))];
+  return resultOf((await allEnded([busy(), perform(QUIET)])).flat());
 }
 
 /** Fills Go's caches. */
@@ -63,13 +56,12 @@ export function prepareClientv3(): Promise<string | undefined> {
 
 /** @returns the reason if the program is unavailable. @throws if it does not compile. */
 async function build(program: string): Promise<string | undefined> {
-  const run = promisify(execFile);
   try {
-    await run("go", ["mod", "download"], { cwd: SOURCE, timeout: DOWNLOAD_MS });
+    await commandOutput("go", ["mod", "download"], { cwd: SOURCE, timeoutMs: DOWNLOAD_MS });
   } catch (error) {
     return `no Go here, or no modules for it (${messageOf(error).split("\n")[0]})`;
   }
-  await run("go", ["build", "-o", program, "."], { cwd: SOURCE });
+  await commandOutput("go", ["build", "-o", program, "."], { cwd: SOURCE, timeoutMs: 0 });
   return undefined;
 }
 
@@ -77,9 +69,7 @@ async function build(program: string): Promise<string | undefined> {
 type Pair = { readonly expected: Report; readonly actual: Report };
 
 /** Starts the stage's servers and runs its groups on both. */
-async function runStage(part: Part, program: string, { groups, members, args, isInTurns }: Stage): Promise<Pair[]> {
-  const recipes = part.recipes.map((recipe) => ({ ...recipe, args })) as [Recipe, Recipe];
-  const systems = await startPair(recipes, members);
+function runStage(part: Part, program: string, { groups, members, args, isInTurns }: Stage): Promise<Pair[]> {
   const runOn = async (system: System): Promise<Report[]> => {
     const { endpoints } = system;
     const onAsk = (asked: Asked): Promise<void> => change(part, system, asked);
@@ -87,16 +77,14 @@ async function runStage(part: Part, program: string, { groups, members, args, is
     for (const group of groups) reports.push(...(await runProgram({ program, endpoints, group, onAsk })));
     return reports;
   };
-  try {
+  return withSystems(part.recipes, { size: members, args }, async (systems) => {
     const first = runOn(systems[0]);
     if (isInTurns) await first;
     const [expected, actual] = await allEnded([first, runOn(systems[1])]);
-    const deaths = systems.map((system) => system.deaths()).join("");
+    const deaths = deathsOf(systems);
     if (deaths !== "") throw new Error(deaths);
     return expected!.map((report, i) => ({ expected: report, actual: actual![i]! }));
-  } finally {
-    await Promise.all(systems.map((system) => system.stop()));
-  }
+  });
 }
 
 function resultOf(pairs: readonly Pair[]): PartResult {

@@ -5,7 +5,7 @@
 import { setTimeout as after } from "node:timers/promises";
 import { LabClient } from "@quorate/harness";
 import { encodeUtf8, KVService, newPutRequest } from "@quorate/proto";
-import { start } from "../../common/children.ts";
+import { startCommand, until } from "@quorate/testkit";
 import type { Part } from "../../common/part.ts";
 import type { System } from "../../common/system.ts";
 import type { Asked } from "./program.ts";
@@ -20,54 +20,30 @@ const CAPITAL_P = "P".charCodeAt(0);
 const ALL_WITHIN_MS = 60_000;
 
 /** @throws if `etcdctl watch` does not print every event. */
-export async function freeze({ reference }: Part, system: System, { child }: Asked): Promise<void> {
-  const client = new LabClient(system.places[0]?.clientPort ?? 0);
-  try {
+export function freeze({ reference }: Part, { port, endpoints }: System, { child }: Asked): Promise<void> {
+  return LabClient.with(port, async (client) => {
     const { header } = await client.ok(KVService.put, PUT);
-    const etcdctl = new EventCount(reference.etcdctl, system, header?.revision ?? 0);
-    await etcdctl.reaches(1);
-    for (const watcher of [child, etcdctl.child]) watcher.kill("SIGSTOP");
+    const args = [`--endpoints=${endpoints}`, "watch", "frozen", `--rev=${header?.revision ?? 0}`];
+    const etcdctl = startCommand(reference.etcdctl, args, { timeoutMs: 0 }).child;
+    let events = 0;
+    etcdctl.stdout?.on("data", (chunk: Uint8Array) => {
+      for (const byte of chunk) if (byte === CAPITAL_P) events++;
+    });
+    const printed = (count: number): Promise<void> =>
+      until(
+        () => events >= count,
+        () => `${count} events of etcdctl watch; it printed ${events}`,
+        ALL_WITHIN_MS,
+      );
+    await printed(1);
+    for (const watcher of [child, etcdctl]) watcher.kill("SIGSTOP");
     for (let second = 0; second < SECONDS; second++) {
       const pause = after(1_000);
       for (let i = 0; i < PUTS_A_SECOND; i++) await client.ok(KVService.put, PUT);
       await pause;
     }
-    for (const watcher of [child, etcdctl.child]) watcher.kill("SIGCONT");
-    await etcdctl.reaches(1 + SECONDS * PUTS_A_SECOND);
-    etcdctl.child.kill("SIGKILL");
-  } finally {
-    client.close();
-  }
-}
-
-/** Counts the events that `etcdctl watch` prints. */
-class EventCount {
-  readonly child: ReturnType<typeof start>;
-  #events = 0;
-  #wake: () => void = () => {};
-
-  constructor(binary: string, { endpoints, root }: System, revision: number) {
-    const args = [`--endpoints=${endpoints}`, "watch", "frozen", `--rev=${revision}`];
-    this.child = start(binary, args, { cwd: root, stdio: ["ignore", "pipe", "pipe"] });
-    this.child.stdout?.on("data", (chunk: Uint8Array) => {
-      for (const byte of chunk) if (byte === CAPITAL_P) this.#events++;
-      this.#wake();
-    });
-    this.child.once("close", () => this.#wake());
-  }
-
-  /** @throws if fewer events arrive. */
-  async reaches(count: number): Promise<void> {
-    let isLate = false;
-    const timer = setTimeout(() => {
-      isLate = true;
-      this.#wake();
-    }, ALL_WITHIN_MS);
-    while (this.#events < count && !isLate && this.child.exitCode === null)
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    clearTimeout(timer);
-    if (this.#events < count) throw new Error(`etcdctl watch printed ${this.#events} events, not of ${count}`);
-  }
+    for (const watcher of [child, etcdctl]) watcher.kill("SIGCONT");
+    await printed(1 + SECONDS * PUTS_A_SECOND);
+    etcdctl.kill("SIGKILL");
+  });
 }

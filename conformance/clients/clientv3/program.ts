@@ -1,10 +1,8 @@
-/**
- * Runs the program in conformance/clients/clientv3 on one server: reads its reports line by line, and performs its requests.
- */
-import type { ChildProcess } from "node:child_process";
+/** Runs the Go program on one server: reads its reports line by line, and performs its requests. */
+import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { messageOf } from "@quorate/base";
-import { start } from "../../common/children.ts";
+import { endWithTest } from "@quorate/testkit";
 
 /** The program's report on one scenario. */
 export type Report = {
@@ -29,21 +27,22 @@ export type RunProgram = {
 
 /** @returns the reports in order. @throws if the program fails. */
 export async function runProgram({ program, endpoints, group, onAsk }: RunProgram): Promise<Report[]> {
-  const child = start(program, [endpoints, group], { stdio: ["pipe", "pipe", "inherit"] });
+  const child = spawn(program, [endpoints, group], { stdio: ["pipe", "pipe", "inherit"] });
+  endWithTest(child);
   const ended = new Promise<number | string | null>((resolve, reject) => {
     child.once("error", reject);
     child.once("close", (code, signal) => resolve(code ?? signal));
   });
   const reports: Report[] = [];
   try {
-    for await (const line of createInterface({ input: child.stdout! })) {
+    for await (const line of createInterface({ input: child.stdout })) {
       const said = JSON.parse(line) as Report | { readonly ask: string };
       if (!("ask" in said)) {
         reports.push(said);
         continue;
       }
       const fault = await onAsk({ what: said.ask, child }).then(() => "", messageOf);
-      child.stdin?.write(`${fault.replaceAll("\n", " ")}\n`);
+      child.stdin.write(`${fault.replaceAll("\n", " ")}\n`);
     }
   } finally {
     child.kill("SIGKILL");

@@ -1,9 +1,9 @@
 /**
- * The part "python": three Python clients of etcd use all their features. The checks are in conformance/clients/python; this
+ * The part "python": three Python clients of etcd use all their features. The checks are the Python files here; this
  * file creates an environment for each, runs them on both servers, and compares the reports.
  */
 import { join } from "node:path";
-import { run } from "../../common/children.ts";
+import { runCommand } from "@quorate/testkit";
 import type { Part, PartResult } from "../../common/part.ts";
 import type { System } from "../../common/system.ts";
 import { type ProgramReport, reportsOf, testPrograms } from "../program-reports.ts";
@@ -60,7 +60,7 @@ async function useAll(system: System, clients: readonly Ready[]): Promise<Progra
   const reports: ProgramReport[] = [];
   for (const { name, python, program, args = [] } of clients) {
     const words = ["-B", join(PROGRAMS, program), ...args, system.endpoints];
-    reports.push(...reportsOf(name, await run(python, words, { cwd: system.root, timeoutMs: PROGRAM_MS })));
+    reports.push(...reportsOf(name, await runCommand(python, words, { cwd: system.root, timeoutMs: PROGRAM_MS })));
   }
   return reports;
 }

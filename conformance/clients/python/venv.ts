@@ -5,7 +5,8 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../../common/children.ts";
+import { messageOf } from "@quorate/base";
+import { commandOutput } from "@quorate/testkit";
 
 const CACHE = join(import.meta.dirname, "../../../../node_modules/.cache/clients-python");
 const INSTALL_MS = 600_000;
@@ -18,13 +19,13 @@ export async function pythonWith(...packages: readonly string[]): Promise<{ read
   if (existsSync(whole)) return { folder };
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
-  const steps: readonly (readonly [string, ...string[]])[] = [
-    ["python3", "-m", "venv", folder],
-    [join(folder, "bin/pip"), "install", "--quiet", "--disable-pip-version-check", ...packages],
-  ];
-  for (const [program, ...args] of steps) {
-    const why = await fault(program, args);
-    if (why !== undefined) return `no ${packages.join(", ")} for Python here (${why})`;
+  const options = { cwd: CACHE, timeoutMs: INSTALL_MS };
+  try {
+    await commandOutput("python3", ["-m", "venv", folder], options);
+    const args = ["install", "--quiet", "--disable-pip-version-check", ...packages];
+    await commandOutput(join(folder, "bin/pip"), args, options);
+  } catch (error) {
+    return `no ${packages.join(", ")} for Python here (${messageOf(error).split("\n").at(-1)})`;
   }
   writeFileSync(whole, "");
   return { folder };
@@ -34,13 +35,4 @@ export async function pythonWith(...packages: readonly string[]): Promise<{ read
 export async function preparePythonWith(packages: readonly string[]): Promise<string | undefined> {
   const found = await pythonWith(...packages);
   return typeof found === "string" ? found : undefined;
-}
-
-async function fault(program: string, args: readonly string[]): Promise<string | undefined> {
-  try {
-    const { exitCode, stderr } = await run(program, args, { cwd: CACHE, timeoutMs: INSTALL_MS });
-    return exitCode === 0 ? undefined : (stderr.trim().split("\n").at(-1) ?? `exit code ${exitCode}`);
-  } catch (error) {
-    return String(error);
-  }
 }

@@ -65,8 +65,7 @@ export class RunningContainers {
   };
 
   readonly stop = async (containers: readonly Container[], signal: NodeJS.Signals): Promise<void> => {
-    for (const container of containers) this.running.get(container)!.child.kill(signal);
-    for (const container of containers) await this.running.get(container)!.exited;
+    await Promise.all(containers.map((container) => this.running.get(container)!.stop(signal)));
     for (const container of containers) this.running.delete(container);
   };
 
