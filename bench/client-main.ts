@@ -6,8 +6,9 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { parseArgs } from "node:util";
 import type * as Library from "@quorate/client";
-import { LabCluster, urlOf } from "@quorate/harness";
+import { LabCluster } from "@quorate/harness";
 import { endWithTest } from "@quorate/testkit";
+import { median } from "./etcd/figures.ts";
 
 type Calls = {
   get(key: string): Promise<string | null | undefined>;
@@ -94,11 +95,6 @@ async function measureInChild(name: string, endpoint: string): Promise<number[]>
   return rates;
 }
 
-function median(numbers: readonly number[]): number {
-  const sorted = numbers.toSorted((a, b) => a - b);
-  return (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2;
-}
-
 async function compare(endpoint: string): Promise<string[]> {
   const [ours, theirs]: [number[][], number[][]] = [[], []];
   for (let round = 0; round < rounds; round++) {
@@ -107,9 +103,9 @@ async function compare(endpoint: string): Promise<string[]> {
       results.push(await measureInChild(name, endpoint));
   }
   const rows = LOADS.map(({ call, atOnce }, i) => {
-    const rates = [ours, theirs].map((all) => Math.round(median(all.map((round) => round[i]!))).toLocaleString("en"));
+    const rates = [ours, theirs].map((all) => Math.round(median(all.map((round) => round[i]!))!).toLocaleString("en"));
     const ratios = ours.map((round, n) => round[i]! / theirs[n]![i]!);
-    const [middle, least, most] = [median(ratios), Math.min(...ratios), Math.max(...ratios)].map((x) => x.toFixed(1));
+    const [middle, least, most] = [median(ratios)!, Math.min(...ratios), Math.max(...ratios)].map((x) => x.toFixed(1));
     return `| ${call}, ${atOnce} at a time | ${rates.join(" | ")} | ${middle} (${least} to ${most}) |`;
   });
   return ["| calls per CPU second | `quorate/client` | `etcd3` | ratio |", "|---|---|---|---|", ...rows];
@@ -119,7 +115,7 @@ if (values.client === undefined) {
   // The disk would only make the run longer: the member's time is not measured.
   const cluster = await LabCluster.start({ mode: "spawned", size: 1, flags: ["--unsafe-no-fsync"] });
   try {
-    const table = await compare(urlOf(cluster.members[0]!.place.clientPort));
+    const table = await compare(cluster.members[0]!.clientUrl);
     process.stdout.write(`Node.js ${process.versions.node}, ${rounds} rounds\n${table.join("\n")}\n`);
   } finally {
     await cluster.stop();

@@ -4,12 +4,11 @@
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileStorage, httpTransport, startReplica } from "@quorate/replicate";
-import { freePort } from "@quorate/testkit";
+import { endWithTest, freePort, tempFolder } from "@quorate/testkit";
 
 const MB = 1024 * 1024;
 const MAX_EXTRA_MB = 200;
@@ -63,12 +62,14 @@ async function ask(child: ChildProcess, request: Request): Promise<Report> {
   return (await once(child, "message"))[0] as Report;
 }
 
-async function measure(root: string, stateMb: number, children: ChildProcess[]): Promise<boolean> {
+async function measure(root: string, stateMb: number): Promise<boolean> {
+  const children: ChildProcess[] = [];
   const members: Record<number, string> = {};
   for (const id of [1, 2, 3, 4]) members[id] = `http://127.0.0.1:${await freePort()}`;
   const start = async (id: number): Promise<ChildProcess> => {
     const setup: Setup = { id, members, stateMb, folder: join(root, `${id}`) };
     const child = fork(import.meta.filename, ["serve", JSON.stringify(setup)]);
+    endWithTest(child);
     children.push(child.on("exit", (code) => code && process.exit(code)));
     await once(child, "message");
     return child;
@@ -95,14 +96,5 @@ async function measure(root: string, stateMb: number, children: ChildProcess[]):
 }
 
 const [first = "1024", setup = ""] = process.argv.slice(2);
-if (first === "serve") {
-  await serve(JSON.parse(setup) as Setup);
-} else {
-  const root = mkdtempSync(join(tmpdir(), "quorate-join-"));
-  const children: ChildProcess[] = [];
-  process.on("exit", () => {
-    for (const child of children) child.kill("SIGKILL");
-    rmSync(root, { recursive: true, force: true, maxRetries: 3 });
-  });
-  process.exit((await measure(root, Number(first), children)) ? 0 : 1);
-}
+if (first === "serve") await serve(JSON.parse(setup) as Setup);
+else process.exit((await measure(tempFolder(), Number(first))) ? 0 : 1);

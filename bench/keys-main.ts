@@ -3,7 +3,7 @@
  * each of three shapes. Each load is in a new browser profile. It fails if a median is a second or more.
  */
 import { connect, op } from "@quorate/client";
-import { LabCluster, urlOf } from "@quorate/harness";
+import { LabCluster } from "@quorate/harness";
 import { findChromium } from "@quorate/testkit";
 import { type Browser, chromium } from "playwright-core";
 
@@ -49,7 +49,7 @@ async function loadMs(browser: Browser, url: string, { query, rows }: Shape): Pr
 const browser = await chromium.launch(findChromium());
 const cluster = await LabCluster.start({ mode: "spawned", size: 1 });
 try {
-  const url = urlOf(cluster.members[0]!.place.clientPort);
+  const url = cluster.members[0]!.clientUrl;
   for (const [name, shape] of Object.entries(SHAPES)) {
     await fill(url, shape);
     const times: number[] = [];

@@ -5,10 +5,9 @@
  * returned for that revision.
  */
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parseArgs, promisify } from "node:util";
+import { parseArgs } from "node:util";
 import { readCatalog } from "@quorate/backup";
 import { Prng } from "@quorate/base";
 import { type Client, connect } from "@quorate/client";
@@ -21,9 +20,8 @@ import {
   RandomWrites,
   SERVER_MAIN,
   spawnMember,
-  urlOf,
 } from "@quorate/harness";
-import { drawSeed, etcdBinary, type Spawned, skipWithoutS3, startS3 } from "@quorate/testkit";
+import { commandOutput, drawSeed, etcdBinary, type Spawned, skipWithoutS3, startS3 } from "@quorate/testkit";
 
 const WRITERS = 4;
 /** Written in each phase of a round: before the kills, without a backup, and after both have returned. */
@@ -63,7 +61,7 @@ class Run {
     try {
       return await this.#rounds();
     } finally {
-      await Promise.all([this.#killBackup(), this.#db.close()]);
+      await Promise.all([this.#backup.stop("SIGKILL"), this.#db.close()]);
     }
   }
 
@@ -85,17 +83,12 @@ class Run {
     return samples;
   }
 
-  async #killBackup(): Promise<void> {
-    this.#backup.child.kill("SIGKILL");
-    await this.#backup.exited;
-  }
-
   async #killAndRestart(): Promise<void> {
     await this.#phase();
     const leader = await this.#cluster.leader();
     await leader.kill();
     await this.#phase();
-    await this.#killBackup();
+    await this.#backup.stop("SIGKILL");
     await this.#cluster.boot(leader);
     await this.#phase();
     this.#backup = this.#startBackup();
@@ -134,7 +127,7 @@ class Run {
 }
 
 function endpointsOf(members: readonly LabMember[]): string[] {
-  return members.map(({ place }) => urlOf(place.clientPort));
+  return members.map(({ clientUrl }) => clientUrl);
 }
 
 function connectTo(members: readonly LabMember[]): Promise<Client> {
@@ -144,19 +137,12 @@ function connectTo(members: readonly LabMember[]): Promise<Client> {
 async function checkRestore(dir: string, { revision, keys }: Sample, size: number): Promise<void> {
   const cluster = new LabCluster({ mode: "inside", size });
   try {
-    while (cluster.members.length < size) await cluster.place();
-    const { members } = cluster;
+    const members = await cluster.placeAll();
     for (const { place, peerUrl } of members) {
       const own = [`--name=${place.name}`, `--data-dir=${place.dataDir}`, `--initial-advertise-peer-urls=${peerUrl}`];
-      const flags = [`--revision=${revision}`, initialCluster(members.map((member) => member.place)), ...own];
-      await promisify(execFile)(process.execPath, [
-        SERVER_MAIN,
-        "backup",
-        "restore",
-        dir,
-        `--identity=${KEY_FILE}`,
-        ...flags,
-      ]);
+      const places = members.map((member) => member.place);
+      const flags = [`--identity=${KEY_FILE}`, `--revision=${revision}`, initialCluster(places), ...own];
+      await commandOutput(process.execPath, [SERVER_MAIN, "backup", "restore", dir, ...flags], { timeoutMs: 0 });
     }
     await Promise.all(members.map((member) => cluster.boot(member)));
     const hashes = new Set<number>();

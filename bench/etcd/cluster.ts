@@ -2,11 +2,11 @@
  * A cluster under measurement: one or three members of a system, with default settings except for the log level. It
  * keeps no connection to them open.
  */
-import { readdirSync, readFileSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { initialCluster, LabClient, LabMember, type LabPlace, newPlace, urlOf } from "@quorate/harness";
+import { LabClient, LabCluster, type LabMember } from "@quorate/harness";
 import { ClusterService, KVService, newMemberAddRequest, newRangeRequest, type StatusResponse } from "@quorate/proto";
-import { freePort } from "@quorate/testkit";
+import { freePort, removeFolder } from "@quorate/testkit";
 import { keyOf } from "./keys.ts";
 import { cpuSeconds, type Memory, memoryOf } from "./process-figures.ts";
 import { BRIEF, revisionOf, statusOf } from "./queries.ts";
@@ -39,26 +39,29 @@ export type ClusterOptions = {
 };
 
 export class Cluster {
-  readonly #options: ClusterOptions;
-  readonly #members: LabMember[] = [];
+  readonly #lab: LabCluster;
+  readonly #members: LabMember[];
   readonly #securePorts: number[] = [];
   /** The index of the member that led at the start. */
   leader = 0;
 
-  private constructor(options: ClusterOptions) {
-    this.#options = options;
+  private constructor({ system, command, members, folder, flags = [] }: ClusterOptions) {
+    const onPlaced = (member: LabMember, i: number): void => {
+      const { command: program, args } = command?.(i) ?? system;
+      member.use([program, ...args]);
+    };
+    const options = { size: members, root: folder, flags: ["--log-level=error", ...flags], withinMs: READY_WITHIN_MS };
+    this.#lab = new LabCluster({ ...options, mode: "spawned", onPlaced });
+    this.#members = this.#lab.members;
   }
 
   /** Starts the members, waits until all are healthy, and finds the leader. */
   static async start(options: ClusterOptions): Promise<Cluster> {
     const cluster = new Cluster(options);
-    for (let i = 0; i < options.members; i++) {
-      cluster.#members.push(await cluster.#newMember(options.command?.(i) ?? options.system));
-      if (options.isSecured) cluster.#securePorts.push(await freePort());
-    }
+    for (const _ of await cluster.#lab.placeAll()) if (options.isSecured) cluster.#securePorts.push(await freePort());
     try {
       await cluster.#startAll();
-      for (const member of cluster.#members) await poll(member, () => isHealthy(member.place));
+      for (const member of cluster.#members) await member.healthy();
       cluster.leader = await cluster.#findLeader();
       return cluster;
     } catch (error) {
@@ -80,7 +83,9 @@ export class Cluster {
   /** Adds a member, measures from its start until it has the leader's revision, and removes it again. */
   joinAndLeave(): Promise<{ elapsedMs: number; cpuSeconds: number }> {
     return LabClient.with(this.leaderPort, async (client) => {
-      const member = await this.#newMember(this.#options.system);
+      const member = await this.#lab.place();
+      // It leaves again, so the figures of the cluster must not include it.
+      this.#members.pop();
       const add = newMemberAddRequest({ peerURLs: [member.peerUrl] });
       const added = await client.ok(ClusterService.memberAdd, add, BRIEF);
       const measured = await this.#catchUp(member, await revisionOf(client));
@@ -94,7 +99,7 @@ export class Cluster {
     // The new member may ask any member for the membership. A linearizable read waits until that one has applied it.
     for (const { place } of this.#members) await LabClient.with(place.clientPort, revisionOf);
     const [cpuBefore, startedAt] = [this.cpuSeconds(), performance.now()];
-    await this.#start(member, [...this.#members, member], ["--initial-cluster-state=existing"]);
+    await this.#lab.join(member, this.#members);
     try {
       await poll(member, async () => ((await memberStatus(member)).header?.revision ?? 0) >= revision);
       const elapsedMs = performance.now() - startedAt;
@@ -148,7 +153,7 @@ export class Cluster {
 
   /** Stops all members gracefully, so that they write their profiles. */
   async stop(): Promise<void> {
-    const running = this.#members.filter(({ isRunning }) => isRunning);
+    const running = this.#lab.running;
     const children = running.map(({ process }) => process.child);
     const timer = setTimeout(() => {
       for (const child of children) child.kill("SIGKILL");
@@ -157,8 +162,8 @@ export class Cluster {
     clearTimeout(timer);
   }
 
-  async kill(): Promise<void> {
-    await Promise.all(this.#members.map((member) => member.dispose()));
+  kill(): Promise<void> {
+    return this.#lab.dispose();
   }
 
   get #leader(): LabMember {
@@ -173,28 +178,13 @@ export class Cluster {
     throw new Error("no member is the leader");
   }
 
-  async #newMember({ command, args }: System): Promise<LabMember> {
-    const place = await newPlace(this.#options.folder, `m${this.#members.length + 1}`);
-    return new LabMember(place, "spawned", [command, ...args], { withinMs: READY_WITHIN_MS });
-  }
-
   async #startAll(): Promise<void> {
     for (const [i, member] of this.#members.entries()) {
       const port = this.#securePorts[i];
-      const listen = `--listen-client-urls=${urlOf(member.place.clientPort)},https://127.0.0.1:${port}`;
-      await this.#start(member, this.#members, port === undefined ? [] : ["--auto-tls", listen]);
+      const listen = `--listen-client-urls=${member.clientUrl},https://127.0.0.1:${port}`;
+      await this.#lab.boot(member, port === undefined ? [] : ["--auto-tls", listen]);
     }
   }
-
-  #start(member: LabMember, cluster: readonly LabMember[], flags: readonly string[]): Promise<void> {
-    const places = cluster.map(({ place }) => place);
-    return member.start([initialCluster(places), "--log-level=error", ...flags, ...(this.#options.flags ?? [])]);
-  }
-}
-
-async function isHealthy({ clientPort }: LabPlace): Promise<boolean> {
-  const response = await fetch(`${urlOf(clientPort)}/health`, { signal: AbortSignal.timeout(2_000) });
-  return ((await response.json()) as { health?: string }).health === "true";
 }
 
 /** Waits until `probe` returns true; an error counts as false. */
@@ -216,8 +206,4 @@ export function memberLogs(folder: string): { readonly path: string; readonly ta
     .filter((name) => /^m\d\.log$/.test(name))
     .map((path) => ({ path, tail: readFileSync(join(folder, path), "utf8").slice(-LOG_TAIL_CHARS) }))
     .filter(({ tail }) => tail !== "");
-}
-
-export function removeFolder(folder: string): void {
-  rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 50 });
 }

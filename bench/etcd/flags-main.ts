@@ -5,8 +5,8 @@
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { tempFolder } from "@quorate/testkit";
-import { Cluster, LARGE_QUOTA, removeFolder } from "./cluster.ts";
+import { removeFolder, tempFolder } from "@quorate/testkit";
+import { Cluster, LARGE_QUOTA } from "./cluster.ts";
 import { FULL } from "./scale.ts";
 import { putLoad } from "./scenarios.ts";
 import { findH2load, PlainError } from "./systems.ts";

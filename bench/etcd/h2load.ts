@@ -2,10 +2,9 @@
  * Unary load by h2load. It repeats one body and counts responses by HTTP status, which is 200 for gRPC errors too, so
  * the caller checks them by revision or by size.
  */
-import { execFile } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
+import { commandOutput } from "@quorate/testkit";
 import { percentile } from "../measure.ts";
 
 export type H2loadJob = {
@@ -37,11 +36,10 @@ export type H2loadResult = {
 
 const PREFIX_BYTES = 5;
 const HEADERS = ["-H", "content-type: application/grpc", "-H", "te: trailers"];
-const run = promisify(execFile);
 
 /** @throws Error if a request failed, or h2load's output cannot be parsed. */
 export async function h2loadThroughput(job: H2loadJob): Promise<H2loadResult> {
-  const { stdout } = await invoke(job, [
+  const stdout = await invoke(job, [
     `-D${Math.round(job.seconds * 1_000)}ms`,
     `--warm-up-time=${Math.round(job.warmUpSeconds * 1_000)}ms`,
   ]);
@@ -71,14 +69,14 @@ export async function h2loadLatency(job: H2loadJob): Promise<Latency> {
   return { p50Micros: percentile(micros, 0.5), perSecond: micros.length / job.seconds };
 }
 
-function invoke(job: H2loadJob, timing: readonly string[]): Promise<{ stdout: string }> {
+function invoke(job: H2loadJob, timing: readonly string[]): Promise<string> {
   const bodyPath = join(job.folder, "h2load-body");
   writeFileSync(bodyPath, framed(job.request));
   const load = [`-c${job.connections}`, `-m${job.streams}`, "-d", bodyPath];
   const limitMs = Math.ceil(job.warmUpSeconds + job.seconds + 30) * 1_000;
   const headers = job.token === undefined ? HEADERS : [...HEADERS, "-H", `token: ${job.token}`];
   const url = `${job.isSecured ? "https" : "http"}://127.0.0.1:${job.port}${job.path}`;
-  return run(job.h2load, [...load, ...timing, ...headers, url], { timeout: limitMs });
+  return commandOutput(job.h2load, [...load, ...timing, ...headers, url], { timeoutMs: limitMs });
 }
 
 /** gRPC's prefix: not compressed, and the length. */

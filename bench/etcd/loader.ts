@@ -1,7 +1,6 @@
 /** Runs a load of our generator in its own process. */
-import { execFile } from "node:child_process";
 import { join } from "node:path";
-import { promisify } from "node:util";
+import { commandOutput } from "@quorate/testkit";
 import type { Loads } from "./loader-main.ts";
 
 const MAIN = join(import.meta.dirname, "loader-main.js");
@@ -19,7 +18,7 @@ export async function runLoad<Name extends keyof Loads>(
   job: Parameters<Loads[Name]>[0],
 ): Promise<Result<Name>> {
   const args = [HEAP_FLAG, MAIN, name, JSON.stringify(job)];
-  const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: LIMIT_MS });
+  const stdout = await commandOutput(process.execPath, args, { timeoutMs: LIMIT_MS });
   const { result, cores } = JSON.parse(stdout) as { result: Result<Name>; cores: number };
   log(`    ${name}: the generator used ${cores.toFixed(2)} cores, ${result.refused} calls were refused`);
   return result;

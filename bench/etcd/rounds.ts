@@ -2,8 +2,9 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "@quorate/base";
+import { removeFolder } from "@quorate/testkit";
 import type { Scenario } from "./catalogue.ts";
-import { memberLogs, removeFolder } from "./cluster.ts";
+import { memberLogs } from "./cluster.ts";
 import type { Side } from "./figures.ts";
 import type { System } from "./systems.ts";
 import type { Turn } from "./turn.ts";

@@ -1,8 +1,8 @@
 /** Finds the programs of a run: etcd, Quorate and h2load. Reports a missing one in one sentence. */
 import { execFileSync } from "node:child_process";
-import { accessSync, constants, readFileSync } from "node:fs";
-import { delimiter, join, resolve } from "node:path";
-import { findOrBuildEtcd } from "@quorate/testkit";
+import { readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { etcdVersion, findEtcdProgram, findOnPath, findOrBuildEtcd } from "@quorate/testkit";
 
 /** A server that takes etcd's flags. */
 export type System = {
@@ -21,14 +21,9 @@ const SHEBANG_BYTES = 128;
 
 /** etcd out of QUORATE_ETCD_DIR, or the PATH. @throws PlainError */
 export function findEtcd(): System {
-  const folder = process.env["QUORATE_ETCD_DIR"];
-  const candidates = folder === undefined ? onPath("etcd") : [join(folder, "etcd"), join(folder, "bin", "etcd")];
-  const command = candidates.find(isExecutable);
-  if (command === undefined) {
-    throw new PlainError(
-      `no etcd ${folder === undefined ? "on the PATH" : `in ${folder}`}: install Debian's etcd-server, or name the folder of an unpacked one in QUORATE_ETCD_DIR`,
-    );
-  }
+  const command = findEtcdProgram("etcd");
+  if (command === undefined)
+    throw new PlainError("no etcd: install Debian's etcd-server, or name the folder of one in QUORATE_ETCD_DIR");
   return etcdAt(command, "3.5.30");
 }
 
@@ -42,7 +37,7 @@ export function findEtcd37(): System {
 }
 
 function etcdAt(command: string, expectedVersion: string): System {
-  const version = /etcd Version: (\S+)/.exec(execFileSync(command, ["--version"], { encoding: "utf8" }))?.[1];
+  const version = etcdVersion(command);
   if (version !== expectedVersion)
     process.stderr.write(`note: etcd is ${version}, the goals are set against ${expectedVersion}\n`);
   return { name: `etcd ${version}`, command, args: [] };
@@ -74,7 +69,7 @@ export function findSubject(nodeFlags: readonly string[] = []): System {
 
 /** @throws PlainError */
 export function findH2load(): string {
-  const found = onPath("h2load").find(isExecutable);
+  const found = findOnPath("h2load");
   if (found !== undefined) return found;
   if (process.getuid?.() === 0) {
     process.stderr.write("installing nghttp2-client for h2load\n");
@@ -83,21 +78,8 @@ export function findH2load(): string {
     } catch {
       // Reported below as missing, whatever the cause.
     }
-    const installed = onPath("h2load").find(isExecutable);
+    const installed = findOnPath("h2load");
     if (installed !== undefined) return installed;
   }
   throw new PlainError("no h2load on the PATH: install Debian's nghttp2-client");
-}
-
-function onPath(name: string): string[] {
-  return (process.env["PATH"] ?? "").split(delimiter).map((folder) => join(folder, name));
-}
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }

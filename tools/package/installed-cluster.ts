@@ -1,17 +1,16 @@
 /** The packed tarball installed in an empty folder, three members, and worker processes that import it from there. */
 import { type ChildProcess, fork } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { LabCluster, urlOf } from "@quorate/harness";
-import { endWithTest } from "@quorate/testkit";
+import { LabCluster } from "@quorate/harness";
+import { endWithTest, tempFolder } from "@quorate/testkit";
 import { npm, ownToolchain } from "./trial.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const MAX_PROBLEMS_SHOWN = 20;
 
 export class InstalledCluster {
-  readonly folder: string = mkdtempSync(join(tmpdir(), "quorate-trial-"));
+  readonly folder: string = tempFolder();
   readonly #workers: ChildProcess[] = [];
   #cluster: LabCluster | undefined;
 
@@ -24,7 +23,7 @@ export class InstalledCluster {
   }
 
   get endpoints(): string[] {
-    return this.#cluster?.members.map(({ place }) => urlOf(place.clientPort)) ?? [];
+    return this.#cluster?.members.map(({ clientUrl }) => clientUrl) ?? [];
   }
 
   /** Runs a program of `tools/dist` with the arguments `name`, the endpoints and `args`. It can import no workspace. */
@@ -39,7 +38,6 @@ export class InstalledCluster {
   async stop(): Promise<void> {
     for (const child of this.#workers) child.kill("SIGKILL");
     await this.#cluster?.stop();
-    rmSync(this.folder, { recursive: true, force: true });
   }
 
   #install(): void {
