@@ -58,7 +58,8 @@ export class Cluster {
   /** Starts the members, waits until all are healthy, and finds the leader. */
   static async start(options: ClusterOptions): Promise<Cluster> {
     const cluster = new Cluster(options);
-    for (const _ of await cluster.#lab.placeAll()) if (options.isSecured) cluster.#securePorts.push(await freePort());
+    await cluster.#lab.placeAll();
+    for (let i = 0; options.isSecured && i < options.members; i++) cluster.#securePorts.push(await freePort());
     try {
       await cluster.#startAll();
       for (const member of cluster.#members) await member.healthy();

@@ -16,7 +16,7 @@ import { findKubeApiserver, KubeApiserver } from "./kube-apiserver.ts";
 
 type Json = { readonly [name: string]: unknown };
 
-const NAME = "conformance/process-kubernetes-ui";
+const NAME = "conformance/applications/process-kubernetes-ui";
 const WITHIN_MS = 120_000;
 const CORE = "/api/v1/namespaces/default";
 const APPLIED = "kubectl.kubernetes.io/last-applied-configuration";

@@ -58,13 +58,9 @@ export class System extends LabCluster {
     mkdirSync(dataDir, { mode: 0o700, recursive: true });
     member.use([recipe.binary], { logFile: join(this.root, `${name}.${recipe.label}.log`), spawn: { cwd: this.root } });
     this.#mayEnd.delete(name);
+    const isOther = (other: LabMember): boolean => other !== member;
     if (others === "new") await this.boot(member, recipe.args);
-    else
-      await this.join(
-        member,
-        others.filter((other) => other !== member),
-        recipe.args,
-      );
+    else await this.join(member, others.filter(isOther), recipe.args);
     await member.loggedReady();
   }
 

@@ -28,7 +28,7 @@ function sorted(more: boolean, ...kvs: KeyValue[]): RangeResponse {
   return newRangeResponse({ kvs, more, count: 9 });
 }
 
-describe("conformance/permitted", () => {
+describe("conformance/differential/permitted", () => {
   it("forgets who answered, not at which revision", () => {
     const answer = (memberId: bigint, revision: number): object =>
       newRangeResponse({ header: newResponseHeader({ memberId, revision }) });

@@ -9,7 +9,7 @@ function ruled(rule: RuleName, text: string): string {
   return normalise(text, [], [rule]);
 }
 
-describe("conformance/normalise", () => {
+describe("conformance/etcdctl/normalise", () => {
   it("replaces an id in every form, and no other number", () => {
     const known = formsOfId(ID, "<m1>");
     const text = `Member  123456789abcdef added, 0123456789abcdef, ${ID}, "revision":17`;

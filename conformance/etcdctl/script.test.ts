@@ -7,7 +7,7 @@ import { SERVER_SCRIPT } from "./script-server.ts";
 
 const LEAST_COMMANDS = 150;
 
-describe("conformance/script", () => {
+describe("conformance/etcdctl/script", () => {
   it("splits a line as a shell does, and takes what is not the program's out of it", () => {
     const [step] = parseScript(String.raw`~took,ttl lease grant 'a b' "c\td" --x="y z" < 'one\ntwo' => LEASE1`);
     assert.deepEqual(step?.words, ["etcdctl", "lease", "grant", "a b", "c\td", "--x=y z"]);

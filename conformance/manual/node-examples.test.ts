@@ -28,7 +28,7 @@ const isTypeScriptExample = ({ language, name, runBy, isOutput }: CodeBlock): bo
 const hasOwnTest = ({ runBy }: CodeBlock): boolean =>
   runBy !== undefined && readFileSync(join(ROOT, runBy), "utf8").includes(`examplesRunBy("${runBy}")`);
 
-describe("conformance/examples", () => {
+describe("conformance/manual/examples", () => {
   const folder = mkdtempSync(join(tmpdir(), "quorate-examples-"));
   const examples = manualBlocks()
     .filter(isTypeScriptExample)

@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { findReference } from "../common/reference.ts";
 import { testMigration } from "./node-migrate.ts";
 
-describe("conformance/migrate", () => {
+describe("conformance/manual/migrate", () => {
   const reference = findReference(undefined);
   const skip = typeof reference === "string" ? reference : false;
   it("docs/migrate.md works as it is written, and no write is lost", { skip }, async (t) => {

@@ -29,7 +29,7 @@ const COMMANDS: Record<string, (text: string, dataDir: string) => string[]> = {
   },
 };
 
-describe("conformance/service-managers", () => {
+describe("conformance/manual/service-managers", () => {
   for (const { page, line, language, text } of examplesRunBy("conformance/manual/node-service-managers.test.ts")) {
     it(`${page}:${line} starts Quorate on etcd's data`, { skip: skipWithoutEtcd() }, async (t) => {
       const place = await newPlace(tempFolder(), "m1");

@@ -105,7 +105,7 @@ function outage(section: string, script: (...blocks: string[]) => string, needs?
   });
 }
 
-describe("conformance/recover", { skip: skipWithoutLinux("the shell's tools") }, () => {
+describe("conformance/manual/recover", { skip: skipWithoutLinux("the shell's tools") }, () => {
   outage(
     "The cluster is slow",
     (move) => `

@@ -1,6 +1,6 @@
 /**
- * The part "jetcd": etcd's Java client uses all its features. The checks are in src/; this file compiles
- * them, runs them on both servers, and compares the reports.
+ * The part "jetcd": etcd's Java client uses all its features. The checks are in src/; this file compiles them,
+ * runs them on both servers, and compares the reports.
  */
 import { cpSync } from "node:fs";
 import { join } from "node:path";
