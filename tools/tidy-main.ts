@@ -2,12 +2,14 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { checkPages } from "./tidy/docs.ts";
+import { checkPlatforms } from "./tidy/platforms.ts";
 import { ROOT, readSources, readTexts } from "./tidy/repository.ts";
 import { checkFiles } from "./tidy/rules.ts";
 
 const files = [...readSources().values()];
 const pages = readTexts(/\.md$/);
 const findings = [...checkFiles(files), ...checkPages(pages, (path) => existsSync(join(ROOT, path)))];
+findings.push(...files.flatMap(checkPlatforms));
 for (const { path, line, message } of findings) process.stdout.write(`${path}:${line}: ${message}\n`);
 process.stdout.write(`tidy: ${files.length} files, ${pages.size} pages, ${findings.length} findings\n`);
 process.exitCode = findings.length === 0 ? 0 : 1;

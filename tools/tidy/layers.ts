@@ -26,7 +26,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   member: ["base", "proto", "raft", "mvcc", "machine"],
   host: ["base", "proto", "raft", "mvcc", "machine", "member"],
   storage: ["base", "proto"],
-  tls: [],
+  tls: ["base"],
   rafthttp: ["base", "proto", "tls"],
   grpc: ["base", "tls"],
   api: ["base", "proto", "mvcc", "machine", "member", "host"],

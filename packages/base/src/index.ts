@@ -10,6 +10,7 @@ export { bytesFromLatin1, flatLatin1, latin1FromBytes, writeLatin1 } from "./lat
 export { isIpv4, isIpv6, type MemberUrl, parseMemberUrl } from "./member-url.ts";
 export { BackendGoneError, MemoryBackend } from "./memory-backend.ts";
 export { OrderedMap } from "./ordered-map.ts";
+export { type Platform, platformOf } from "./platform.ts";
 export {
   type AppliedPosition,
   type Backend,

@@ -28,7 +28,8 @@ function runChild<T>(request: ChildRequest, { signal, logger }: BackupCall): Pro
     signal.throwIfAborted();
     const child = fork(join(import.meta.dirname, "backup-main.js"), [FOR_MEMBER], {
       execArgv: [],
-      env: { ...process.env, TMPDIR: request.request.tempDir },
+      // Windows reads TEMP.
+      env: { ...process.env, TMPDIR: request.request.tempDir, TEMP: request.request.tempDir },
       serialization: "advanced",
       stdio: ["ignore", "ignore", "inherit", "ipc"],
     });

@@ -3,6 +3,7 @@
  * tell that from a real U+FFFD. They are read only if there is such a character.
  */
 import { readFileSync } from "node:fs";
+import { platformOf } from "@quorate/base";
 
 const REPLACEMENT = "\ufffd";
 const ADVICE = String.raw`Give a binary value on standard input, and a binary key to txn, as in "\xff", or to load.`;
@@ -12,8 +13,7 @@ const ADVICE = String.raw`Give a binary value on standard input, and a binary ke
  * password. Call it before `process.title` is set, which overwrites the original arguments.
  */
 export function findChangedInput(variablePrefix: string): string | undefined {
-  // Windows has no bytes to lose.
-  if (process.platform === "win32") return undefined;
+  if (!platformOf(process.platform).hasByteArguments) return undefined;
   const args = process.argv.slice(2);
   for (const [i, arg] of args.entries()) {
     const problem = problemOf(arg, () => originals("cmdline")?.at(i - args.length));

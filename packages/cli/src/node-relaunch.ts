@@ -3,6 +3,7 @@
  * only make a member faster, so it continues without them if the replacement would lose anything.
  */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { platformOf } from "@quorate/base";
 import { relaunchFlags } from "./relaunch.ts";
 
 /** Node 22.15 and later have it. */
@@ -14,7 +15,7 @@ const STDERR = 2;
 export function relaunchWith(wanted: readonly string[]): void {
   const { execve } = process as { execve?: Execve };
   const { argv, argv0, env, execArgv, execPath } = process;
-  if (execve === undefined || process.send !== undefined) return;
+  if (execve === undefined || !platformOf(process.platform).hasExec || process.send !== undefined) return;
   try {
     const flags = relaunchFlags(wanted, {
       execArgv,
@@ -24,13 +25,13 @@ export function relaunchWith(wanted: readonly string[]): void {
     // The path that the command was called with names the process. By default, early versions pass no environment.
     if (flags !== undefined) execve(execPath, [argv0, ...flags, "--", ...argv.slice(1)], env);
   } catch {
-    // Windows, or Node's permission model, does not allow it.
+    // Node's permission model does not allow it.
   }
 }
 
 /** Node marks inherited descriptors, such as the 3 of `--config-file /dev/fd/3`, to be closed by `execve`. */
 function descriptors(): string[] {
-  if (process.platform === "linux") return readdirSync("/proc/self/fd").flatMap(targetIfClosed);
+  if (platformOf(process.platform).isLinux) return readdirSync("/proc/self/fd").flatMap(targetIfClosed);
   // Other systems do not tell them from Node's own, so only those count that the configuration names.
   return [...process.argv, ...Object.values(process.env)].flatMap((text) => text?.match(/\/dev\/fd\/\d+/g) ?? []);
 }

@@ -50,7 +50,7 @@ export async function createMemberDir<T>(
 /** Call before creating a directory. Returns a function that removes it, and the parents created for it. */
 function prepareUndo(path: string): () => void {
   const missing: string[] = [];
-  for (let at = resolve(path); !existsSync(at); at = dirname(at)) missing.push(at);
+  for (let at = resolve(path); !existsSync(at) && at !== dirname(at); at = dirname(at)) missing.push(at);
   return () => {
     const [own, ...parents] = missing;
     if (own !== undefined) rmSync(own, { recursive: true, force: true });

@@ -2,6 +2,7 @@
 import { rmSync, statSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { platformOf } from "@quorate/base";
 
 const DIGEST_BYTES = 32;
 const WRITE_BYTES = 1024 * 1024;
@@ -63,9 +64,9 @@ async function* batched(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffe
   yield Buffer.concat(pending);
 }
 
-/** Not storage's function, which would load LMDB into a client command. Windows cannot sync a directory. */
+/** Not storage's function, which would load LMDB into a client command. */
 async function syncDirectory(path: string): Promise<void> {
-  if (process.platform === "win32") return;
+  if (!platformOf(process.platform).syncsReadHandles) return;
   const directory = await process.getBuiltinModule("node:fs/promises").open(path, "r");
   try {
     await directory.sync();

@@ -58,7 +58,7 @@ export { crc32 } from "./node-crc32.ts";
 export { newSha256, sha1 } from "./node-digests.ts";
 export { createNodeDisk } from "./node-disk.ts";
 export { checkRoomFor, freeBytes, freeBytesNow } from "./node-disk-room.ts";
-export { renameDurably, syncPath } from "./node-files.ts";
+export { nearestExisting, renameDurably, syncPath } from "./node-files.ts";
 export { type DataDirLock, lockDataDir } from "./node-lock.ts";
 export { type StorageThreadOptions, startStorageThread } from "./node-storage-thread.ts";
 export { type LogSource, openLogSource, readStoredLog, type StoredLog } from "./node-stored-log.ts";

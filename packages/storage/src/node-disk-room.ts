@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { type StatsFs, statfsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
-import { hasCode, messageOf } from "@quorate/base";
+import { hasCode, messageOf, platformOf } from "@quorate/base";
 import { type DiskFigures, freeBytesOf, hasRoomFor } from "./disk-room.ts";
 import { StorageError } from "./errors.ts";
 
@@ -57,7 +57,8 @@ export function checkRoomFor(fileBytes: number, dir: string): void {
  * refuses nothing that would fit.
  */
 function withFragmentSize(stats: StatsFs & DiskFigures, dir: string): DiskFigures {
-  if (stats.frsize !== undefined || stats.bsize <= PLAIN_BLOCK_BYTES || process.platform !== "linux") return stats;
+  if (stats.frsize !== undefined || stats.bsize <= PLAIN_BLOCK_BYTES || !platformOf(process.platform).isLinux)
+    return stats;
   const kind = `${stats.type} ${stats.bsize}`;
   if (!fragmentSizes.has(kind)) fragmentSizes.set(kind, askFragmentSize(dir));
   return { ...stats, frsize: fragmentSizes.get(kind) };

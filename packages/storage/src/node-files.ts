@@ -1,21 +1,39 @@
-/**
- * Makes files and their names durable. Windows syncs only files that are open for writing, and no directories: its file
- * systems journal names themselves.
- */
-import { closeSync, fsyncSync, openSync, statSync } from "node:fs";
+/** Makes files and their names durable, on every platform. */
+import { closeSync, existsSync, fsyncSync, openSync, statSync } from "node:fs";
 import { open, rename, stat } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { hasCode, platformOf } from "@quorate/base";
+
+/** The pauses between attempts to rename a file that is in use: 2.5 s in all. */
+const RENAME_PAUSES_MS = [10, 30, 100, 360, 1_000, 1_000];
+const IN_USE = ["EPERM", "EACCES", "EBUSY"];
 
 /** Renames a complete, closed file over another. After a crash it is the old or the new one. */
 export async function renameDurably(from: string, to: string, dir: string): Promise<void> {
   await syncPath(from);
-  await rename(from, to);
+  await renameClosed(from, to);
   await syncPath(dir);
+}
+
+/** Where open files prevent a rename, it waits a little for other readers, such as a virus scanner. */
+export async function renameClosed(from: string, to: string): Promise<void> {
+  for (const pauseMs of platformOf(process.platform).renamesOpenFiles ? [] : RENAME_PAUSES_MS) {
+    try {
+      return await rename(from, to);
+    } catch (error) {
+      if (!IN_USE.some((code) => hasCode(error, code))) throw error;
+    }
+    await sleep(pauseMs);
+  }
+  await rename(from, to);
 }
 
 /** Makes a file, or the names in a directory, durable. Runs in the thread pool, because it is slow. */
 export async function syncPath(path: string, system: NodeJS.Platform = process.platform): Promise<void> {
-  if (system === "win32" && (await stat(path)).isDirectory()) return;
-  const handle = await open(path, modeFor(system));
+  const { syncsReadHandles } = platformOf(system);
+  if (!syncsReadHandles && (await stat(path)).isDirectory()) return;
+  const handle = await open(path, syncsReadHandles ? "r" : "r+");
   try {
     await handle.sync();
   } finally {
@@ -25,8 +43,9 @@ export async function syncPath(path: string, system: NodeJS.Platform = process.p
 
 /** The same for a thread that may block. */
 export function syncPathNow(path: string, system: NodeJS.Platform = process.platform): void {
-  if (system === "win32" && statSync(path).isDirectory()) return;
-  const fd = openSync(path, modeFor(system));
+  const { syncsReadHandles } = platformOf(system);
+  if (!syncsReadHandles && statSync(path).isDirectory()) return;
+  const fd = openSync(path, syncsReadHandles ? "r" : "r+");
   try {
     fsyncSync(fd);
   } finally {
@@ -34,6 +53,9 @@ export function syncPathNow(path: string, system: NodeJS.Platform = process.plat
   }
 }
 
-function modeFor(system: NodeJS.Platform): string {
-  return system === "win32" ? "r+" : "r";
+/** The path itself or its nearest ancestor that exists; the root if none does, as on a drive that is missing. */
+export function nearestExisting(path: string): string {
+  let at = resolve(path);
+  while (!existsSync(at) && at !== dirname(at)) at = dirname(at);
+  return at;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, type ChildProcessByStdio, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, mkdirSync, openSync, readdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { closeSync, mkdirSync, openSync, readdirSync, readSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { describe, it } from "node:test";
@@ -92,6 +92,11 @@ describe("storage/node-lock", () => {
     child.kill("SIGKILL");
     await once(child, "exit");
     await (await lockDataDir(root)).release();
+  });
+
+  it("does not open its file for appending, which Windows could not lock", async () => {
+    const byReading = (fd: number): boolean => readSync(fd, new Uint8Array(1), 0, 1, 0) === 0;
+    await (await lockDataDir(join(base, "readable"), [byReading])).release();
   });
 
   it("is held by the file alone where there are no names of sockets", async () => {

@@ -18,11 +18,11 @@ import {
 } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { dirname, join, resolve } from "node:path";
-import { messageOf } from "@quorate/base";
+import { messageOf, platformOf } from "@quorate/base";
 import { LOCK_NAME } from "./data-dir.ts";
 import { StorageError } from "./errors.ts";
 import { type FileLock, lockByAddon, lockByCommand } from "./node-file-lock.ts";
-import { syncPathNow } from "./node-files.ts";
+import { nearestExisting, syncPathNow } from "./node-files.ts";
 
 /** A lock that was acquired. */
 export type DataDirLock = { readonly release: () => Promise<void> };
@@ -41,7 +41,7 @@ export async function lockDataDir(
   system: NodeJS.Platform = process.platform,
 ): Promise<DataDirLock> {
   makeDurably(root);
-  const name = system === "linux" ? await holdName(root) : undefined;
+  const name = platformOf(system).isLinux ? await holdName(root) : undefined;
   let fd: number | undefined;
   const release = async (): Promise<void> => {
     if (fd !== undefined) {
@@ -83,7 +83,8 @@ function holdFile(root: string, ways: readonly FileLock[]): number | undefined {
 
 function openForLock(root: string, path: string): number {
   try {
-    return openSync(path, "a", FILE_MODE);
+    // Windows cannot lock a file that is open only for appending.
+    return openSync(path, constants.O_RDWR | constants.O_CREAT, FILE_MODE);
   } catch (error) {
     throw unusable(root, error);
   }
@@ -186,10 +187,8 @@ function make(root: string): string | undefined {
     return mkdirSync(root, { recursive: true, mode: 0o700 });
   } catch (error) {
     // On a file system that is read-only Node says that there is no such directory.
-    let parent = dirname(resolve(root));
-    while (!existsSync(parent)) parent = dirname(parent);
     try {
-      accessSync(parent, constants.W_OK);
+      accessSync(nearestExisting(dirname(resolve(root))), constants.W_OK);
     } catch (cause) {
       throw unusable(root, cause);
     }

@@ -4,7 +4,7 @@
  */
 import { closeSync, existsSync, mkdtempSync, openSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { messageOf } from "@quorate/base";
+import { messageOf, platformOf } from "@quorate/base";
 import { FILE_MODE } from "./node-folder-store.ts";
 
 export type LocalFile = { readonly path: string; close(): void };
@@ -27,7 +27,7 @@ function createIn(folder: string): LocalFile {
   const fd = openSync(path, "wx+", FILE_MODE);
   const remove = (): void => rmSync(folder, { recursive: true, force: true });
   const unnamed = `/proc/self/fd/${fd}`;
-  if (process.platform === "linux" && existsSync(unnamed)) {
+  if (platformOf(process.platform).isLinux && existsSync(unnamed)) {
     remove();
     return { path: unnamed, close: () => closeSync(fd) };
   }

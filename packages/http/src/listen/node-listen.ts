@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { lstatSync, rmSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
-import { hasCode, messageOf, StartError } from "@quorate/base";
+import { hasCode, messageOf, platformOf, StartError } from "@quorate/base";
 import { addressOfUrl, type MemberUrl } from "@quorate/flags";
 import { addressOf } from "./node-addresses.ts";
 
@@ -51,6 +51,9 @@ export type ListenAddress =
 /** Where a URL listens. Removes a stale socket file. @throws if the socket is in use. */
 export async function listenAddress({ host, port, socket }: MemberUrl): Promise<ListenAddress> {
   if (socket === undefined) return [port, await bindAddress(host)];
+  const limit = platformOf(process.platform).maxSocketPathBytes;
+  if (limit === 0) throw new Error("Node.js has no unix sockets on this system");
+  if (Buffer.byteLength(socket) > limit) throw new Error(`the path of a socket may have at most ${limit} bytes`);
   await clearSocket(socket);
   return [socket];
 }

@@ -16,6 +16,7 @@ import {
   writeSync,
 } from "node:fs";
 import { dirname } from "node:path";
+import { platformOf } from "@quorate/base";
 import { type LogRotation, RotatingFile } from "@quorate/telemetry";
 
 const NEW_LINE = 0x0a;
@@ -78,7 +79,7 @@ class FileTarget implements AuditTarget {
 
   sync(): void {
     fdatasyncSync(this.#file.fd);
-    if (this.#syncedIno === this.#known.ino || process.platform === "win32") return;
+    if (this.#syncedIno === this.#known.ino || !platformOf(process.platform).syncsReadHandles) return;
     withFile(dirname(this.#path), fsyncSync);
     this.#syncedIno = this.#known.ino;
   }

@@ -3,8 +3,7 @@
  * they are opened.
  */
 import { existsSync, readdirSync, statSync } from "node:fs";
-import { dirname, resolve } from "node:path";
-import { REPLACE_MEMBER, StartError } from "@quorate/base";
+import { platformOf, REPLACE_MEMBER, StartError } from "@quorate/base";
 import { OWN_CERTIFICATES } from "@quorate/flags";
 import {
   createNodeDisk,
@@ -13,6 +12,7 @@ import {
   freeBytes,
   hasWal,
   LOCK_NAME,
+  nearestExisting,
   SEGMENT_SIZE_BYTES,
 } from "@quorate/storage";
 import { type EtcdBackend, findEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
@@ -64,7 +64,7 @@ export function foreignFilesIn({ root }: DataDir): string[] {
 /** Returns a warning unless only the owner can access the directory. A volume's root is often open to all. */
 export function permissionProblem({ root }: DataDir): string | undefined {
   const mode = statSync(root).mode & 0o777;
-  if ((mode & 0o077) === 0) return undefined;
+  if ((mode & 0o077) === 0 || !platformOf(process.platform).hasFileModes) return undefined;
   return `directory "${root}" exists with the permission ${mode.toString(8)}; 700 is recommended, so that nobody else can read the data`;
 }
 
@@ -90,14 +90,8 @@ function checkUsable({ root }: DataDir): void {
 }
 
 async function checkFreeSpace(path: string, needed: number): Promise<void> {
-  const free = await freeBytes(nearestThatExists(path));
+  const free = await freeBytes(nearestExisting(path));
   if (free >= needed) return;
   const problem = `no space left for ${path}: ${free} bytes are free, a start needs ${needed}`;
   throw new StartError("DiskFull", `${problem}; free some space or enlarge the volume`);
-}
-
-function nearestThatExists(path: string): string {
-  let at = resolve(path);
-  while (!existsSync(at) && at !== dirname(at)) at = dirname(at);
-  return at;
 }

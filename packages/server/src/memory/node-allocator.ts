@@ -3,6 +3,7 @@
  * Without glibc or that optional package, the allocator keeps its defaults.
  */
 import { createRequire } from "node:module";
+import { platformOf } from "@quorate/base";
 import type { Pace } from "@quorate/control";
 
 /** Parameters of mallopt(3). */
@@ -39,7 +40,7 @@ export function openAllocator(env: NodeJS.ProcessEnv = process.env): Allocator |
 }
 
 function loadGlibc(): { readonly mallopt: NativeFunction; readonly trim: NativeFunction } | undefined {
-  if (process.platform !== "linux") return undefined;
+  if (!platformOf(process.platform).isLinux) return undefined;
   const require = createRequire(import.meta.url);
   try {
     const libc = (require("koffi") as Koffi).load("libc.so.6");

@@ -2,7 +2,7 @@
  * Stores the backends that arrive with snapshots, as `<index>.snap.db` or `.snap.lmdb` in the snapshot directory. A
  * file has its name only when it is complete and durable. Chunks are written through the thread pool.
  */
-import { type FileHandle, open, readdir, rename, rm } from "node:fs/promises";
+import { type FileHandle, open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { messageOf } from "@quorate/base";
 import { inspectLmdbFile } from "../backend/node-lmdb-file.ts";
@@ -12,7 +12,7 @@ import { openFileSource } from "../bbolt/node-file-source.ts";
 import { BboltImage } from "../bbolt/reader.ts";
 import { StorageError } from "../errors.ts";
 import { crc32 } from "../node-crc32.ts";
-import { syncPath } from "../node-files.ts";
+import { renameClosed, syncPath } from "../node-files.ts";
 import { nativeImageName, parseSnapDbName, snapDbName } from "./snap-file.ts";
 
 /** etcd's prefix for unfinished images: either one's next start removes the other's. */
@@ -123,7 +123,7 @@ class Sink implements SnapDbSink {
       await attempt(temporary, () => file.sync());
       await checkImage(temporary, this.#check);
       await this.#close();
-      await attempt(path, () => rename(temporary, path));
+      await attempt(path, () => renameClosed(temporary, path));
       await attempt(dir, () => syncPath(dir));
     } catch (error) {
       await this.abort();

@@ -1,4 +1,5 @@
 /** Terminates the process with the signal that stopped it, so that a supervisor sees the cause. */
+import { platformOf } from "@quorate/base";
 
 /**
  * Exits with 0, as etcd does, where that is impossible: as PID 1 of a container, whose own signals the kernel drops,
@@ -9,7 +10,7 @@ export function endBySignal(
   exit: (code: number) => never,
   self: Pick<NodeJS.Process, "pid" | "platform"> = process,
 ): void {
-  if (self.pid === 1 || self.platform === "win32") exit(0);
+  if (self.pid === 1 || !platformOf(self.platform).hasSignals) exit(0);
   process.removeAllListeners(signal);
   process.kill(self.pid, signal);
 }

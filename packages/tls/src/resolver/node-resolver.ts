@@ -8,6 +8,7 @@ import type { SrvRecord } from "node:dns";
 import { lookup, Resolver } from "node:dns/promises";
 import { isIP } from "node:net";
 import { hostname } from "node:os";
+import { platformOf } from "@quorate/base";
 import { canonicalAddress } from "../certificate-names.ts";
 import { RenewedFiles } from "../node-renewed-files.ts";
 import {
@@ -79,7 +80,7 @@ export class NameResolver {
 
   async #find(host: string): Promise<readonly string[]> {
     // Other systems do not keep their configuration in these files.
-    if (process.platform !== "linux") return this.#askLibc(host);
+    if (!platformOf(process.platform).isLinux) return this.#askLibc(host);
     const listed = this.#hosts().addresses.get(hostKey(host));
     if (listed !== undefined) return listed;
     try {

@@ -2,10 +2,11 @@
  * Creates a member's data directory from a backup: a restored snapshot with the rows of the later changes. No index of
  * keys is built, so the memory does not depend on the size of the data.
  */
-import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { formatTime, readSnapshotAuth } from "@quorate/backup";
+import { platformOf } from "@quorate/base";
 import { AlarmType } from "@quorate/proto";
+import { nearestExisting } from "@quorate/storage";
 import type { Output } from "../../ctl/output.ts";
 import { tempDirs } from "../../node-temp-file.ts";
 import type { RestoreRequest } from "../../snapshot/command.ts";
@@ -26,7 +27,9 @@ export async function restoreMember(source: Source, request: Request, out: Print
   checkDirs(request);
   const current = new CurrentRows([nearestExisting(request.dataDir), ...tempDirs()]);
   // Except on Linux, a copy of the snapshot has a name, and the data directory must stay empty.
-  const volume = nearestExisting(process.platform === "linux" ? request.dataDir : dirname(resolve(request.dataDir)));
+  const volume = nearestExisting(
+    platformOf(process.platform).isLinux ? request.dataDir : dirname(resolve(request.dataDir)),
+  );
   try {
     await source.fetch({ tempDirs: [volume, ...tempDirs()], skipHashCheck: request.skipHashCheck });
     const contents = contentsOf((bucket) => bucketRows(source.snapshotFile, bucket));
@@ -103,11 +106,4 @@ function print(
 async function readNext({ plan, nextSnapshot: snapshot }: Source): Promise<MemberReport["next"]> {
   const auth = snapshot && (await readSnapshotAuth(plan.access.store, snapshot).catch(() => undefined));
   return snapshot && { snapshot, auth };
-}
-
-/** The data directory's volume is writable and large, unlike some temporary directories. */
-function nearestExisting(path: string): string {
-  let dir = resolve(path);
-  while (!existsSync(dir)) dir = dirname(dir);
-  return dir;
 }

@@ -1,19 +1,21 @@
 /** The system's processes: listing, adopting, signalling and stopping them. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { platformOf } from "@quorate/base";
 import { type ProcessRow, PS_COLUMNS, parseProcStat, parsePs } from "./process-tree.ts";
+
+const { hasSignals, isLinux } = platformOf(process.platform);
 
 /** Every descendant of a program inherits it, unless its environment is replaced. One id for each enclosing lock. */
 export const MARK_VARIABLE = "QUORATE_LOCK_IDS";
 /** Those that end a process by default, can be caught, and do not report a fault of this process. */
-export const TERMINATING_SIGNALS: readonly NodeJS.Signals[] =
-  process.platform === "win32"
-    ? ["SIGINT", "SIGBREAK", "SIGHUP"]
-    : [
-        ...(["SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM", "SIGUSR1", "SIGUSR2", "SIGALRM", "SIGVTALRM"] as const),
-        ...(["SIGABRT", "SIGXCPU"] as const),
-        ...(process.platform === "linux" ? (["SIGIO", "SIGPWR", "SIGSTKFLT"] as const) : []),
-      ];
+export const TERMINATING_SIGNALS: readonly NodeJS.Signals[] = !hasSignals
+  ? ["SIGINT", "SIGBREAK", "SIGHUP"]
+  : [
+      ...(["SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM", "SIGUSR1", "SIGUSR2", "SIGALRM", "SIGVTALRM"] as const),
+      ...(["SIGABRT", "SIGXCPU"] as const),
+      ...(isLinux ? (["SIGIO", "SIGPWR", "SIGSTKFLT"] as const) : []),
+    ];
 
 const POLL_MS = 20;
 /** A process of another user, or one that waits for a device, survives SIGKILL. */
@@ -26,8 +28,8 @@ type Koffi = { readonly load: (name: string) => { readonly func: (prototype: str
 
 /** All processes, or one. Empty on Windows. */
 export function listProcesses(only?: number): ProcessRow[] {
-  if (process.platform === "win32") return [];
-  if (process.platform !== "linux") {
+  if (!hasSignals) return [];
+  if (!isLinux) {
     const columns = PS_COLUMNS.flatMap((column) => ["-o", `${column}=`]);
     return parsePs(outputOf("ps", [only === undefined ? "-A" : `-p${only}`, ...columns]));
   }
@@ -39,7 +41,7 @@ export function listProcesses(only?: number): ProcessRow[] {
 
 /** Whether the process has `mark` in its `MARK_VARIABLE`. Only Linux tells. */
 export function isMarked(pid: number, mark: string): boolean {
-  return process.platform === "linux" && orElse(() => readFileSync(`/proc/${pid}/environ`).includes(mark), false);
+  return isLinux && orElse(() => readFileSync(`/proc/${pid}/environ`).includes(mark), false);
 }
 
 /**
@@ -47,7 +49,7 @@ export function isMarked(pid: number, mark: string): boolean {
  * Linux, glibc or the optional package `koffi`.
  */
 export function adoptOrphans(): ((pid: number) => void) | undefined {
-  if (process.platform !== "linux") return undefined;
+  if (!isLinux) return undefined;
   return orElse(() => {
     const require = process.getBuiltinModule("node:module").createRequire(join(import.meta.dirname, "/"));
     const libc = (require("koffi") as Koffi).load("libc.so.6");
@@ -68,7 +70,7 @@ export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void
 
 /** Sends SIGTERM, and SIGKILL after `graceMs` until no process is left. Windows has no gentle way. */
 export async function stopAll(running: () => readonly number[], graceMs: number): Promise<void> {
-  if (process.platform === "win32") for (const pid of running()) outputOf("taskkill", ["/pid", `${pid}`, "/t", "/f"]);
+  if (!hasSignals) for (const pid of running()) outputOf("taskkill", ["/pid", `${pid}`, "/t", "/f"]);
   const killAtMs = performance.now() + graceMs;
   signalAll(running(), "SIGTERM");
   while (performance.now() < killAtMs && running().length > 0)

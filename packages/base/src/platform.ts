@@ -1,0 +1,55 @@
+/**
+ * How the operating systems differ, as far as Quorate depends on it. Other product code asks for a property here, and
+ * never compares the name of a system. docs/platforms.md says which of them were tested.
+ */
+
+export type Platform = {
+  /** /proc, abstract socket names, a priority for each thread, and name resolution that files in /etc describe. */
+  readonly isLinux: boolean;
+  /** A process can send a signal that its receiver handles. On Windows every signal kills; only the console differs. */
+  readonly hasSignals: boolean;
+  /** A process can replace its program. */
+  readonly hasExec: boolean;
+  /** Arguments and variables are bytes, which need not be UTF-8. On Windows they are UTF-16. */
+  readonly hasByteArguments: boolean;
+  /** The shell that exists on every such system. */
+  readonly shell: "sh" | "cmd";
+  /** Mode bits control access. Windows has access control lists, and Node reports 666 for every directory. */
+  readonly hasFileModes: boolean;
+  /** Directories, and files open for reading, can be synced. Windows' file systems journal names themselves. */
+  readonly syncsReadHandles: boolean;
+  /** A file can be renamed or replaced while it is open. On Windows an open target, or LMDB's handle, prevents it. */
+  readonly renamesOpenFiles: boolean;
+  /** The longest path of a Unix socket, which some versions of Node silently cut. 0 where Node has no such sockets. */
+  readonly maxSocketPathBytes: number;
+};
+
+const LINUX: Platform = {
+  isLinux: true,
+  hasSignals: true,
+  hasExec: true,
+  hasByteArguments: true,
+  shell: "sh",
+  hasFileModes: true,
+  syncsReadHandles: true,
+  renamesOpenFiles: true,
+  maxSocketPathBytes: 108,
+};
+
+const WINDOWS: Platform = {
+  isLinux: false,
+  hasSignals: false,
+  hasExec: false,
+  hasByteArguments: false,
+  shell: "cmd",
+  hasFileModes: false,
+  syncsReadHandles: false,
+  renamesOpenFiles: false,
+  maxSocketPathBytes: 0,
+};
+
+/** @param name Node's `process.platform`. Any other system is treated like macOS and the BSDs. */
+export function platformOf(name: string): Platform {
+  if (name === "linux") return LINUX;
+  return name === "win32" ? WINDOWS : { ...LINUX, isLinux: false, maxSocketPathBytes: 104 };
+}
