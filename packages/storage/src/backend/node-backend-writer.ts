@@ -174,7 +174,8 @@ export class BackendWriter {
     const wanted = this.#stats.sizeBytes + 2 * batchBytes + SLACK_BYTES;
     if (this.#fileBytes >= wanted) return;
     this.#fileBytes = wanted + SLACK_BYTES;
-    truncateSync(this.#file, this.#fileBytes);
+    // On Windows LMDB extends the file too, and a mapped file cannot be shortened.
+    if (statSync(this.#file).size < this.#fileBytes) truncateSync(this.#file, this.#fileBytes);
   }
 
   #measure(): BackendStats {

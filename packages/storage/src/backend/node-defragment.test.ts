@@ -4,7 +4,8 @@ import { once } from "node:events";
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { describe, it } from "node:test";
+import { describe, it, type TestContext } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { bytesFromLatin1, MemoryBackend, Prng } from "@quorate/base";
 import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
@@ -62,6 +63,13 @@ async function defragmentForEver(file: string): Promise<void> {
     await commit(index);
     process.stdout.write(`${index}\n`);
   }
+}
+
+/** Takes the path for systems that cannot rename open files. `npm run test:windows` runs it where that is true. */
+function actAsWindows(t: TestContext): void {
+  const { platform } = process;
+  Object.defineProperty(process, "platform", { value: "win32" });
+  t.after(() => Object.defineProperty(process, "platform", { value: platform }));
 }
 
 const [, , mark, childFile] = process.argv;
@@ -210,6 +218,39 @@ function describeDefragment(): void {
       assert.equal(later.applied.index, 3);
       assert.equal(rowsOf(later).length, 2);
       await backend.close();
+    });
+
+    it("on Windows serves reads while both files are closed, and lets only an image finish first", async (t) => {
+      const file = join(tempFolder(), "db");
+      const opened = await openAt(file);
+      await fillAndEmpty(opened);
+      const { backend, commit } = opened;
+      const snapshot = backend.snapshot();
+      const image = await backend.exportImage();
+      actAsWindows(t);
+      let isDone = false;
+      const defragmented = backend.defragment().finally(() => {
+        isDone = true;
+      });
+      let bytes = 0;
+      for await (const chunk of image.chunks) bytes += chunk.length;
+      assert.equal(bytes, image.byteLength);
+      for (let index = 3; !isDone; index++) {
+        backend.put("key", rowKey(1), rowKey(index));
+        let isCommitted = false;
+        void commit(index).then(() => {
+          isCommitted = true;
+        });
+        for (; !isCommitted; await nextTurn()) assert.equal(backend.get("key", rowKey(20))?.[999], 20);
+        assert.deepEqual(backend.get("key", rowKey(1))?.slice(), rowKey(index));
+      }
+      assert.ok((await defragmented).sizeBytesAfter < 1_000_000);
+      assert.throws(() => rowsOf(snapshot), { code: "SnapshotExpired" });
+      const last = rowsOf(backend);
+      await backend.close();
+      const again = (await openAt(file)).backend;
+      assert.deepEqual(rowsOf(again), last);
+      await again.close();
     });
 
     it("refuses a second one, and is given up when the backend is closed", async () => {

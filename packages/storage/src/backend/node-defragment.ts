@@ -7,19 +7,21 @@
  *                                                                     rename, sync of the directory
  *
  * Commits are idempotent, so replaying one that the scan has seen is harmless. The old file is the backend until the
- * rename and the new one afterwards; at that moment they are equal.
+ * rename and the new one afterwards; at that moment they are equal. Where open files cannot be renamed, both are closed
+ * for the rename, while commits are held back.
  */
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { assert, BUCKETS, messageOf } from "@quorate/base";
 import { StorageError } from "../errors.ts";
-import { syncPath } from "../node-files.ts";
+import { renameClosed, syncPath } from "../node-files.ts";
 import type { BackendStats } from "./backend-protocol.ts";
 import type { Chunk } from "./change-log.ts";
 import { HEADER_AREA_BYTES } from "./lmdb-header.ts";
 import type { ImageJob } from "./node-image-job.ts";
 import { lmdbFailure, readRecords, removeLmdbFile } from "./node-lmdb-file.ts";
 import { LmdbReader } from "./node-lmdb-reader.ts";
+import type { SnapshotPins } from "./node-snapshot-pins.ts";
 import { WriterThread } from "./node-writer-thread.ts";
 
 /** The limit of changes kept for the copy. Beyond it commits outpace the copy, and the attempt is aborted. */
@@ -29,6 +31,8 @@ const LAST_REPLAY_BYTES = 1024 * 1024;
 
 /** What it needs of the backend. */
 export type DefragmentHost = {
+  readonly renamesOpenFiles: boolean;
+  readonly users: () => FileUsers;
   /** Holds commits back; resolves when none is in progress. @throws StorageError if the backend has failed */
   readonly hold: () => Promise<void>;
   readonly release: () => void;
@@ -41,23 +45,23 @@ export type DefragmentHost = {
 };
 
 /** What replaces the backend. */
-export type Copy = {
+type Copy = {
   readonly writer: WriterThread;
   readonly reader: LmdbReader;
   readonly stats: BackendStats;
   /**
-   * The old file, to be closed last: the last close frees its disk space, which takes half a second for 400 MB, and
-   * this one runs in the thread pool.
+   * The old file if it is still open, to be closed last: the last close frees its disk space, which takes half a second
+   * for 400 MB, and this one runs in the thread pool.
    */
-  readonly oldFile: FileHandle;
+  readonly oldFile: FileHandle | undefined;
 };
 
-/** The readers of a replaced file. */
-export type Retired = {
+/** What has the backend's file open. */
+export type FileUsers = {
   readonly writer: WriterThread;
   readonly reader: LmdbReader;
   readonly jobs: readonly ImageJob[];
-  readonly file: FileHandle;
+  readonly snapshots: SnapshotPins;
 };
 
 /** Removes what an interrupted defragmentation left. The backend must be closed. */
@@ -67,12 +71,22 @@ export function removeUnfinishedCopy(file: string): void {
   removeLmdbFile(`${fresh}.tmp`);
 }
 
+/** Closes a replaced file once it has no readers; the writer first, as in the backend's `close`. */
+export async function retire(old: FileUsers, file: FileHandle | undefined, isReplaced: () => boolean): Promise<void> {
+  await old.writer.close();
+  await Promise.all(old.jobs.map((job) => job.whenEnded));
+  await old.snapshots.whenUnused(old.reader);
+  if (file !== undefined && isReplaced()) await releasePages(file);
+  await old.reader.close();
+  await file?.close();
+}
+
 /**
  * Cuts a replaced file that nobody reads down to its headers, in the thread pool. That unmaps its pages, which would
  * otherwise block the event loop when it is closed. The rename over it must be durable. A file with another hard link
  * is left alone.
  */
-export async function releasePages(oldFile: FileHandle): Promise<void> {
+async function releasePages(oldFile: FileHandle): Promise<void> {
   try {
     if ((await oldFile.stat()).nlink === 0) await oldFile.truncate(HEADER_AREA_BYTES);
   } catch {
@@ -157,6 +171,8 @@ export class Defragmentation {
   async run(): Promise<void> {
     try {
       this.#stats = await this.#thread.whenOpen;
+      // Images in progress may finish. Those that begin later expire when the file is closed.
+      if (!this.#host.renamesOpenFiles) await Promise.all(this.#host.users().jobs.map((job) => job.whenEnded));
       await this.#catchUp();
       await this.#host.hold();
       try {
@@ -216,6 +232,19 @@ export class Defragmentation {
     if (this.#failure !== undefined) throw this.#failure;
     checkSameRows(this.#file, this.#fresh);
     this.#isTakingPlace = true;
+    if (this.#host.renamesOpenFiles) await this.#renameOpen(stats);
+    else await this.#renameClosed();
+    if (this.#failure !== undefined) this.#host.fail(this.#failure);
+    try {
+      await syncPath(dirname(this.#file));
+    } catch (error) {
+      // Which of the two a restart would find is unknown, so neither may be written to.
+      const message = `the directory of ${this.#file} could not be synced: ${messageOf(error)}`;
+      this.#host.fail(new StorageError("Poisoned", message, { path: this.#file }, error));
+    }
+  }
+
+  async #renameOpen(stats: BackendStats): Promise<void> {
     const writer = this.#thread;
     const reader = new LmdbReader(this.#fresh, this.#mapSizeBytes);
     let oldFile: FileHandle | undefined;
@@ -233,13 +262,38 @@ export class Defragmentation {
     writer.renamed(this.#file);
     reader.renamed(this.#file);
     this.#host.switchTo({ writer, reader, stats, oldFile });
-    if (this.#failure !== undefined) this.#host.fail(this.#failure);
+  }
+
+  /** Meanwhile reads use the copy through a handle of Node, which does not prevent renaming it. */
+  async #renameClosed(): Promise<void> {
+    await this.#thread.close();
+    if (this.#failure !== undefined) throw this.#failure;
+    const { writer, reader, jobs, snapshots } = this.#host.users();
+    const expired = new StorageError("SnapshotExpired", `${this.#file} is being replaced`, { path: this.#file });
+    for (const job of jobs) job.stop(expired);
+    await Promise.all([writer.close(), ...jobs.map((job) => job.whenEnded)]);
     try {
-      await syncPath(dirname(this.#file));
+      snapshots.closeAll();
+      await reader.detach(this.#fresh);
+      await rm(`${this.#fresh}-lock`, { force: true });
+      await renameClosed(this.#fresh, this.#file);
+    } finally {
+      await this.#reopen();
+    }
+  }
+
+  /** Opens the copy under its new name, or the old file if the rename has failed. */
+  async #reopen(): Promise<void> {
+    const init = { file: this.#file, mapSizeBytes: this.#mapSizeBytes };
+    const writer = new WriterThread(init, this.#thread.events);
+    try {
+      const stats = await writer.whenOpen;
+      this.#host.switchTo({ writer, reader: new LmdbReader(init.file, init.mapSizeBytes), stats, oldFile: undefined });
     } catch (error) {
-      // Which of the two a restart would find is unknown, so neither may be written to.
-      const message = `the directory of ${this.#file} could not be synced: ${messageOf(error)}`;
-      this.#host.fail(new StorageError("Poisoned", message, { path: this.#file }, error));
+      await writer.close();
+      const failure = lmdbFailure(this.#file, "reopening", error);
+      this.#host.fail(failure);
+      throw failure;
     }
   }
 

@@ -4,7 +4,7 @@
  */
 import { getPriority, setPriority } from "node:os";
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
-import { assert, unreachable } from "@quorate/base";
+import { assert, platformOf, unreachable } from "@quorate/base";
 import { encodeImage } from "../bbolt/writer.ts";
 import { type AllRows, contentOf, hashContent, planContent } from "./image-content.ts";
 import type { ImageFormat, ImageJobInit, ImageReply, ImageRequest } from "./image-protocol.ts";
@@ -52,7 +52,7 @@ async function readOneCommit(
 
 /** Only on Linux does a thread have its own nice value; elsewhere this would slow the whole process. */
 function lowerThreadPriority(): void {
-  if (process.platform !== "linux") return;
+  if (!platformOf(process.platform).isLinux) return;
   try {
     setPriority(Math.min(MAX_NICE, getPriority() + BACKGROUND_NICE));
   } catch {

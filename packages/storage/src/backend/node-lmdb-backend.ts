@@ -16,6 +16,7 @@ import {
   type BucketName,
   compareBytes,
   type HostBackend,
+  platformOf,
 } from "@quorate/base";
 import { LOCK_NAME } from "../data-dir.ts";
 import { StorageError } from "../errors.ts";
@@ -32,9 +33,9 @@ import { checkAddressSpace, fileBytesOf } from "./node-address-space.ts";
 import {
   Defragmentation,
   type DefragmentHost,
-  type Retired,
-  releasePages,
+  type FileUsers,
   removeUnfinishedCopy,
+  retire,
 } from "./node-defragment.ts";
 import { ImageJob } from "./node-image-job.ts";
 import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./node-lmdb-file.ts";
@@ -284,6 +285,7 @@ class LmdbBackend implements HostBackend {
     let snapshot: BackendSnapshot;
     await this.#hold();
     try {
+      if (this.#afterSwitch !== undefined) await this.#switched();
       snapshot = this.snapshot();
       starting = this.#startJob("image");
     } finally {
@@ -320,10 +322,7 @@ class LmdbBackend implements HostBackend {
     const work = new Defragmentation(this.#options.file, before, this.#defragmentHost());
     const run = work.run();
     // For `close`, which waits for it but leaves the result to its caller.
-    const finished = run.then(
-      () => undefined,
-      () => undefined,
-    );
+    const finished = run.catch(() => {});
     this.#defragmentation = { work, finished };
     try {
       await run;
@@ -380,7 +379,7 @@ class LmdbBackend implements HostBackend {
   async #startJob(work: ImageJobInit["work"], isBackground = false): Promise<ImageJob> {
     this.#holds++;
     try {
-      if (this.#afterSwitch !== undefined) await new Promise<void>((resolve) => this.#afterSwitch?.push(resolve));
+      if (this.#afterSwitch !== undefined) await this.#switched();
       this.#check();
       if (this.#jobs.size >= MAX_IMAGE_JOBS)
         throw this.#error("SnapshotExpired", `${MAX_IMAGE_JOBS} images are already in progress`);
@@ -393,6 +392,10 @@ class LmdbBackend implements HostBackend {
     } finally {
       this.#release();
     }
+  }
+
+  #switched(): Promise<void> {
+    return new Promise((resolve) => void this.#afterSwitch?.push(resolve));
   }
 
   /** Holds commits back until `#release`; resolves when the writer is idle. @throws StorageError without a backend */
@@ -430,6 +433,8 @@ class LmdbBackend implements HostBackend {
 
   #defragmentHost(): DefragmentHost {
     return {
+      renamesOpenFiles: platformOf(process.platform).renamesOpenFiles,
+      users: () => this.#users(),
       hold: async () => {
         await this.#hold();
         this.#afterSwitch = [];
@@ -442,28 +447,24 @@ class LmdbBackend implements HostBackend {
       },
       recycle: (chunks) => this.#buffer.log.recycle(chunks),
       switchTo: ({ writer, reader, stats, oldFile }) => {
-        assert(this.#reader !== undefined, "what is defragmented is open");
-        const old: Retired = { writer: this.#writer, reader: this.#reader, jobs: [...this.#jobs], file: oldFile };
+        const old = this.#users();
         writer.events = this.#events;
         this.#writer = writer;
         this.#reader = reader;
         this.#stats = stats;
+        // A file that was reopened is verified like any other.
+        if (oldFile === undefined) void writer.verify(REST_FACTOR.afterStop);
         // The defragmentation ends when the rename is durable, or has failed the backend.
         const before = Promise.all([this.#retired, this.#defragmentation?.finished]);
-        this.#retired = before.then(() => this.#retire(old));
+        this.#retired = before.then(() => retire(old, oldFile, () => this.#failure === undefined));
       },
       fail: (error) => this.#fail(error),
     };
   }
 
-  /** Closes a replaced file once it has no readers. For the order see `close`. */
-  async #retire(old: Retired): Promise<void> {
-    await old.writer.close();
-    await Promise.all(old.jobs.map((job) => job.whenEnded));
-    await this.#snapshots.whenUnused(old.reader);
-    if (this.#failure === undefined) await releasePages(old.file);
-    await old.reader.close();
-    await old.file.close();
+  #users(): FileUsers {
+    assert(this.#reader !== undefined, "what is defragmented is open");
+    return { writer: this.#writer, reader: this.#reader, jobs: [...this.#jobs], snapshots: this.#snapshots };
   }
 
   get #events(): WriterEvents {

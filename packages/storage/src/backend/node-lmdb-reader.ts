@@ -30,6 +30,7 @@ export class LmdbReader {
   #pageReader: PageReader | undefined;
   /** Set while reads bypass LMDB. */
   #view: PageView | undefined;
+  #isDetached = false;
 
   /** The writer has opened the file before. */
   constructor(file: string, mapSizeBytes: number) {
@@ -48,7 +49,17 @@ export class LmdbReader {
   }
 
   useLibrary(): void {
-    this.#view = undefined;
+    if (!this.#isDetached) this.#view = undefined;
+  }
+
+  /** Closes the file, and reads the pages of `copy` instead, which has the same rows. Nothing may be pinned. */
+  detach(copy: string): Promise<void> {
+    const pageReader = new PageReader(copy);
+    const closed = this.close();
+    this.#isDetached = true;
+    this.#pageReader = pageReader;
+    this.#view = pageReader.view();
+    return closed;
   }
 
   /** The committed value of a key. @throws StorageError `Corrupt` where the row is damaged. */
@@ -109,6 +120,8 @@ export class LmdbReader {
 
   /** The newest commit, kept readable until `unpin`. While it is kept, the pages it needs are not reused. */
   pin(): Transaction {
+    if (this.#isDetached)
+      throw new StorageError("SnapshotExpired", `${this.#file} is being replaced`, { path: this.#file });
     const { root } = this.#lmdb;
     this.#endLatest();
     const transaction = root.useReadTransaction();
@@ -149,6 +162,7 @@ export class LmdbReader {
 
   close(): Promise<void> {
     this.#pageReader?.close();
+    if (this.#isDetached) return Promise.resolve();
     this.#endLatest();
     return this.#lmdb.root.close();
   }
