@@ -1,7 +1,7 @@
 /** What can run as a local cluster: the server, and the example service. `root` is the package's directory. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { assert, parseMemberUrl } from "@quorate/base";
+import { assert, parseMemberUrl, platformOf } from "@quorate/base";
 import { httpGet } from "../node-http-get.ts";
 import type { Recipe } from "./node-supervisor.ts";
 
@@ -26,11 +26,15 @@ export function serverRecipe(root: string, command: string): Recipe {
 
 try, in another terminal:
 
-  export ETCDCTL_ENDPOINTS=${client.map((port) => `127.0.0.1:${port}`).join(",")}
-  ${command} put greeting 'hello, quorum'
-  ${command} get greeting
-  ${command} status`,
+  ${examples(command, client.map((port) => `127.0.0.1:${port}`).join(",")).join("\n  ")}`,
   };
+}
+
+/** On Windows, cmd.exe and PowerShell have no common way to set a variable. */
+function examples(command: string, endpoints: string): string[] {
+  const lines = ['put greeting "hello, quorum"', "get greeting", "status"].map((words) => `${command} ${words}`);
+  if (platformOf(process.platform).shell === "sh") return [`export ETCDCTL_ENDPOINTS=${endpoints}`, ...lines];
+  return lines.map((line) => `${line} --endpoints "${endpoints}"`);
 }
 
 export function exampleRecipe(root: string): Recipe {

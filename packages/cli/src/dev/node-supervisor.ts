@@ -5,6 +5,7 @@
 import type { ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { platformOf } from "@quorate/base";
 import { type Layout, type Ports, portsFor } from "./node-ports.ts";
 
 const SLOW_START_MS = 30_000;
@@ -13,11 +14,20 @@ const POLL_MS = 50;
 const STOP_WITHIN_MS = 10_000;
 /** SIGHUP comes from a closed terminal. The members have process groups of their own, and would keep running. */
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+const { hasSignals } = platformOf(process.platform);
+/**
+ * Where SIGTERM would kill, a member gets a channel and this preload, which raises SIGTERM inside it when the channel
+ * is closed. The member's threads run it too, but have no channel.
+ */
+const STOP_ON_DISCONNECT = `--import=data:text/javascript,${encodeURIComponent(`
+  const stop = () => process.emit("SIGTERM", "SIGTERM") || process.exit();
+  if (process.send && !process.connected) stop();
+  if (process.send) process.once("disconnect", stop).channel.unref();`)}`;
 
 export type Recipe = {
   /** Tried first, unless the user chooses ports. */
   readonly preferred: Ports;
-  /** The command line of member `i`. */
+  /** The command line of member `i`, which begins with Node. */
   readonly command: (i: number, ports: Ports, dataDir: string) => string[];
   /** Whether the member with this client port serves and knows a leader. Rejects while it does not listen. */
   readonly isReady: (port: number) => Promise<boolean>;
@@ -43,7 +53,7 @@ export async function runCluster(recipe: Recipe, directory: string, { say, ...la
   });
   // This process can also end abruptly, as when its output is closed.
   process.once("exit", () => {
-    for (const { child } of members) child.kill("SIGTERM");
+    for (const { child } of members) askToStop(child);
   });
   try {
     say(`starting ${count} ...`);
@@ -67,7 +77,9 @@ function startMember(recipe: Recipe, dataDir: string, ports: Ports, i: number): 
   const [program = "", ...args] = recipe.command(i, ports, memberDir);
   const { spawn } = process.getBuiltinModule("node:child_process");
   // In a process group of its own, so that Ctrl-C reaches only the supervisor.
-  const child = spawn(program, args, { stdio: ["ignore", log, log], detached: true });
+  const child = hasSignals
+    ? spawn(program, args, { stdio: ["ignore", log, log], detached: true })
+    : spawn(program, [STOP_ON_DISCONNECT, ...args], { stdio: ["ignore", log, log, "ipc"], detached: true });
   closeSync(log);
   const ended = new Promise<string>((done) => {
     child.on("error", (error) => done(`member ${i + 1} did not start: ${error.message}`));
@@ -90,7 +102,12 @@ async function allReady({ isReady }: Recipe, ports: Ports, signal: AbortSignal, 
 
 async function stopMember({ child, ended }: Member): Promise<void> {
   const timer = setTimeout(() => child.kill("SIGKILL"), STOP_WITHIN_MS);
-  child.kill("SIGTERM");
+  askToStop(child);
   await ended;
   clearTimeout(timer);
+}
+
+function askToStop(child: ChildProcess): void {
+  if (hasSignals) child.kill("SIGTERM");
+  else if (child.connected) child.disconnect();
 }

@@ -1,5 +1,6 @@
 /** `dev`, which `npm start` also runs. */
 import { join } from "node:path";
+import { platformOf } from "@quorate/base";
 import { serverRecipe } from "../../dev/node-recipes.ts";
 import { runCluster } from "../../dev/node-supervisor.ts";
 import { type Command, command } from "../command.ts";
@@ -35,7 +36,7 @@ export const dev: Command = command({
 
 /** After `npm start` in a checkout, or after `npx`, the command is not on the user's PATH. */
 function commandName(root: string): string {
-  if (process.cwd() === root) return "bin/quorate";
+  if (process.cwd() === root) return platformOf(process.platform).shell === "sh" ? "bin/quorate" : "node bin/quorate";
   const { npm_command: npmCommand } = process.env;
   return npmCommand === undefined ? "quorate" : "npx quorate";
 }

@@ -1,9 +1,10 @@
-/** Runs the user's program for `lock` and `watch`. It is started without a shell, and gets this process's signals. */
+/** Runs the user's program for `lock` and `watch`. No shell interprets its arguments. It gets this process's signals. */
 import type { ChildProcess } from "node:child_process";
-import { hasCode, messageOf } from "@quorate/base";
+import { hasCode, messageOf, platformOf } from "@quorate/base";
 import { quote } from "@quorate/flags";
 import { binaryVariables } from "../../node-exact-input.ts";
 import { Failure } from "../failure.ts";
+import { batchCommand } from "./node-batch-file.ts";
 import { listProcesses, signalAll, TERMINATING_SIGNALS } from "./node-processes.ts";
 import { type ProcessRow, ProcessTree } from "./process-tree.ts";
 
@@ -47,7 +48,11 @@ export class Program {
 
   constructor(words: readonly string[], options: ProgramOptions, isOrphan: (row: ProcessRow) => boolean = () => false) {
     const [name = "", ...args] = words;
-    this.#child = start(name, args, options);
+    try {
+      this.#child = start(name, args, options);
+    } catch (error) {
+      throw cannotRun(name, error);
+    }
     this.#tree = new ProcessTree((row) => row.pid === this.pid || isOrphan(row));
     this.exited = new Promise((resolve, reject) => {
       this.#child.on("error", (error) => reject(cannotRun(name, error)));
@@ -75,7 +80,7 @@ export class Program {
 
   forward(signal: NodeJS.Signals): void {
     // There the console has notified every process, and any signal would kill.
-    if (process.platform === "win32") return;
+    if (!platformOf(process.platform).hasSignals) return;
     const isKey = (signal === "SIGINT" || signal === "SIGQUIT") && process.getBuiltinModule("node:tty").isatty(0);
     if (!isKey || listProcesses(process.pid)[0]?.isForeground === false) return signalAll(this.pids(), signal);
     // The terminal has sent it to its foreground group already.
@@ -94,9 +99,11 @@ function start(name: string, args: readonly string[], { env, input }: ProgramOpt
   const script = binary.map(([variable]) => `${variable}=$(printf "$${variable}."); ${variable}=\${${variable}%.}; `);
   const [file, ...words] =
     binary.length === 0 ? [name, ...args] : ["/bin/sh", "-c", `${script.join("")}exec "$@"`, "quorate", name, ...args];
+  const batch = platformOf(process.platform).shell === "cmd" ? batchCommand(name, args, process.env) : undefined;
   // Loaded here, because other commands must start quickly.
-  const child = process.getBuiltinModule("node:child_process").spawn(file, words, {
-    env: { ...process.env, ...Object.fromEntries(escaped), ...env },
+  const child = process.getBuiltinModule("node:child_process").spawn(batch?.file ?? file, batch?.args ?? words, {
+    env: { ...process.env, ...Object.fromEntries(escaped), ...env, ...batch?.env },
+    windowsVerbatimArguments: batch !== undefined,
     stdio: [input === undefined ? "inherit" : "pipe", "inherit", "inherit"],
   });
   // The program need not read its input.
@@ -104,7 +111,7 @@ function start(name: string, args: readonly string[], { env, input }: ProgramOpt
   return child;
 }
 
-function cannotRun(name: string, error: Error): Failure {
+function cannotRun(name: string, error: unknown): Failure {
   if (!hasCode(error, "ENOENT")) return new Failure(`cannot run ${quote(name)}: ${messageOf(error)}`, EXIT_CANNOT_RUN);
   const hint = name.includes(" ") ? "\nFor a shell command, write: -- sh -c '...'" : "";
   return new Failure(`cannot run ${quote(name)}: there is no such program${hint}`, EXIT_NOT_FOUND);

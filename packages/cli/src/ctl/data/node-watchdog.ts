@@ -2,6 +2,7 @@
  * Stops a lock's program if this process dies without a chance to do so, as by SIGKILL. The watchdog is a shell in a
  * session of its own that waits for the end of a pipe, and only then starts Node: `quorate lock --stop-abandoned`.
  */
+import { platformOf } from "@quorate/base";
 import { usageError } from "../failure.ts";
 import { confirmed, isMarked, listProcesses, stopAll, TERMINATING_SIGNALS } from "./node-processes.ts";
 import { ProcessTree } from "./process-tree.ts";
@@ -16,8 +17,9 @@ export type Watchdog = {
 /** Its arguments are in variables, so that killing by name or command line does not hit it too. */
 const SCRIPT = 'read -r root; read -r end; exec "$NODE" "$MAIN" lock --stop-abandoned "$ORDER $root"';
 
-/** Without /bin/sh, as on Windows, it does nothing. */
+/** Without /bin/sh it does nothing. On Windows the system ends the program together with this process. */
 export function startWatchdog(mark: string, graceMs: number): Watchdog {
+  if (platformOf(process.platform).shell !== "sh") return { pid: undefined, watch: () => {}, dismiss: async () => {} };
   const { signals } = process.getBuiltinModule("node:os").constants;
   // An enclosing lock forwards signals to it.
   const script = `trap '' ${TERMINATING_SIGNALS.map((name) => signals[name]).join(" ")}; ${SCRIPT}`;
