@@ -17,7 +17,7 @@ describe("tools/package/replace-folder", () => {
     const files = new Map([
       ["same.js", "same.js"],
       ["changed.js", "more"],
-      [join("new", "a.js"), "a"],
+      ["./new/a.js", "a"],
     ]);
     replaceFolder(folder, files);
     const { ino: inoAfter, mtimeMs: mtimeAfter } = statSync(join(folder, "same.js"));
