@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** What went wrong with users and roles in etcd, as it was published, each case by the name of its advisory. */
 import assert from "node:assert/strict";
 import { afterEach, describe, it } from "node:test";

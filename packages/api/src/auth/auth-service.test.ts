@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { afterEach, describe, it } from "node:test";
 import { bytesFromLatin1 as ascii, StatusCode } from "@quorate/base";

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /**
  * Who may do what, for every method of the table: each kind of caller, permission, interval, flag and depth of
  * transaction against an oracle that knows nothing of intervals. It asks for each of a few keys whether the request

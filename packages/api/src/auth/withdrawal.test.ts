@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** Access ends when it is withdrawn, and only then: for both kinds of tokens, and for calls that wait. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** The command as an operator runs it, against real members, and against what only looks like one. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";

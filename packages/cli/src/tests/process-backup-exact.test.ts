@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** A restore gives what the cluster had, or says how it differs: auth, size, leases; and it needs no /tmp. */
 import assert from "node:assert/strict";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

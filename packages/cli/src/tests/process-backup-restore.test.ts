@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** `quorate backup restore` as a process, with backups of a member of Quorate and of etcd. */
 import assert from "node:assert/strict";
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** The data commands as processes, against a member. */
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";

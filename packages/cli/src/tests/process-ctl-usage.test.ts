@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** The client commands without a cluster: help, completion and usage errors. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

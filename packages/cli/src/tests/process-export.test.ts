@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** `quorate export` as an operator types it: etcd starts from the result, and the source is unchanged. */
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";

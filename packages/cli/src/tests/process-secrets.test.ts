@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** No password of a flag, a variable, a file or a URL appears in what the programs log, serve or print. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** On every front, one client can tie up only bounded memory, and others are still served. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";

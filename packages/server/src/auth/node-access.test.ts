@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** Logins at real members: after a snapshot, in a crowd, and with credentials that must not end the process. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /**
  * JSON Web Tokens compared with a real etcd: which keys work, and what each method answers to a token with an old
  * revision.

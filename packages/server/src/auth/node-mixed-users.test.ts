@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** Auth in a mixed cluster: a token from one member works at the other, and both end with the same data. */
 import assert from "node:assert/strict";
 import { join } from "node:path";

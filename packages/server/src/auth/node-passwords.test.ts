@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { stat } from "node:fs/promises";
 import { after, describe, it } from "node:test";

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /**
  * A healthy mixed cluster never gets a CORRUPT alarm. Members compare without a pause while clients write and members
  * compact, defragment, restart, fall behind, get snapshots, join, leave, and switch between etcd and Quorate in place.

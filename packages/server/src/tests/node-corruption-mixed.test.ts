@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** Quorate and etcd in one cluster: a member whose data differs raises the alarm, whichever of them leads. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";

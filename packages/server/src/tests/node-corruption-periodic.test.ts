@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** The leader of a running cluster finds the member whose data differs, and the operator recovers from the alarm. */
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";

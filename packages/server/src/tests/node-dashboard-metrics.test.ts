@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** The metrics that etcd's dashboards and alerts use: each exists with its type and labels, and tracks events. */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";

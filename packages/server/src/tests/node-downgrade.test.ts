@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** Downgrades a cluster from 3.6 to 3.5, member by member, following etcd's procedure. */
 import assert from "node:assert/strict";
 import { it } from "node:test";

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /**
  * A member as kubeadm runs it, from its static pod: flags, certificates of the kinds that it makes, the kubelet's
  * probes, and the steps of `kubeadm join` for a second control plane. The flags have one set of names up to Kubernetes

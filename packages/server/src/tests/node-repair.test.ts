@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** Members with a damaged or diverged backend repair themselves. Each test leaves the shared cluster healthy. */
 import assert from "node:assert/strict";
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync, writeSync } from "node:fs";

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /**
  * By default only a clean stop leaves `member/snap/db`. After a crash the data is in the backend and the WAL: our tools
  * get all of it, and etcd gets all of it or does not start.

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /**
  * `member/snap/db` is only a copy: whatever its state, a start and a restore end up with the member's data, or say what
  * is missing.

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** A cluster of etcd or an earlier release gets its history ID in a rolling upgrade, and a member can go back. */
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** Directories of two histories under the same flags: no member mixes them, and none loses its data. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** Quorate and etcd can each continue in the other's data directory. */
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /**
  * One of our members joins three of etcd, for each available version. It advertises their version and takes part in
  * everything.

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /**
  * Requests that decode but make no sense, for every method that leaves the cluster as it is: a member answers them and
  * keeps running.

@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** Under overload every request is eventually served, and small ones do not wait for large ones. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";

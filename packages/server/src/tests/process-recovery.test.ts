@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** A member's surroundings change: its address, the other members, the user that runs it. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

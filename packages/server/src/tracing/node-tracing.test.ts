@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { toHex } from "@quorate/base";

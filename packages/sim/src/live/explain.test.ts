@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 /** Strips simulated runs of what only simulated members report; the checkers must reach the same verdict. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";

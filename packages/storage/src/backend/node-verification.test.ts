@@ -1,4 +1,3 @@
-// @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from "node:fs";
 import { dirname, join } from "node:path";
