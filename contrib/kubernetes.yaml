@@ -93,7 +93,7 @@ spec:
                   matchLabels: { app.kubernetes.io/name: quorate }
       containers:
         - name: quorate
-          image: quorate:0.1.0
+          image: quorate:0.2.0
           args:
             - --name=$(POD)
             - --data-dir=/var/lib/quorate/data
@@ -202,7 +202,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: backup
-          image: quorate:0.1.0
+          image: quorate:0.2.0
           args:
             - backup
             - run

@@ -1,2 +1,2 @@
 /** The package's version; a test checks that they match. */
-export const VERSION = "0.1.0";
+export const VERSION = "0.2.0";
