@@ -13,10 +13,7 @@ import { APP, installUnderWine, WINE, windowsPath } from "./windows/wine.ts";
 
 const WITHIN_MS = 60_000;
 
-if (WINE === undefined) {
-  process.stdout.write("test:windows: SKIPPED, because Wine is not installed (Debian: apt-get install wine wine64)\n");
-  process.exit(0);
-}
+assert.ok(WINE !== undefined, "test:windows needs Wine (Debian: apt-get install wine wine64)");
 const NODE = await installUnderWine(WINE);
 const QUORATE = [...NODE, windowsPath(join(APP, "bin/installed.cjs"))];
 
@@ -137,7 +134,7 @@ it("passes the arguments of a batch file as text", async (t) => {
   const program = 'fs.writeFileSync("args.json", JSON.stringify(process.argv.slice(2))); process.exitCode = 7;';
   writeFileSync(join(folder, "print.cjs"), `const fs = require("node:fs"); ${program}`);
   writeFileSync(join(folder, "my job.cmd"), `@"${windowsPath(NODE[1]!)}" print.cjs %*\r\n`);
-  // No %NAME%: unlike Windows' cmd.exe, Wine's expands what it has substituted once more.
+  // No percent signs: Wine's cmd.exe expands them again in a substituted value, even within a batch file.
   const args = ["plain", "", "a b", "a&echo>b", '"&echo>b', "a|b", "(^)", "!PATH!", "C:\\a b\\", 'a\\"b'];
   const lock = (...words: string[]) => start(t, [...QUORATE, "lock", "l", endpointOf(member), "--", ...words], folder);
   await outputOf(lock("my job", ...args), 7);
@@ -150,8 +147,10 @@ it("stops the members of quorate dev gracefully on Ctrl-C", async (t) => {
   const dir = tempFolder();
   const dev = start(t, [...NODE, "bin/quorate", "dev", windowsPath(dir), "--members=1", `--port=${await freePort()}`]);
   await printed(dev, "Ctrl-C stops");
+  const endpoints = /node bin\/quorate get greeting --endpoints "(.+)"/.exec(dev.output())?.[1];
+  await outputOf(start(t, [...NODE, "bin/quorate", "put", "greeting", "hello, quorum", `--endpoints=${endpoints}`]));
   dev.child.kill("SIGINT");
-  assert.match(await outputOf(dev), /node bin\/quorate get greeting --endpoints/);
+  await outputOf(dev);
   assert.equal(existsSync(join(dir, "member-1/.quorate.lock")), false);
 });
 
