@@ -17,6 +17,8 @@ jobs:
   test:
     name: ${{ matrix.os }}, Node ${{ matrix.node }}
     runs-on: ${{ matrix.os }}
+    # The suite has never run on macOS or Windows (docs/platforms.md), so these two jobs only report.
+    continue-on-error: ${{ matrix.os != 'ubuntu-latest' }}
     timeout-minutes: 45
     strategy:
       fail-fast: false

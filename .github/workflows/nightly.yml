@@ -20,6 +20,7 @@ jobs:
           - test:clients -- --slow
           - test:mixed
           - test:install
+          - test:windows
           - test:failover
           - test:services
           - sim -- --seeds 2000
@@ -40,6 +41,8 @@ jobs:
         with:
           go-version: stable
           cache-dependency-path: conformance/clients/clientv3/go.sum
+      - if: matrix.script == 'test:windows'
+        run: sudo apt-get update && sudo apt-get install -y --no-install-recommends wine wine64
       - uses: ./.github/actions/install-etcd
       - uses: ./.github/actions/install-s3
       - run: npm ci
