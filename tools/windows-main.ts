@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { get, haveEqualHashes, LabCluster, type LabMember, pairs, put, SteadyWrites, urlOf } from "@quorate/harness";
+import { get, haveEqualHashes, LabCluster, type LabMember, pairs, put, startSteadyLoad, urlOf } from "@quorate/harness";
 import { KVService, MaintenanceService, newDefragmentRequest } from "@quorate/proto";
 import { freePort, type Spawned, spawnLogged, tempFolder, waitUntil } from "@quorate/testkit";
 import { APP, installUnderWine, WINE, windowsPath } from "./windows/wine.ts";
@@ -82,7 +82,7 @@ it("locks its directory, rolls its WAL, rotates its logs, and restarts after a k
 
 it("defragments under writes", async (t) => {
   const [cluster, member] = await startCluster(t, 1);
-  const writes = new SteadyWrites([member.client], "w/", async () => {});
+  const writes = startSteadyLoad([member.client], "w/", 0);
   try {
     for (let i = 0; i < 3; i++) await member.client.ok(MaintenanceService.defragment, newDefragmentRequest());
   } finally {
@@ -91,7 +91,7 @@ it("defragments under writes", async (t) => {
   await member.kill();
   await cluster.boot(member);
   await member.ready();
-  assert.deepEqual([writes.failures, await writes.lostAt(member.client)], [[], []]);
+  assert.deepEqual([writes.failures, await writes.lostWrites(member.client)], [[], []]);
 });
 
 it("installs a snapshot, and repairs a damaged backend", async (t) => {
