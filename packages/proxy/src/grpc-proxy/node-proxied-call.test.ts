@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
 import { EndpointPool, grpcDial, ignore, realHost } from "@quorate/client";
 import { bytesMethod, GrpcClient, GrpcServer, Router, type ServerCall, StatusCode } from "@quorate/grpc";
-import { ClusterService, KVService, newMemberListResponse } from "@quorate/proto";
+import { ClusterService, KVService, MaintenanceService, newMemberListResponse } from "@quorate/proto";
 import { until } from "@quorate/testkit";
 import { MemberPicker } from "./member-picker.ts";
 import { ProxiedCall } from "./proxied-call.ts";
@@ -58,7 +58,8 @@ describe("proxy/grpc-proxy/proxied-call", () => {
   for (const [method, seenStatus, repeats] of [
     [KVService.put, StatusCode.Unavailable, 0],
     [KVService.range, StatusCode.OK, CONNECTIONS],
-    [KVService.rangeStream, StatusCode.OK, CONNECTIONS],
+    // An empty request only validates.
+    [MaintenanceService.downgrade, StatusCode.OK, CONNECTIONS],
   ] as const) {
     it(`repeats ${method.path} if the lost member has not seen it, or if it is a read`, async (t) => {
       const seen = { lost: 0, good: 0 };
