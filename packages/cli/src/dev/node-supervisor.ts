@@ -20,7 +20,7 @@ const { hasSignals } = platformOf(process.platform);
  * is closed. The member's threads run it too, but have no channel.
  */
 const STOP_ON_DISCONNECT = `--import=data:text/javascript,${encodeURIComponent(`
-  const stop = () => process.emit("SIGTERM", "SIGTERM") || process.exit();
+  const stop = () => process.emit("SIGTERM", "SIGTERM") || process.kill(process.pid);
   if (process.send && !process.connected) stop();
   if (process.send) process.once("disconnect", stop).channel.unref();`)}`;
 

@@ -1,4 +1,4 @@
-/** Runs the user's program for `lock` and `watch`. No shell interprets its arguments. It gets this process's signals. */
+/** Runs the user's program for `lock` and `watch`, with literal arguments, and forwards this process's signals. */
 import type { ChildProcess } from "node:child_process";
 import { hasCode, messageOf, platformOf } from "@quorate/base";
 import { quote } from "@quorate/flags";
