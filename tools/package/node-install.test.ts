@@ -27,6 +27,7 @@ const BESIDE = [
   "LICENSE",
   "README.md",
   "package.json",
+  "docs/reference/openapi.json",
   "packages/raft/README.md",
   "packages/replicate/README.md",
 ];
