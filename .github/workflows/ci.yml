@@ -41,7 +41,10 @@ jobs:
       - if: runner.os == 'Linux'
         uses: ./.github/actions/install-s3
       - run: npm install
-      - run: npm test -- ${{ runner.os == 'Linux' && '--expect-skips .ci/skips/any-machine' || '' }}
+      - if: runner.os != 'Linux'
+        run: npm test
+      - if: runner.os == 'Linux'
+        run: npm test -- --expect-skips .ci/skips/any-machine
 
   check:
     runs-on: ubuntu-latest

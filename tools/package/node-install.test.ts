@@ -18,7 +18,7 @@ import {
 const ROOT = join(import.meta.dirname, "../../..");
 /** How npm says that it reaches no registry; anything else that fails is ours. */
 const UNREACHABLE = /\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENOTCACHED)\b/;
-/** What the package holds besides programs, libraries, threads and `docs/`. */
+/** What the package holds besides programs, libraries, threads and the pages of `docs/`. */
 const BESIDE = [
   "ARCHITECTURE.md",
   "CHANGELOG.md",
