@@ -20,8 +20,8 @@ export type Platform = {
   readonly syncsReadHandles: boolean;
   /** A file can be renamed or replaced while it is open. On Windows an open target, or LMDB's handle, prevents it. */
   readonly renamesOpenFiles: boolean;
-  /** The longest path of a Unix socket, which some versions of Node silently cut. 0 where Node has no such sockets. */
-  readonly maxSocketPathBytes: number;
+  /** On Windows, Node has named pipes instead. */
+  readonly hasUnixSockets: boolean;
 };
 
 const LINUX: Platform = {
@@ -33,7 +33,7 @@ const LINUX: Platform = {
   hasFileModes: true,
   syncsReadHandles: true,
   renamesOpenFiles: true,
-  maxSocketPathBytes: 108,
+  hasUnixSockets: true,
 };
 
 const WINDOWS: Platform = {
@@ -45,11 +45,11 @@ const WINDOWS: Platform = {
   hasFileModes: false,
   syncsReadHandles: false,
   renamesOpenFiles: false,
-  maxSocketPathBytes: 0,
+  hasUnixSockets: false,
 };
 
 /** @param name Node's `process.platform`. Any other system is treated like macOS and the BSDs. */
 export function platformOf(name: string): Platform {
   if (name === "linux") return LINUX;
-  return name === "win32" ? WINDOWS : { ...LINUX, isLinux: false, maxSocketPathBytes: 104 };
+  return name === "win32" ? WINDOWS : { ...LINUX, isLinux: false };
 }

@@ -65,12 +65,6 @@ describe("http/listen/node-listen", () => {
     assert.equal(readFileSync(path, "utf8"), "a file");
   });
 
-  it("refuses the path of a socket that the system would cut", async () => {
-    const parsed = parseUrls(`unix://${tempFolder()}/${"a".repeat(110)}.sock`);
-    assert.ok("value" in parsed);
-    await assert.rejects(checkPortsFree(parsed.value), { code: "ListenFailed", message: /at most \d+ bytes/ });
-  });
-
   it("deduplicates URLs", () => {
     const parsed = parseUrls("http://127.0.0.1:1,http://127.0.0.1:1,http://127.0.0.1:2");
     assert.ok("value" in parsed);

@@ -51,9 +51,7 @@ export type ListenAddress =
 /** Where a URL listens. Removes a stale socket file. @throws if the socket is in use. */
 export async function listenAddress({ host, port, socket }: MemberUrl): Promise<ListenAddress> {
   if (socket === undefined) return [port, await bindAddress(host)];
-  const limit = platformOf(process.platform).maxSocketPathBytes;
-  if (limit === 0) throw new Error("Node.js has no unix sockets on this system");
-  if (Buffer.byteLength(socket) > limit) throw new Error(`the path of a socket may have at most ${limit} bytes`);
+  if (!platformOf(process.platform).hasUnixSockets) throw new Error("Node.js has no unix sockets on this system");
   await clearSocket(socket);
   return [socket];
 }
