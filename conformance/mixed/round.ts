@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { messageOf, Prng } from "@quorate/base";
 import { encodeUtf8, newRangeRequest } from "@quorate/proto";
-import { createWorkload, explain, judgeHistory, Recorder, type SimOptions } from "@quorate/sim";
+import { createWorkload, explain, Recorder, type SimOptions, validateHistory } from "@quorate/sim";
 import { MixedCluster } from "./cluster.ts";
 import { CommittedLog } from "./committed-log.ts";
 import { describeHistory } from "./describe-history.ts";
@@ -175,7 +175,7 @@ class Round {
     const { history, log } = this.#parts;
     const explained = explain(history, log.entries(), history.now());
     const options = { workload: this.#workload, leases: LEASES };
-    return judgeHistory(explained.history, explained.replay, options).map(
+    return validateHistory(explained.history, explained.replay, options).map(
       ({ rule, sentence }) => `${rule}: ${sentence}`,
     );
   }

@@ -20,7 +20,7 @@ describe("raftexample/processes, killed", () => {
       for (let kill = 1; kill <= KILLS; kill++) {
         const leader = await cluster.leader(MEMBERS);
         const acknowledged = load.acknowledged;
-        await cluster.wait(`kill ${kill}: writes go on`, () => load.acknowledged > acknowledged || undefined);
+        await cluster.wait(`kill ${kill}: writes continue`, () => load.acknowledged > acknowledged || undefined);
         const exit = await cluster.end(leader, "SIGKILL");
         assert.equal(
           exit.signal,

@@ -31,7 +31,7 @@ describe("raftexample/processes, joined and removed", () => {
       const again = await change("POST", 4, cluster.peerUrl(4));
       assert.deepEqual([again.status, again.body], [409, "member 4 is in the cluster already\n"]);
       const before = load.acknowledged;
-      await cluster.wait("writes go on with four members", () => load.acknowledged > before || undefined);
+      await cluster.wait("writes continue with four members", () => load.acknowledged > before || undefined);
       assert.equal((await change("DELETE", 4)).status, 204);
       assert.deepEqual(await joined.exited, { code: 0, signal: null });
       assert.match(

@@ -351,7 +351,7 @@ for (const loop of LOOPS)
         for (const value of ["a", "b"]) h.propose(value);
         await h.settle();
         h.propose("c");
-        assert.ok((await h.happened()).includes("commit c"), "the store goes on while a snapshot is made");
+        assert.ok((await h.happened()).includes("commit c"), "the store continues while a snapshot is made");
         finish(text("at 4"));
         assert.deepEqual(await h.happened(), ["saveSnapshot 4", "release 4"]);
         const [saved] = h.snapshotsSaved;

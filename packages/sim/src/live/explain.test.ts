@@ -4,9 +4,9 @@ import { describe, it } from "node:test";
 import { minLeaseTtl } from "@quorate/member";
 import { newPutResponse, newRangeRequest, newResponseHeader, newTxnRequest } from "@quorate/proto";
 import { drawPlan } from "../run/draw-plan.ts";
-import { judgeHistory } from "../run/judge-history.ts";
 import { PROFILES } from "../run/plan.ts";
 import { runPlan } from "../run/simulation.ts";
+import { validateHistory } from "../run/validate-history.ts";
 import { silentTraceSink } from "../trace/trace-event.ts";
 import { explain } from "./explain.ts";
 
@@ -32,7 +32,7 @@ function seenFromOutside(seed, profile) {
 function violationsOf({ history, log, end, workload, minTtlSeconds }) {
   const explained = explain(history, log, end);
   const leases = { maxClockRate: 1.2, toleranceMs: 5_000, minTtlSeconds, extendMs: 60_000 };
-  return judgeHistory(explained.history, explained.replay, { workload, leases });
+  return validateHistory(explained.history, explained.replay, { workload, leases });
 }
 
 describe("sim/explain", () => {

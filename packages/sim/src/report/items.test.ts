@@ -75,9 +75,9 @@ describe("sim/member-items", () => {
   });
 
   it("ends a pause with the process, and shows the first of two reasons to be down", () => {
-    const events = [event(60, "pause", ""), event(70, "stop", "cannot go on"), event(70, "crash", "is killed")];
+    const events = [event(60, "pause", ""), event(70, "stop", "cannot continue"), event(70, "crash", "is killed")];
     assert.deepEqual(itemsOf(...events), ["pause 60-70", "down 70-100"]);
-    assert.equal(memberItems("m1", 0, events, END_MS).items[1]?.text, "down: cannot go on");
+    assert.equal(memberItems("m1", 0, events, END_MS).items[1]?.text, "down: cannot continue");
   });
 
   it("steps at changes of the index only", () => {

@@ -5,10 +5,10 @@ import type { LeaseCheckOptions } from "../check/lease-check.ts";
 import { replayLog } from "../check/replay.ts";
 import type { History, LogEntry, Violation } from "../history/history.ts";
 import type { SimMember } from "../member/sim-member.ts";
-import { judgeHistory } from "./judge-history.ts";
 import { checkUsage } from "./limits-check.ts";
 import type { Plan } from "./plan.ts";
 import { liveDump, rebuiltDump } from "./rebuild.ts";
+import { validateHistory } from "./validate-history.ts";
 
 export type FinishedRun = {
   readonly plan: Plan;
@@ -32,7 +32,7 @@ export function checkRun(finished: FinishedRun): Violation[] {
   const { workload } = plan.options;
   const leases = leaseOptions(finished);
   const inside = [...checkMembers(core), ...checkUsage(core, plan)];
-  return [...inside, ...judgeHistory(history, replayLog(log), { workload, leases })];
+  return [...inside, ...validateHistory(history, replayLog(log), { workload, leases })];
 }
 
 function checkMembers(core: readonly SimMember[]): Violation[] {

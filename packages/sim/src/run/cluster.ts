@@ -366,7 +366,7 @@ export class Cluster implements ClusterOps {
 
   /** Its process had a fatal error, or failed to start. */
   #failed(member: SimMember, error: unknown): void {
-    this.trace(member, "stop", `cannot go on: ${messageOf(error)}`);
+    this.trace(member, "stop", `cannot continue: ${messageOf(error)}`);
     const { isUp } = member;
     if (isUp) this.crash(member, "kill");
     if (this.atlas.isDamaged(member.id)) return this.markLost(member);

@@ -167,7 +167,7 @@ export class Nemesis {
       this.#cluster.trace(member, "pause", `stands still for ${ms} ms`);
       this.#cluster.queue.after(ms, () => {
         if (member.running !== running) return;
-        this.#cluster.trace(member, "resume", "goes on");
+        this.#cluster.trace(member, "resume", "continues");
         running?.clock.resume();
       });
     });

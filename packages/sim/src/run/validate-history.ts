@@ -14,7 +14,7 @@ import { bankOf } from "../client/profiles/bank.ts";
 import type { History, Violation } from "../history/history.ts";
 import type { WorkloadOptions } from "./plan.ts";
 
-export function judgeHistory(
+export function validateHistory(
   history: History,
   replay: Replay,
   options: { readonly workload: WorkloadOptions; readonly leases: LeaseCheckOptions },
