@@ -1,5 +1,7 @@
 /** Compares the data of a cluster's members through HashKV. */
+import { assert } from "@quorate/base";
 import { KVService, MaintenanceService, newHashKVRequest } from "@quorate/proto";
+import type { LabCluster } from "./node-lab-cluster.ts";
 import type { LabMember } from "./node-lab-member.ts";
 import { get } from "./requests.ts";
 
@@ -17,4 +19,14 @@ export async function haveEqualHashes(members: readonly LabMember[]): Promise<bo
     hashes.add(response.hash);
   }
   return hashes.size === 1;
+}
+
+/** For a cluster without writes: all running members end at the same revision, with the same hash. */
+export async function assertSameHash(cluster: LabCluster): Promise<void> {
+  await cluster.settled();
+  const hashes = await Promise.all(
+    cluster.running.map(({ client }) => client.ok(MaintenanceService.hashKV, newHashKVRequest())),
+  );
+  const states = new Set(hashes.map(({ hash, header }) => `${hash} at ${header?.revision}`));
+  assert(states.size === 1, `all members have one hash, but they have ${[...states].join(", ")}`);
 }

@@ -2,7 +2,7 @@
 export { ETCD_RELEASES } from "@quorate/testkit";
 export * from "./bulk-data.ts";
 export { isFailure, runCampaign } from "./damage/node-damage-campaign.ts";
-export { haveEqualHashes } from "./equal-hashes.ts";
+export { assertSameHash, haveEqualHashes } from "./equal-hashes.ts";
 export { type Answered, CallError, LabClient, type OpenStream } from "./lab-client.ts";
 export { filesIn } from "./node-files-in.ts";
 export { LabCluster } from "./node-lab-cluster.ts";
@@ -25,5 +25,6 @@ export { buildSlowSync, type Wrapper } from "./node-slow-sync.ts";
 export { starve } from "./node-starve.ts";
 export { detachedKeys, keysAt, RandomWrites } from "./random-writes.ts";
 export * from "./requests.ts";
+export { authenticate, enableAuth } from "./root-users.ts";
 export { stateOf, writeSome } from "./some-state.ts";
 export { type LabLoad, startFailoverLoad, startSteadyLoad } from "./write-loads.ts";

@@ -6,7 +6,9 @@ import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { Metadata, StatusCode } from "@quorate/grpc";
 import {
+  authenticate,
   deleteOp,
+  enableAuth,
   get,
   type LabClient,
   LabCluster,
@@ -19,7 +21,6 @@ import {
   watchPrefix,
 } from "@quorate/harness";
 import {
-  AuthService,
   ClusterService,
   decodeUtf8,
   ElectionService,
@@ -27,9 +28,6 @@ import {
   FilterType,
   KVService,
   LeaseService,
-  newAuthenticateRequest,
-  newAuthUserAddRequest,
-  newAuthUserGrantRoleRequest,
   newCampaignRequest,
   newCompactionRequest,
   newLeaseGrantRequest,
@@ -338,16 +336,10 @@ describe("cli/process-proxy-failover with one voter", () => {
     const member = await cluster.leader();
     const { proxy, client } = await startProxy(t, cluster.root, [member]);
     const { ID } = await client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL }));
-    await client.ok(AuthService.userAdd, newAuthUserAddRequest({ name: "root", password: "r" }));
-    await client.ok(AuthService.userGrantRole, newAuthUserGrantRoleRequest({ user: "root", role: "root" }));
-    await client.ok(AuthService.authEnable, {});
+    await enableAuth(client, "r");
     for (const path of ["/health", "/proxy/health"]) assert.equal(await page(proxy, path), HEALTHY);
 
-    const { token } = await client.ok(
-      AuthService.authenticate,
-      newAuthenticateRequest({ name: "root", password: "r" }),
-    );
-    const metadata = Metadata.of([["token", token]]);
+    const metadata = await authenticate(client, "root", "r");
     const stream = client.stream(WatchService.watch, metadata);
     await create(stream, "a", {});
     assert.equal((await client.call(KVService.put, put("a", "1"), { metadata })).status.code, StatusCode.OK);

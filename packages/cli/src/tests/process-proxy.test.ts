@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { GrpcClient, Metadata, StatusCode } from "@quorate/grpc";
 import {
+  authenticate,
+  enableAuth,
   get,
   getPrefix,
   type LabClient,
@@ -16,7 +18,6 @@ import {
   watchPrefix,
 } from "@quorate/harness";
 import {
-  AuthService,
   ClusterService,
   decodeUtf8,
   ElectionService,
@@ -25,10 +26,6 @@ import {
   LeaseService,
   LockService,
   MaintenanceService,
-  newAuthEnableRequest,
-  newAuthenticateRequest,
-  newAuthUserAddRequest,
-  newAuthUserGrantRoleRequest,
   newCampaignRequest,
   newLeaderRequest,
   newLeaseGrantRequest,
@@ -323,13 +320,10 @@ describe("cli/process-proxy with failures", () => {
       client.close();
       await proxy.stop();
     });
-    await client.ok(AuthService.userAdd, newAuthUserAddRequest({ name: "root", password: "r" }));
-    await client.ok(AuthService.userGrantRole, newAuthUserGrantRoleRequest({ user: "root", role: "root" }));
-    await client.ok(AuthService.authEnable, newAuthEnableRequest());
-    const login = newAuthenticateRequest({ name: "root", password: "r" });
-    const { token } = await client.ok(AuthService.authenticate, login);
+    await enableAuth(client, "r");
+    const metadata = await authenticate(client, "root", "r");
     assert.equal(await client.failure(KVService.put, put("a", "1")), "3 etcdserver: user name is empty");
-    const { status } = await client.call(KVService.put, put("a", "1"), { metadata: Metadata.of([["token", token]]) });
+    const { status } = await client.call(KVService.put, put("a", "1"), { metadata });
     assert.equal(status.code, StatusCode.OK);
   });
 });

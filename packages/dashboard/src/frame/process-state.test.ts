@@ -5,6 +5,7 @@ import { op } from "@quorate/client";
 import type { LabMember } from "@quorate/harness";
 import { AlarmAction, AlarmType, DashboardService, MaintenanceService } from "@quorate/proto";
 import type { Locator, Page } from "playwright-core";
+import { button } from "../testing/locators.ts";
 import { describeInBrowser, STEADY_LEADER, typeValue } from "../testing/node-browser-lab.ts";
 
 const FAILING = { expectFailedRequests: true };
@@ -12,7 +13,6 @@ const MAX_FIRST_PAGE_BYTES = 150_000;
 
 const open = (page: Page, view: string) => page.locator(".sidebar").getByRole("link", { name: view }).click();
 const row = (page: Page, name: string) => page.getByRole("treeitem", { name });
-const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
 const gone = (what: Locator) => what.waitFor({ state: "detached" });
 
 /** The word and the colour of each badge. */

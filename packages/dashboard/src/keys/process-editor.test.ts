@@ -4,16 +4,12 @@ import { it, type TestContext } from "node:test";
 import { Prng } from "@quorate/base";
 import { drawSeed, rounds } from "@quorate/testkit";
 import type { Locator, Page } from "playwright-core";
+import { button, go, link, region, shows } from "../testing/locators.ts";
 import { describeInBrowser, logIn, PASSWORD, typeValue, valueEditor } from "../testing/node-browser-lab.ts";
 import { randomText } from "../testing/random-text.ts";
 
 const FAILING = { expectFailedRequests: true };
 const WRITE = /requestPut|request_put/;
-const button = (page: Page | Locator, name: string) => page.getByRole("button", { name, exact: true });
-const link = (page: Page, name: string) => page.getByRole("link", { name, exact: true });
-const region = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
-const shows = (where: Locator, text: string | RegExp) => where.filter({ hasText: text }).waitFor();
-const go = (page: Page, hash: string) => page.evaluate((to) => location.assign(to), hash);
 const asksBeforeLeaving = (page: Page) =>
   page.evaluate(() => !dispatchEvent(new Event("beforeunload", { cancelable: true })));
 

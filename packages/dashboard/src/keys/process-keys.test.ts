@@ -2,16 +2,12 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { it } from "node:test";
 import { op } from "@quorate/client";
-import type { Locator, Page } from "playwright-core";
+import type { Page } from "playwright-core";
+import { button, go, link, region, shows } from "../testing/locators.ts";
 import { describeInBrowser, typeValue, valueEditor } from "../testing/node-browser-lab.ts";
 
-const button = (page: Page | Locator, name: string | RegExp) => page.getByRole("button", { name, exact: true });
-const link = (page: Page, name: string) => page.getByRole("link", { name, exact: true });
 const row = (page: Page, name: string) => page.getByRole("treeitem", { name, exact: true });
-const region = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
 const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
-const shows = (where: Locator, text: string | RegExp) => where.filter({ hasText: text }).waitFor();
-const go = (page: Page, hash: string) => page.evaluate((to) => location.assign(to), hash);
 const confirm = (page: Page, name: string) => button(page.getByRole("dialog"), name).click();
 const settings = (replicas: number, level: string): string =>
   JSON.stringify({ image: "shop/api:2.4.1", replicas, ports: [8080, 9090], log: { level, json: true } });

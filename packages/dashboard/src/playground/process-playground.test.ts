@@ -5,6 +5,7 @@ import { it } from "node:test";
 import { pathToFileURL } from "node:url";
 import { tempFolder } from "@quorate/testkit";
 import type { Locator, Page } from "playwright-core";
+import { button } from "../testing/locators.ts";
 import { describeInBrowser } from "../testing/node-browser-lab.ts";
 import { STEPS } from "./tour/steps.ts";
 import { parseWalkthrough } from "./tour/walkthrough.ts";
@@ -12,7 +13,6 @@ import { parseWalkthrough } from "./tour/walkthrough.ts";
 const ROOT = join(import.meta.dirname, "../../../..");
 const LAPTOP = { viewport: { width: 1366, height: 768 } };
 
-const button = (page: Page, name: string | RegExp): Locator => page.getByRole("button", { name, exact: true });
 const see = (page: Page, text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();
 
 /** The model is paused and deterministic, so the number of steps does not depend on the machine. */

@@ -6,6 +6,7 @@ type Scope = Page | Locator;
 export const button = (scope: Scope, name: string | RegExp): Locator =>
   scope.getByRole("button", { name, exact: true });
 export const link = (scope: Scope, name: string): Locator => scope.getByRole("link", { name, exact: true });
+export const region = (scope: Scope, name: string): Locator => scope.getByRole("region", { name, exact: true });
 export const field = (scope: Scope, name: string): Locator => scope.getByLabel(name, { exact: true });
 export const shows = (where: Locator, text: string | RegExp): Promise<void> =>
   where.filter({ hasText: text }).waitFor();

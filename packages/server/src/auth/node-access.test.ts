@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Metadata } from "@quorate/grpc";
-import { get, LabCluster, put, urlOf } from "@quorate/harness";
+import { authenticate, enableAuth, get, LabCluster, put, urlOf } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { freePort } from "@quorate/testkit";
 
@@ -13,18 +13,8 @@ async function start(t, options) {
   return { cluster, leader: await cluster.leader(), followers: await cluster.followers() };
 }
 
-/** All get the role root, and the password "old". */
-async function enableAuth(client, names) {
-  for (const name of names) {
-    await client.ok(AuthService.userAdd, proto.newAuthUserAddRequest({ name, password: "old" }));
-    await client.ok(AuthService.userGrantRole, { user: name, role: "root" });
-  }
-  await client.ok(AuthService.authEnable, {});
-}
-
 async function logIn(client, name) {
-  const { token } = await client.ok(AuthService.authenticate, { name, password: "old" });
-  return { metadata: Metadata.of([["token", token]]) };
+  return { metadata: await authenticate(client, name, "old") };
 }
 
 describe("server/auth/access", () => {
@@ -34,7 +24,7 @@ describe("server/auth/access", () => {
     const [follower, successor] = followers;
     const targetID = (await successor.status()).header.memberId;
     const names = ["root", "changed", "deleted", "recreated"];
-    await enableAuth(leader.client, names);
+    await enableAuth(leader.client, "old", names);
     const logins = await Promise.all(names.map((name) => logIn(follower.client, name)));
     const byBasic = async (name) => {
       const headers = { authorization: `Basic ${btoa(`${name}:old`)}` };
@@ -68,7 +58,7 @@ describe("server/auth/access", () => {
 
   it("checks the passwords of 300 concurrent logins", async (t) => {
     const { leader } = await start(t, { mode: "inside", size: 1 });
-    await enableAuth(leader.client, ["root"]);
+    await enableAuth(leader.client, "old");
     const passwords = Array.from({ length: 300 }, (_, i) => (i % 2 === 0 ? `guess ${i}` : "old"));
     const answers = await Promise.all(
       passwords.map((password) => leader.client.call(AuthService.authenticate, { name: "root", password })),

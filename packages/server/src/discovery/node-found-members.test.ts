@@ -3,19 +3,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { textsOf } from "@quorate/flags";
-import { LabClient, LabCluster, put, startEtcd } from "@quorate/harness";
-import {
-  AuthService,
-  KVService,
-  newAuthEnableRequest,
-  newAuthUserAddRequest,
-  newAuthUserGrantRoleRequest,
-} from "@quorate/proto";
+import { enableAuth, LabClient, LabCluster, put, startEtcd } from "@quorate/harness";
+import { KVService } from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
 import { createCertificateAuthority, freePort, skipWithoutEtcd } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
-
 import { withDiscoveredMembers } from "./node-found-members.ts";
 
 const logger = createLogger({ level: "info", format: "json" }, { sink: { write: () => {} }, wallMs: Date.now });
@@ -137,9 +130,7 @@ describe("server/discovery/node-found-members", () => {
   it("logs in, and fails at once if permission is denied", async () => {
     await declare(port, "users", "1");
     const client = new LabClient(port);
-    await client.ok(AuthService.userAdd, newAuthUserAddRequest({ name: "root", password: "secret" }));
-    await client.ok(AuthService.userGrantRole, newAuthUserGrantRoleRequest({ user: "root", role: "root" }));
-    await client.ok(AuthService.authEnable, newAuthEnableRequest());
+    await enableAuth(client, "secret");
     client.close();
     const flags = service("users", port);
     await assert.rejects(find("a", ...flags), /\(etcdserver: user name is empty\)$/);

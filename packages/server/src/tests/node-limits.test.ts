@@ -6,8 +6,19 @@ import { type ClientHttp2Stream, connect } from "node:http2";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { gzipSync } from "node:zlib";
-import { Metadata, NO_METADATA } from "@quorate/grpc";
-import { deleteOp, get, LabCluster, type LabMember, metricSum, put, urlOf, watchPrefix } from "@quorate/harness";
+import { type Metadata, NO_METADATA } from "@quorate/grpc";
+import {
+  authenticate,
+  deleteOp,
+  enableAuth,
+  get,
+  LabCluster,
+  type LabMember,
+  metricSum,
+  put,
+  urlOf,
+  watchPrefix,
+} from "@quorate/harness";
 import {
   AuthService,
   ElectionService,
@@ -16,7 +27,6 @@ import {
   LeaseService,
   LockService,
   MaintenanceService,
-  newAuthUserAddRequest,
   newDeleteRangeRequest,
   newStatusRequest,
   newTxnRequest,
@@ -39,16 +49,11 @@ function reaches(member: LabMember, metric: string, value: number): Promise<true
 }
 
 /** Returns the tokens of two users with the root role. */
-async function enableAuth({ client }: LabMember): Promise<Metadata[]> {
+async function twoRoots({ client }: LabMember): Promise<Metadata[]> {
   const names = ["noisy", "root"];
   await client.ok(AuthService.roleAdd, { name: "root" });
-  for (const name of names) {
-    await client.ok(AuthService.userAdd, newAuthUserAddRequest({ name, password: "p" }));
-    await client.ok(AuthService.userGrantRole, { user: name, role: "root" });
-  }
-  await client.ok(AuthService.authEnable, {});
-  const logins = await Promise.all(names.map((name) => client.ok(AuthService.authenticate, { name, password: "p" })));
-  return logins.map(({ token }) => Metadata.of([["token", token]]));
+  await enableAuth(client, "p", names);
+  return Promise.all(names.map((name) => authenticate(client, name, "p")));
 }
 
 function jwtFlag(): string {
@@ -65,7 +70,7 @@ describe("server/node-limits", () => {
       const flags = ["--bcrypt-cost=4", ...(auth === "jwt" ? [jwtFlag()] : [])];
       const { member } = await start(t, `{name: slow, ${who}, ${CRAWL}, max-queued-calls: 50}`, flags);
       const { client } = member;
-      const [metadata = NO_METADATA, other] = auth === "off" ? [] : await enableAuth(member);
+      const [metadata = NO_METADATA, other] = auth === "off" ? [] : await twoRoots(member);
       await client.ok(LeaseService.leaseGrant, { ID: 7n, TTL: 600 }, { metadata });
       const puts = Array.from({ length: 50 }, () => client.call(KVService.put, put("k", "v"), { metadata }));
       await reaches(member, "quorate_limit_queued_calls", 50);
@@ -93,7 +98,7 @@ describe("server/node-limits", () => {
 
   it("does not count calls as running that are delayed after their token was verified", async (t) => {
     const { member } = await start(t, `{name: slow, user: noisy, ${CRAWL}}`, ["--bcrypt-cost=4", jwtFlag()]);
-    await enableAuth(member);
+    await twoRoots(member);
     // A token that was verified before is accepted at once, so each call needs its own.
     const login = () => member.client.ok(AuthService.authenticate, { name: "noisy", password: "p" });
     const tokens: string[] = [];

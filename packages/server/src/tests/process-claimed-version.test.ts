@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import { Metadata } from "@quorate/grpc";
-import { ETCD_RELEASES, LabCluster, LabMember, put, urlOf } from "@quorate/harness";
+import { authenticate, ETCD_RELEASES, enableAuth, LabCluster, LabMember, put, urlOf } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { freePort, request } from "@quorate/testkit";
 
@@ -72,14 +72,10 @@ async function versionPage({ place }: LabMember): Promise<{ etcdcluster: string;
 }
 
 /** Enables auth, and returns the metadata of a user without roles. */
-async function enableAuth({ client }: LabMember): Promise<Metadata> {
-  for (const name of ["root", "user"]) {
-    await client.ok(AuthService.userAdd, proto.newAuthUserAddRequest({ name, password: "p" }));
-  }
-  await client.ok(AuthService.userGrantRole, { user: "root", role: "root" });
-  await client.ok(AuthService.authEnable, {});
-  const { token } = await client.ok(AuthService.authenticate, { name: "user", password: "p" });
-  return Metadata.of([["token", token]]);
+async function plainUser({ client }: LabMember): Promise<Metadata> {
+  await client.ok(AuthService.userAdd, proto.newAuthUserAddRequest({ name: "user", password: "p" }));
+  await enableAuth(client, "p");
+  return authenticate(client, "user", "p");
 }
 
 async function behaviorOf({ voter, learner }: Pair, minor: string): Promise<object> {
@@ -101,7 +97,7 @@ async function behaviorOf({ voter, learner }: Pair, minor: string): Promise<obje
     downgradeFrom: (await client.ok(MaintenanceService.downgrade, downgrade)).version,
     rootPermissions: perm.map((one) => `${proto.permissionTypeName(one.permType)} ${one.key} ${one.rangeEnd}`),
   };
-  const user = await enableAuth(voter);
+  const user = await plainUser(voter);
   const authStatus = {
     anonymous: await client.failure(AuthService.authStatus, {}),
     user: await client.failure(AuthService.authStatus, {}, user),
@@ -127,7 +123,7 @@ describe("server, the claimed version", () => {
       const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1, flags });
       const member = cluster.members[0]!;
       await member.logged("published local member");
-      const user = await enableAuth(member);
+      const user = await plainUser(member);
       assert.equal(await member.client.failure(MaintenanceService.status, {}), NO_USER);
       const { response } = await member.client.call(MaintenanceService.status, {}, { metadata: user });
       assert.deepEqual([response?.dbSizeQuota, response?.storageVersion], [50_000_000, `${minor}.0`]);

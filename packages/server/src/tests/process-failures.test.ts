@@ -1,13 +1,21 @@
 /** Processes are killed, stopped and restarted: acknowledged writes survive, and service resumes soon. */
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
-import { get, getPrefix, LabCluster, type LabLoad, pairs, put, startFailoverLoad } from "@quorate/harness";
+import {
+  assertSameHash,
+  get,
+  getPrefix,
+  LabCluster,
+  type LabLoad,
+  pairs,
+  put,
+  startFailoverLoad,
+} from "@quorate/harness";
 import {
   ClusterService,
   KVService,
   MaintenanceService,
   newDefragmentRequest,
-  newHashKVRequest,
   newMemberListRequest,
   newMoveLeaderRequest,
 } from "@quorate/proto";
@@ -34,7 +42,7 @@ describe("server/process-failures", () => {
     assert.deepEqual(load.problems, []);
     await cluster.settled();
     for (const { client } of cluster.members) assert.deepEqual(await load.lostWrites(client), []);
-    await sameHash(cluster);
+    await assertSameHash(cluster);
   });
 
   it("loses no acknowledged write when all members are killed at once", async (t) => {
@@ -47,7 +55,7 @@ describe("server/process-failures", () => {
     await cluster.leader();
     await cluster.settled();
     for (const { client } of cluster.members) assert.deepEqual(await load.lostWrites(client), []);
-    await sameHash(cluster);
+    await assertSameHash(cluster);
   });
 
   it("transfers leadership before it stops, and exits by the signal that it received", async (t) => {
@@ -129,7 +137,7 @@ describe("server/process-failures", () => {
     assert.deepEqual(load.problems, []);
     await cluster.settled();
     for (const { client } of cluster.members) assert.deepEqual(await load.lostWrites(client), []);
-    await sameHash(cluster);
+    await assertSameHash(cluster);
   });
 });
 
@@ -144,12 +152,4 @@ function startLoad(t: TestContext, cluster: LabCluster): LabLoad {
   const load = startFailoverLoad(ports, 8, () => time.now());
   t.after(() => load.stop());
   return load;
-}
-
-async function sameHash(cluster: LabCluster): Promise<void> {
-  await cluster.settled();
-  const hashes = await Promise.all(
-    cluster.running.map(({ client }) => client.ok(MaintenanceService.hashKV, newHashKVRequest())),
-  );
-  assert.equal(new Set(hashes.map(({ hash, header }) => `${hash} at ${header?.revision}`)).size, 1);
 }

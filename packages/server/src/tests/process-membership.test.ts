@@ -3,13 +3,11 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { get, getPrefix, LabCluster, LabMember, pairs, put, urlOf } from "@quorate/harness";
+import { assertSameHash, get, getPrefix, LabCluster, LabMember, pairs, put, urlOf } from "@quorate/harness";
 import {
   ClusterService,
   KVService,
-  MaintenanceService,
   type Member,
-  newHashKVRequest,
   newMemberAddRequest,
   newMemberListRequest,
   newMemberPromoteRequest,
@@ -39,7 +37,7 @@ describe("server/process-membership", () => {
     assert.equal(count, 10);
     await fourth.client.ok(KVService.put, put("after", "1"));
     await published(fourth, "m4");
-    await sameHash(cluster);
+    await assertSameHash(cluster);
     // It exits as soon as it learns of its removal.
     await first.client.ok(ClusterService.memberRemove, newMemberRemoveRequest({ ID: added.ID }));
     assert.deepEqual(await fourth.ended(), { code: 0, signal: null });
@@ -62,7 +60,7 @@ describe("server/process-membership", () => {
     assert.deepEqual(await leader.ended(), { code: 0, signal: null });
     const next = await cluster.leader();
     await next.client.ok(KVService.put, put("without", "1"));
-    await sameHash(cluster);
+    await assertSameHash(cluster);
   });
 
   it("adds a learner, which serves no linearizable reads, and promotes it once it has caught up", async (t) => {
@@ -92,7 +90,7 @@ describe("server/process-membership", () => {
       (await learner.status())?.isLearner === false ? true : undefined,
     );
     assert.deepEqual(pairs((await learner.client.ok(KVService.range, get("a"))).kvs), ["a=1"]);
-    await sameHash(cluster);
+    await assertSameHash(cluster);
   });
 
   it("moves a member to another peer URL", async (t) => {
@@ -132,7 +130,7 @@ describe("server/process-membership", () => {
     await away.kill();
     await cluster.boot(away);
     await away.ready();
-    await sameHash(cluster);
+    await assertSameHash(cluster);
     const { count } = await away.client.ok(KVService.range, getPrefix("fill/"));
     assert.equal(count, 3 * SNAPSHOT_COUNT);
     // The images are in the backend; none is left over, and there is one backend.
@@ -142,7 +140,7 @@ describe("server/process-membership", () => {
     await away.kill();
     await cluster.boot(away);
     await away.ready();
-    await sameHash(cluster);
+    await assertSameHash(cluster);
   });
 
   it("starts a new member from a snapshot if the log is compacted", async (t) => {
@@ -159,7 +157,7 @@ describe("server/process-membership", () => {
     await add(first, second, false);
     await cluster.join(second, [first]);
     await second.ready();
-    await sameHash(cluster);
+    await assertSameHash(cluster);
     await second.logged("applied snapshot at index");
   });
 });
@@ -192,12 +190,4 @@ async function fill(member: LabMember, count: number): Promise<void> {
 function hasImage({ place }: LabMember): boolean {
   const snap = join(place.dataDir, "member/snap");
   return existsSync(snap) && readdirSync(snap).some((name) => name.endsWith(".snap.lmdb"));
-}
-
-async function sameHash(cluster: LabCluster): Promise<void> {
-  await cluster.settled();
-  const hashes = await Promise.all(
-    cluster.running.map(({ client }) => client.ok(MaintenanceService.hashKV, newHashKVRequest())),
-  );
-  assert.equal(new Set(hashes.map(({ hash, header }) => `${hash} at ${header?.revision}`)).size, 1);
 }

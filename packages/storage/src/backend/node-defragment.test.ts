@@ -9,30 +9,11 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { bytesFromLatin1, MemoryBackend, Prng } from "@quorate/base";
 import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
+import { type Opened, openAt } from "../testing/node-test-backend.ts";
 import { hashBackend } from "./node-image-export.ts";
-import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 
-const MAP_BYTES = 1024 * 1024 * 1024;
 const NOTHING = new Uint8Array(0);
 const ROWS = 4_000;
-
-type Opened = { readonly backend: LmdbBackend; readonly commit: (index: number) => Promise<void> };
-
-async function openAt(file: string): Promise<Opened> {
-  let finished: (() => void) | undefined;
-  const backend = await openLmdbBackend({
-    file,
-    mapSizeBytes: MAP_BYTES,
-    onCommitted: () => finished?.(),
-    onFailure: (error) => assert.fail(error),
-  });
-  const commit = (index: number): Promise<void> =>
-    new Promise((resolve) => {
-      finished = resolve;
-      assert.ok(backend.startCommit({ index, term: 1 }));
-    });
-  return { backend, commit };
-}
 
 function rowKey(i: number): Uint8Array {
   return Uint8Array.of(1, i >> 8, i & 255);

@@ -18,12 +18,11 @@ import {
 import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { BboltImage } from "../bbolt/reader.ts";
 import { bytesSource } from "../bbolt/source.ts";
+import { MAP_BYTES, openAt } from "../testing/node-test-backend.ts";
 import type { ImageExport } from "./image-protocol.ts";
 import { exportImage, hashBackend } from "./node-image-export.ts";
 import { ImageJob } from "./node-image-job.ts";
-import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 
-const MAP_BYTES = 1024 * 1024 * 1024;
 const NOTHING = new Uint8Array(0);
 const APPLIED = { index: 7, term: 2 };
 
@@ -42,22 +41,6 @@ function fill(backend: Backend, rows: number): void {
   backend.put("cluster", bytesFromLatin1("clusterVersion"), bytesFromLatin1("3.5.0"));
   backend.put("meta", bytesFromLatin1("confState"), bytesFromLatin1('{"voters":[1]}'));
   backend.put("alarm", bytesFromLatin1("\x08\x01\x10\x01"), NOTHING);
-}
-
-async function openAt(file: string): Promise<{ backend: LmdbBackend; commit: (index: number) => Promise<void> }> {
-  let finished: (() => void) | undefined;
-  const backend = await openLmdbBackend({
-    file,
-    mapSizeBytes: MAP_BYTES,
-    onCommitted: () => finished?.(),
-    onFailure: (error) => assert.fail(error),
-  });
-  const commit = (index: number): Promise<void> =>
-    new Promise((resolve) => {
-      finished = resolve;
-      assert.ok(backend.startCommit({ index, term: APPLIED.term }));
-    });
-  return { backend, commit };
 }
 
 async function collect({ chunks }: ImageExport): Promise<Uint8Array> {
@@ -111,7 +94,7 @@ describe("storage/node-image-export", () => {
   const newFile = (): string => join(tempFolder(), "db");
 
   it("gives the same image, in all ten buckets, of LMDB on either thread and of the backend in memory", async () => {
-    const { backend, commit } = await openAt(newFile());
+    const { backend, commit } = await openAt(newFile(), APPLIED.term);
     fill(backend, 2_000);
     await commit(APPLIED.index);
     const memory = new MemoryBackend();
@@ -135,7 +118,7 @@ describe("storage/node-image-export", () => {
   it("lowers the priority of a background job's thread, and of no other", {
     skip: skipWithoutLinux("/proc"),
   }, async () => {
-    const { backend, commit } = await openAt(newFile());
+    const { backend, commit } = await openAt(newFile(), APPLIED.term);
     fill(backend, 3_000);
     await commit(1);
     const own = getPriority();
@@ -161,7 +144,7 @@ describe("storage/node-image-export", () => {
   });
 
   it("gives an image of ten empty buckets for a new backend", async () => {
-    const { backend } = await openAt(newFile());
+    const { backend } = await openAt(newFile(), APPLIED.term);
     const image = await backend.exportImage();
     assert.equal(image.confState, undefined);
     assert.deepEqual(imageRows(await collect(image)), [...BUCKETS]);
@@ -169,7 +152,7 @@ describe("storage/node-image-export", () => {
   });
 
   it("is of the commit before, whatever is committed while it is made", async () => {
-    const { backend, commit } = await openAt(newFile());
+    const { backend, commit } = await openAt(newFile(), APPLIED.term);
     fill(backend, 3_000);
     await commit(1);
     const before = backendRows(backend);
@@ -188,7 +171,7 @@ describe("storage/node-image-export", () => {
   });
 
   it("lets go when it is left early, when it is never begun, and refuses a fifth at a time", async () => {
-    const { backend, commit } = await openAt(newFile());
+    const { backend, commit } = await openAt(newFile(), APPLIED.term);
     // More than is produced ahead: a complete image no longer needs its thread.
     fill(backend, 20_000);
     await commit(1);
@@ -205,7 +188,7 @@ describe("storage/node-image-export", () => {
   });
 
   it("comes with a snapshot of the same commit, though one is under way and the next is asked for", async () => {
-    const { backend, commit } = await openAt(newFile());
+    const { backend, commit } = await openAt(newFile(), APPLIED.term);
     fill(backend, 500);
     const first = commit(1);
     const both = backend.exportSnapshot();
@@ -225,7 +208,7 @@ describe("storage/node-image-export", () => {
 
   it("is given up when nobody takes a piece of it", async () => {
     const file = newFile();
-    const { backend, commit } = await openAt(file);
+    const { backend, commit } = await openAt(file, APPLIED.term);
     fill(backend, 4_000);
     await commit(1);
     const job = new ImageJob({ file, mapSizeBytes: MAP_BYTES, work: "image" }, 1);
@@ -237,7 +220,7 @@ describe("storage/node-image-export", () => {
   });
 
   it("ends with an error when the backend is closed under it", async () => {
-    const { backend, commit } = await openAt(newFile());
+    const { backend, commit } = await openAt(newFile(), APPLIED.term);
     fill(backend, 20_000);
     await commit(1);
     const image = await backend.exportImage();
@@ -254,7 +237,7 @@ describe("storage/node-image-export", () => {
 
   it("never gives out a damaged row", async () => {
     const file = newFile();
-    const { backend, commit } = await openAt(file);
+    const { backend, commit } = await openAt(file, APPLIED.term);
     fill(backend, 100);
     await commit(1);
     const bytes = readFileSync(file);
@@ -289,7 +272,7 @@ describe("storage/node-image-export", () => {
   });
 
   it("hashes as etcd does, whoever does it, and leaves out what members do not share", async () => {
-    const { backend, commit } = await openAt(newFile());
+    const { backend, commit } = await openAt(newFile(), APPLIED.term);
     fill(backend, 500);
     backend.put("meta", bytesFromLatin1("storageVersion"), bytesFromLatin1("3.6.0"));
     await commit(5);
@@ -311,7 +294,7 @@ describe("storage/node-image-export", () => {
   it("is accepted by etcdutl, digest, status and restore", {
     skip: !hasEtcdutl && "etcdutl is not on the PATH",
   }, async () => {
-    const { backend, commit } = await openAt(newFile());
+    const { backend, commit } = await openAt(newFile(), APPLIED.term);
     for (let i = 1; i <= 1_000; i++)
       backend.put("key", revisionKey(i), bytesFromLatin1("\x0a\x01k\x10\x01\x18\x01\x20\x01"));
     backend.put("cluster", bytesFromLatin1("clusterVersion"), bytesFromLatin1("3.5.0"));

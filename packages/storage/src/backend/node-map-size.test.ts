@@ -5,6 +5,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
+import { commit } from "../testing/node-test-backend.ts";
 import { mapBytes } from "./node-backend-files.ts";
 import { importImage } from "./node-image-import.ts";
 import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
@@ -16,11 +17,6 @@ const valueOfRow = (row: number): Uint8Array => new Uint8Array(40_000).fill(row)
 
 function open(file: string, mapSizeBytes: number): Promise<LmdbBackend> {
   return openLmdbBackend({ file, mapSizeBytes, onFailure: () => {} });
-}
-
-function commit(backend: LmdbBackend): Promise<void> {
-  assert.ok(backend.startCommit({ index: backend.committed.index + 1, term: 1 }));
-  return backend.flushed();
 }
 
 /** An open backend with 8 MB of rows. */

@@ -7,6 +7,7 @@ import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
 import { bytesSource } from "../bbolt/source.ts";
 import { type DataDir, dataDir } from "../data-dir.ts";
 import { openNativeSink } from "../snap/node-snap-db.ts";
+import { commit } from "../testing/node-test-backend.ts";
 import { NODE_HEADER_BYTES, PLACES_END_AT } from "./lmdb-layout.ts";
 import { childOf, nodeAt } from "./lmdb-page.ts";
 import { LmdbPages } from "./lmdb-pages.ts";
@@ -19,11 +20,6 @@ const MAP_BYTES = 1024 * 1024 * 1024;
 
 function open(file: string): Promise<LmdbBackend> {
   return openLmdbBackend({ file, mapSizeBytes: MAP_BYTES, onFailure: (error) => assert.fail(error) });
-}
-
-function commit(backend: LmdbBackend): Promise<void> {
-  assert.ok(backend.startCommit({ index: backend.committed.index + 1, term: 1 }));
-  return backend.flushed();
 }
 
 /** One commit of puts, overwrites and removals, of short and long values. */

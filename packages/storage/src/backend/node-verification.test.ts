@@ -6,6 +6,7 @@ import { BUCKETS, MemoryBackend, Prng } from "@quorate/base";
 import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
 import { bytesSource } from "../bbolt/source.ts";
 import { LOCK_NAME } from "../data-dir.ts";
+import { commit } from "../testing/node-test-backend.ts";
 import { digestKey, encodeDigest } from "./bucket-digest.ts";
 import { ChangeLog } from "./change-log.ts";
 import { NODE_HEADER_BYTES, PAGE_TRANSACTION_AT, PLACES_END_AT, shapeOf, TREE_ROWS_AT } from "./lmdb-layout.ts";
@@ -39,11 +40,6 @@ async function open(file) {
   const failures = [];
   const backend = await openLmdbBackend({ file, mapSizeBytes: MAP_BYTES, onFailure: (error) => failures.push(error) });
   return { backend, failures };
-}
-
-function commit(backend) {
-  assert.ok(backend.startCommit({ index: backend.committed.index + 1, term: 1 }));
-  return backend.flushed();
 }
 
 async function written(rows) {

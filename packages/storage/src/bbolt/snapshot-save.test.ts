@@ -3,16 +3,12 @@ import { createHash } from "node:crypto";
 import { describe, it } from "node:test";
 import { concatBytes, hasCode } from "@quorate/base";
 import { readFixture, type SampleBucket, sizesOf, textBytes } from "@quorate/testkit";
+import { newSha256 } from "../node-digests.ts";
 import { planImage } from "./plan.ts";
 import { BboltImage } from "./reader.ts";
-import { hasDigest, openSnapshot, type Sha256, withDigest, withoutDigest } from "./snapshot-save.ts";
+import { hasDigest, openSnapshot, withDigest, withoutDigest } from "./snapshot-save.ts";
 import { bytesSource } from "./source.ts";
 import { encodeImage } from "./writer.ts";
-
-function sha256(): Sha256 {
-  const hash = createHash("sha256");
-  return { update: (bytes) => void hash.update(bytes), digest: () => new Uint8Array(hash.digest()) };
-}
 
 function contentOf(image: BboltImage): SampleBucket[] {
   const buckets: SampleBucket[] = [];
@@ -22,7 +18,7 @@ function contentOf(image: BboltImage): SampleBucket[] {
 }
 
 function saved(buckets: readonly SampleBucket[], pageSize = 4096): Uint8Array {
-  return concatBytes([...withDigest(encodeImage(planImage(sizesOf(buckets), pageSize), buckets), sha256())]);
+  return concatBytes([...withDigest(encodeImage(planImage(sizesOf(buckets), pageSize), buckets), newSha256())]);
 }
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
@@ -49,7 +45,7 @@ describe("storage/bbolt/snapshot-save", () => {
     const bytes = saved(small);
     assert.ok(hasDigest(bytes.length));
     assert.deepEqual(bytes.slice(-32), new Uint8Array(createHash("sha256").update(bytes.subarray(0, -32)).digest()));
-    assert.deepEqual(contentOf(openSnapshot(bytesSource(bytes), sha256())), small);
+    assert.deepEqual(contentOf(openSnapshot(bytesSource(bytes), newSha256())), small);
     assert.deepEqual(contentOf(new BboltImage(withoutDigest(bytesSource(bytes)))), small);
   });
 
@@ -57,7 +53,7 @@ describe("storage/bbolt/snapshot-save", () => {
     const bytes = saved(small, 1024);
     const refused = (code: "BadDigest" | "NoDigest", file: Uint8Array): void =>
       assert.throws(
-        () => openSnapshot(bytesSource(file), sha256()),
+        () => openSnapshot(bytesSource(file), newSha256()),
         (error) => hasCode(error, code),
       );
     for (let at = 0; at < bytes.length; at++) {
@@ -72,14 +68,14 @@ describe("storage/bbolt/snapshot-save", () => {
   });
 
   it("opens what etcdctl 3.5.30 saved, and writes the same content again", () => {
-    const content = contentOf(openSnapshot(bytesSource(readFixture("snapshot-save-3.5.30.db")), sha256()));
+    const content = contentOf(openSnapshot(bytesSource(readFixture("snapshot-save-3.5.30.db")), newSha256()));
     assert.deepEqual(
       content.map(({ name }) => text(name)),
       BUCKETS,
     );
     assert.ok(content.find(({ name }) => text(name) === "key")!.pairs.every(({ key }) => key.length >= 17));
     for (const pageSize of [1024, 4096, 16_384])
-      assert.deepEqual(contentOf(openSnapshot(bytesSource(saved(content, pageSize)), sha256())), content);
+      assert.deepEqual(contentOf(openSnapshot(bytesSource(saved(content, pageSize)), newSha256())), content);
   });
 
   for (const version of ["3.6.14", "3.7.1"])
