@@ -1,5 +1,6 @@
 /** The test harness: starts Quorate or etcd, in this process or in child processes, and sends them requests. */
 export { ETCD_RELEASES } from "@quorate/testkit";
+export { authenticate, enableAuth } from "./auth.ts";
 export * from "./bulk-data.ts";
 export { isFailure, runCampaign } from "./damage/node-damage-campaign.ts";
 export { assertSameHash, haveEqualHashes } from "./equal-hashes.ts";
@@ -25,6 +26,5 @@ export { buildSlowSync, type Wrapper } from "./node-slow-sync.ts";
 export { starve } from "./node-starve.ts";
 export { detachedKeys, keysAt, RandomWrites } from "./random-writes.ts";
 export * from "./requests.ts";
-export { authenticate, enableAuth } from "./root-users.ts";
 export { stateOf, writeSome } from "./some-state.ts";
 export { type LabLoad, startFailoverLoad, startSteadyLoad } from "./write-loads.ts";

@@ -49,7 +49,7 @@ function reaches(member: LabMember, metric: string, value: number): Promise<true
 }
 
 /** Returns the tokens of two users with the root role. */
-async function twoRoots({ client }: LabMember): Promise<Metadata[]> {
+async function enableAuthWithTwoRoots({ client }: LabMember): Promise<Metadata[]> {
   const names = ["noisy", "root"];
   await client.ok(AuthService.roleAdd, { name: "root" });
   await enableAuth(client, "p", names);
@@ -70,7 +70,7 @@ describe("server/node-limits", () => {
       const flags = ["--bcrypt-cost=4", ...(auth === "jwt" ? [jwtFlag()] : [])];
       const { member } = await start(t, `{name: slow, ${who}, ${CRAWL}, max-queued-calls: 50}`, flags);
       const { client } = member;
-      const [metadata = NO_METADATA, other] = auth === "off" ? [] : await twoRoots(member);
+      const [metadata = NO_METADATA, other] = auth === "off" ? [] : await enableAuthWithTwoRoots(member);
       await client.ok(LeaseService.leaseGrant, { ID: 7n, TTL: 600 }, { metadata });
       const puts = Array.from({ length: 50 }, () => client.call(KVService.put, put("k", "v"), { metadata }));
       await reaches(member, "quorate_limit_queued_calls", 50);
@@ -98,7 +98,7 @@ describe("server/node-limits", () => {
 
   it("does not count calls as running that are delayed after their token was verified", async (t) => {
     const { member } = await start(t, `{name: slow, user: noisy, ${CRAWL}}`, ["--bcrypt-cost=4", jwtFlag()]);
-    await twoRoots(member);
+    await enableAuthWithTwoRoots(member);
     // A token that was verified before is accepted at once, so each call needs its own.
     const login = () => member.client.ok(AuthService.authenticate, { name: "noisy", password: "p" });
     const tokens: string[] = [];

@@ -72,7 +72,7 @@ async function versionPage({ place }: LabMember): Promise<{ etcdcluster: string;
 }
 
 /** Enables auth, and returns the metadata of a user without roles. */
-async function plainUser({ client }: LabMember): Promise<Metadata> {
+async function enableAuthWithUser({ client }: LabMember): Promise<Metadata> {
   await client.ok(AuthService.userAdd, proto.newAuthUserAddRequest({ name: "user", password: "p" }));
   await enableAuth(client, "p");
   return authenticate(client, "user", "p");
@@ -97,7 +97,7 @@ async function behaviorOf({ voter, learner }: Pair, minor: string): Promise<obje
     downgradeFrom: (await client.ok(MaintenanceService.downgrade, downgrade)).version,
     rootPermissions: perm.map((one) => `${proto.permissionTypeName(one.permType)} ${one.key} ${one.rangeEnd}`),
   };
-  const user = await plainUser(voter);
+  const user = await enableAuthWithUser(voter);
   const authStatus = {
     anonymous: await client.failure(AuthService.authStatus, {}),
     user: await client.failure(AuthService.authStatus, {}, user),
@@ -123,7 +123,7 @@ describe("server, the claimed version", () => {
       const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1, flags });
       const member = cluster.members[0]!;
       await member.logged("published local member");
-      const user = await plainUser(member);
+      const user = await enableAuthWithUser(member);
       assert.equal(await member.client.failure(MaintenanceService.status, {}), NO_USER);
       const { response } = await member.client.call(MaintenanceService.status, {}, { metadata: user });
       assert.deepEqual([response?.dbSizeQuota, response?.storageVersion], [50_000_000, `${minor}.0`]);

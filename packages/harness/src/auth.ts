@@ -1,4 +1,4 @@
-/** Auth for tests that are about something else. */
+/** Enables auth on a member under test, and logs in. */
 import { Metadata } from "@quorate/grpc";
 import { AuthService, newAuthUserAddRequest } from "@quorate/proto";
 import type { LabClient } from "./lab-client.ts";
