@@ -11,6 +11,7 @@ import {
   type WatchResponse,
   WatchService,
 } from "@quorate/proto";
+import { until } from "@quorate/testkit";
 import type { Falsifier } from "../common/falsifier.ts";
 import { forgetIdentities } from "./permitted.ts";
 import { describe } from "./wire.ts";
@@ -21,8 +22,6 @@ const ANSWER_MS = 15_000;
 /** A progress request is dropped while a watcher is behind, so it is repeated. */
 const ASK_AGAIN_MS = 25;
 
-type Waiter = { readonly isMet: () => boolean; readonly resolve: () => void };
-
 export class WatchLane {
   /** What each watcher received since the last comparison. */
   readonly logs: Map<number, string[]> = new Map();
@@ -31,7 +30,6 @@ export class WatchLane {
   readonly #call: ClientCall<WatchRequest, WatchResponse>;
   readonly #falsifier: Falsifier | undefined;
   readonly #lastRevision = new Map<number, number>();
-  #waiters: Waiter[] = [];
   #created = 0;
   #progress = 0;
   #ended: string | undefined;
@@ -46,7 +44,6 @@ export class WatchLane {
       onStatus: ({ code, message }) => {
         this.#ended = `${code} ${message}`;
         this.#log(NONE, `the stream ended: ${this.#ended}`);
-        this.#wake();
       },
     });
   }
@@ -94,7 +91,6 @@ export class WatchLane {
     else if (created || canceled) this.#control(response);
     else if (events.length === 0) this.#log(watchId, "a response without events");
     else this.#events(response);
-    this.#wake();
   }
 
   #control(response: WatchResponse): void {
@@ -126,29 +122,9 @@ export class WatchLane {
   }
 
   /** Resolves once the condition holds, which only the server's responses can change. */
-  until(isMet: () => boolean, what: string): Promise<void> {
-    return new Promise((resolve, reject) => {
-      if (isMet()) {
-        resolve();
-        return;
-      }
-      const timer = setTimeout(() => reject(new Error(`timed out waiting for ${what}`)), ANSWER_MS);
-      this.#waiters.push({
-        isMet: () => isMet() || this.#ended !== undefined,
-        resolve: () => {
-          clearTimeout(timer);
-          if (isMet()) resolve();
-          else reject(new Error(`the watch stream ended: ${this.#ended}`));
-        },
-      });
-    });
-  }
-
-  #wake(): void {
-    const met = this.#waiters.filter(({ isMet }) => isMet());
-    if (met.length === 0) return;
-    this.#waiters = this.#waiters.filter((waiter) => !met.includes(waiter));
-    for (const { resolve } of met) resolve();
+  async until(isMet: () => boolean, what: string): Promise<void> {
+    await until(() => isMet() || this.#ended !== undefined, what, ANSWER_MS);
+    if (!isMet()) throw new Error(`the watch stream ended: ${this.#ended}`);
   }
 }
 

@@ -1,4 +1,5 @@
 /** Requests as bytes: what proto's encoders write, and what only other clients may send. */
+import { crc32 } from "node:zlib";
 import { bytesMethod, type MethodDescriptor } from "@quorate/grpc";
 import {
   type CompactionRequest,
@@ -78,11 +79,7 @@ const READS: ReadonlySet<MethodName> = new Set(["range", "leaseTimeToLive", "lea
 /** An operation of a unary method. */
 export function operation<N extends MethodName>(name: N, request: Requests[N], oddity = "none"): Operation {
   const method = METHODS[name];
-  const encoded = method.encodeRequest(request);
-  const extra = ODDITIES[oddity] ?? new Uint8Array();
-  const bytes = new Uint8Array(encoded.length + extra.length);
-  bytes.set(encoded);
-  bytes.set(extra, encoded.length);
+  const bytes = Buffer.concat([method.encodeRequest(request), ODDITIES[oddity] ?? new Uint8Array()]);
   const descriptor = rawRequests(method);
   return { name, descriptor, request, bytes, isRead: READS.has(name), oddity };
 }
@@ -111,12 +108,6 @@ export function describe(value: unknown): string {
 const MAX_SHOWN_BYTES = 64;
 
 function textOf(bytes: Uint8Array): string {
-  if (bytes.length > MAX_SHOWN_BYTES) return `${bytes.length} octets of hash ${hash(bytes)}`;
+  if (bytes.length > MAX_SHOWN_BYTES) return `${bytes.length} octets of hash ${crc32(bytes)}`;
   return Buffer.from(bytes).toString("latin1");
-}
-
-function hash(bytes: Uint8Array): number {
-  let h = 0x811c9dc5;
-  for (const byte of bytes) h = Math.imul(h ^ byte, 0x01000193);
-  return h >>> 0;
 }

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
+import { tempFolder } from "@quorate/testkit";
 import { checkLinks } from "../tidy/docs.ts";
 import { requireLibraries } from "./consumers.ts";
 import {
@@ -37,7 +37,7 @@ type Packed = { readonly filename: string; readonly files: readonly { readonly p
 const toolchain = ownToolchain();
 
 describe("tools/package/node-install", () => {
-  const folder = mkdtempSync(join(tmpdir(), "quorate-install-"));
+  const folder = tempFolder();
   const installed = join(folder, "user");
   let packed: Packed;
   let unreachable = "";
@@ -54,7 +54,6 @@ describe("tools/package/node-install", () => {
       if (unreachable === "") throw error;
     }
   });
-  after(() => rmSync(folder, { recursive: true, force: true }));
 
   it("holds what runs, its types and its licence, and neither sources nor tests", () => {
     const paths = packed.files.map(({ path }) => path);

@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
+import { tempFolder } from "@quorate/testkit";
 import { replaceFolder } from "./replace-folder.ts";
 
 describe("tools/package/replace-folder", () => {
-  const folder = mkdtempSync(join(tmpdir(), "quorate-replace-"));
-  after(() => rmSync(folder, { recursive: true }));
+  const folder = tempFolder();
 
   it("leaves what stays the same, writes what is new, and removes the rest", () => {
     mkdirSync(join(folder, "old/deep"), { recursive: true });

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
-import { skipWithoutLinux } from "@quorate/testkit";
+import { describe, it } from "node:test";
+import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { parse } from "yaml";
 import { commandsOf, stagesOf } from "./dockerfile.ts";
 
@@ -21,8 +20,7 @@ const { scripts } = JSON.parse(read("package.json")) as { scripts: Record<string
 const noVerify = skipWithoutLinux("systemd", ["systemd-analyze", "--version"]);
 
 describe("tools/package/node-services", () => {
-  const folder = mkdtempSync(join(tmpdir(), "quorate-services-"));
-  after(() => rmSync(folder, { recursive: true }));
+  const folder = tempFolder();
 
   it("has a systemd unit whose variables are those of flags, and whose command is the package's", () => {
     const unit = read("contrib/quorate.service");
