@@ -161,8 +161,7 @@ describe("raft/append handling", () => {
   });
 
   it("never moves next below match for a delayed rejection", () => {
-    const net = RaftNetwork.ofSize(3);
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3);
     net.isolate(3n);
     for (const payload of ["a", "b", "c"]) net.propose(1n, payload);
     net.recover();

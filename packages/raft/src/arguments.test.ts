@@ -2,18 +2,11 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { runInNewContext } from "node:vm";
 import { type Message, MessageType, newEntry, newMessage } from "@quorate/proto";
-import { RaftPeer, TurnHost } from "@quorate/testkit";
+import { electedLeader, TurnHost } from "@quorate/testkit";
 import type { RawNode } from "./raw-node.ts";
 
 /** Bypasses the type checker, as a JavaScript caller would. */
 const untyped = (value: unknown): never => value as never;
-
-function leader(): RaftPeer {
-  const peer = new RaftPeer({ voters: [1n] });
-  peer.node.campaign();
-  peer.work();
-  return peer;
-}
 
 describe("raft/arguments", () => {
   const wrong: readonly (readonly [(node: RawNode) => void, string])[] = [
@@ -39,7 +32,7 @@ describe("raft/arguments", () => {
   ];
   for (const [call, message] of wrong) {
     it(`refuses: ${message}`, () => {
-      const { node } = leader();
+      const { node } = electedLeader({ voters: [1n] });
       assert.throws(() => call(node), { name: "TypeError", message });
       assert.equal(node.hasReady(), false, "nothing has changed");
     });
@@ -52,14 +45,14 @@ describe("raft/arguments", () => {
   });
 
   it("accepts a Uint8Array from another realm", () => {
-    const peer = leader();
+    const peer = electedLeader({ voters: [1n] });
     peer.node.propose(runInNewContext("Uint8Array.of(104, 105)") as Uint8Array);
     peer.work();
     assert.equal(peer.applied.at(-1), "2:hi");
   });
 
   it("refuses a message with a field of a wrong type, as any other invalid message", () => {
-    const { node } = leader();
+    const { node } = electedLeader({ voters: [1n] });
     const valid = newMessage({ type: MessageType.MsgApp, from: 2n, to: 1n, term: 1 });
     const entries = [{ ...newEntry(), data: untyped("text") }];
     const changes: readonly object[] = [

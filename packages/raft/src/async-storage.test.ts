@@ -1,15 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import {
-  type Message,
-  MessageType,
-  newConfState,
-  newEntry,
-  newMessage,
-  newSnapshot,
-  newSnapshotMetadata,
-} from "@quorate/proto";
-import { RawMember, type RawMemberInit } from "@quorate/testkit";
+import { type Message, MessageType, newEntry, newMessage } from "@quorate/proto";
+import { RawMember, type RawMemberInit, snapshotAt } from "@quorate/testkit";
 import { describeMessage } from "./describe.ts";
 import { storedHardState } from "./ready.ts";
 import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD, StateType } from "./types.ts";
@@ -131,8 +123,7 @@ describe("raft/async-storage", () => {
 
   it("accepts the snapshot in a storage response of an older term", () => {
     const member = new RawMember({ ...ASYNC, voters: [1n, 2n] });
-    const confState = newConfState({ voters: [1n, 2n] });
-    const snapshot = newSnapshot({ metadata: newSnapshotMetadata({ index: 5, term: 1, confState }) });
+    const snapshot = snapshotAt(5, 1, { voters: [1n, 2n] });
     member.raw.step(newMessage({ type: T.MsgSnap, from: 2n, to: 1n, term: 1, snapshot }));
     const job = next(member).append;
     assert.equal(job?.snapshot?.metadata.index, 5);
@@ -171,15 +162,10 @@ describe("raft/async-storage", () => {
 
   it("leads, replicates and applies as without asynchronous writes", () => {
     const [sync, async] = [{}, ASYNC].map((init) => {
-      const member = new RawMember({ ...init, voters: [1n, 2n] });
-      member.raw.campaign();
-      member.settle();
-      member.raw.step(newMessage({ type: T.MsgVoteResp, from: 2n, to: 1n, term: 1 }));
-      member.settle();
+      const member = RawMember.leader({ ...init, voters: [1n, 2n] });
       for (let i = 0; i < 5; i++) member.raw.propose(Uint8Array.of(i));
       member.settle();
-      member.raw.step(newMessage({ type: T.MsgAppResp, from: 2n, to: 1n, term: 1, index: 6 }));
-      member.settle();
+      member.acknowledge(2n, 6);
       return { applied: member.applied, status: member.raw.basicStatus(), sent: describeAll(member.take()) };
     });
     assert.equal(sync?.applied.length, 6);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { ConfChangeType, MessageType, newConfChangeSingle, newConfChangeV2 } from "@quorate/proto";
-import { electedLeader, RaftNetwork, RaftPeer } from "@quorate/testkit";
+import { MessageType } from "@quorate/proto";
+import { changeV2, electedLeader, newCandidate, RaftNetwork, RaftPeer } from "@quorate/testkit";
 import { setRandomizedElectionTimeout } from "./raw-node.ts";
 
 const { MsgHeartbeatResp, MsgApp, MsgHeartbeat, MsgVote } = MessageType;
@@ -55,8 +55,7 @@ describe("raft/check-quorum", () => {
   });
 
   it("never makes a leader step down without the option", () => {
-    const net = RaftNetwork.ofSize(3);
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3);
     net.isolate(1n);
     net.tick(1n, 50);
     assert.equal(net.peer(1n).role, "StateLeader");
@@ -65,9 +64,7 @@ describe("raft/check-quorum", () => {
   it("needs activity in both halves of a joint configuration", () => {
     for (const active of [[2n], [2n, 4n]]) {
       const confState = { voters: [1n, 2n, 3n], votersOutgoing: [1n, 4n, 5n] };
-      const peer = new RaftPeer({ checkQuorum: true, confState });
-      peer.node.campaign();
-      peer.work();
+      const peer = newCandidate({ checkQuorum: true, confState });
       for (const id of [2n, 4n]) peer.receive(MessageType.MsgVoteResp, id);
       for (const id of active) peer.receive(MsgHeartbeatResp, id);
       peer.tick(10);
@@ -106,8 +103,7 @@ describe("raft/check-quorum", () => {
   });
 
   it("lets a candidate stuck at a higher term free itself by disturbing the leader", () => {
-    const net = RaftNetwork.ofSize(3, { checkQuorum: true });
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3, { checkQuorum: true });
     net.isolate(1n);
     net.campaign(3n);
     net.campaign(3n);
@@ -139,8 +135,7 @@ describe("raft/check-quorum", () => {
   });
 
   it("lets the higher term of a member that campaigned depose the leader whose heartbeat came late", () => {
-    const net = RaftNetwork.ofSize(3, { checkQuorum: true });
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3, { checkQuorum: true });
     net.peer(3n).tick(10);
     assert.deepEqual([net.peer(3n).role, net.peer(3n).term], ["StateCandidate", 2]);
     net.peer(3n).work();
@@ -150,13 +145,8 @@ describe("raft/check-quorum", () => {
   });
 
   it("treats a new member as active for one round, so that it has time to start", () => {
-    const peer = new RaftPeer({ voters: [1n], checkQuorum: true });
-    peer.node.campaign();
-    peer.work();
-    const change = newConfChangeV2({
-      changes: [newConfChangeSingle({ type: ConfChangeType.ConfChangeAddNode, nodeId: 2n })],
-    });
-    peer.node.proposeConfChange({ kind: "v2", change });
+    const peer = electedLeader({ voters: [1n], checkQuorum: true });
+    peer.node.proposeConfChange(changeV2("v2"));
     peer.work();
     assert.deepEqual(peer.confState.voters, [1n, 2n]);
     peer.tick(10);

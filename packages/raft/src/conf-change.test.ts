@@ -10,6 +10,7 @@ import {
   newEntry,
   ProtoError,
 } from "@quorate/proto";
+import { raftError } from "@quorate/testkit";
 import {
   confChangeAsV1,
   confChangeAsV2,
@@ -20,18 +21,13 @@ import {
   describeConfChange,
   encodeConfChange,
 } from "./conf-change.ts";
-import { RaftError } from "./errors.ts";
 
 const { ConfChangeTransitionAuto: Auto, ConfChangeTransitionJointImplicit: Implicit } = ConfChangeTransition;
 const Explicit = ConfChangeTransition.ConfChangeTransitionJointExplicit;
 const { ConfChangeAddNode, ConfChangeAddLearnerNode, ConfChangeRemoveNode, ConfChangeUpdateNode } = ConfChangeType;
 
 function refuses(text: string, message: string): void {
-  assert.throws(
-    () => confChangesFromString(text),
-    (error) => error instanceof RaftError && error.code === "InvalidConfChange" && error.message === message,
-    text,
-  );
+  assert.throws(() => confChangesFromString(text), raftError("InvalidConfChange", message), text);
 }
 
 describe("raft/conf-change", () => {

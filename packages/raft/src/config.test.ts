@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { describe, it } from "node:test";
-import { newSnapshot, newSnapshotMetadata } from "@quorate/proto";
+import { raftError, snapshotAt } from "@quorate/testkit";
 import { type Config, resolveConfig } from "./config.ts";
-import { RaftError } from "./errors.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import { RawNode } from "./raw-node.ts";
 
@@ -22,11 +21,7 @@ const problems: readonly (readonly [Partial<Config>, string])[] = [
 ];
 
 function refuses(config: Config, message: string): void {
-  assert.throws(
-    () => new RawNode(config),
-    (error) => error instanceof RaftError && error.code === "InvalidConfig" && error.message === message,
-    message,
-  );
+  assert.throws(() => new RawNode(config), raftError("InvalidConfig", message), message);
 }
 
 describe("raft/config", () => {
@@ -123,7 +118,7 @@ describe("raft/config", () => {
     ];
     for (const [change, message] of cases) refuses({ ...valid, ...change } as Config, message);
     const storage = new MemoryStorage();
-    storage.applySnapshot(newSnapshot({ metadata: newSnapshotMetadata({ index: 5, term: 1 }) }));
+    storage.applySnapshot(snapshotAt(5, 1));
     refuses({ ...valid, storage, applied: 5 }, "applied is 5, but the ConfState of the storage has no voters");
     refuses(
       { ...valid, storage, applied: 4 },

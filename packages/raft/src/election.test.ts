@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type Message, MessageType } from "@quorate/proto";
-import { describeMessages, RaftNetwork, RaftPeer } from "@quorate/testkit";
+import { describeMessages, newCandidate, RaftNetwork, RaftPeer } from "@quorate/testkit";
 import { setRandomizedElectionTimeout } from "./raw-node.ts";
 
 const { MsgApp, MsgHeartbeat, MsgTimeoutNow, MsgVoteResp } = MessageType;
@@ -15,6 +15,58 @@ function network(voters: number, present: Readonly<Record<number, readonly numbe
     ),
   );
 }
+
+for (const preVote of [false, true])
+  describe(`raft/election ${preVote ? "with" : "without"} pre-vote`, () => {
+    it("lets every member be elected in turn", () => {
+      const net = RaftNetwork.ofSize(3, { preVote });
+      for (const id of [1n, 2n, 3n, 1n]) {
+        net.campaign(id);
+        const roles = net.peers.map((peer) => peer.role);
+        assert.deepEqual(
+          roles,
+          net.peers.map((peer) => (peer.id === id ? "StateLeader" : "StateFollower")),
+        );
+        assert.deepEqual(
+          net.peers.map(({ lead }) => lead),
+          [id, id, id],
+        );
+      }
+      assert.equal(net.peer(1n).term, 4);
+    });
+
+    it("elects the only voter at once", () => {
+      const net = RaftNetwork.ofSize(1, { preVote });
+      net.campaign(1n);
+      assert.equal(net.peer(1n).role, "StateLeader");
+    });
+
+    it("overwrites uncommitted entries of a higher term when a new leader wins", () => {
+      // 1 holds the entry of term 1; 2 is behind; 3 was leader of term 2 but replicated nothing; 4 and 5 voted for it.
+      const voters = [1n, 2n, 3n, 4n, 5n];
+      const net = new RaftNetwork([
+        new RaftPeer({ id: 1n, voters, preVote, log: [1] }),
+        new RaftPeer({ id: 2n, voters, preVote, log: [1] }),
+        new RaftPeer({ id: 3n, voters, preVote, log: [2] }),
+        new RaftPeer({ id: 4n, voters, preVote, hardState: { vote: 3n, term: 2 } }),
+        new RaftPeer({ id: 5n, voters, preVote, hardState: { vote: 3n, term: 2 } }),
+      ]);
+      net.campaign(1n);
+      assert.deepEqual([net.peer(1n).role, net.peer(1n).term], ["StateFollower", 2], "4 and 5 know of term 2 already");
+      net.campaign(1n);
+      assert.deepEqual([net.peer(1n).role, net.peer(1n).term], ["StateLeader", 3]);
+      for (const peer of net.peers) assert.deepEqual(peer.logTerms, [1, 3], `log of ${peer.id}`);
+    });
+
+    it("does nothing when a leader is told to campaign", () => {
+      const net = RaftNetwork.ofSize(3, { preVote });
+      net.campaign(1n);
+      net.campaign(1n);
+      for (const { id, role, term } of net.peers)
+        assert.deepEqual([role, term], [id === 1n ? "StateLeader" : "StateFollower", 1]);
+      assert.equal(net.peer(1n).logLines.at(-1), "DEBUG 1 ignoring MsgHup because already leader");
+    });
+  });
 
 describe("raft/election", () => {
   const mixes: [name: string, net: () => RaftNetwork, role: string, term: number][] = [
@@ -40,46 +92,6 @@ describe("raft/election", () => {
       assert.equal(net.peer(1n).term, term);
     });
   }
-
-  it("lets every member be elected in turn", () => {
-    const net = RaftNetwork.ofSize(3);
-    for (const id of [1n, 2n, 3n, 1n]) {
-      net.campaign(id);
-      const roles = net.peers.map((peer) => peer.role);
-      assert.deepEqual(
-        roles,
-        net.peers.map((peer) => (peer.id === id ? "StateLeader" : "StateFollower")),
-      );
-      assert.deepEqual(
-        net.peers.map(({ lead }) => lead),
-        [id, id, id],
-      );
-    }
-    assert.equal(net.peer(1n).term, 4);
-  });
-
-  it("elects the only voter at once", () => {
-    const net = RaftNetwork.ofSize(1);
-    net.campaign(1n);
-    assert.equal(net.peer(1n).role, "StateLeader");
-  });
-
-  it("overwrites uncommitted entries of a higher term when a new leader wins", () => {
-    // 1 holds the entry of term 1; 2 is behind; 3 was leader of term 2 but replicated nothing; 4 and 5 voted for it.
-    const voters = [1n, 2n, 3n, 4n, 5n];
-    const net = new RaftNetwork([
-      new RaftPeer({ id: 1n, voters, log: [1] }),
-      new RaftPeer({ id: 2n, voters, log: [1] }),
-      new RaftPeer({ id: 3n, voters, log: [2] }),
-      new RaftPeer({ id: 4n, voters, hardState: { vote: 3n, term: 2 } }),
-      new RaftPeer({ id: 5n, voters, hardState: { vote: 3n, term: 2 } }),
-    ]);
-    net.campaign(1n);
-    assert.deepEqual([net.peer(1n).role, net.peer(1n).term], ["StateFollower", 2], "4 and 5 know of term 2 already");
-    net.campaign(1n);
-    assert.deepEqual([net.peer(1n).role, net.peer(1n).term], ["StateLeader", 3]);
-    for (const peer of net.peers) assert.deepEqual(peer.logTerms, [1, 3], `log of ${peer.id}`);
-  });
 
   it("lets a candidate that was cut off disturb the leader, and lose for its short log", () => {
     const net = RaftNetwork.ofSize(3);
@@ -119,14 +131,6 @@ describe("raft/election", () => {
     net.send({ type: MsgApp, from: 2n, to: 1n, term: 2, index: 2, logTerm: 2, entries: [] });
     net.propose(1n, "somedata");
     for (const peer of net.peers) assert.deepEqual(peer.logTerms, [1, 2, 3, 3]);
-  });
-
-  it("does nothing when a leader is told to campaign", () => {
-    const net = RaftNetwork.ofSize(3);
-    net.campaign(1n);
-    net.campaign(1n);
-    assert.deepEqual([net.peer(1n).role, net.peer(1n).term], ["StateLeader", 1]);
-    assert.equal(net.peer(1n).logLines.at(-1), "DEBUG 1 ignoring MsgHup because already leader");
   });
 
   it("draws timeouts so that the chance to campaign grows evenly between one and two election timeouts", () => {
@@ -205,13 +209,7 @@ describe("raft/election", () => {
 
   it("becomes leader on the quorum's votes, and follower on a quorum of rejections; the first vote of each counts", () => {
     const voters = [1n, 2n, 3n, 4n, 5n];
-    const candidate = (): RaftPeer => {
-      const peer = new RaftPeer({ voters });
-      peer.node.campaign();
-      peer.work();
-      return peer;
-    };
-    const winner = candidate();
+    const winner = newCandidate({ voters });
     winner.receive(MsgVoteResp, 2n);
     winner.receive(MsgVoteResp, 2n);
     assert.equal(winner.role, "StateCandidate", "the same voter twice");
@@ -219,7 +217,7 @@ describe("raft/election", () => {
     winner.receive(MsgVoteResp, 3n);
     assert.equal(winner.role, "StateLeader", "a vote cannot be taken back");
 
-    const loser = candidate();
+    const loser = newCandidate({ voters });
     for (const id of [2n, 3n]) loser.receive(MsgVoteResp, id, { reject: true });
     assert.equal(loser.role, "StateCandidate");
     loser.receive(MsgVoteResp, 4n, { reject: true });
@@ -227,9 +225,7 @@ describe("raft/election", () => {
   });
 
   it("ignores MsgTimeoutNow while it is a candidate", () => {
-    const peer = new RaftPeer();
-    peer.node.campaign();
-    peer.work();
+    const peer = newCandidate();
     peer.receive(MsgTimeoutNow, 2n);
     assert.equal(peer.term, 1);
     assert.equal(peer.logLines.at(-1), "DEBUG 1 [term 1 state StateCandidate] ignored MsgTimeoutNow from 2");

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { type Message, MessageType } from "@quorate/proto";
+import { type Message, MessageType, newEntry } from "@quorate/proto";
 import { electedLeader, type PeerOptions, type RaftPeer } from "@quorate/testkit";
 import { ProgressState } from "./tracker/progress.ts";
 
-const { MsgApp, MsgAppResp, MsgHeartbeatResp, MsgVoteResp } = MessageType;
+const { MsgApp, MsgAppResp, MsgHeartbeatResp } = MessageType;
 
 /** A leader of (1 2) that replicates to 2. */
 function leader(options: PeerOptions = {}): RaftPeer {
@@ -178,13 +178,7 @@ describe("raft/uncommitted limit", () => {
     const batch = (count: number): void =>
       peer.receive(MessageType.MsgProp, 2n, {
         term: 0,
-        entries: Array.from({ length: count }, () => ({
-          type: 0,
-          term: 0,
-          index: 0,
-          data: new Uint8Array(8),
-          explicitZeros: 0,
-        })),
+        entries: Array.from({ length: count }, () => newEntry({ data: new Uint8Array(8) })),
       });
     batch(3);
     assert.throws(() => batch(2), { code: "ProposalDropped" });
@@ -201,10 +195,7 @@ describe("raft/uncommitted limit", () => {
     peer.work();
     peer.receive(MsgApp, 2n, { term: 2, index: 5, logTerm: 1 });
     peer.work();
-    peer.node.campaign();
-    peer.work();
-    peer.receive(MsgVoteResp, 2n);
-    peer.work();
+    peer.elect();
     assert.equal(peer.role, "StateLeader");
     assert.equal(fill(peer), 4, "its entries of the earlier term do not count");
     peer.work();

@@ -48,8 +48,7 @@ describe("raft/forget leader", () => {
   });
 
   it("does nothing on a leader or a candidate", () => {
-    const net = RaftNetwork.ofSize(3);
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3);
     net.act(1n, (node) => node.forgetLeader());
     assert.deepEqual([net.peer(1n).role, net.peer(1n).lead], ["StateLeader", 1n]);
     const candidate = new RaftPeer();
@@ -72,8 +71,7 @@ describe("raft/forget leader", () => {
   });
 
   it("lets a quorum elect a new leader at once with pre-vote and check-quorum, although the old one is alive", () => {
-    const net = RaftNetwork.ofSize(3, { preVote: true, checkQuorum: true });
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3, { preVote: true, checkQuorum: true });
     net.campaign(3n);
     assert.equal(net.peer(1n).role, "StateLeader", "2 has its lease");
     net.tick(1n);

@@ -1,18 +1,11 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType, newConfChangeV2 } from "@quorate/proto";
-import { describeMessages, type PeerOptions, RaftNetwork, RaftPeer } from "@quorate/testkit";
+import { describeMessages, RaftNetwork, RaftPeer } from "@quorate/testkit";
 import { confChangesFromString } from "./conf-change.ts";
 import { NONE, type NodeId } from "./types.ts";
 
 const { MsgApp, MsgAppResp, MsgTimeoutNow, MsgTransferLeader, MsgVote } = MessageType;
-
-function network(size = 3, options: PeerOptions = {}): RaftNetwork {
-  const net = RaftNetwork.ofSize(size, options);
-  net.campaign(1n);
-  assert.equal(net.peer(1n).role, "StateLeader");
-  return net;
-}
 
 const transfer = (net: RaftNetwork, to: NodeId, at: NodeId = 1n): void =>
   net.act(at, (node) => node.transferLeader(to));
@@ -26,7 +19,7 @@ function assertLeader(net: RaftNetwork, id: NodeId): void {
 
 /** Leader 1, with a transfer to 3 in progress that cannot finish because 3 is partitioned. */
 function pending(): RaftNetwork {
-  const net = network();
+  const net = RaftNetwork.withLeader(3);
   net.isolate(3n);
   net.propose(1n, "3 lacks this");
   transfer(net, 3n);
@@ -36,7 +29,7 @@ function pending(): RaftNetwork {
 
 describe("raft/leader transfer", () => {
   it("transfers at once to a member that is up to date, and back", () => {
-    const net = network();
+    const net = RaftNetwork.withLeader(3);
     transfer(net, 2n);
     assertLeader(net, 2n);
     assert.ok(net.peer(1n).logLines.includes("INFO 1 [term 1] starts to transfer leadership to 2"));
@@ -54,7 +47,7 @@ describe("raft/leader transfer", () => {
   });
 
   it("accepts the request on followers, which forward it", () => {
-    const net = network();
+    const net = RaftNetwork.withLeader(3);
     net.send({ type: MsgTransferLeader, from: 2n, to: 2n });
     assertLeader(net, 2n);
     net.propose(2n, "after");
@@ -70,7 +63,7 @@ describe("raft/leader transfer", () => {
   });
 
   it("is not hindered by the leases of the voters, nor by pre-vote", () => {
-    const net = network(3, { checkQuorum: true, preVote: true });
+    const net = RaftNetwork.withLeader(3, { checkQuorum: true, preVote: true });
     net.tick(1n);
     transfer(net, 2n);
     assertLeader(net, 2n);
@@ -87,7 +80,7 @@ describe("raft/leader transfer", () => {
   });
 
   it("lets a lagging member catch up first", () => {
-    const net = network();
+    const net = RaftNetwork.withLeader(3);
     net.isolate(3n);
     net.propose(1n, "3 lacks this");
     net.recover();
@@ -97,7 +90,7 @@ describe("raft/leader transfer", () => {
   });
 
   it("completes after the snapshot that the member needed", () => {
-    const net = network();
+    const net = RaftNetwork.withLeader(3);
     net.isolate(3n);
     net.propose(1n, "3 lacks this");
     net.peer(1n).compact();
@@ -213,7 +206,7 @@ describe("raft/leader transfer", () => {
   });
 
   it("waits until the target has all entries, including those proposed just before the request", () => {
-    const net = network();
+    const net = RaftNetwork.withLeader(3);
     const [one] = net.peers;
     one?.propose("on its way");
     one?.node.transferLeader(2n);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { ConfChangeType, MessageType, newConfChangeSingle, newConfChangeV2 } from "@quorate/proto";
-import { describeMessages, RaftNetwork, RaftPeer } from "@quorate/testkit";
+import { MessageType } from "@quorate/proto";
+import { changeV2, describeMessages, newCandidate, RaftNetwork, RaftPeer } from "@quorate/testkit";
 import { ProgressState } from "./tracker/progress.ts";
 
 const { MsgTimeoutNow, MsgVote } = MessageType;
@@ -27,10 +27,7 @@ describe("raft/learner", () => {
     const net = network();
     net.tick(1n, 10);
     assert.equal(net.peer(1n).role, "StateLeader");
-    const promotion = newConfChangeV2({
-      changes: [newConfChangeSingle({ type: ConfChangeType.ConfChangeAddNode, nodeId: 2n })],
-    });
-    net.act(1n, (node) => node.proposeConfChange({ kind: "v2", change: promotion }));
+    net.act(1n, (node) => node.proposeConfChange(changeV2("v2")));
     for (const { confState } of net.peers) assert.deepEqual([confState.voters, confState.learners], [[1n, 2n], []]);
     net.tick(2n, 10);
     assert.deepEqual(
@@ -46,9 +43,7 @@ describe("raft/learner", () => {
   });
 
   it("is not counted: its vote wins nothing, its acknowledgement commits nothing", () => {
-    const peer = new RaftPeer({ voters: [1n, 2n], learners: [3n] });
-    peer.node.campaign();
-    peer.work();
+    const peer = newCandidate({ voters: [1n, 2n], learners: [3n] });
     peer.receive(MessageType.MsgVoteResp, 3n);
     assert.equal(peer.role, "StateCandidate");
     peer.receive(MessageType.MsgVoteResp, 2n);

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { silentLogger } from "@quorate/base";
-import { type Entry, newEntry, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
+import { type Entry, newEntry } from "@quorate/proto";
+import { snapshotAt } from "@quorate/testkit";
 import { entriesSize } from "./entries.ts";
 import { RaftLog } from "./log.ts";
 import { MemoryStorage } from "./memory-storage.ts";
@@ -13,7 +14,7 @@ const SIZE = entriesSize([entry(4)]);
 /** Entries 4 to 6 after a snapshot at 3: 4 durable, 5 and 6 not; committed up to 5, applied up to 3. */
 function log(budget: number = NO_LIMIT): RaftLog {
   const storage = new MemoryStorage();
-  storage.applySnapshot(newSnapshot({ metadata: newSnapshotMetadata({ index: 3, term: 1 }) }));
+  storage.applySnapshot(snapshotAt(3, 1));
   const raftLog = new RaftLog(storage, silentLogger, budget);
   raftLog.append([4, 5, 6].map(entry));
   storage.append([entry(4)]);
@@ -39,7 +40,7 @@ describe("raft/log-applying", () => {
 
   it("returns no entries while a snapshot is pending", () => {
     const raftLog = log();
-    raftLog.restore(newSnapshot({ metadata: newSnapshotMetadata({ index: 9, term: 2 }) }));
+    raftLog.restore(snapshotAt(9, 2));
     raftLog.append([newEntry({ index: 10, term: 2 })]);
     raftLog.commitTo(10);
     assert.deepEqual(raftLog.nextCommittedEntries(true), []);

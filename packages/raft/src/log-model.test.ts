@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { silentLogger } from "@quorate/base";
-import { type Entry, newEntry, newSnapshot, newSnapshotMetadata, sizeEntry } from "@quorate/proto";
-import { withSeed } from "@quorate/testkit";
+import { type Entry, newEntry, sizeEntry } from "@quorate/proto";
+import { snapshotAt, withSeed } from "@quorate/testkit";
 import fc from "fast-check";
 import { RaftError } from "./errors.ts";
 import { RaftLog } from "./log.ts";
@@ -135,7 +135,7 @@ class Pair {
 
   #restore(index: number): void {
     this.#term++;
-    this.log.restore(newSnapshot({ metadata: newSnapshotMetadata({ index, term: this.#term }) }));
+    this.log.restore(snapshotAt(index, this.#term));
     this.model.terms = Array.from({ length: index + 1 }, () => 0);
     this.model.terms[index] = this.#term;
     this.model.base = index;

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { InvariantViolation, silentLogger } from "@quorate/base";
-import { newEntry, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
+import { newEntry } from "@quorate/proto";
+import { snapshotAt } from "@quorate/testkit";
 import { Unstable } from "./log-unstable.ts";
 
 type Init = {
@@ -20,7 +21,7 @@ function unstable({ offset, terms = [], snapshot, inProgress = offset }: Init): 
   const tail = new Unstable(offset, logger);
   tail.entries = terms.map((term, i) => newEntry({ term, index: offset + i }));
   if (snapshot !== undefined) {
-    tail.snapshot = newSnapshot({ metadata: newSnapshotMetadata({ index: snapshot[0], term: snapshot[1] }) });
+    tail.snapshot = snapshotAt(snapshot[0], snapshot[1]);
   }
   tail.offsetInProgress = inProgress;
   return tail;
@@ -61,7 +62,7 @@ describe("raft/log-unstable", () => {
   it("is reset by a restored snapshot", () => {
     const tail = unstable({ offset: 5, terms: [1], snapshot: [4, 1], inProgress: 6 });
     tail.snapshotInProgress = true;
-    const snapshot = newSnapshot({ metadata: newSnapshotMetadata({ index: 6, term: 2 }) });
+    const snapshot = snapshotAt(6, 2);
     tail.restore(snapshot);
     assert.deepEqual([tail.offset, tail.offsetInProgress, tail.entries, tail.snapshotInProgress], [7, 7, [], false]);
     assert.equal(tail.nextSnapshot(), snapshot);

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { InvariantViolation, silentLogger } from "@quorate/base";
-import { type Entry, newEntry, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
+import { type Entry, newEntry } from "@quorate/proto";
+import { raftError, snapshotAt } from "@quorate/testkit";
 import { entriesSize } from "./entries.ts";
 import { RaftError } from "./errors.ts";
 import { RaftLog } from "./log.ts";
@@ -29,7 +30,7 @@ function log(stable: readonly number[], unstable: readonly number[] = []): RaftL
 /** A log that is compacted up to (index, term). */
 function logFrom(index: number, term: number, unstable: readonly number[] = []): RaftLog {
   const storage = new MemoryStorage();
-  storage.applySnapshot(newSnapshot({ metadata: newSnapshotMetadata({ index, term }) }));
+  storage.applySnapshot(snapshotAt(index, term));
   const raftLog = new RaftLog(storage, logger);
   raftLog.append(run(index + 1, ...unstable));
   return raftLog;
@@ -153,10 +154,7 @@ describe("raft/log", () => {
     const slice = { term: 9, prev: { index: 1, term: 1 }, entries: run(2, 4) };
     assert.throws(
       () => raftLog.maybeAppend(slice, 3),
-      (error) =>
-        error instanceof RaftError &&
-        error.code === "InvalidMessage" &&
-        error.message === "entry 2 conflict with committed entry [committed(2)]",
+      raftError("InvalidMessage", "entry 2 conflict with committed entry [committed(2)]"),
     );
     assert.deepEqual([contents(raftLog), raftLog.committed], ["1/1 2/2 3/3", 2]);
   });
@@ -168,10 +166,10 @@ describe("raft/log", () => {
     assert.equal(raftLog.committed, 2);
     assert.throws(
       () => raftLog.commitTo(4),
-      (error) =>
-        error instanceof RaftError &&
-        error.code === "CommitOutOfRange" &&
-        error.message === "tocommit(4) is out of range [lastIndex(3)]. Was the raft log corrupted, truncated, or lost?",
+      raftError(
+        "CommitOutOfRange",
+        "tocommit(4) is out of range [lastIndex(3)]. Was the raft log corrupted, truncated, or lost?",
+      ),
     );
     assert.equal(raftLog.committed, 2);
   });
@@ -198,10 +196,7 @@ describe("raft/log", () => {
       [99, "Compacted"],
       [103, "Unavailable"],
     ] as const) {
-      assert.throws(
-        () => raftLog.term(index),
-        (error) => error instanceof RaftError && error.code === code,
-      );
+      assert.throws(() => raftLog.term(index), raftError(code));
       assert.equal(raftLog.termOrUndefined(index), undefined);
     }
     for (const [index, term] of [
@@ -216,7 +211,7 @@ describe("raft/log", () => {
 
   it("treats all entries before an unstable snapshot as compacted", () => {
     const raftLog = logFrom(100, 1);
-    raftLog.restore(newSnapshot({ metadata: newSnapshotMetadata({ index: 105, term: 2 }) }));
+    raftLog.restore(snapshotAt(105, 2));
     for (const index of [100, 101, 104]) assert.throws(() => raftLog.term(index), /due to compaction/);
     assert.equal(raftLog.term(105), 2);
     assert.throws(() => raftLog.term(106), /is unavailable$/);
@@ -225,7 +220,7 @@ describe("raft/log", () => {
   it("is nothing but the snapshot after a restore", () => {
     const raftLog = log([1, 1], [1]);
     lines.length = 0;
-    raftLog.restore(newSnapshot({ metadata: newSnapshotMetadata({ index: 1000, term: 7 }) }));
+    raftLog.restore(snapshotAt(1000, 7));
     assert.deepEqual(
       [raftLog.firstIndex(), raftLog.lastIndex(), raftLog.committed, raftLog.unstable.offset],
       [1001, 1000, 1000, 1001],
@@ -235,10 +230,7 @@ describe("raft/log", () => {
       "log [committed=0, applied=0, applying=0, unstable.offset=3, unstable.offsetInProgress=3, len(unstable.Entries)=1] " +
         "starts to restore snapshot [index: 1000, term: 7]",
     ]);
-    assert.throws(
-      () => raftLog.restore(newSnapshot({ metadata: newSnapshotMetadata({ index: 1000, term: 7 }) })),
-      InvariantViolation,
-    );
+    assert.throws(() => raftLog.restore(snapshotAt(1000, 7)), InvariantViolation);
   });
 
   it("stays correct after its storage is compacted", () => {

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import {
-  type ConfChangeSingle,
   ConfChangeTransition,
   ConfChangeType,
   EntryType,
@@ -11,32 +10,24 @@ import {
   newEntry,
   newHardState,
 } from "@quorate/proto";
-import { forwardConfChange, RaftNetwork, RaftPeer, RawMember, raftConfig } from "@quorate/testkit";
+import {
+  changeV2,
+  electedLeader,
+  forwardConfChange,
+  RaftNetwork,
+  RaftPeer,
+  RawMember,
+  raftConfig,
+} from "@quorate/testkit";
 import { type ConfChangeAny, confChangesFromString, encodeConfChange } from "./conf-change.ts";
 import { newRaft } from "./new-raft.ts";
 import { becomeCandidate, becomeLeader } from "./roles.ts";
 
-const { MsgAppResp, MsgVoteResp, MsgHeartbeatResp, MsgTimeoutNow } = MessageType;
-const { ConfChangeTransitionAuto, ConfChangeTransitionJointExplicit } = ConfChangeTransition;
+const { MsgAppResp, MsgHeartbeatResp, MsgTimeoutNow } = MessageType;
+const { ConfChangeTransitionJointExplicit } = ConfChangeTransition;
 
-const changes = (text: string): ConfChangeSingle[] => confChangesFromString(text);
-const v2 = (text: string, transition: ConfChangeTransition = ConfChangeTransitionAuto): ConfChangeAny => ({
-  kind: "v2",
-  change: newConfChangeV2({ changes: changes(text), transition }),
-});
 const apply = (peer: RaftPeer, text: string): ReturnType<RaftPeer["node"]["applyConfChange"]> =>
-  peer.node.applyConfChange(newConfChangeV2({ changes: changes(text) }));
-
-/** A leader of (1) or, elected by 2, of `voters`. */
-function leader(options: ConstructorParameters<typeof RaftPeer>[0] = { voters: [1n] }): RaftPeer {
-  const peer = new RaftPeer(options);
-  peer.node.campaign();
-  peer.work();
-  if (peer.role !== "StateLeader") peer.receive(MsgVoteResp, 2n);
-  peer.work();
-  assert.equal(peer.role, "StateLeader");
-  return peer;
-}
+  peer.node.applyConfChange(newConfChangeV2({ changes: confChangesFromString(text) }));
 
 const refusal = (peer: RaftPeer): string | undefined =>
   peer.logLines
@@ -46,11 +37,11 @@ const refusal = (peer: RaftPeer): string | undefined =>
 
 describe("raft/membership", () => {
   it("appends a proposed change, and lets no second one follow until it is applied", () => {
-    const peer = leader({ voters: [1n, 2n] });
+    const peer = electedLeader({ voters: [1n, 2n] });
     peer.receive(MsgAppResp, 2n, { index: 1 });
     peer.work();
-    peer.node.proposeConfChange(v2("v3"));
-    forwardConfChange(peer.node, v2("v4"));
+    peer.node.proposeConfChange(changeV2("v3"));
+    forwardConfChange(peer.node, changeV2("v4"));
     peer.work();
     const { storage } = peer;
     assert.deepEqual(
@@ -74,26 +65,26 @@ describe("raft/membership", () => {
     becomeCandidate(r);
     becomeLeader(r);
     assert.equal(r.pendingConfIndex, 3);
-    const peer = leader({ voters: [1n, 2n], log: [1, 1, 1] });
-    forwardConfChange(peer.node, v2("v3"));
+    const peer = electedLeader({ voters: [1n, 2n], log: [1, 1, 1] });
+    forwardConfChange(peer.node, changeV2("v3"));
     assert.equal(refusal(peer), "possible unapplied conf change at index 3 (applied to 0)");
   });
 
   it("rejects a change during joint consensus, and an empty change outside it", () => {
-    const peer = leader();
-    forwardConfChange(peer.node, v2(""));
+    const peer = electedLeader({ voters: [1n] });
+    forwardConfChange(peer.node, changeV2(""));
     assert.equal(refusal(peer), "not in joint state; refusing empty conf change");
     peer.work();
-    peer.node.proposeConfChange(v2("v2", ConfChangeTransitionJointExplicit));
+    peer.node.proposeConfChange(changeV2("v2", ConfChangeTransitionJointExplicit));
     peer.work();
     assert.deepEqual(peer.confState.votersOutgoing, [1n]);
     peer.receive(MsgAppResp, 2n, { index: peer.storage.lastIndex() });
     peer.work();
-    forwardConfChange(peer.node, v2("v3"));
+    forwardConfChange(peer.node, changeV2("v3"));
     assert.equal(refusal(peer), "must transition out of joint config first");
     peer.receive(MsgAppResp, 2n, { index: peer.storage.lastIndex() });
     peer.work();
-    peer.node.proposeConfChange(v2(""));
+    peer.node.proposeConfChange(changeV2(""));
     peer.work();
     peer.receive(MsgAppResp, 2n, { index: peer.storage.lastIndex() });
     peer.work();
@@ -101,35 +92,35 @@ describe("raft/membership", () => {
   });
 
   it("throws the reason for a rejected change on the leader, and appends nothing", () => {
-    const peer = leader();
+    const peer = electedLeader({ voters: [1n] });
     const refused = (change: ConfChangeAny, code: string, message: string): void => {
       const last = peer.storage.lastIndex();
       assert.throws(() => peer.node.proposeConfChange(change), { code, message });
       peer.work();
       assert.equal(peer.storage.lastIndex(), last);
     };
-    refused(v2("r1"), "InvalidConfChange", "removed all voters");
-    refused(v2("l1"), "InvalidConfChange", "removed all voters");
-    refused(v2("r1 r2"), "InvalidConfChange", "removed all voters");
-    refused(v2(""), "InvalidConfChange", "not in joint state; refusing empty conf change");
-    peer.node.proposeConfChange(v2("v2"));
+    refused(changeV2("r1"), "InvalidConfChange", "removed all voters");
+    refused(changeV2("l1"), "InvalidConfChange", "removed all voters");
+    refused(changeV2("r1 r2"), "InvalidConfChange", "removed all voters");
+    refused(changeV2(""), "InvalidConfChange", "not in joint state; refusing empty conf change");
+    peer.node.proposeConfChange(changeV2("v2"));
     const pending = "possible unapplied conf change at index 2 (applied to 1)";
-    assert.throws(() => peer.node.proposeConfChange(v2("v3")), {
+    assert.throws(() => peer.node.proposeConfChange(changeV2("v3")), {
       code: "ProposalDropped",
       message: `raft proposal dropped: ${pending}`,
     });
   });
 
   it("appends no invalid change, even a forwarded one", () => {
-    const peer = leader();
-    forwardConfChange(peer.node, v2("r1"));
+    const peer = electedLeader({ voters: [1n] });
+    forwardConfChange(peer.node, changeV2("r1"));
     peer.work();
     assert.equal(refusal(peer), "removed all voters");
     assert.equal(peer.storage.entries(2, 3, 1)[0]?.type, EntryType.EntryNormal);
   });
 
   it("restarts from a log that contains an invalid change", () => {
-    const removal = newEntry({ ...encodeConfChange(v2("r1")), term: 1, index: 1 });
+    const removal = newEntry({ ...encodeConfChange(changeV2("r1")), term: 1, index: 1 });
     const peer = new RaftPeer({ voters: [1n] });
     peer.storage.append([removal]);
     peer.storage.setHardState(newHardState({ term: 1, commit: 1 }));
@@ -145,8 +136,8 @@ describe("raft/membership", () => {
   });
 
   it("checks nothing where validation is disabled", () => {
-    const peer = leader({ voters: [1n, 2n], disableConfChangeValidation: true });
-    for (const change of [v2("v3"), v2("v4"), v2("")]) peer.node.proposeConfChange(change);
+    const peer = electedLeader({ voters: [1n, 2n], disableConfChangeValidation: true });
+    for (const change of [changeV2("v3"), changeV2("v4"), changeV2("")]) peer.node.proposeConfChange(change);
     peer.work();
     const types = peer.storage.entries(2, 5, Number.POSITIVE_INFINITY).map(({ type }) => type);
     assert.deepEqual(types, Array(3).fill(EntryType.EntryConfChangeV2));
@@ -199,8 +190,8 @@ describe("raft/membership", () => {
   });
 
   it("commits what a smaller quorum holds once a voter is removed", () => {
-    const peer = leader({ voters: [1n, 2n] });
-    peer.node.proposeConfChange(v2("r2"));
+    const peer = electedLeader({ voters: [1n, 2n] });
+    peer.node.proposeConfChange(changeV2("r2"));
     peer.work();
     peer.propose("hello");
     peer.work();
@@ -215,7 +206,7 @@ describe("raft/membership", () => {
     const net = new RaftNetwork([new RaftPeer({ id: 1n, voters: [1n] }), new RaftPeer({ id: 2n, voters: [1n] })]);
     net.campaign(1n);
     net.propose(1n, "x");
-    net.act(1n, (node) => node.proposeConfChange(v2("v2")));
+    net.act(1n, (node) => node.proposeConfChange(changeV2("v2")));
     assert.deepEqual(net.peer(2n).applied, ["1:", "2:x", "3:"]);
     assert.deepEqual(net.peer(2n).confState.voters, [1n, 2n]);
   });
@@ -226,9 +217,8 @@ describe("raft/membership", () => {
   ] as const) {
     it(`keeps leading when ${what}, unless stepDownOnRemoval is set; drops proposals if removed`, () => {
       for (const stepDownOnRemoval of [false, true]) {
-        const net = RaftNetwork.ofSize(3, { stepDownOnRemoval });
-        net.campaign(1n);
-        net.act(1n, (node) => node.proposeConfChange(v2(change)));
+        const net = RaftNetwork.withLeader(3, { stepDownOnRemoval });
+        net.act(1n, (node) => node.proposeConfChange(changeV2(change)));
         const one = net.peer(1n);
         assert.deepEqual(one.confState.voters, [2n, 3n]);
         assert.deepEqual([one.role, one.lead], stepDownOnRemoval ? ["StateFollower", 0n] : ["StateLeader", 1n]);
@@ -246,9 +236,8 @@ describe("raft/membership", () => {
   }
 
   it("leaves an implicitly entered joint configuration automatically once it is applied", () => {
-    const net = RaftNetwork.ofSize(3);
-    net.campaign(1n);
-    net.act(1n, (node) => node.proposeConfChange(v2("r2 r3")));
+    const net = RaftNetwork.withLeader(3);
+    net.act(1n, (node) => node.proposeConfChange(changeV2("r2 r3")));
     for (const peer of net.peers) assert.deepEqual([peer.confState.voters, peer.confState.votersOutgoing], [[1n], []]);
     assert.ok(
       net
@@ -261,11 +250,10 @@ describe("raft/membership", () => {
   });
 
   it("retries leaving the joint configuration after a leadership transfer blocked it", () => {
-    const net = RaftNetwork.ofSize(3);
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3);
     net.ignore(MsgTimeoutNow);
     net.act(1n, (node) => {
-      node.proposeConfChange(v2("l2 v4"));
+      node.proposeConfChange(changeV2("l2 v4"));
       node.transferLeader(3n);
     });
     const one = net.peer(1n);
@@ -285,11 +273,10 @@ describe("raft/membership", () => {
 
   for (const [name, proposal] of [
     ["V1", { kind: "v1", change: newConfChange({ type: ConfChangeType.ConfChangeRemoveNode, nodeId: 2n }) }],
-    ["V2", v2("r2")],
+    ["V2", changeV2("r2")],
   ] as const satisfies readonly (readonly [string, ConfChangeAny])[]) {
     it(`does not campaign, not even for a transfer, while a committed ${name} change is not applied`, () => {
-      const net = RaftNetwork.ofSize(3);
-      net.campaign(1n);
+      const net = RaftNetwork.withLeader(3);
       // 2 learns that the change is committed, and does not apply it.
       net.hook = (m) => m.to !== 2n;
       net.act(1n, (node) => node.proposeConfChange(proposal));
@@ -312,7 +299,7 @@ describe("raft/membership", () => {
   }
 
   it("rejects responses from a removed member", () => {
-    const peer = leader({ voters: [1n, 2n, 3n] });
+    const peer = electedLeader({ voters: [1n, 2n, 3n] });
     apply(peer, "r3");
     assert.throws(() => peer.receive(MsgHeartbeatResp, 3n), { code: "StepPeerNotFound" });
     assert.throws(() => peer.receive(MsgAppResp, 3n, { index: 1 }), { code: "StepPeerNotFound" });

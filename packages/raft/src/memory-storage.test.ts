@@ -1,17 +1,15 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { InvariantViolation } from "@quorate/base";
-import { newConfState, newEntry, newHardState, newSnapshot, newSnapshotMetadata, type Snapshot } from "@quorate/proto";
+import { newConfState, newEntry, newHardState } from "@quorate/proto";
+import { raftError, snapshotAt } from "@quorate/testkit";
 import { entriesSize } from "./entries.ts";
-import { RaftError, type RaftErrorCode } from "./errors.ts";
+import type { RaftErrorCode } from "./errors.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 
 const NO_LIMIT = Number.POSITIVE_INFINITY;
 
 const entry = (index: number, term = index): ReturnType<typeof newEntry> => newEntry({ index, term });
-
-const snapshotAt = (index: number, term: number, voters: readonly bigint[] = []): Snapshot =>
-  newSnapshot({ metadata: newSnapshotMetadata({ index, term, confState: newConfState({ voters: [...voters] }) }) });
 
 /** Entries 4 to 6 in a log that is compacted up to 3. Each entry's term equals its index. */
 function storage(): MemoryStorage {
@@ -22,7 +20,7 @@ function storage(): MemoryStorage {
 }
 
 function refuses(code: RaftErrorCode, message: string, call: () => unknown): void {
-  assert.throws(call, (error) => error instanceof RaftError && error.code === code && error.message === message);
+  assert.throws(call, raftError(code, message));
 }
 
 const COMPACTED = ["Compacted", "requested index is unavailable due to compaction"] as const;
@@ -161,7 +159,7 @@ describe("raft/memory-storage", () => {
 
   it("replaces the log with a newer snapshot", () => {
     const store = storage();
-    const newer = snapshotAt(20, 7, [1n]);
+    const newer = snapshotAt(20, 7, { voters: [1n] });
     store.applySnapshot(newer);
     assert.deepEqual([store.firstIndex(), store.lastIndex(), store.term(20)], [21, 20, 7]);
     assert.equal(store.snapshot(), newer);
@@ -172,9 +170,9 @@ describe("raft/memory-storage", () => {
 
   it("accepts a snapshot that has only a configuration while it has no other", () => {
     const store = new MemoryStorage();
-    store.applySnapshot(snapshotAt(0, 0, [1n, 2n]));
+    store.applySnapshot(snapshotAt(0, 0, { voters: [1n, 2n] }));
     assert.deepEqual([store.firstIndex(), store.lastIndex(), store.initialState().confState.voters], [1, 0, [1n, 2n]]);
-    refuses(...OUT_OF_DATE, () => storage().applySnapshot(snapshotAt(0, 0, [1n])));
+    refuses(...OUT_OF_DATE, () => storage().applySnapshot(snapshotAt(0, 0, { voters: [1n] })));
   });
 
   it("returns the saved HardState", () => {

@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType, newConfChange, newEntry, newMessage } from "@quorate/proto";
-import { storageWith, TurnHost } from "@quorate/testkit";
-import { RaftError, type RaftErrorCode } from "./errors.ts";
+import { raftError, storageWith, TurnHost, textBytes } from "@quorate/testkit";
+import type { RaftError } from "./errors.ts";
 import { MAX_QUEUED_MESSAGES, MAX_QUEUED_PROPOSALS, MAX_QUEUED_TICKS, restartNode } from "./node.ts";
 import type { Ready } from "./ready.ts";
 import { StateType } from "./types.ts";
 
 const T = MessageType;
-const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 /** Records the outcome of each proposal: its name, and the error code or "ok". */
 function outcomes(): {
@@ -29,15 +28,11 @@ function partitionedLeader(maxUncommittedEntriesSize: number): TurnHost {
   return host;
 }
 
-function refuses(code: RaftErrorCode, call: () => unknown): void {
-  assert.throws(call, (error) => error instanceof RaftError && error.code === code);
-}
-
 describe("raft/node-queues", () => {
   it("queues proposals while there is no leader, and steps them once there is one", () => {
     const host = new TurnHost();
     const { log, done } = outcomes();
-    host.node.propose(bytes("a"), done("a"));
+    host.node.propose(textBytes("a"), done("a"));
     host.settle();
     assert.deepEqual(log, []);
     host.node.campaign();
@@ -47,7 +42,7 @@ describe("raft/node-queues", () => {
 
   it("keeps messages apart from proposals: they are stepped without a leader", () => {
     const host = new TurnHost({ voters: [1n, 2n] });
-    host.node.step(newMessage({ type: T.MsgProp, from: 2n, entries: [newEntry({ data: bytes("b") })] }));
+    host.node.step(newMessage({ type: T.MsgProp, from: 2n, entries: [newEntry({ data: textBytes("b") })] }));
     host.node.step(newMessage({ type: T.MsgHeartbeat, from: 2n, to: 1n, term: 1 }));
     host.settle();
     const forwarded = host.readys.flatMap(({ messages }) => messages).filter(({ type }) => type === T.MsgProp);
@@ -61,7 +56,7 @@ describe("raft/node-queues", () => {
   it("steps the proposals of a turn as one append", () => {
     const host = TurnHost.leader();
     const before = host.readys.length;
-    for (const text of ["a", "b", "c"]) host.node.propose(bytes(text));
+    for (const text of ["a", "b", "c"]) host.node.propose(textBytes(text));
     host.settle();
     assert.deepEqual(
       host.readys.slice(before).map(({ entries }) => entries.length),
@@ -101,7 +96,7 @@ describe("raft/node-queues", () => {
     const host = new TurnHost({ voters: [1n, 2n], disableProposalForwarding: true });
     const { log, done } = outcomes();
     host.node.step(newMessage({ type: T.MsgHeartbeat, from: 2n, to: 1n, term: 1 }));
-    host.node.propose(bytes("a"), done("a"));
+    host.node.propose(textBytes("a"), done("a"));
     host.settle();
     assert.deepEqual(log, ["a ProposalDropped"]);
     assert.ok(host.lines.includes("INFO 1 not forwarding to leader 2 at term 1; dropping proposal"));
@@ -110,8 +105,8 @@ describe("raft/node-queues", () => {
   it("does not step a cancelled proposal", () => {
     const host = new TurnHost();
     const { log, done } = outcomes();
-    const given = host.node.propose(bytes("given up"), done("given up"));
-    host.node.propose(bytes("kept"), done("kept"));
+    const given = host.node.propose(textBytes("given up"), done("given up"));
+    host.node.propose(textBytes("kept"), done("kept"));
     host.node.cancel(given);
     host.node.campaign();
     host.settle();
@@ -125,7 +120,10 @@ describe("raft/node-queues", () => {
     assert.deepEqual(log, []);
     host.node.propose(new Uint8Array(), done("one more"));
     assert.deepEqual(log, ["one more QueueFull"]);
-    refuses("QueueFull", () => host.node.step(newMessage({ type: T.MsgProp, from: 2n, entries: [newEntry()] })));
+    assert.throws(
+      () => host.node.step(newMessage({ type: T.MsgProp, from: 2n, entries: [newEntry()] })),
+      raftError("QueueFull"),
+    );
     host.node.campaign();
     host.settle();
     assert.equal(host.storage.lastIndex(), MAX_QUEUED_PROPOSALS + 1);
@@ -135,7 +133,7 @@ describe("raft/node-queues", () => {
     const host = new TurnHost({ voters: [1n, 2n] });
     const m = (): ReturnType<typeof newMessage> => newMessage({ type: T.MsgTimeoutNow, from: 2n, to: 1n });
     for (let i = 0; i < MAX_QUEUED_MESSAGES; i++) host.node.step(m());
-    refuses("QueueFull", () => host.node.step(m()));
+    assert.throws(() => host.node.step(m()), raftError("QueueFull"));
     host.settle();
     host.node.step(m());
   });
@@ -165,12 +163,12 @@ describe("raft/node-queues", () => {
   it("stops idempotently, and fails queued proposals", () => {
     const host = new TurnHost();
     const { log, done } = outcomes();
-    host.node.propose(bytes("waited"), done("waited"));
-    const given = host.node.propose(bytes("given up"), done("given up"));
+    host.node.propose(textBytes("waited"), done("waited"));
+    const given = host.node.propose(textBytes("given up"), done("given up"));
     host.node.cancel(given);
     host.node.stop();
     host.node.stop();
-    host.node.propose(bytes("late"), done("late"));
+    host.node.propose(textBytes("late"), done("late"));
     assert.deepEqual(log, ["waited Stopped", "late Stopped"]);
     assert.equal(host.node.status(), undefined);
   });
@@ -183,7 +181,7 @@ describe("raft/node-queues", () => {
     const [append] = host.readys.flatMap(({ messages }) => messages);
     const heartbeat = newMessage({ type: T.MsgHeartbeat, from: 2n, to: 1n, term: 1 });
     for (let i = 0; i < MAX_QUEUED_MESSAGES; i++) host.node.step(heartbeat);
-    refuses("QueueFull", () => host.node.step(heartbeat));
+    assert.throws(() => host.node.step(heartbeat), raftError("QueueFull"));
     host.storage.append(entries);
     for (const response of append?.responses ?? []) if (response.to === 1n) host.node.step(response);
     host.settle();
@@ -218,7 +216,7 @@ describe("raft/node-queues", () => {
   it("does nothing after it stopped", () => {
     const host = TurnHost.leader();
     const before = host.readys.length;
-    host.node.propose(bytes("x"));
+    host.node.propose(textBytes("x"));
     host.node.stop();
     host.settle();
     for (const call of [
@@ -227,16 +225,19 @@ describe("raft/node-queues", () => {
       () => host.node.advance(),
       () => host.node.transferLeadership(1n),
       () => host.node.forgetLeader(),
-      () => host.node.readIndex(bytes("r")),
+      () => host.node.readIndex(textBytes("r")),
       () => host.node.reportUnreachable(2n),
       () => host.node.reportSnapshot(2n, "finish"),
     ]) {
       call();
     }
-    refuses("Stopped", () => host.node.step(newMessage({ type: T.MsgProp, from: 2n, entries: [newEntry()] })));
+    assert.throws(
+      () => host.node.step(newMessage({ type: T.MsgProp, from: 2n, entries: [newEntry()] })),
+      raftError("Stopped"),
+    );
     assert.throws(
       () => host.node.step(newMessage({ type: T.MsgTimeoutNow, from: 2n })),
-      (error) => error instanceof RaftError && error.code === "Stopped" && error.message === "raft: stopped",
+      raftError("Stopped", "raft: stopped"),
     );
     host.settle();
     assert.deepEqual([host.readys.length, host.turns.length], [before, 0]);

@@ -1,23 +1,13 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import {
-  MessageType,
-  newConfChange,
-  newConfState,
-  newEntry,
-  newHardState,
-  newMessage,
-  newSnapshot,
-  newSnapshotMetadata,
-} from "@quorate/proto";
-import { storageWith, TurnHost } from "@quorate/testkit";
+import { MessageType, newConfChange, newEntry, newHardState, newMessage } from "@quorate/proto";
+import { raftError, snapshotAt, storageWith, TurnHost, textBytes } from "@quorate/testkit";
 import { describeReady } from "./describe.ts";
-import { RaftError } from "./errors.ts";
+import type { RaftError } from "./errors.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import { LOCAL_APPEND_THREAD, StateType } from "./types.ts";
 
 const T = MessageType;
-const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 describe("raft/node", () => {
   it("starts a new cluster with this sequence of Readys", () => {
@@ -25,7 +15,7 @@ describe("raft/node", () => {
     host.settle();
     host.node.campaign();
     host.settle();
-    host.node.propose(bytes("foo"));
+    host.node.propose(textBytes("foo"));
     host.settle();
     assert.deepEqual(
       host.readys.map((ready) => describeReady(ready)),
@@ -43,20 +33,16 @@ describe("raft/node", () => {
   it("refuses to start a new cluster without peers", () => {
     assert.throws(
       () => new TurnHost({ storage: new MemoryStorage(), peers: [] }),
-      (error) =>
-        error instanceof RaftError &&
-        error.code === "Bootstrap" &&
-        error.message === "no peers given; use RestartNode instead",
+      raftError("Bootstrap", "no peers given; use RestartNode instead"),
     );
   });
 
   it("returns the committed entries after a restart, with or without a snapshot", () => {
     const fromLog = storageWith([1n, 2n]);
-    fromLog.append([newEntry({ term: 1, index: 1 }), newEntry({ term: 1, index: 2, data: bytes("foo") })]);
+    fromLog.append([newEntry({ term: 1, index: 1 }), newEntry({ term: 1, index: 2, data: textBytes("foo") })]);
     const fromSnapshot = new MemoryStorage();
-    const confState = newConfState({ voters: [1n, 2n] });
-    fromSnapshot.applySnapshot(newSnapshot({ metadata: newSnapshotMetadata({ index: 1, term: 1, confState }) }));
-    fromSnapshot.append([newEntry({ term: 1, index: 2, data: bytes("foo") })]);
+    fromSnapshot.applySnapshot(snapshotAt(1, 1, { voters: [1n, 2n] }));
+    fromSnapshot.append([newEntry({ term: 1, index: 2, data: textBytes("foo") })]);
     for (const [storage, expected] of [
       [fromLog, 'Ready MustSync=false:\nCommittedEntries:\n1/1 EntryNormal ""\n1/2 EntryNormal "foo"\n'],
       [fromSnapshot, 'Ready MustSync=false:\nCommittedEntries:\n1/2 EntryNormal "foo"\n'],
@@ -88,7 +74,7 @@ describe("raft/node", () => {
     const host = TurnHost.leader();
     for (let i = 0; i < 10; i++) {
       host.node.tick();
-      host.node.propose(bytes("x"));
+      host.node.propose(textBytes("x"));
       host.node.reportUnreachable(2n);
     }
     assert.equal(host.turns.length, 1);
@@ -121,9 +107,9 @@ describe("raft/node", () => {
       (name: string) =>
       (error?: RaftError): void =>
         void outcomes.push(`${name}: ${error?.message ?? "ok"}`);
-    host.node.propose(bytes("before"), done("before"));
+    host.node.propose(textBytes("before"), done("before"));
     host.node.proposeConfChange({ kind: "v1", change: newConfChange({ type: 1, nodeId: 1n }) }, done("removal"));
-    host.node.propose(bytes("after"), done("after"));
+    host.node.propose(textBytes("after"), done("after"));
     host.settle();
     assert.deepEqual(outcomes, ["before: ok", "removal: removed all voters", "after: ok"]);
     assert.deepEqual(host.appliedTexts().slice(-2), ["before", "after"]);
@@ -131,11 +117,11 @@ describe("raft/node", () => {
 
   it("returns read states in a Ready", () => {
     const host = TurnHost.leader();
-    host.node.readIndex(bytes("ctx"));
+    host.node.readIndex(textBytes("ctx"));
     host.settle();
     assert.deepEqual(
       host.readys.flatMap(({ readStates }) => readStates),
-      [{ index: 1, requestCtx: bytes("ctx") }],
+      [{ index: 1, requestCtx: textBytes("ctx") }],
     );
   });
 
@@ -143,7 +129,7 @@ describe("raft/node", () => {
     const host = TurnHost.leader();
     host.node.step(newMessage({ type: T.MsgHeartbeat, from: 3n, to: 1n, term: 5 }));
     for (const term of [0, 5]) {
-      const entries = [newEntry({ data: bytes("ctx") })];
+      const entries = [newEntry({ data: textBytes("ctx") })];
       host.node.step(newMessage({ type: T.MsgReadIndex, from: 2n, to: 1n, term, entries }));
     }
     host.settle();
@@ -190,7 +176,7 @@ describe("raft/node", () => {
     ]) {
       assert.throws(
         () => host.node.step(newMessage({ type })),
-        (error) => error instanceof RaftError && error.message === "raft: cannot step raft local message",
+        raftError("StepLocalMsg", "raft: cannot step raft local message"),
       );
     }
     host.node.step(newMessage({ type: T.MsgStorageAppendResp, from: LOCAL_APPEND_THREAD, to: 1n }));
@@ -231,7 +217,7 @@ describe("raft/node", () => {
 
   it("delivers all pages of committed entries without further input", () => {
     const host = TurnHost.leader({ maxCommittedSizePerReady: 1 });
-    for (let i = 0; i < 10; i++) host.node.propose(bytes(`${i}`));
+    for (let i = 0; i < 10; i++) host.node.propose(textBytes(`${i}`));
     host.settle();
     assert.deepEqual(host.appliedTexts(), ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9"]);
     assert.ok(host.readys.every(({ committedEntries }) => committedEntries.length <= 1));

@@ -1,25 +1,15 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType } from "@quorate/proto";
-import { RaftPeer } from "@quorate/testkit";
+import { electedLeader, newCandidate, RaftPeer } from "@quorate/testkit";
 
 const { MsgApp, MsgAppResp, MsgHeartbeat, MsgHeartbeatResp, MsgVote, MsgVoteResp } = MessageType;
 
 /** A member of (1 2 3) in term 1. */
 const inRole = {
   follower: (): RaftPeer => new RaftPeer({ hardState: { term: 1 } }),
-  candidate: (): RaftPeer => {
-    const peer = new RaftPeer();
-    peer.node.campaign();
-    peer.work();
-    return peer;
-  },
-  leader: (): RaftPeer => {
-    const peer = inRole.candidate();
-    peer.receive(MsgVoteResp, 2n);
-    peer.work();
-    return peer;
-  },
+  candidate: newCandidate,
+  leader: electedLeader,
 };
 
 describe("raft/paper 5.1 terms", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { Prng } from "@quorate/base";
 import { MessageType } from "@quorate/proto";
-import { describeMessages, RaftPeer, withSeed } from "@quorate/testkit";
+import { describeMessages, newCandidate, RaftPeer, withSeed } from "@quorate/testkit";
 
 const { MsgApp, MsgHeartbeat, MsgVote, MsgVoteResp } = MessageType;
 const FILE = "paper-5.2";
@@ -33,9 +33,7 @@ describe("raft/paper 5.2 leader election", () => {
   });
 
   it("makes a leader send heartbeats to all at every interval", () => {
-    const peer = new RaftPeer({ heartbeatTick: 3 });
-    peer.node.campaign();
-    peer.work();
+    const peer = newCandidate({ heartbeatTick: 3 });
     peer.receive(MsgVoteResp, 2n);
     for (let i = 0; i < 5; i++) peer.propose("");
     peer.work();
@@ -85,9 +83,7 @@ describe("raft/paper 5.2 leader election", () => {
   ];
   for (const [size, votes, role] of elections) {
     it(`makes a candidate of ${size} with votes [${votes.join(" ")}] a ${role}`, () => {
-      const peer = new RaftPeer({ voters: voters(size) });
-      peer.node.campaign();
-      peer.work();
+      const peer = newCandidate({ voters: voters(size) });
       for (const [i, granted] of votes.entries()) {
         if (peer.role === "StateCandidate") peer.receive(MsgVoteResp, BigInt(i + 2), { reject: !granted });
       }
@@ -114,9 +110,7 @@ describe("raft/paper 5.2 leader election", () => {
 
   it("makes a candidate follow a leader of its term or a later one", () => {
     for (const term of [1, 2]) {
-      const peer = new RaftPeer();
-      peer.node.campaign();
-      peer.work();
+      const peer = newCandidate();
       peer.receive(MsgApp, 2n, { term });
       assert.deepEqual([peer.role, peer.term, peer.lead], ["StateFollower", term, 2n]);
     }

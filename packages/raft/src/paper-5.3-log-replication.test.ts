@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type Entry, MessageType, newEntry } from "@quorate/proto";
-import { describeMessages, electedLeader, type PeerOptions, RaftNetwork, RaftPeer } from "@quorate/testkit";
+import { describeMessages, electedLeader, RaftNetwork, RaftPeer } from "@quorate/testkit";
 import type { Term } from "./types.ts";
 
 const { MsgApp, MsgAppResp, MsgVoteResp } = MessageType;
@@ -10,13 +10,9 @@ const entries = (...ids: readonly [term: Term, index: number, payload?: string][
   ids.map(([term, index, payload]) => newEntry({ term, index, data: new TextEncoder().encode(payload ?? "") }));
 
 /** A leader of `size` whose first entry is committed everywhere. */
-function leader(size = 3, options: PeerOptions = {}): RaftPeer {
+function leader(size = 3): RaftPeer {
   const voters = Array.from({ length: size }, (_, i) => BigInt(i + 1));
-  const peer = new RaftPeer({ voters, ...options });
-  peer.node.campaign();
-  peer.work();
-  for (const id of voters.slice(1)) if (peer.role !== "StateLeader") peer.receive(MsgVoteResp, id);
-  peer.work();
+  const peer = electedLeader({ voters }, voters.slice(1));
   for (const id of voters.slice(1)) peer.receive(MsgAppResp, id, { index: peer.storage.lastIndex() });
   peer.work();
   assert.equal(peer.commit, peer.storage.lastIndex());

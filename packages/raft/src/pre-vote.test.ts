@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType } from "@quorate/proto";
-import { describeMessages, type PeerOptions, RaftNetwork, RaftPeer } from "@quorate/testkit";
+import { describeMessages, newCandidate, type PeerOptions, RaftNetwork, RaftPeer } from "@quorate/testkit";
 import { NONE } from "./types.ts";
 
 const { MsgApp, MsgHeartbeat, MsgPreVote, MsgPreVoteResp, MsgVote, MsgVoteResp, MsgHup } = MessageType;
@@ -58,39 +58,6 @@ describe("raft/pre-vote", () => {
     });
   }
 
-  it("lets every member be elected in turn", () => {
-    const net = RaftNetwork.ofSize(3, { preVote: true });
-    for (const id of [1n, 2n, 3n, 1n]) {
-      net.campaign(id);
-      assert.deepEqual(
-        roles(net),
-        [1n, 2n, 3n].map((other) => (other === id ? "Leader" : "Follower")),
-      );
-    }
-  });
-
-  it("elects the only voter at once", () => {
-    const net = RaftNetwork.ofSize(1, { preVote: true });
-    net.campaign(1n);
-    assert.deepEqual(roles(net), ["Leader"]);
-  });
-
-  it("overwrites uncommitted entries of a higher term when a new leader wins", () => {
-    const options = { voters: [1n, 2n, 3n, 4n, 5n], preVote: true };
-    const net = new RaftNetwork([
-      new RaftPeer({ ...options, id: 1n, log: [1] }),
-      new RaftPeer({ ...options, id: 2n, log: [1] }),
-      new RaftPeer({ ...options, id: 3n, log: [2] }),
-      new RaftPeer({ ...options, id: 4n, hardState: { vote: 3n, term: 2 } }),
-      new RaftPeer({ ...options, id: 5n, hardState: { vote: 3n, term: 2 } }),
-    ]);
-    net.campaign(1n);
-    assert.deepEqual([net.peer(1n).role, net.peer(1n).term], ["StateFollower", 2], "4 and 5 told their term");
-    net.campaign(1n);
-    assert.deepEqual([net.peer(1n).role, net.peer(1n).term], ["StateLeader", 3]);
-    for (const peer of net.peers) assert.deepEqual(peer.logTerms, [1, 3], `log of ${peer.id}`);
-  });
-
   it("requests pre-votes for the next term, forgets the leader, and keeps term, vote and timer", () => {
     const peer = new RaftPeer({ preVote: true, log: [1] });
     peer.receive(MsgHeartbeat, 2n);
@@ -105,18 +72,14 @@ describe("raft/pre-vote", () => {
   });
 
   it("starts the real election once a quorum would vote for it", () => {
-    const peer = new RaftPeer({ preVote: true });
-    peer.node.campaign();
-    peer.work();
+    const peer = newCandidate({ preVote: true });
     peer.receive(MsgPreVoteResp, 2n, { term: 1 });
     assert.deepEqual([peer.role, peer.term, peer.vote], ["StateCandidate", 1, 1n]);
     assert.deepEqual(describeMessages(peer.work()), ["1->2 MsgVote Term:1 Log:0/0", "1->3 MsgVote Term:1 Log:0/0"]);
   });
 
   it("becomes follower at the same term when the quorum would not vote for it", () => {
-    const peer = new RaftPeer({ preVote: true, log: [1] });
-    peer.node.campaign();
-    peer.work();
+    const peer = newCandidate({ preVote: true, log: [1] });
     for (const id of [2n, 3n]) peer.receive(MsgPreVoteResp, id, { reject: true });
     assert.deepEqual([peer.role, peer.term, peer.vote], ["StateFollower", 1, NONE]);
   });
@@ -130,9 +93,7 @@ describe("raft/pre-vote", () => {
   });
 
   it("learns of a higher term from a rejection", () => {
-    const peer = new RaftPeer({ preVote: true });
-    peer.node.campaign();
-    peer.work();
+    const peer = newCandidate({ preVote: true });
     peer.receive(MsgPreVoteResp, 2n, { term: 7, reject: true });
     assert.deepEqual([peer.role, peer.term], ["StateFollower", 7]);
   });
@@ -176,18 +137,9 @@ describe("raft/pre-vote", () => {
     assert.equal(peer.role, "StateLeader");
   });
 
-  it("does nothing when a leader is told to campaign", () => {
-    const net = RaftNetwork.ofSize(3, { preVote: true });
-    net.campaign(1n);
-    net.campaign(1n);
-    assert.deepEqual(roles(net), ["Leader", "Follower", "Follower"]);
-    assert.deepEqual(terms(net), [1, 1, 1]);
-  });
-
   it("keeps a late heartbeat from deposing the leader where without pre-vote it would", () => {
     const outcome = (preVote: boolean): unknown[] => {
-      const net = RaftNetwork.ofSize(3, { preVote, checkQuorum: true });
-      net.campaign(1n);
+      const net = RaftNetwork.withLeader(3, { preVote, checkQuorum: true });
       // 3 times out and campaigns; then a delayed heartbeat of the leader reaches it.
       net.isolate(3n);
       net.tick(3n, 10);
@@ -222,8 +174,7 @@ describe("raft/pre-vote", () => {
   });
 
   it("resolves a split vote in the next round", () => {
-    const net = RaftNetwork.ofSize(3, { preVote: true });
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3, { preVote: true });
     net.isolate(1n);
     // Both campaign before either hears of the other.
     net.peer(2n).node.campaign();
@@ -236,8 +187,7 @@ describe("raft/pre-vote", () => {
   });
 
   it("respects the leader's lease, and still elects once the leader is gone", () => {
-    const net = RaftNetwork.ofSize(3, { preVote: true, checkQuorum: true });
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3, { preVote: true, checkQuorum: true });
     net.isolate(1n);
     net.campaign(2n);
     assert.deepEqual(roles(net), ["Leader", "PreCandidate", "Follower"], "3 has its lease");

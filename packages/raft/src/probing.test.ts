@@ -8,7 +8,7 @@ const { MsgApp, MsgAppResp, MsgHeartbeatResp } = MessageType;
 
 /** A leader of (1 2 3), elected by 3, whose first append (one empty entry) is on its way to the probed peers. */
 function leader(options: PeerOptions = {}): RaftPeer {
-  return electedLeader(options, options.voters?.[1] ?? 3n);
+  return electedLeader(options, [options.voters?.[1] ?? 3n]);
 }
 
 /** A leader whose peer 2 acknowledged everything. */

@@ -11,37 +11,17 @@ import {
   newConfState,
   newEntry,
   newMessage,
-  newSnapshot,
-  newSnapshotMetadata,
 } from "@quorate/proto";
-import { forwardConfChange, RawMember } from "@quorate/testkit";
+import { changeV2, forwardConfChange, RawMember, snapshotAt } from "@quorate/testkit";
 import { type ConfChangeAny, confChangesFromString, encodeConfChange } from "./conf-change.ts";
 
 const T = MessageType;
-const { ConfChangeTransitionAuto, ConfChangeTransitionJointImplicit, ConfChangeTransitionJointExplicit } =
-  ConfChangeTransition;
+const { ConfChangeTransitionJointImplicit, ConfChangeTransitionJointExplicit } = ConfChangeTransition;
 
 const v1 = (text: string): ConfChangeAny => {
   const [only] = confChangesFromString(text);
   return { kind: "v1", change: newConfChange({ type: only?.type ?? 0, nodeId: only?.nodeId ?? 0n }) };
 };
-const v2 = (text: string, transition: ConfChangeTransition = ConfChangeTransitionAuto): ConfChangeAny => ({
-  kind: "v2",
-  change: newConfChangeV2({ transition, changes: confChangesFromString(text) }),
-});
-
-function leader(): RawMember {
-  const member = new RawMember();
-  member.raw.campaign();
-  member.settle();
-  return member;
-}
-
-function stepAck(member: RawMember, from: bigint): void {
-  const { term } = member.raw.basicStatus().hardState;
-  member.raw.step(newMessage({ type: T.MsgAppResp, from, to: 1n, term, index: member.storage.lastIndex() }));
-  member.settle();
-}
 
 describe("raft/raw-node-conf-change", () => {
   type Row = {
@@ -54,36 +34,36 @@ describe("raft/raw-node-conf-change", () => {
   const table: readonly Row[] = [
     { title: "V1 add", change: v1("v2"), applied: { voters: [1n, 2n] } },
     { title: "V1 add learner", change: v1("l2"), applied: { voters: [1n], learners: [2n] } },
-    { title: "V2 add", change: v2("v2"), applied: { voters: [1n, 2n] } },
-    { title: "V2 add learner", change: v2("l2"), applied: { voters: [1n], learners: [2n] } },
+    { title: "V2 add", change: changeV2("v2"), applied: { voters: [1n, 2n] } },
+    { title: "V2 add learner", change: changeV2("l2"), applied: { voters: [1n], learners: [2n] } },
     {
       title: "explicit joint add learner",
-      change: v2("l2", ConfChangeTransitionJointExplicit),
+      change: changeV2("l2", ConfChangeTransitionJointExplicit),
       applied: { voters: [1n], votersOutgoing: [1n], learners: [2n] },
       left: { voters: [1n], learners: [2n] },
     },
     {
       title: "implicit joint add learner",
-      change: v2("l2", ConfChangeTransitionJointImplicit),
+      change: changeV2("l2", ConfChangeTransitionJointImplicit),
       applied: { voters: [1n], votersOutgoing: [1n], learners: [2n], autoLeave: true },
       left: { voters: [1n], learners: [2n] },
     },
     {
       title: "automatic joint change of three",
-      change: v2("l2 l1 v3"),
+      change: changeV2("l2 l1 v3"),
       applied: { voters: [3n], votersOutgoing: [1n], learners: [2n], learnersNext: [1n], autoLeave: true },
       left: { voters: [3n], learners: [1n, 2n] },
     },
     {
       title: "explicit joint change of three",
-      change: v2("l2 l1 v3", ConfChangeTransitionJointExplicit),
+      change: changeV2("l2 l1 v3", ConfChangeTransitionJointExplicit),
       applied: { voters: [3n], votersOutgoing: [1n], learners: [2n], learnersNext: [1n] },
       left: { voters: [3n], learners: [1n, 2n] },
     },
   ];
   for (const { title, change, applied, left } of table) {
     it(`appends the encoded change, and switches configuration when it is applied: ${title}`, () => {
-      const member = leader();
+      const member = RawMember.leader();
       member.raw.proposeConfChange(change);
       member.settle();
       const { type, data } = encodeConfChange(change);
@@ -92,10 +72,10 @@ describe("raft/raw-node-conf-change", () => {
       assert.deepEqual(member.confStates[0], newConfState(applied));
       if (left === undefined) return assert.equal(member.confStates.length, 1);
       if (applied.autoLeave !== true) {
-        member.raw.proposeConfChange(v2(""));
+        member.raw.proposeConfChange(changeV2(""));
         member.settle();
       }
-      if (applied.voters?.includes(3n) === true) stepAck(member, 3n);
+      if (applied.voters?.includes(3n) === true) member.acknowledge(3n);
       assert.deepEqual(member.confStates[1], newConfState(left));
       const leaving = member.storage.entries(3, 4, 0)[0];
       assert.equal(leaving?.type, EntryType.EntryConfChangeV2);
@@ -108,8 +88,8 @@ describe("raft/raw-node-conf-change", () => {
   }
 
   it("leaves a joint configuration by itself after it lost and regained leadership", () => {
-    const member = leader();
-    member.raw.proposeConfChange(v2("l2", ConfChangeTransitionJointImplicit));
+    const member = RawMember.leader();
+    member.raw.proposeConfChange(changeV2("l2", ConfChangeTransitionJointImplicit));
     // Applied as a follower: nobody proposes to leave.
     const { storage, raw } = member;
     const first = raw.ready();
@@ -134,7 +114,7 @@ describe("raft/raw-node-conf-change", () => {
   });
 
   it("accepts adding an existing member, without blocking the next change", () => {
-    const member = leader();
+    const member = RawMember.leader();
     for (const text of ["v1", "v1", "v2"]) {
       member.raw.proposeConfChange(v1(text));
       member.settle();
@@ -146,7 +126,7 @@ describe("raft/raw-node-conf-change", () => {
   });
 
   it("turns a change into an empty entry while another one is not applied, and says why", () => {
-    const member = leader();
+    const member = RawMember.leader();
     member.raw.proposeConfChange(v1("v2"));
     forwardConfChange(member.raw, v1("v3"));
     member.settle();
@@ -162,10 +142,10 @@ describe("raft/raw-node-conf-change", () => {
   });
 
   it("rejects leaving outside joint consensus, and a new change during it", () => {
-    const member = leader();
-    forwardConfChange(member.raw, v2(""));
+    const member = RawMember.leader();
+    forwardConfChange(member.raw, changeV2(""));
     member.settle();
-    member.raw.proposeConfChange(v2("l2", ConfChangeTransitionJointExplicit));
+    member.raw.proposeConfChange(changeV2("l2", ConfChangeTransitionJointExplicit));
     member.settle();
     forwardConfChange(member.raw, v1("v3"));
     member.settle();
@@ -179,10 +159,8 @@ describe("raft/raw-node-conf-change", () => {
   });
 
   it("appends every change if validation is disabled, and ignores an invalid one when applying", () => {
-    const member = new RawMember({ disableConfChangeValidation: true });
-    member.raw.campaign();
-    member.settle();
-    member.raw.proposeConfChange(v2("l2", ConfChangeTransitionJointExplicit));
+    const member = RawMember.leader({ disableConfChangeValidation: true });
+    member.raw.proposeConfChange(changeV2("l2", ConfChangeTransitionJointExplicit));
     member.settle();
     member.raw.proposeConfChange(v1("v3"));
     member.settle();
@@ -195,7 +173,7 @@ describe("raft/raw-node-conf-change", () => {
   });
 
   it("counts a change that the application refuses as applied once its ids are 0", () => {
-    const member = leader();
+    const member = RawMember.leader();
     const before = member.raw.status().config;
     const confState = member.raw.applyConfChange(newConfChangeV2({ changes: confChangesFromString("v0") }));
     assert.deepEqual(confState, newConfState({ voters: [1n] }));
@@ -211,8 +189,7 @@ describe("raft/raw-node-conf-change", () => {
     const ready = member.raw.ready();
     assert.equal(ready.committedEntries.length, 1);
     member.storage.append(ready.entries);
-    const confState = newConfState({ voters: [1n, 2n, 4n] });
-    const snapshot = newSnapshot({ metadata: newSnapshotMetadata({ index: 9, term: 1, confState }) });
+    const snapshot = snapshotAt(9, 1, { voters: [1n, 2n, 4n] });
     member.raw.step(newMessage({ type: T.MsgSnap, from: 2n, to: 1n, term: 1, snapshot }));
     const change = newConfChangeV2({ changes: confChangesFromString("v3") });
     assert.deepEqual(member.raw.applyConfChange(change).voters, [1n, 2n, 3n]);

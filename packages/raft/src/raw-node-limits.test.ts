@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type Entry, MessageType, newConfChange, newEntry, newHardState, newMessage } from "@quorate/proto";
-import { RawMember, storageWith } from "@quorate/testkit";
+import { RawMember, raftError, storageWith } from "@quorate/testkit";
 import { entriesSize } from "./entries.ts";
-import { RaftError } from "./errors.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 
 const T = MessageType;
@@ -18,30 +17,17 @@ class UnlimitedStorage extends MemoryStorage {
 
 /** A leader of (1 2) whose peer does not respond. */
 function partitionedLeader(maxUncommittedEntriesSize: number): RawMember {
-  const member = new RawMember({ voters: [1n, 2n], maxUncommittedEntriesSize });
-  member.raw.campaign();
-  member.settle();
-  member.raw.step(newMessage({ type: T.MsgVoteResp, from: 2n, to: 1n, term: 1 }));
-  member.settle();
-  member.take();
-  return member;
+  return RawMember.leader({ voters: [1n, 2n], maxUncommittedEntriesSize });
 }
 
-function isDropped(error: unknown): boolean {
-  const reason = "too much is waiting to be applied (maxUncommittedEntriesSize)";
-  return error instanceof RaftError && error.message === `raft proposal dropped: ${reason}`;
-}
-
-const acknowledgeAll = (member: RawMember): void => {
-  member.raw.step(newMessage({ type: T.MsgAppResp, from: 2n, to: 1n, term: 1, index: member.storage.lastIndex() }));
-  member.settle();
-};
+const isDropped = raftError(
+  "ProposalDropped",
+  "raft proposal dropped: too much is waiting to be applied (maxUncommittedEntriesSize)",
+);
 
 describe("raft/raw-node-limits", () => {
   it("returns committed entries one at a time when maxSizePerMsg is 0", () => {
-    const member = new RawMember({ maxSizePerMsg: 0 });
-    member.raw.campaign();
-    member.settle();
+    const member = RawMember.leader({ maxSizePerMsg: 0 });
     for (let i = 0; i < 3; i++) member.raw.propose(payload(10));
     const pages = member.settle().map(({ committedEntries }) => committedEntries.length);
     assert.deepEqual(
@@ -52,9 +38,7 @@ describe("raft/raw-node-limits", () => {
 
   it("returns each committed entry exactly once, in pages of the configured size", () => {
     for (const limit of [1, 60, 100, 1000]) {
-      const member = new RawMember({ maxCommittedSizePerReady: limit });
-      member.raw.campaign();
-      member.settle();
+      const member = RawMember.leader({ maxCommittedSizePerReady: limit });
       for (let i = 0; i < 20; i++) member.raw.propose(payload(i * 3));
       for (const { committedEntries } of member.settle()) {
         assert.ok(committedEntries.length <= 1 || entriesSize(committedEntries) <= limit);
@@ -91,9 +75,7 @@ describe("raft/raw-node-limits", () => {
   });
 
   it("counts entries that are being applied against the page size when storage writes are asynchronous", () => {
-    const member = new RawMember({ maxCommittedSizePerReady: 50, asyncStorageWrites: true });
-    member.raw.campaign();
-    member.settle();
+    const member = RawMember.leader({ maxCommittedSizePerReady: 50, asyncStorageWrites: true });
     for (let i = 0; i < 4; i++) member.raw.propose(payload(30));
     const { raw, storage } = member;
     const append = raw.ready().messages.find(({ type }) => type === T.MsgStorageAppend);
@@ -121,8 +103,7 @@ describe("raft/raw-node-limits", () => {
     for (let i = 0; i < 50; i++) member.raw.propose(payload(i === 25 ? 3 * limit : 500));
     member.settle();
     member.take();
-    member.raw.step(newMessage({ type: T.MsgAppResp, from: 2n, to: 1n, term: 1, index: 1 }));
-    member.settle();
+    member.acknowledge(2n, 1);
     const appends = member.take().filter(({ type, entries }) => type === T.MsgApp && entries.length > 0);
     assert.deepEqual(
       appends.flatMap(({ entries }) => entries.map(({ index }) => index)),
@@ -143,7 +124,7 @@ describe("raft/raw-node-limits", () => {
     );
     member.raw.propose(payload(0));
     member.settle();
-    acknowledgeAll(member);
+    member.acknowledge(2n);
     member.raw.propose(payload(100));
     assert.throws(() => member.raw.propose(payload(1)), isDropped);
   });
@@ -153,7 +134,7 @@ describe("raft/raw-node-limits", () => {
     member.raw.propose(payload(5000));
     assert.throws(() => member.raw.propose(payload(1)), isDropped);
     member.settle();
-    acknowledgeAll(member);
+    member.acknowledge(2n);
     member.raw.propose(payload(1));
   });
 
@@ -169,25 +150,22 @@ describe("raft/raw-node-limits", () => {
     member.raw.propose(payload(100));
     member.settle();
     member.raw.step(newMessage({ type: T.MsgHeartbeat, from: 2n, to: 1n, term: 2 }));
-    member.raw.campaign();
-    member.settle();
-    member.raw.step(newMessage({ type: T.MsgVoteResp, from: 2n, to: 1n, term: 3 }));
-    member.settle();
+    member.elect();
     member.raw.propose(payload(100));
     assert.throws(() => member.raw.propose(payload(1)), isDropped);
   });
 
   it("accepts the retry of a configuration change that was dropped for its size", () => {
     const member = partitionedLeader(20);
-    acknowledgeAll(member);
+    member.acknowledge(2n);
     member.raw.propose(payload(19));
     const change = { kind: "v1", change: newConfChange({ nodeId: 3n, context: payload(50) }) } as const;
     assert.throws(() => member.raw.proposeConfChange(change), isDropped);
     member.settle();
-    acknowledgeAll(member);
+    member.acknowledge(2n);
     member.raw.proposeConfChange(change);
     member.settle();
-    acknowledgeAll(member);
+    member.acknowledge(2n);
     assert.deepEqual(
       member.confStates.map(({ voters }) => voters),
       [[1n, 2n, 3n]],

@@ -1,19 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { InvariantViolation } from "@quorate/base";
-import {
-  type Message,
-  MessageType,
-  newConfState,
-  newEntry,
-  newHardState,
-  newMessage,
-  newSnapshot,
-  newSnapshotMetadata,
-} from "@quorate/proto";
-import { RawMember, storageWith } from "@quorate/testkit";
+import { type Message, MessageType, newEntry, newHardState, newMessage } from "@quorate/proto";
+import { RawMember, raftError, snapshotAt, storageWith, textBytes } from "@quorate/testkit";
 import { describeReady } from "./describe.ts";
-import { RaftError, type RaftErrorCode } from "./errors.ts";
+import type { RaftErrorCode } from "./errors.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import { isLocalMessage, isResponseMessage } from "./message-type.ts";
 import type { RawNode } from "./raw-node.ts";
@@ -21,36 +12,13 @@ import { ProgressState } from "./tracker/progress.ts";
 import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD, StateType } from "./types.ts";
 
 const T = MessageType;
-const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 function refuses(code: RaftErrorCode, message: string, call: () => unknown): void {
-  assert.throws(call, (error) => error instanceof RaftError && error.code === code && error.message === message);
-}
-
-/** The leader of a one-member cluster, with no pending work. */
-function soleLeader(init: ConstructorParameters<typeof RawMember>[0] = {}): RawMember {
-  const member = new RawMember(init);
-  member.raw.campaign();
-  member.settle();
-  return member;
+  assert.throws(call, raftError(code, message));
 }
 
 /** The leader of (1 2). Member 2 responds only as the test dictates. */
-function leaderOfTwo(init: ConstructorParameters<typeof RawMember>[0] = {}): RawMember {
-  const member = new RawMember({ voters: [1n, 2n], ...init });
-  member.raw.campaign();
-  member.settle();
-  member.raw.step(newMessage({ type: T.MsgVoteResp, from: 2n, to: 1n, term: member.raw.basicStatus().hardState.term }));
-  member.settle();
-  member.take();
-  return member;
-}
-
-function acknowledge(member: RawMember, index: number): void {
-  const { term } = member.raw.basicStatus().hardState;
-  member.raw.step(newMessage({ type: T.MsgAppResp, from: 2n, to: 1n, term, index }));
-  member.settle();
-}
+const leaderOfTwo = (): RawMember => RawMember.leader({ voters: [1n, 2n] });
 
 describe("raft/raw-node", () => {
   it("rejects every local message type from a peer, and accepts it from a storage thread", () => {
@@ -77,7 +45,7 @@ describe("raft/raw-node", () => {
   it("rejects storage responses for entries that were in no Ready", () => {
     const { raw, storage } = leaderOfTwo();
     const last = storage.lastIndex();
-    raw.propose(bytes("x"));
+    raw.propose(textBytes("x"));
     const term = raw.basicStatus().hardState.term;
     const forged: readonly Partial<Message>[] = [
       { type: T.MsgStorageAppendResp, from: LOCAL_APPEND_THREAD, term, index: last + 1, logTerm: term },
@@ -86,14 +54,11 @@ describe("raft/raw-node", () => {
       {
         type: T.MsgStorageAppendResp,
         from: LOCAL_APPEND_THREAD,
-        snapshot: newSnapshot({ metadata: newSnapshotMetadata({ index: 99 }) }),
+        snapshot: snapshotAt(99, 0),
       },
     ];
     for (const init of forged) {
-      assert.throws(
-        () => raw.step(newMessage({ to: 1n, ...init })),
-        (error) => error instanceof RaftError && error.code === "InvalidMessage",
-      );
+      assert.throws(() => raw.step(newMessage({ to: 1n, ...init })), raftError("InvalidMessage"));
     }
     assert.deepEqual(
       raw.ready().entries.map(({ index }) => index),
@@ -113,7 +78,7 @@ describe("raft/raw-node", () => {
 
   it("bootstraps with one committed configuration entry per peer, including its context", () => {
     const member = new RawMember({ storage: new MemoryStorage() });
-    member.raw.bootstrap([{ id: 1n, context: bytes("one") }, { id: 10n }]);
+    member.raw.bootstrap([{ id: 1n, context: textBytes("one") }, { id: 10n }]);
     assert.equal(
       describeReady(member.raw.readyWithoutAccept()),
       [
@@ -137,7 +102,7 @@ describe("raft/raw-node", () => {
     assert.equal(member.raw.hasReady(), false);
     member.raw.campaign();
     const readys = member.settle().map((ready) => describeReady(ready));
-    member.raw.propose(bytes("foo"));
+    member.raw.propose(textBytes("foo"));
     readys.push(...member.settle().map((ready) => describeReady(ready)));
     assert.deepEqual(readys, [
       "Ready MustSync=true:\nLead:0 State:StateCandidate\nHardState Term:1 Vote:1 Commit:0\n",
@@ -152,7 +117,7 @@ describe("raft/raw-node", () => {
     const storage = storageWith([1n]);
     storage.append([
       newEntry({ term: 1, index: 1 }),
-      newEntry({ term: 1, index: 2, data: bytes("foo") }),
+      newEntry({ term: 1, index: 2, data: textBytes("foo") }),
       newEntry({ term: 1, index: 3 }),
     ]);
     storage.setHardState(newHardState({ term: 1, commit: 2 }));
@@ -174,9 +139,8 @@ describe("raft/raw-node", () => {
 
   it("returns the entries after the snapshot after a restart", () => {
     const storage = new MemoryStorage();
-    const confState = newConfState({ voters: [1n, 2n] });
-    storage.applySnapshot(newSnapshot({ metadata: newSnapshotMetadata({ confState, index: 2, term: 1 }) }));
-    storage.append([newEntry({ term: 1, index: 3, data: bytes("foo") })]);
+    storage.applySnapshot(snapshotAt(2, 1, { voters: [1n, 2n] }));
+    storage.append([newEntry({ term: 1, index: 3, data: textBytes("foo") })]);
     storage.setHardState(newHardState({ term: 1, commit: 3 }));
     const member = new RawMember({ storage });
     assert.equal(
@@ -202,9 +166,9 @@ describe("raft/raw-node", () => {
 
   it("keeps what happens between a Ready and its advance for the next one", () => {
     const member = leaderOfTwo();
-    member.raw.propose(bytes("a"));
+    member.raw.propose(textBytes("a"));
     const first = member.raw.ready();
-    member.raw.propose(bytes("b"));
+    member.raw.propose(textBytes("b"));
     member.storage.append(first.entries);
     member.raw.advance();
     const second = member.raw.ready();
@@ -229,19 +193,19 @@ describe("raft/raw-node", () => {
 
   it("asserts on a second Ready before advance", () => {
     const { raw } = leaderOfTwo();
-    raw.propose(bytes("a"));
+    raw.propose(textBytes("a"));
     raw.ready();
-    raw.propose(bytes("b"));
+    raw.propose(textBytes("b"));
     assert.throws(() => raw.ready(), /two accepted Ready structs without call to Advance/);
   });
 
   it("returns a read state once", () => {
-    const member = soleLeader();
-    member.raw.readIndex(bytes("ctx"));
+    const member = RawMember.leader();
+    member.raw.readIndex(textBytes("ctx"));
     const [ready, ...rest] = member.settle();
-    assert.deepEqual(ready?.readStates, [{ index: 1, requestCtx: bytes("ctx") }]);
+    assert.deepEqual(ready?.readStates, [{ index: 1, requestCtx: textBytes("ctx") }]);
     assert.deepEqual(rest, []);
-    member.raw.propose(bytes("x"));
+    member.raw.propose(textBytes("x"));
     for (const each of member.settle()) assert.deepEqual(each.readStates, []);
   });
 
@@ -250,7 +214,7 @@ describe("raft/raw-node", () => {
     const status = member.raw.status();
     assert.deepEqual([status.raftState, status.lead, [...status.progress.keys()]], [StateType.Leader, 1n, [1n, 2n]]);
     assert.equal(status.progress.get(2n)?.state, ProgressState.Probe);
-    acknowledge(member, 1);
+    member.acknowledge(2n, 1);
     assert.equal(status.progress.get(2n)?.state, ProgressState.Probe, "the copy stays as it was");
     assert.equal(member.raw.status().progress.get(2n)?.state, ProgressState.Replicate);
     assert.equal(member.raw.basicStatus().hardState.commit, 1);
@@ -274,7 +238,7 @@ describe("raft/raw-node", () => {
 
   it("ignores a snapshot report for a peer without a pending snapshot", () => {
     const member = leaderOfTwo();
-    acknowledge(member, 1);
+    member.acknowledge(2n, 1);
     const before = `${member.raw.status().progress.get(2n)}`;
     for (const id of [1n, 2n, 9n])
       for (const outcome of ["finish", "failure"] as const) member.raw.reportSnapshot(id, outcome);

@@ -9,9 +9,7 @@ const context = Uint8Array.of(1);
 
 describe("raft/read-index-single-voter", () => {
   it("responds at once when it is the only voter and has committed in its term", () => {
-    const member = new RawMember();
-    member.raw.campaign();
-    member.settle();
+    const member = RawMember.leader();
     member.raw.readIndex(context);
     assert.deepEqual(member.settle()[0]?.readStates, [{ index: 1, requestCtx: context }]);
   });
@@ -36,18 +34,12 @@ describe("raft/read-index-single-voter", () => {
 
   it("does not respond at once while it leads a configuration whose only voter is another member", () => {
     // 1 removes itself and keeps leading; the only voter, 2, may have elected itself and committed more.
-    const member = new RawMember({ voters: [1n, 2n] });
+    const member = RawMember.leader({ voters: [1n, 2n] });
     const { raw } = member;
-    raw.campaign();
-    member.settle();
-    raw.step(newMessage({ type: T.MsgVoteResp, from: 2n, to: 1n, term: 1 }));
-    member.settle();
-    raw.step(newMessage({ type: T.MsgAppResp, from: 2n, to: 1n, term: 1, index: 1 }));
-    member.settle();
+    member.acknowledge(2n, 1);
     raw.proposeConfChange({ kind: "v1", change: newConfChange({ type: 1, nodeId: 1n }) });
     member.settle();
-    raw.step(newMessage({ type: T.MsgAppResp, from: 2n, to: 1n, term: 1, index: 2 }));
-    member.settle();
+    member.acknowledge(2n, 2);
     assert.deepEqual([raw.basicStatus().raftState, raw.status().config.voters.ids()], [StateType.Leader, [2n]]);
     member.take();
     raw.readIndex(context);

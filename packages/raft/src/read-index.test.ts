@@ -1,15 +1,14 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type Message, MessageType, newConfChangeV2, newEntry } from "@quorate/proto";
-import { type PeerOptions, RaftNetwork, RaftPeer } from "@quorate/testkit";
+import { electedLeader, type PeerOptions, RaftNetwork, RaftPeer, textBytes } from "@quorate/testkit";
 import { confChangesFromString } from "./conf-change.ts";
 import { MAX_PENDING_READS } from "./read-only.ts";
 import type { NodeId } from "./types.ts";
 
-const { MsgApp, MsgAppResp, MsgHeartbeat, MsgHeartbeatResp, MsgReadIndex, MsgReadIndexResp, MsgVoteResp } = MessageType;
+const { MsgApp, MsgAppResp, MsgHeartbeat, MsgHeartbeatResp, MsgReadIndex, MsgReadIndexResp } = MessageType;
 
-const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
-const read = (net: RaftNetwork, id: NodeId, tag: string): void => net.act(id, (node) => node.readIndex(bytes(tag)));
+const read = (net: RaftNetwork, id: NodeId, tag: string): void => net.act(id, (node) => node.readIndex(textBytes(tag)));
 
 /** A member's read states, as `tag@index`. */
 const readStatesOf = (peer: RaftPeer): string[] =>
@@ -19,20 +18,9 @@ const readStatesOf = (peer: RaftPeer): string[] =>
 const counter = (m: Message): number =>
   m.context === undefined ? 0 : Number(new DataView(m.context.buffer, m.context.byteOffset).getBigUint64(0, true));
 
-/** A leader elected by 2 (and 4, for a joint configuration) that has received no acknowledgement. */
-function newLeader(options: PeerOptions = {}): RaftPeer {
-  const peer = new RaftPeer(options);
-  peer.node.campaign();
-  peer.work();
-  for (const id of [2n, 4n]) if (peer.role !== "StateLeader") peer.receive(MsgVoteResp, id);
-  peer.work();
-  assert.equal(peer.role, "StateLeader");
-  return peer;
-}
-
-/** The same after its first commit, with all work done. */
+/** A leader elected by 2 (and 4, where needed), after its first commit. */
 function leader(options: PeerOptions = {}): RaftPeer {
-  const peer = newLeader(options);
+  const peer = electedLeader(options, [2n, 4n]);
   for (const id of peer.node.status().config.voters.ids()) {
     if (id !== 1n) peer.receive(MsgAppResp, id, { index: peer.storage.lastIndex() });
   }
@@ -43,7 +31,7 @@ function leader(options: PeerOptions = {}): RaftPeer {
 
 /** Requests a read, and returns the heartbeats that this sends. */
 function requestRead(peer: RaftPeer, tag: string): Message[] {
-  peer.node.readIndex(bytes(tag));
+  peer.node.readIndex(textBytes(tag));
   return peer.work().filter(({ type }) => type === MsgHeartbeat);
 }
 
@@ -69,8 +57,7 @@ describe("raft/read index", () => {
   });
 
   it("needs a quorum of heartbeat responses, so a partitioned old leader serves no reads", () => {
-    const net = RaftNetwork.ofSize(3);
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3);
     net.isolate(1n);
     read(net, 1n, "stale");
     net.campaign(2n);
@@ -171,10 +158,7 @@ describe("raft/read index", () => {
     const leadAgain = (): void => {
       peer.receive(MsgHeartbeat, 2n, { term: peer.term + 1 });
       peer.work();
-      peer.node.campaign();
-      peer.work();
-      peer.receive(MsgVoteResp, 2n);
-      peer.work();
+      peer.elect();
     };
     leadAgain();
     requestRead(peer, "lost before the first commit");
@@ -189,9 +173,9 @@ describe("raft/read index", () => {
   });
 
   it("makes reads wait for the leader's first commit in its term, then confirms them like any other", () => {
-    const peer = newLeader({ log: [1, 1], hardState: { commit: 2 } });
+    const peer = electedLeader({ log: [1, 1], hardState: { commit: 2 } });
     assert.deepEqual(requestRead(peer, "early"), []);
-    peer.receive(MsgReadIndex, 3n, { term: 0, entries: [newEntry({ data: bytes("forwarded") })] });
+    peer.receive(MsgReadIndex, 3n, { term: 0, entries: [newEntry({ data: textBytes("forwarded") })] });
     assert.deepEqual(peer.work(), []);
     peer.tick();
     for (const m of peer.work()) assert.equal(m.context, undefined);
@@ -205,7 +189,7 @@ describe("raft/read index", () => {
     assert.deepEqual(readStatesOf(peer), ["early@3"]);
     peer.receive(MsgHeartbeatResp, 2n, { context: heartbeats[2]!.context });
     const [response] = peer.work().filter(({ type }) => type === MsgReadIndexResp);
-    assert.deepEqual([response?.to, response?.index, response?.entries[0]?.data], [3n, 3, bytes("forwarded")]);
+    assert.deepEqual([response?.to, response?.index, response?.entries[0]?.data], [3n, 3, textBytes("forwarded")]);
   });
 
   it("needs a quorum in both halves of a joint configuration", () => {
@@ -245,7 +229,7 @@ describe("raft/read index", () => {
       peer.node.advance();
     }
     assert.equal(peer.commit, 1);
-    peer.node.readIndex(bytes("a"));
+    peer.node.readIndex(textBytes("a"));
     peer.work();
     assert.deepEqual(readStatesOf(peer), ["a@3"]);
   });
@@ -269,13 +253,12 @@ describe("raft/read index", () => {
     assert.deepEqual(readStatesOf(net.peer(2n)), ["1 leads@1"]);
     const candidate = new RaftPeer();
     candidate.node.campaign();
-    candidate.node.readIndex(bytes("a"));
+    candidate.node.readIndex(textBytes("a"));
     assert.ok(candidate.work().every(({ type }) => type !== MsgReadIndex));
   });
 
   it("forwards a request from an old leader to the new one, without a term", () => {
-    const net = RaftNetwork.ofSize(3);
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3);
     net.cut(2n, 3n);
     net.campaign(3n);
     assert.deepEqual([net.peer(2n).lead, net.peer(1n).lead], [1n, 3n]);
@@ -298,7 +281,7 @@ describe("raft/read index", () => {
       peer.receive(MsgReadIndexResp, 2n, { index: 5, entries: Array.from({ length: count }, () => newEntry()) });
       assert.equal(peer.logLines.at(-1), `ERROR 1 invalid format of MsgReadIndexResp from 2, entries count: ${count}`);
     }
-    peer.receive(MsgReadIndexResp, 2n, { index: 5, entries: [newEntry({ data: bytes("ok") })] });
+    peer.receive(MsgReadIndexResp, 2n, { index: 5, entries: [newEntry({ data: textBytes("ok") })] });
     peer.work();
     assert.deepEqual(readStatesOf(peer), ["ok@5"]);
     for (const count of [0, 2]) {
@@ -308,8 +291,8 @@ describe("raft/read index", () => {
   });
 
   it("rejects reads beyond the bound, whether they wait for a commit or for a quorum", () => {
-    const waiting = newLeader({ voters: [1n, 2n] });
-    const context = bytes("x");
+    const waiting = electedLeader({ voters: [1n, 2n] });
+    const context = textBytes("x");
     for (let i = 0; i < MAX_PENDING_READS; i++) waiting.node.readIndex(context);
     const refused = { code: "TooManyReads", message: "raft: more than 65536 reads are waiting" };
     assert.throws(() => waiting.node.readIndex(context), refused);
@@ -338,14 +321,14 @@ describe("raft/lease read", () => {
   });
 
   it("still waits for the first commit in the term", () => {
-    const peer = newLeader({ ...options, log: [1], hardState: { commit: 1 } });
-    peer.node.readIndex(bytes("early"));
+    const peer = electedLeader({ ...options, log: [1], hardState: { commit: 1 } });
+    peer.node.readIndex(textBytes("early"));
     peer.work();
     assert.deepEqual(readStatesOf(peer), []);
     peer.receive(MsgAppResp, 2n, { index: 2 });
     peer.work();
     assert.deepEqual(readStatesOf(peer), ["early@2"]);
-    peer.node.readIndex(bytes("later"));
+    peer.node.readIndex(textBytes("later"));
     assert.deepEqual(peer.work(), []);
     assert.deepEqual(readStatesOf(peer), ["early@2", "later@2"]);
   });

@@ -1,19 +1,18 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType } from "@quorate/proto";
-import { describeMessages, electedLeader, RaftNetwork, RaftPeer, raftConfig } from "@quorate/testkit";
+import { describeMessages, electedLeader, newCandidate, RaftNetwork, RaftPeer, raftConfig } from "@quorate/testkit";
 import { newRaft } from "./new-raft.ts";
 import { maybeCommit } from "./replication.ts";
 
-const { MsgApp, MsgAppResp, MsgHeartbeat, MsgHeartbeatResp, MsgVoteResp } = MessageType;
+const { MsgApp, MsgAppResp, MsgHeartbeat, MsgHeartbeatResp } = MessageType;
 
 const applied = (net: RaftNetwork): string[] =>
   net.peers.map((peer) => peer.applied.filter((e) => !e.endsWith(":")).join(" "));
 
 describe("raft/replication", () => {
   it("commits proposals everywhere, under one leader and across a change of leader", () => {
-    const net = RaftNetwork.ofSize(3);
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3);
     net.propose(1n, "a");
     assert.deepEqual(applied(net), ["2:a", "2:a", "2:a"]);
     net.campaign(2n);
@@ -26,8 +25,7 @@ describe("raft/replication", () => {
   });
 
   it("lets a single voter commit its own proposals", () => {
-    const net = RaftNetwork.ofSize(1);
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(1);
     net.propose(1n, "a");
     net.propose(1n, "b");
     assert.equal(net.peer(1n).commit, 3);
@@ -51,8 +49,7 @@ describe("raft/replication", () => {
   });
 
   it("ignores its own acknowledgement from an older term", () => {
-    const net = RaftNetwork.ofSize(3);
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3);
     const [one, two] = [net.peer(1n), net.peer(2n)];
     one.propose("foo");
     const ready = one.take();
@@ -78,8 +75,7 @@ describe("raft/replication", () => {
     ["5 members, two silent", 5, [1n, 2n, 3n], true],
   ] as const) {
     it(`${commits ? "commits" : "does not commit"} a proposal with ${name}`, () => {
-      const net = RaftNetwork.ofSize(size);
-      net.campaign(1n);
+      const net = RaftNetwork.withLeader(size);
       for (const peer of net.peers) if (!live.some((id) => id === peer.id)) net.isolate(peer.id);
       net.propose(1n, "somedata");
       assert.deepEqual(
@@ -90,8 +86,7 @@ describe("raft/replication", () => {
   }
 
   it("forwards a follower's proposal to the leader", () => {
-    const net = RaftNetwork.ofSize(3);
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3);
     net.propose(2n, "by proxy");
     assert.deepEqual(applied(net), ["2:by proxy", "2:by proxy", "2:by proxy"]);
   });
@@ -106,8 +101,7 @@ describe("raft/replication", () => {
   });
 
   it("drops a follower's proposals when forwarding is disabled, but not the leader's", () => {
-    const net = RaftNetwork.ofSize(3, { disableProposalForwarding: true });
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3, { disableProposalForwarding: true });
     assert.throws(() => net.propose(2n, "lost"), { code: "ProposalDropped" });
     assert.equal(net.peer(2n).logLines.at(-1), "INFO 2 not forwarding to leader 1 at term 1; dropping proposal");
     net.propose(1n, "kept");
@@ -115,8 +109,7 @@ describe("raft/replication", () => {
   });
 
   it("does not commit entries of an older term by counting, until one of its own term commits", () => {
-    const net = RaftNetwork.ofSize(5);
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(5);
     for (const id of [3n, 4n, 5n]) net.cut(1n, id);
     net.propose(1n, "a");
     net.propose(1n, "b");
@@ -134,8 +127,7 @@ describe("raft/replication", () => {
   });
 
   it("commits the entries of older terms with the empty entry of a new leader", () => {
-    const net = RaftNetwork.ofSize(5);
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(5);
     for (const id of [3n, 4n, 5n]) net.cut(1n, id);
     net.propose(1n, "a");
     net.propose(1n, "b");
@@ -189,9 +181,7 @@ describe("raft/replication", () => {
     const follower = new RaftPeer();
     follower.tick(5);
     assert.deepEqual(follower.work(), []);
-    const candidate = new RaftPeer();
-    candidate.node.campaign();
-    candidate.work();
+    const candidate = newCandidate();
     candidate.tick(5);
     assert.deepEqual(candidate.work(), []);
     const peer = electedLeader({ heartbeatTick: 2 });
@@ -202,10 +192,7 @@ describe("raft/replication", () => {
     // One tick into the next interval it loses leadership and regains it, which restarts the interval.
     peer.tick();
     peer.receive(MsgHeartbeat, 2n, { term: 2 });
-    peer.node.campaign();
-    peer.work();
-    peer.receive(MsgVoteResp, 2n);
-    peer.work();
+    peer.elect();
     peer.tick();
     assert.deepEqual(peer.work(), []);
     peer.tick();

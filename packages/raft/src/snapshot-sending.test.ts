@@ -139,8 +139,7 @@ describe("raft/snapshot sending", () => {
   });
 
   it("sends a snapshot to a follower that was partitioned while the log was compacted", () => {
-    const net = RaftNetwork.ofSize(3);
-    net.campaign(1n);
+    const net = RaftNetwork.withLeader(3);
     net.isolate(3n);
     for (let i = 0; i < 100; i++) net.propose(1n, `${i}`);
     net.peer(1n).compact();

@@ -1,27 +1,16 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import {
-  type ConfState,
-  MessageType,
-  newConfState,
-  newSnapshot,
-  newSnapshotMetadata,
-  type Snapshot,
-} from "@quorate/proto";
-import { describeMessages, RaftPeer } from "@quorate/testkit";
-import type { Index, Term } from "./types.ts";
+import { type ConfState, MessageType, newConfState, type Snapshot } from "@quorate/proto";
+import { describeMessages, newCandidate, RaftPeer, snapshotAt } from "@quorate/testkit";
 
 const { MsgApp, MsgSnap } = MessageType;
-
-const snapshot = (index: Index, term: Term, confState: Partial<ConfState>): Snapshot =>
-  newSnapshot({ metadata: newSnapshotMetadata({ index, term, confState: newConfState(confState) }) });
 
 const voters = [1n, 2n, 3n];
 
 describe("raft/snapshot", () => {
   it("requires a sync for a snapshot, which the same Ready acknowledges", () => {
     const peer = new RaftPeer({ log: [1], hardState: { term: 2 } });
-    peer.receive(MsgSnap, 2n, { snapshot: snapshot(5, 2, { voters: [1n, 2n] }) });
+    peer.receive(MsgSnap, 2n, { snapshot: snapshotAt(5, 2, { voters: [1n, 2n] }) });
     const { mustSync, messages } = peer.take();
     assert.equal(mustSync, true);
     assert.deepEqual(describeMessages(messages), ["1->2 MsgAppResp Term:2 Log:0/5"]);
@@ -29,7 +18,7 @@ describe("raft/snapshot", () => {
 
   it("restores log, commit index and voters from the leader's snapshot, and acknowledges its index", () => {
     const peer = new RaftPeer({ voters: [1n, 2n] });
-    peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshot(11, 11, { voters }) });
+    peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshotAt(11, 11, { voters }) });
     assert.deepEqual([peer.lead, peer.term, peer.commit], [2n, 11, 11]);
     assert.deepEqual(describeMessages(peer.work()), ["1->2 MsgAppResp Term:11 Log:0/11"]);
     assert.deepEqual([peer.storage.lastIndex(), peer.storage.term(11)], [11, 11]);
@@ -44,7 +33,7 @@ describe("raft/snapshot", () => {
 
   it("ignores the same snapshot a second time, and does not campaign while one is pending", () => {
     const peer = new RaftPeer();
-    peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshot(11, 11, { voters }) });
+    peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshotAt(11, 11, { voters }) });
     peer.tick(25);
     peer.node.campaign();
     assert.equal(peer.role, "StateFollower", "the snapshot is not durable");
@@ -54,7 +43,7 @@ describe("raft/snapshot", () => {
     assert.deepEqual(ready.committedEntries, []);
     peer.node.advance();
     peer.work();
-    peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshot(11, 11, { voters }) });
+    peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshotAt(11, 11, { voters }) });
     assert.equal(peer.logLines.at(-1), "INFO 1 [commit: 11] ignored snapshot [index: 11, term: 11]");
     assert.deepEqual(describeMessages(peer.work()), ["1->2 MsgAppResp Term:11 Log:0/11"]);
     peer.node.campaign();
@@ -76,7 +65,7 @@ describe("raft/snapshot", () => {
     it(`restores ${name}`, () => {
       const peer = new RaftPeer({ confState: before as unknown as Partial<ConfState> });
       const expected = newConfState(confState as unknown as Partial<ConfState>);
-      peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshot(11, 11, expected) });
+      peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshotAt(11, 11, expected) });
       peer.work();
       assert.equal(peer.commit, 11);
       const { config } = peer.node.status();
@@ -92,10 +81,10 @@ describe("raft/snapshot", () => {
 
   it("ignores a snapshot whose configuration does not include it", () => {
     const peer = new RaftPeer();
-    peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshot(11, 11, { voters: [2n, 3n] }) });
+    peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshotAt(11, 11, { voters: [2n, 3n] }) });
     assert.equal(peer.commit, 0);
     assert.deepEqual(describeMessages(peer.work()), ["1->2 MsgAppResp Term:11 Log:0/0"]);
-    peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshot(11, 11, { voters: [2n, 3n] }) });
+    peer.receive(MsgSnap, 2n, { term: 11, snapshot: snapshotAt(11, 11, { voters: [2n, 3n] }) });
     assert.deepEqual(
       peer.logLines.filter((line) => line.startsWith("WARN")),
       [
@@ -108,14 +97,14 @@ describe("raft/snapshot", () => {
 
   it("ignores a snapshot that is older than its commit index", () => {
     const peer = new RaftPeer({ log: [1, 1, 1], hardState: { commit: 1 } });
-    peer.receive(MsgSnap, 2n, { snapshot: snapshot(1, 1, { voters }) });
+    peer.receive(MsgSnap, 2n, { snapshot: snapshotAt(1, 1, { voters }) });
     assert.deepEqual(describeMessages(peer.work()), ["1->2 MsgAppResp Term:1 Log:0/1"]);
     assert.deepEqual([peer.commit, peer.logTerms], [1, [1, 1, 1]]);
   });
 
   it("moves its commit index forward for a snapshot that its log matches, and keeps the log", () => {
     const peer = new RaftPeer({ log: [1, 1, 1], hardState: { commit: 1 } });
-    peer.receive(MsgSnap, 2n, { snapshot: snapshot(2, 1, { voters }) });
+    peer.receive(MsgSnap, 2n, { snapshot: snapshotAt(2, 1, { voters }) });
     assert.deepEqual(peer.logLines.slice(-2), [
       "INFO 1 [commit: 1, lastindex: 3, lastterm: 1] fast-forwarded commit to snapshot [index: 2, term: 1]",
       "INFO 1 [commit: 2] ignored snapshot [index: 2, term: 1]",
@@ -126,7 +115,7 @@ describe("raft/snapshot", () => {
 
   it("replaces a log that disagrees with the snapshot, even one that reaches further", () => {
     const peer = new RaftPeer({ log: [1, 1, 1, 1], hardState: { commit: 1 } });
-    peer.receive(MsgSnap, 2n, { term: 2, snapshot: snapshot(3, 2, { voters }) });
+    peer.receive(MsgSnap, 2n, { term: 2, snapshot: snapshotAt(3, 2, { voters }) });
     peer.work();
     assert.deepEqual([peer.commit, peer.storage.firstIndex(), peer.storage.lastIndex()], [3, 4, 3]);
     peer.receive(MsgApp, 2n, { index: 3, logTerm: 2, commit: 3 });
@@ -134,18 +123,16 @@ describe("raft/snapshot", () => {
   });
 
   it("makes a candidate follow the sender of a snapshot in its term", () => {
-    const peer = new RaftPeer();
-    peer.node.campaign();
-    peer.work();
-    peer.receive(MsgSnap, 2n, { snapshot: snapshot(5, 1, { voters }) });
+    const peer = newCandidate();
+    peer.receive(MsgSnap, 2n, { snapshot: snapshotAt(5, 1, { voters }) });
     assert.deepEqual([peer.role, peer.lead, peer.commit], ["StateFollower", 2n, 5]);
   });
 
   it("refuses what cannot be restored, and changes nothing but term and leader", () => {
     const refused: [m: { snapshot?: Snapshot }, code: string][] = [
       [{}, "InvalidMessage"],
-      [{ snapshot: snapshot(5, 9, { voters }) }, "InvalidMessage"],
-      [{ snapshot: snapshot(5, 1, { voters, learners: [1n] }) }, "InvalidConfChange"],
+      [{ snapshot: snapshotAt(5, 9, { voters }) }, "InvalidMessage"],
+      [{ snapshot: snapshotAt(5, 1, { voters, learners: [1n] }) }, "InvalidConfChange"],
     ];
     for (const [m, code] of refused) {
       const peer = new RaftPeer();

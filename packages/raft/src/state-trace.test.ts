@@ -1,15 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import {
-  MessageType,
-  newConfChangeV2,
-  newConfState,
-  newEntry,
-  newMessage,
-  newSnapshot,
-  newSnapshotMetadata,
-} from "@quorate/proto";
-import { forwardConfChange, RawMember } from "@quorate/testkit";
+import { MessageType, newConfChangeV2, newEntry, newMessage } from "@quorate/proto";
+import { forwardConfChange, RawMember, type RawMemberInit, snapshotAt } from "@quorate/testkit";
 import { confChangesFromString } from "./conf-change.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import type { TraceEvent } from "./trace-event.ts";
@@ -17,7 +9,7 @@ import type { TraceEvent } from "./trace-event.ts";
 const T = MessageType;
 
 /** A member and the events that it has reported so far. */
-function traced(init: ConstructorParameters<typeof RawMember>[0] = {}): {
+function traced(init: RawMemberInit = {}): {
   readonly member: RawMember;
   readonly events: TraceEvent[];
 } {
@@ -33,14 +25,6 @@ function during(events: TraceEvent[], action: () => void): TraceEvent[] {
   const before = events.length;
   action();
   return events.slice(before);
-}
-
-function electedWith2(events: TraceEvent[], member: RawMember): void {
-  member.raw.campaign();
-  member.settle();
-  member.raw.step(newMessage({ type: T.MsgVoteResp, from: 2n, to: 1n, term: 1 }));
-  member.settle();
-  events.length = 0;
 }
 
 describe("raft/state-trace", () => {
@@ -102,7 +86,8 @@ describe("raft/state-trace", () => {
 
   it("shows a message with its ids as text and its entries as a count", () => {
     const { member, events } = traced({ voters: [1n, 2n] });
-    electedWith2(events, member);
+    member.elect();
+    events.length = 0;
     member.raw.propose(Uint8Array.of(1));
     member.raw.step(newMessage({ type: T.MsgAppResp, from: 2n, to: 1n, term: 1, index: 1, reject: false }));
     const request = events.filter(({ name }) => name === "SendAppendEntriesRequest").at(-1);
@@ -140,8 +125,7 @@ describe("raft/state-trace", () => {
 
   it("shows a snapshot as an append of its index in entries", () => {
     const { member, events } = traced({ voters: [1n, 2n] });
-    const confState = newConfState({ voters: [1n, 2n] });
-    const snapshot = newSnapshot({ metadata: newSnapshotMetadata({ index: 7, term: 1, confState }) });
+    const snapshot = snapshotAt(7, 1, { voters: [1n, 2n] });
     const received = during(events, () =>
       member.raw.step(newMessage({ type: T.MsgSnap, from: 2n, to: 1n, term: 2, logTerm: 9, index: 9, snapshot })),
     );
@@ -157,9 +141,9 @@ describe("raft/state-trace", () => {
 
   it("reports each replicated entry, and the members of a configuration change", () => {
     const { member, events } = traced({ voters: [1n, 2n] });
-    electedWith2(events, member);
-    member.raw.step(newMessage({ type: T.MsgAppResp, from: 2n, to: 1n, term: 1, index: 1 }));
-    member.settle();
+    member.elect();
+    events.length = 0;
+    member.acknowledge(2n, 1);
     const entries = [newEntry({ data: Uint8Array.of(1) }), newEntry({ data: Uint8Array.of(2) })];
     const proposed = during(events, () => member.raw.step(newMessage({ type: T.MsgProp, from: 1n, entries })));
     assert.deepEqual(names(proposed).slice(0, 3), ["Replicate", "Replicate", "SendAppendEntriesResponse"]);

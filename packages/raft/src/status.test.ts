@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { MessageType, newConfState, newHardState, newMessage, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
+import { MessageType, newHardState, newMessage } from "@quorate/proto";
+import { snapshotAt } from "@quorate/testkit";
 import { MemoryStorage } from "./memory-storage.ts";
 import { RawNode, setRandomizedElectionTimeout } from "./raw-node.ts";
 import { type Status, statusToJson } from "./status.ts";
@@ -48,8 +49,7 @@ describe("raft/status", () => {
 
   it("shows the election timer, unstored entries and both outboxes, and leaves them for the next Ready", () => {
     const storage = new MemoryStorage();
-    const metadata = newSnapshotMetadata({ index: 4, term: 1, confState: newConfState({ voters: [1n, 2n] }) });
-    storage.applySnapshot(newSnapshot({ metadata }));
+    storage.applySnapshot(snapshotAt(4, 1, { voters: [1n, 2n] }));
     storage.setHardState(newHardState({ term: 1, commit: 4 }));
     const node = new RawNode({ id: 1n, electionTick: 10, heartbeatTick: 1, maxInflightMsgs: 8, storage });
     setRandomizedElectionTimeout(node, 13);

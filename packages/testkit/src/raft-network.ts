@@ -29,6 +29,14 @@ export class RaftNetwork {
     return new RaftNetwork(voters.map((id) => new RaftPeer({ voters, ...options, id })));
   }
 
+  /** The same, after member 1 was elected. */
+  static withLeader(count: number, options: PeerOptions = {}): RaftNetwork {
+    const net = RaftNetwork.ofSize(count, options);
+    net.campaign(1n);
+    assert(net.peer(1n).role === "StateLeader", "member 1 wins the election");
+    return net;
+  }
+
   get peers(): RaftPeer[] {
     return [...this.#peers.values()];
   }

@@ -2,19 +2,16 @@
  * One raft member in a test: a RawNode over a MemoryStorage, whose Readys are handled one by one or all at once, and
  * whose log lines are kept. Election timeouts are exactly `electionTick` unless a test brings its own randomness.
  */
-import { assert, type Logger } from "@quorate/base";
+import { assert } from "@quorate/base";
 import {
   type ConfState,
   type Entry,
   type HardState,
   type Message,
   MessageType,
-  newConfState,
   newEntry,
   newHardState,
   newMessage,
-  newSnapshot,
-  newSnapshotMetadata,
 } from "@quorate/proto";
 import {
   type Config,
@@ -31,6 +28,7 @@ import {
   stateTypeName,
   type Term,
 } from "@quorate/raft";
+import { DEFAULT_CONFIG, recordingLogger, snapshotAt } from "./raft-fixtures.ts";
 
 /** What a member starts from; everything has a default, and the configuration is (1 2 3) with election timeout 10. */
 export type PeerOptions = Partial<Omit<Config, "storage" | "logger">> & {
@@ -111,6 +109,15 @@ export class RaftPeer {
     this.node.step(newMessage({ type, from, to: this.id, term: this.term, ...init }));
   }
 
+  /** Campaigns, wins with as many votes of `voters` as it needs, and handles all Readys. */
+  elect(voters: readonly NodeId[] = [2n]): void {
+    this.node.campaign();
+    this.work();
+    for (const id of voters) if (this.role !== "StateLeader") this.receive(MessageType.MsgVoteResp, id);
+    this.work();
+    assert(this.role === "StateLeader", "the peer did not win the election");
+  }
+
   propose(payload: string): void {
     this.node.propose(new TextEncoder().encode(payload));
   }
@@ -122,12 +129,8 @@ export class RaftPeer {
   /** Takes one Ready, saves and applies it. The caller has yet to advance. */
   take(): Ready {
     const ready = this.node.ready();
-    if (ready.hardState !== undefined) this.storage.setHardState(ready.hardState);
-    if (ready.snapshot !== undefined) {
-      this.storage.applySnapshot(ready.snapshot);
-      this.confState = ready.snapshot.metadata.confState;
-    }
-    this.storage.append(ready.entries);
+    this.storage.save(ready);
+    if (ready.snapshot !== undefined) this.confState = ready.snapshot.metadata.confState;
     for (const entry of ready.committedEntries) this.#apply(entry);
     this.readStates.push(...ready.readStates);
     return ready;
@@ -167,31 +170,16 @@ export function raftConfig(options: PeerOptions = {}): {
   const { voters = [1n, 2n, 3n], learners = [], confState, snapshot, log = [], hardState, ...rest } = options;
   const storage = new MemoryStorage();
   const { index, term } = snapshot ?? { index: 0, term: 0 };
-  const metadata = {
-    index,
-    term,
-    confState: newConfState(confState ?? { voters: [...voters], learners: [...learners] }),
-  };
-  storage.applySnapshot(newSnapshot({ metadata: newSnapshotMetadata(metadata) }));
+  storage.applySnapshot(snapshotAt(index, term, confState ?? { voters: [...voters], learners: [...learners] }));
   storage.append(log.map((entryTerm, i) => newEntry({ term: entryTerm, index: index + 1 + i })));
   storage.setHardState(newHardState({ term: log[log.length - 1] ?? term, commit: index, ...hardState }));
   const logLines: string[] = [];
-  const logger: Logger = {
-    debug: (text) => logLines.push(`DEBUG ${text}`),
-    info: (text) => logLines.push(`INFO ${text}`),
-    warn: (text) => logLines.push(`WARN ${text}`),
-    error: (text) => logLines.push(`ERROR ${text}`),
-  };
   const config: Config = {
-    id: 1n,
-    electionTick: 10,
-    heartbeatTick: 1,
-    maxSizePerMsg: Number.POSITIVE_INFINITY,
-    maxInflightMsgs: 256,
+    ...DEFAULT_CONFIG,
     random: { below: () => 0 },
     applied: index,
     ...rest,
-    logger,
+    logger: recordingLogger(logLines),
     storage,
   };
   return { config, storage, logLines };
@@ -202,13 +190,17 @@ export function describeMessages(messages: readonly Message[]): string[] {
   return messages.map((m) => describeMessage(m));
 }
 
-/** A peer that has campaigned and won with the vote of `voter`, with all its work done. */
-export function electedLeader(options: PeerOptions = {}, voter = 2n): RaftPeer {
+/** A peer that has campaigned, with all its work done. */
+export function newCandidate(options: PeerOptions = {}): RaftPeer {
   const peer = new RaftPeer(options);
   peer.node.campaign();
   peer.work();
-  peer.receive(MessageType.MsgVoteResp, voter);
-  peer.work();
-  assert(peer.role === "StateLeader", "the peer did not win the election");
+  return peer;
+}
+
+/** A peer that has won its election (see `elect`), and has received no acknowledgement yet. */
+export function electedLeader(options: PeerOptions = {}, voters?: readonly NodeId[]): RaftPeer {
+  const peer = new RaftPeer(options);
+  peer.elect(voters);
   return peer;
 }

@@ -2,16 +2,8 @@
  * One raft member with in-memory storage and an application that only records, for tests that step messages by hand and
  * inspect the output.
  */
-import { hasCode, type Logger } from "@quorate/base";
-import {
-  type ConfState,
-  type Entry,
-  type Message,
-  newConfState,
-  newSnapshot,
-  newSnapshotMetadata,
-  ProtoError,
-} from "@quorate/proto";
+import { hasCode } from "@quorate/base";
+import { type ConfState, type Entry, type Message, MessageType, newMessage, ProtoError } from "@quorate/proto";
 import {
   type Config,
   confChangeAsV2,
@@ -23,8 +15,10 @@ import {
   RaftError,
   RawNode,
   type Ready,
+  StateType,
   storedHardState,
 } from "@quorate/raft";
+import { DEFAULT_CONFIG, recordingLogger, snapshotAt } from "./raft-fixtures.ts";
 
 export type RawMemberInit = Partial<Omit<Config, "storage" | "logger">> & {
   readonly voters?: readonly NodeId[];
@@ -56,15 +50,31 @@ export class RawMember {
     this.#isTolerant = isTolerant;
     this.#async = config.asyncStorageWrites ?? false;
     this.raw = new RawNode({
-      id: 1n,
-      electionTick: 10,
-      heartbeatTick: 1,
-      maxSizePerMsg: Number.POSITIVE_INFINITY,
-      maxInflightMsgs: 256,
+      ...DEFAULT_CONFIG,
       ...config,
       storage: this.storage,
-      logger: this.#logger(),
+      logger: recordingLogger(this.lines),
     });
+  }
+
+  /** A member that has won its election, with no pending work. */
+  static leader(init: RawMemberInit = {}): RawMember {
+    const member = new RawMember(init);
+    member.elect();
+    return member;
+  }
+
+  /** Campaigns, and wins with the vote of member 2 unless its own is enough. */
+  elect(): void {
+    this.raw.campaign();
+    this.settle();
+    if (this.raw.basicStatus().raftState !== StateType.Leader)
+      this.#respond({ type: MessageType.MsgVoteResp, from: 2n });
+  }
+
+  /** A peer acknowledges the log up to `index`; then settles. */
+  acknowledge(from: NodeId, index: number = this.storage.lastIndex()): void {
+    this.#respond({ type: MessageType.MsgAppResp, from, index });
   }
 
   /** Handles Readys until the node is idle, and returns them. */
@@ -85,10 +95,14 @@ export class RawMember {
     return this.sent.splice(0);
   }
 
+  #respond(init: Partial<Message>): void {
+    const { id, hardState } = this.raw.basicStatus();
+    this.raw.step(newMessage({ to: id, term: hardState.term, ...init }));
+    this.settle();
+  }
+
   #work(ready: Ready): void {
-    if (ready.hardState !== undefined) this.storage.setHardState(ready.hardState);
-    if (ready.snapshot !== undefined) this.storage.applySnapshot(ready.snapshot);
-    this.storage.append(ready.entries);
+    this.storage.save(ready);
     this.sent.push(...ready.messages);
     for (const entry of ready.committedEntries) this.#apply(entry);
     this.raw.advance();
@@ -96,10 +110,7 @@ export class RawMember {
 
   #dispatch(m: Message): void {
     if (m.to === LOCAL_APPEND_THREAD) {
-      const hardState = storedHardState(m);
-      if (hardState !== undefined) this.storage.setHardState(hardState);
-      if (m.snapshot !== undefined) this.storage.applySnapshot(m.snapshot);
-      this.storage.append(m.entries);
+      this.storage.save({ hardState: storedHardState(m), snapshot: m.snapshot, entries: m.entries });
     } else if (m.to === LOCAL_APPLY_THREAD) {
       for (const entry of m.entries) this.#apply(entry);
     } else {
@@ -130,20 +141,11 @@ export class RawMember {
       if (!this.#isTolerant || !(hasCode(error, "InvalidConfChange") || error instanceof ProtoError)) throw error;
     }
   }
-
-  #logger(): Logger {
-    const at =
-      (level: string) =>
-      (line: string): void =>
-        void this.lines.push(`${level} ${line}`);
-    return { debug: at("DEBUG"), info: at("INFO"), warn: at("WARN"), error: at("ERROR") };
-  }
 }
 
 /** A storage with only a configuration. */
 export function storageWith(voters: readonly NodeId[], learners: readonly NodeId[] = []): MemoryStorage {
   const storage = new MemoryStorage();
-  const confState = newConfState({ voters: [...voters], learners: [...learners] });
-  storage.applySnapshot(newSnapshot({ metadata: newSnapshotMetadata({ confState }) }));
+  storage.applySnapshot(snapshotAt(0, 0, { voters: [...voters], learners: [...learners] }));
   return storage;
 }

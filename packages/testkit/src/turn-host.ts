@@ -2,7 +2,6 @@
  * A host for raft's Node that runs turns when the test asks, saves to memory, and records everything. It has no clock:
  * the test decides what happens between two turns.
  */
-import type { Logger } from "@quorate/base";
 import type { Message } from "@quorate/proto";
 import {
   type Config,
@@ -17,6 +16,7 @@ import {
   restartNode,
   startNode,
 } from "@quorate/raft";
+import { DEFAULT_CONFIG, recordingLogger } from "./raft-fixtures.ts";
 import { storageWith } from "./raw-member.ts";
 
 export type TurnHostInit = Partial<Omit<Config, "storage" | "logger">> & {
@@ -51,14 +51,10 @@ export class TurnHost {
   constructor({ voters = [1n], storage = storageWith(voters), peers, manual = false, ...config }: TurnHostInit = {}) {
     this.storage = storage;
     const full: Config = {
-      id: 1n,
-      electionTick: 10,
-      heartbeatTick: 1,
-      maxSizePerMsg: Number.POSITIVE_INFINITY,
-      maxInflightMsgs: 256,
+      ...DEFAULT_CONFIG,
       ...config,
       storage,
-      logger: this.#logger(),
+      logger: recordingLogger(this.lines),
     };
     const deps: NodeDeps = {
       schedule: (turn) => this.turns.push(turn),
@@ -80,11 +76,9 @@ export class TurnHost {
   }
 
   /** Saves, applies and advances one Ready. */
-  work({ hardState, snapshot, entries, committedEntries }: Ready): void {
-    if (hardState !== undefined) this.storage.setHardState(hardState);
-    if (snapshot !== undefined) this.storage.applySnapshot(snapshot);
-    this.storage.append(entries);
-    for (const entry of committedEntries) {
+  work(ready: Ready): void {
+    this.storage.save(ready);
+    for (const entry of ready.committedEntries) {
       const change = confChangeOfEntry(entry);
       if (change !== undefined) this.node.applyConfChange(confChangeAsV2(change));
     }
@@ -95,13 +89,5 @@ export class TurnHost {
   appliedTexts(): string[] {
     const entries = this.readys.flatMap(({ committedEntries }) => committedEntries);
     return entries.filter(({ data }) => data !== undefined).map(({ data }) => new TextDecoder().decode(data));
-  }
-
-  #logger(): Logger {
-    const at =
-      (level: string) =>
-      (line: string): void =>
-        void this.lines.push(`${level} ${line}`);
-    return { debug: at("DEBUG"), info: at("INFO"), warn: at("WARN"), error: at("ERROR") };
   }
 }

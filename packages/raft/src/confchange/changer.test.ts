@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { InvariantViolation } from "@quorate/base";
 import { type ConfChangeSingle, ConfChangeType, newConfChangeSingle } from "@quorate/proto";
-import { withSeed } from "@quorate/testkit";
+import { raftError, withSeed } from "@quorate/testkit";
 import fc from "fast-check";
 import { confChangesFromString } from "../conf-change.ts";
 import { describeProgressMap } from "../describe.ts";
@@ -30,11 +30,7 @@ function start(voters = ""): {
 }
 
 function refuses(call: () => unknown, message: string): void {
-  assert.throws(
-    call,
-    (error) => error instanceof RaftError && error.code === "InvalidConfChange" && error.message === message,
-    message,
-  );
+  assert.throws(call, raftError("InvalidConfChange", message), message);
 }
 
 const parse = confChangesFromString;

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type ConfState, newConfState } from "@quorate/proto";
-import { withSeed } from "@quorate/testkit";
+import { raftError, withSeed } from "@quorate/testkit";
 import fc from "fast-check";
-import { RaftError } from "../errors.ts";
 import { ProgressTracker } from "../tracker/tracker.ts";
 import { equivalentConfStates, restoreConfState } from "./restore.ts";
 
@@ -81,7 +80,7 @@ describe("raft/confchange/restore", () => {
     for (const init of impossible) {
       assert.throws(
         () => restored(newConfState(init)),
-        (error) => error instanceof RaftError && error.code === "InvalidConfChange",
+        raftError("InvalidConfChange"),
         JSON.stringify(init, (_, v) => (typeof v === "bigint" ? `${v}` : v)),
       );
     }
