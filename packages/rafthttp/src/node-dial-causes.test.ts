@@ -1,21 +1,14 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import * as https from "node:https";
-import { type AddressInfo, createServer, type Server } from "node:net";
-import { describe, it, type TestContext } from "node:test";
+import { createServer, type Server } from "node:net";
+import { afterEach, describe, it } from "node:test";
 import type { TLSSocket } from "node:tls";
-import { createCertificateAuthority } from "@quorate/testkit";
+import { createCertificateAuthority, PeerLab } from "@quorate/testkit";
 import { createDialer, type Dialer } from "./node-request.ts";
 
 const authority = createCertificateAuthority("ca");
 const PATIENCE_MS = 60_000;
-
-async function listen(t: TestContext, server: Server, port = 0): Promise<number> {
-  server.listen(port, "127.0.0.1");
-  t.after(() => server.close());
-  await once(server, "listening");
-  return (server.address() as AddressInfo).port;
-}
 
 /** Sends one request. Returns the status, or the error's text. */
 function ask(dialer: Dialer, url: string): Promise<number | string> {
@@ -31,14 +24,17 @@ function ask(dialer: Dialer, url: string): Promise<number | string> {
 }
 
 describe("rafthttp/node-dial-causes", () => {
-  it("tells a cause once, the next one at once, and the first again after an answer", async (t) => {
+  const lab = new PeerLab();
+  afterEach(() => lab.stop());
+
+  it("tells a cause once, the next one at once, and the first again after an answer", async () => {
     const told: string[] = [];
     const tls = { ca: authority.ca, clientCertAuth: false };
     const dialer = createDialer(tls, PATIENCE_MS, (_url, why) => told.push(why));
-    t.after(() => dialer.close());
+    lab.defer(() => dialer.close());
     const fine = (): Server => https.createServer(authority.issue("x"), (_request, response) => response.end());
     const first = fine();
-    const port = await listen(t, first);
+    const port = await lab.listen(first);
     const url = `https://127.0.0.1:${port}`;
     assert.equal(await ask(dialer, url), 200);
     const closed = once(first, "close");
@@ -50,7 +46,7 @@ describe("rafthttp/node-dial-causes", () => {
     const expired = authority.issue("x", undefined, { untilMs: Date.now() - 60_000 });
     const second = https.createServer(expired);
     second.on("tlsClientError", () => {});
-    await listen(t, second, port);
+    await lab.listen(second, port);
     const late = "tls: failed to verify certificate: x509: certificate has expired or is not yet valid";
     for (let n = 0; n < 5; n++) assert.equal(await ask(dialer, url), late);
     assert.deepEqual(told, [refused, late]);
@@ -62,27 +58,24 @@ describe("rafthttp/node-dial-causes", () => {
     assert.deepEqual(told, [refused, late, late]);
   });
 
-  it("tells of connections that end without a word only where they go on to", async (t) => {
+  it("tells of connections that end without a word only where they go on to", async () => {
     const told: string[] = [];
     const dialer = createDialer(undefined, PATIENCE_MS, (_url, why) => told.push(why));
-    t.after(() => dialer.close());
-    const port = await listen(
-      t,
-      createServer((socket) => socket.destroy()),
-    );
+    lab.defer(() => dialer.close());
+    const port = await lab.listen(createServer((socket) => socket.destroy()));
     for (let n = 0; n < 9; n++) await ask(dialer, `http://127.0.0.1:${port}`);
     assert.deepEqual(told, []);
     for (let n = 0; n < 9; n++) await ask(dialer, `http://127.0.0.1:${port}`);
     assert.equal(told.length, 1);
   });
 
-  it("resumes no session, so that a server's certificate is judged at each connection", async (t) => {
+  it("resumes no session, so that a server's certificate is judged at each connection", async () => {
     const server = https.createServer(authority.issue("x"), (_request, response) => response.end());
     const reused: boolean[] = [];
     server.on("secureConnection", (socket: TLSSocket) => reused.push(socket.isSessionReused()));
-    const url = `https://127.0.0.1:${await listen(t, server)}`;
+    const url = `https://127.0.0.1:${await lab.listen(server)}`;
     const dialer = createDialer({ ca: authority.ca, clientCertAuth: false }, PATIENCE_MS);
-    t.after(() => dialer.close());
+    lab.defer(() => dialer.close());
     for (let n = 0; n < 3; n++) assert.equal(await ask(dialer, url), 200);
     assert.deepEqual(reused, [false, false, false]);
   });

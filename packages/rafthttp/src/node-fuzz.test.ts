@@ -4,16 +4,7 @@ import * as net from "node:net";
 import { after, before, describe, it } from "node:test";
 import { Prng } from "@quorate/base";
 import { encodeMessage, MessageType, newMessage } from "@quorate/proto";
-import {
-  collectWarnings,
-  drawSeed,
-  listenOnLoopback,
-  type PeerMember,
-  peerHeaders,
-  rerun,
-  startMembers,
-  until,
-} from "@quorate/testkit";
+import { collectWarnings, drawSeed, PeerLab, type PeerMember, peerHeaders, rerun, until } from "@quorate/testkit";
 
 const FILE = "node-fuzz";
 const ROUNDS = 150;
@@ -69,20 +60,20 @@ async function sendRequest(url: string, options: http.RequestOptions, body: Uint
 }
 
 describe("rafthttp/fuzz", () => {
+  const lab = new PeerLab();
   let a: PeerMember;
   let b: PeerMember;
   let term = 1000;
   const watch = collectWarnings();
   before(async () => {
-    [a, b] = (await startMembers(2, { limits: { readTimeoutMs: 1_000 } })) as [PeerMember, PeerMember];
+    [a, b] = (await lab.startCluster(2, { limits: { readTimeoutMs: 1_000 } })) as [PeerMember, PeerMember];
     a.transport.addPeer(PEER, ["http://127.0.0.1:1"]);
     // Once both streams carry heartbeats the pipeline is unused; otherwise it would keep its connections.
     const bytes = (member: PeerMember, id: bigint): number => member.transport.stats(id)?.receivedBytes ?? 0;
     await until(() => bytes(a, 2n) > 30 && bytes(b, 1n) > 30, "beats on all streams");
   });
   after(async () => {
-    await a.stop();
-    await b.stop();
+    await lab.stop();
     watch.stop();
   });
 
@@ -170,9 +161,7 @@ describe("rafthttp/fuzz", () => {
 
   it("a peer that streams random bytes is dialled again and harms nobody else", async () => {
     await fuzz(async (prng) => {
-      let dials = 0;
-      const server = http.createServer((_request, response) => {
-        dials++;
+      const peer = await lab.serve((_request, response) => {
         response.on("error", () => undefined);
         response.writeHead(200, { "X-Server-Version": "3.5.30" });
         for (let n = 0; n < 5; n++)
@@ -181,12 +170,9 @@ describe("rafthttp/fuzz", () => {
           );
         response.end();
       });
-      const port = await listenOnLoopback(server);
-      a.transport.addPeer(7n, [`http://127.0.0.1:${port}`]);
-      await until(() => dials >= ROUNDS, "dials");
+      a.transport.addPeer(7n, [peer.url]);
+      await until(() => peer.requests.length >= ROUNDS, "dials");
       a.transport.removePeer(7n);
-      server.close();
-      server.closeAllConnections();
     });
   });
 });

@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import * as http from "node:http";
-import { after, afterEach, before, beforeEach, describe, it } from "node:test";
+import { afterEach, beforeEach, describe, it } from "node:test";
 import { encodeMessage, type Message, MessageType, newEntry, newMessage } from "@quorate/proto";
-import { openStream, PeerMember, peerHeaders, type RawAnswer, requestOnce, until } from "@quorate/testkit";
+import { openPost, openStream, PeerMember, peerHeaders, type Reply, responseStatus, until } from "@quorate/testkit";
 
 /** Known as a peer, though nobody listens there. */
 const PEER = 0x91bc3c398fb3c146n;
@@ -24,10 +22,9 @@ describe("rafthttp/node-handlers", () => {
     method: string,
     path: string,
     headers: Record<string, string | undefined> = {},
-    body?: Uint8Array,
+    body: Uint8Array = new Uint8Array(0),
     from = PEER,
-  ): Promise<RawAnswer> =>
-    requestOnce(member.url + path, { method, headers: peerHeaders(member, from, headers) }, body);
+  ): Promise<Reply> => member.request(method, path, { headers: peerHeaders(member, from, headers), body });
 
   describe("all paths of raft", () => {
     const paths = [
@@ -66,11 +63,7 @@ describe("rafthttp/node-handlers", () => {
       const headers = Object.fromEntries(
         Object.entries(peerHeaders(member, PEER)).map(([name, value]) => [name.toUpperCase(), value]),
       );
-      const { status } = await requestOnce(
-        `${member.url}/raft`,
-        { method: "POST", headers },
-        encodeMessage(heartbeat()),
-      );
+      const { status } = await member.request("POST", "/raft", { headers, body: encodeMessage(heartbeat()) });
       assert.equal(status, 204);
     });
 
@@ -190,19 +183,13 @@ describe("rafthttp/node-handlers", () => {
 
     it("takes a body in pieces", async () => {
       const body = encodeMessage(heartbeat());
-      const request = http.request(`${member.url}/raft`, {
-        method: "POST",
-        headers: peerHeaders(member, PEER),
-        agent: false,
-      });
+      const request = openPost(member, "/raft", PEER);
       for (const byte of body) {
         request.write(new Uint8Array([byte]));
         await new Promise((resolve) => setImmediate(resolve));
       }
       request.end();
-      const [response] = (await once(request, "response")) as [http.IncomingMessage];
-      response.resume();
-      assert.equal(response.statusCode, 204);
+      assert.equal(await responseStatus(request), 204);
     });
 
     it("answers 400 to bytes that are no message", async () => {
@@ -229,27 +216,19 @@ describe("rafthttp/node-handlers", () => {
 
     it("answers a body that does not end, listens a while longer, and then closes", async () => {
       const hurried = await PeerMember.start({ id: 1n, limits: { maxMessageBytes: 1000, readTimeoutMs: 50 } });
-      const request = http.request(`${hurried.url}/raft`, {
-        method: "POST",
-        headers: peerHeaders(hurried, PEER, { "Transfer-Encoding": "chunked" }),
-        agent: false,
-      });
+      const request = openPost(hurried, "/raft", PEER, { "Transfer-Encoding": "chunked" });
       request.on("error", () => undefined);
       request.write(new Uint8Array(2000));
-      const [response] = (await once(request, "response")) as [http.IncomingMessage];
-      assert.equal(response.statusCode, 400);
-      response.resume();
+      assert.equal(await responseStatus(request), 400);
       await until(() => hurried.accepted.size === 0, "the connection to close");
       await hurried.stop();
     });
 
     it("refuses a body that says it is too large before it comes", async () => {
-      const headers = peerHeaders(member, PEER, { "Content-Length": String(2 ** 40) });
-      const request = http.request(`${member.url}/raft`, { method: "POST", headers, agent: false });
+      const request = openPost(member, "/raft", PEER, { "Content-Length": String(2 ** 40) });
       request.on("error", () => undefined);
       request.flushHeaders();
-      const [response] = (await once(request, "response")) as [http.IncomingMessage];
-      assert.equal(response.statusCode, 400);
+      assert.equal(await responseStatus(request), 400);
       request.destroy();
     });
 
@@ -279,11 +258,7 @@ describe("rafthttp/node-handlers", () => {
     }
 
     it("forgets a body that its sender gives up", async () => {
-      const request = http.request(`${member.url}/raft`, {
-        method: "POST",
-        headers: peerHeaders(member, PEER, { "Content-Length": "500" }),
-        agent: false,
-      });
+      const request = openPost(member, "/raft", PEER, { "Content-Length": "500" });
       request.on("error", () => undefined);
       request.write(encodeMessage(heartbeat()));
       await until(() => member.accepted.size > 0, "the connection");
@@ -293,21 +268,15 @@ describe("rafthttp/node-handlers", () => {
       assert.equal((await call("POST", "/raft", {}, encodeMessage(heartbeat()))).status, 204);
     });
   });
-});
 
-describe("rafthttp/node-handlers GET /raft/probing", () => {
-  let member: PeerMember;
-  before(async () => {
-    member = await PeerMember.start({ id: 1n });
-  });
-  after(() => member.stop());
-
-  it("answers the time in JSON to anybody", async () => {
-    const before = Date.now();
-    const { status, body } = await requestOnce(`${member.url}/raft/probing`, {});
-    assert.equal(status, 200);
-    assert.match(body, /^\{"OK":true,"Now":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{1,9}Z"\}\n$/);
-    const now = Date.parse((JSON.parse(body) as { Now: string }).Now);
-    assert.ok(now >= before && now <= Date.now());
+  describe("GET /raft/probing", () => {
+    it("answers the time in JSON to anybody", async () => {
+      const before = Date.now();
+      const { status, body } = await member.request("GET", "/raft/probing");
+      assert.equal(status, 200);
+      assert.match(body, /^\{"OK":true,"Now":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{1,9}Z"\}\n$/);
+      const now = Date.parse((JSON.parse(body) as { Now: string }).Now);
+      assert.ok(now >= before && now <= Date.now());
+    });
   });
 });

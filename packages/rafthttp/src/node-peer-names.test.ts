@@ -3,7 +3,7 @@ import { once } from "node:events";
 import * as https from "node:https";
 import { afterEach, describe, it } from "node:test";
 import * as tls from "node:tls";
-import { type Certificate, createCertificateAuthority, listenOnLoopback } from "@quorate/testkit";
+import { type Certificate, createCertificateAuthority, PeerLab } from "@quorate/testkit";
 import { createPeerServer } from "./node-peer-server.ts";
 import type { TlsOptions } from "./tls-options.ts";
 
@@ -11,10 +11,8 @@ const authority = createCertificateAuthority("peers");
 const SERVER = authority.issue("server");
 
 describe("rafthttp/node-peer-names", () => {
-  const cleanups: (() => Promise<unknown>)[] = [];
-  afterEach(async () => {
-    for (const cleanup of cleanups.splice(0)) await cleanup();
-  });
+  const lab = new PeerLab();
+  afterEach(() => lab.stop());
 
   /** A server on a port, and what it saw. */
   const start = async (options: Partial<TlsOptions> = {}) => {
@@ -28,13 +26,7 @@ describe("rafthttp/node-peer-names", () => {
       },
       (remote, why) => refused.push(`${remote}: ${why}`),
     );
-    const port = await listenOnLoopback(server);
-    cleanups.push(async () => {
-      server.closeAllConnections();
-      server.close();
-      await once(server, "close");
-    });
-    return { port, seen, refused };
+    return { port: await lab.listen(server), seen, refused };
   };
 
   /** The status of a response, or "closed". */

@@ -10,10 +10,10 @@ import {
   type Certificate,
   createCertificateAuthority,
   listenOnLoopback,
-  type MemberOptions,
+  PeerLab,
   PeerMember,
   peerHeaders,
-  requestOnce,
+  responseStatus,
   until,
 } from "@quorate/testkit";
 import { createPeerServer } from "./node-peer-server.ts";
@@ -25,20 +25,13 @@ const stranger = createCertificateAuthority("somebody else");
 const tlsOf = ({ cert, key }: Certificate, ca = authority.ca): TlsOptions => ({ cert, key, ca, clientCertAuth: true });
 
 describe("rafthttp/node-peer-server with TLS", () => {
-  const members: PeerMember[] = [];
-  const start = async (id: bigint, options: Omit<MemberOptions, "id">): Promise<PeerMember> => {
-    const member = await PeerMember.start({ id, ...options });
-    members.push(member);
-    return member;
-  };
-  afterEach(async () => {
-    for (const member of members.splice(0)) await member.stop();
-  });
+  const lab = new PeerLab();
+  afterEach(() => lab.stop());
 
   it("carries messages and snapshots between members that know each other's CA", async () => {
     const [a, b] = [
-      await start(1n, { tls: tlsOf(authority.issue("a")) }),
-      await start(2n, { tls: tlsOf(authority.issue("b")) }),
+      await lab.start({ id: 1n, tls: tlsOf(authority.issue("a")) }),
+      await lab.start({ id: 2n, tls: tlsOf(authority.issue("b")) }),
     ];
     assert.match(a.url, /^https:/);
     a.join(b);
@@ -55,9 +48,9 @@ describe("rafthttp/node-peer-server with TLS", () => {
   });
 
   it("refuses a peer whose certificate another CA has signed", async () => {
-    const a = await start(1n, { tls: tlsOf(authority.issue("a")) });
+    const a = await lab.start({ id: 1n, tls: tlsOf(authority.issue("a")) });
     // It trusts a's CA, so that only a can object.
-    const b = await start(2n, { tls: tlsOf(stranger.issue("b"), authority.ca) });
+    const b = await lab.start({ id: 2n, tls: tlsOf(stranger.issue("b"), authority.ca) });
     b.transport.addPeer(1n, [a.url]);
     a.transport.addPeer(2n, ["https://127.0.0.1:1"]);
     await until(() => (b.transport.stats(1n)?.failures ?? 0) >= 4, "dials to fail");
@@ -65,8 +58,8 @@ describe("rafthttp/node-peer-server with TLS", () => {
   });
 
   it("does not dial into a server whose certificate another CA has signed", async () => {
-    const a = await start(1n, { tls: { ...tlsOf(stranger.issue("a")), clientCertAuth: false } });
-    const b = await start(2n, { tls: tlsOf(authority.issue("b")) });
+    const a = await lab.start({ id: 1n, tls: { ...tlsOf(stranger.issue("a")), clientCertAuth: false } });
+    const b = await lab.start({ id: 2n, tls: tlsOf(authority.issue("b")) });
     a.transport.addPeer(2n, ["https://127.0.0.1:1"]);
     b.transport.addPeer(1n, [a.url]);
     await until(() => (b.transport.stats(1n)?.failures ?? 0) >= 4, "dials to fail");
@@ -122,13 +115,13 @@ describe("rafthttp/node-peer-server with TLS", () => {
     });
 
     it("is not reached by plain HTTP, and goes on", async () => {
-      await assert.rejects(requestOnce(`http://127.0.0.1:${member.port}/raft/probing`, {}));
+      await assert.rejects(member.request("GET", "/raft/probing"), { code: "ECONNRESET" });
       assert.equal(await handshake(authority.issue("client")), false);
     });
   });
 
   it("asks for no certificate where that is switched off", async () => {
-    const member = await start(1n, { tls: { ...tlsOf(authority.issue("a")), clientCertAuth: false } });
+    const member = await lab.start({ id: 1n, tls: { ...tlsOf(authority.issue("a")), clientCertAuth: false } });
     const request = https.request(`${member.url}/raft`, {
       method: "GET",
       ca: authority.ca,
@@ -136,9 +129,7 @@ describe("rafthttp/node-peer-server with TLS", () => {
       headers: peerHeaders(member, 2n),
     });
     request.end();
-    const [response] = (await once(request, "response")) as [{ statusCode: number; resume: () => void }];
-    response.resume();
-    assert.equal(response.statusCode, 405);
+    assert.equal(await responseStatus(request), 405);
   });
 });
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import * as http from "node:http";
+import type * as http from "node:http";
 import { afterEach, describe, it } from "node:test";
 import { decodeMessage, encodeMessage, type Message, MessageType, newMessage, newSnapshot } from "@quorate/proto";
-import { listenOnLoopback, type MemberOptions, PeerMember, until } from "@quorate/testkit";
+import { type MemberOptions, PeerLab, type PeerMember, until } from "@quorate/testkit";
 
 /** Reached as a remote: no streams, so that everything takes the pipeline. */
 const PEER = 2n;
@@ -12,10 +12,8 @@ const snapshot = (): Message =>
   newMessage({ type: MessageType.MsgSnap, from: 1n, to: PEER, term: 1, snapshot: newSnapshot() });
 
 describe("rafthttp/node-pipeline", () => {
-  const cleanups: (() => Promise<unknown>)[] = [];
-  afterEach(async () => {
-    for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
-  });
+  const lab = new PeerLab();
+  afterEach(() => lab.stop());
 
   type Post = {
     readonly request: http.IncomingMessage;
@@ -26,7 +24,7 @@ describe("rafthttp/node-pipeline", () => {
   /** Collects what is posted; responds at once with `status`, or leaves that to the test. */
   const serve = async (status?: number): Promise<{ readonly url: string; readonly posts: Post[] }> => {
     const posts: Post[] = [];
-    const server = http.createServer((request, response) => {
+    const { url } = await lab.serve((request, response) => {
       const chunks: Buffer[] = [];
       request.on("data", (chunk: Buffer) => chunks.push(chunk));
       request.on("end", () => {
@@ -35,17 +33,11 @@ describe("rafthttp/node-pipeline", () => {
         if (status !== undefined) answer(status);
       });
     });
-    const port = await listenOnLoopback(server);
-    cleanups.push(async () => {
-      server.close();
-      server.closeAllConnections();
-    });
-    return { url: `http://127.0.0.1:${port}`, posts };
+    return { url, posts };
   };
 
   const start = async (urls: readonly string[], options: Partial<MemberOptions> = {}): Promise<PeerMember> => {
-    const member = await PeerMember.start({ id: 1n, ...options });
-    cleanups.push(() => member.stop());
+    const member = await lab.start({ id: 1n, ...options });
     member.transport.addRemote(PEER, urls);
     return member;
   };

@@ -1,38 +1,28 @@
 import assert from "node:assert/strict";
-import * as http from "node:http";
+import type * as http from "node:http";
 import { afterEach, describe, it } from "node:test";
-import { listenOnLoopback, PeerMember, until } from "@quorate/testkit";
+import { PeerLab, type PeerMember, until } from "@quorate/testkit";
 import { probingBody } from "./node-prober.ts";
 
 const PEER = 2n;
 /** The interval is also the timeout of a response: long enough for a busy machine. */
 const LIMITS = { probeMs: 100 };
 
-const UNHEALTHY = "warn: prober detected unhealthy status of peer 2: ";
+const UNHEALTHY = "WARN prober detected unhealthy status of peer 2: ";
 
 describe("rafthttp/node-prober", () => {
-  const cleanups: (() => Promise<unknown>)[] = [];
-  afterEach(async () => {
-    for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
-  });
+  const lab = new PeerLab();
+  afterEach(() => lab.stop());
 
   /** A member whose peer answers probes with `body`; resolves once one was understood, or some were not. */
   const probed = async (status: number, body: () => string): Promise<PeerMember> => {
     const probes: http.IncomingMessage[] = [];
-    const server = http.createServer((request, response) => {
+    const peer = await lab.serve((request, response) => {
       if (request.url === "/raft/probing") probes.push(request);
       response.writeHead(request.url === "/raft/probing" ? status : 404).end(body());
     });
-    const port = await listenOnLoopback(server);
-    const member = await PeerMember.start({ id: 1n, limits: LIMITS });
-    cleanups.push(
-      async () => {
-        server.close();
-        server.closeAllConnections();
-      },
-      () => member.stop(),
-    );
-    member.transport.addPeer(PEER, [`http://127.0.0.1:${port}`]);
+    const member = await lab.start({ id: 1n, limits: LIMITS });
+    member.transport.addPeer(PEER, [peer.url]);
     const isMeasured = (): boolean => (member.transport.stats(PEER)?.roundTripMs ?? 0) > 0;
     await until(() => (status === 200 ? isMeasured() : probes.length >= 3), "probes");
     for (const { method, url, headers } of probes) {
@@ -55,8 +45,8 @@ describe("rafthttp/node-prober", () => {
   });
 
   for (const [ms, words] of [
-    [-5_000, /^warn: the clock of peer 2 differs by (4|5)\d\d\d ms$/],
-    [5_000, /^warn: the clock of peer 2 differs by -(4|5)\d\d\d ms$/],
+    [-5_000, /^WARN the clock of peer 2 differs by (4|5)\d\d\d ms$/],
+    [5_000, /^WARN the clock of peer 2 differs by -(4|5)\d\d\d ms$/],
   ] as const) {
     it(`warns of a clock that is off by ${ms} ms`, async () => {
       const member = await probed(200, () => probingBody(new Date(Date.now() + ms)));
@@ -77,8 +67,7 @@ describe("rafthttp/node-prober", () => {
   }
 
   it("says of a peer that is not there that it is not, and does not go on about it", async () => {
-    const member = await PeerMember.start({ id: 1n, limits: LIMITS });
-    cleanups.push(() => member.stop());
+    const member = await lab.start({ id: 1n, limits: LIMITS });
     member.transport.addPeer(PEER, ["http://127.0.0.1:1"]);
     await until(() => member.log.some((line) => line.startsWith(UNHEALTHY)), "a failed probe");
     member.transport.addPeer(3n, ["http://127.0.0.1:1"]);

@@ -1,16 +1,15 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import * as http from "node:http";
 import { afterEach, describe, it } from "node:test";
 import { encodeMessage, type Message, MessageType, newMessage, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
 import {
   collectWarnings,
-  listenOnLoopback,
   type MemberOptions,
-  PeerMember,
+  openPost,
+  PeerLab,
+  type PeerMember,
   peerHeaders,
-  type RawAnswer,
-  requestOnce,
+  type Reply,
+  responseStatus,
   until,
 } from "@quorate/testkit";
 import type { SnapshotSink, SnapshotStore } from "./options.ts";
@@ -41,18 +40,27 @@ class MemoryStore implements SnapshotStore {
   /** Steps that fail. */
   readonly broken = new Set<string>();
   /** Every write waits for this. */
-  gate: Promise<void> = Promise.resolve();
+  #gate: Promise<void> = Promise.resolve();
 
   openSink(index: number): Promise<SnapshotSink> {
     return this.#step(`open ${index}`, "open").then(() => ({
       write: async (chunk) => {
-        await this.gate;
+        await this.#gate;
         if (this.broken.has("write")) throw new Error("disk full");
         this.chunks.push(chunk);
       },
       commit: () => this.#step("commit"),
       abort: () => this.#step("abort"),
     }));
+  }
+
+  /** Blocks writes until the returned function is called. */
+  pause(): () => void {
+    let resume = (): void => undefined;
+    this.#gate = new Promise((resolve) => {
+      resume = resolve;
+    });
+    return resume;
   }
 
   get bytes(): Buffer {
@@ -69,28 +77,19 @@ async function* backendOf(...chunks: readonly Uint8Array[]): AsyncGenerator<Uint
   yield* chunks;
 }
 
-const members: PeerMember[] = [];
-const start = async (options: MemberOptions): Promise<PeerMember> => {
-  const member = await PeerMember.start(options);
-  members.push(member);
-  return member;
-};
-
-afterEach(async () => {
-  for (const member of members.splice(0)) await member.stop();
-});
+const lab = new PeerLab();
+afterEach(() => lab.stop());
 
 describe("rafthttp/node-handlers POST /raft/snapshot", () => {
-  const post = (member: PeerMember, body: Uint8Array, from = 2n): Promise<RawAnswer> =>
-    requestOnce(
-      `${member.url}/raft/snapshot`,
-      { method: "POST", headers: peerHeaders(member, from, { "Transfer-Encoding": "chunked" }) },
+  const post = (member: PeerMember, body: Uint8Array): Promise<Reply> =>
+    member.request("POST", "/raft/snapshot", {
+      headers: peerHeaders(member, 2n, { "Transfer-Encoding": "chunked" }),
       body,
-    );
+    });
 
   it("saves the backend, then hands the message to raft, then answers 204", async () => {
     const snapshots = new MemoryStore();
-    const member = await start({ id: 1n, snapshots });
+    const member = await lab.start({ id: 1n, snapshots });
     member.raft.onProcess = () => snapshots.calls.push("process");
     const backend = Buffer.alloc(300_000, "backend");
     const { status, body, headers } = await post(member, framed(encodeMessage(snapshot()), backend));
@@ -103,28 +102,25 @@ describe("rafthttp/node-handlers POST /raft/snapshot", () => {
 
   it("takes the body byte by byte", async () => {
     const snapshots = new MemoryStore();
-    const member = await start({ id: 1n, snapshots });
-    const headers = peerHeaders(member, 2n);
-    const request = http.request(`${member.url}/raft/snapshot`, { method: "POST", headers, agent: false });
+    const member = await lab.start({ id: 1n, snapshots });
+    const request = openPost(member, "/raft/snapshot", 2n);
     for (const byte of framed(encodeMessage(snapshot()), Buffer.from("abc"))) {
       request.write(new Uint8Array([byte]));
       await new Promise((resolve) => setImmediate(resolve));
     }
     request.end();
-    const [response] = (await once(request, "response")) as [http.IncomingMessage];
-    response.resume();
-    assert.equal(response.statusCode, 204);
+    assert.equal(await responseStatus(request), 204);
     assert.equal(snapshots.bytes.toString(), "abc");
   });
 
   it("needs no store for a snapshot whose data is all in its message", async () => {
-    const member = await start({ id: 1n });
+    const member = await lab.start({ id: 1n });
     assert.equal((await post(member, framed(encodeMessage(snapshot())))).status, 204);
     assert.equal(member.raft.messages.length, 1);
   });
 
   it("answers 500 to a backend that it has no store for", async () => {
-    const member = await start({ id: 1n });
+    const member = await lab.start({ id: 1n });
     assert.equal((await post(member, framed(encodeMessage(snapshot()), Buffer.from("x")))).status, 500);
     assert.deepEqual(member.raft.messages, []);
   });
@@ -140,7 +136,7 @@ describe("rafthttp/node-handlers POST /raft/snapshot", () => {
   })) {
     it(`answers 400 to ${why} and saves nothing`, async () => {
       const snapshots = new MemoryStore();
-      const member = await start({ id: 1n, snapshots });
+      const member = await lab.start({ id: 1n, snapshots });
       const answer = await post(member, body);
       assert.equal(answer.status, 400);
       assert.deepEqual(snapshots.calls, []);
@@ -150,7 +146,7 @@ describe("rafthttp/node-handlers POST /raft/snapshot", () => {
 
   it("takes a message of exactly the limit", async () => {
     const maxSnapshotMessageBytes = good.length;
-    const member = await start({ id: 1n, limits: { maxSnapshotMessageBytes } });
+    const member = await lab.start({ id: 1n, limits: { maxSnapshotMessageBytes } });
     assert.equal((await post(member, framed(good))).status, 204);
     const larger = encodeMessage(snapshot({ context: new Uint8Array(1) }));
     assert.equal((await post(member, framed(larger))).status, 400);
@@ -160,7 +156,7 @@ describe("rafthttp/node-handlers POST /raft/snapshot", () => {
     it(`answers 500 when the store fails to ${step}, and raft does not hear of it`, async () => {
       const snapshots = new MemoryStore();
       snapshots.broken.add(step);
-      const member = await start({ id: 1n, snapshots });
+      const member = await lab.start({ id: 1n, snapshots });
       const answer = await post(member, framed(good, Buffer.from("abc")));
       assert.equal(answer.status, 500);
       assert.equal(answer.body, "error saving snapshot\n");
@@ -171,7 +167,7 @@ describe("rafthttp/node-handlers POST /raft/snapshot", () => {
 
   for (const isPeer of [true, false]) {
     it(`answers 500 when raft refuses the message of ${isPeer ? "a peer" : "anybody else"}`, async () => {
-      const member = await start({ id: 1n, snapshots: new MemoryStore() });
+      const member = await lab.start({ id: 1n, snapshots: new MemoryStore() });
       if (isPeer) member.transport.addPeer(2n, ["http://127.0.0.1:1"]);
       member.raft.onProcess = () => {
         throw new Error("no");
@@ -182,9 +178,8 @@ describe("rafthttp/node-handlers POST /raft/snapshot", () => {
 
   it("throws away what was saved when the sender gives up", async () => {
     const snapshots = new MemoryStore();
-    const member = await start({ id: 1n, snapshots });
-    const headers = peerHeaders(member, 2n);
-    const request = http.request(`${member.url}/raft/snapshot`, { method: "POST", headers, agent: false });
+    const member = await lab.start({ id: 1n, snapshots });
+    const request = openPost(member, "/raft/snapshot", 2n);
     request.on("error", () => undefined);
     request.write(framed(good, Buffer.alloc(1000)));
     await until(() => snapshots.bytes.length === 1000, "the backend's first bytes");
@@ -196,28 +191,21 @@ describe("rafthttp/node-handlers POST /raft/snapshot", () => {
 
   it("hands nothing to raft any more once the transport is stopped", async () => {
     const snapshots = new MemoryStore();
-    let open = (): void => undefined;
-    snapshots.gate = new Promise((resolve) => {
-      open = resolve;
-    });
-    const member = await start({ id: 1n, snapshots });
+    const resume = snapshots.pause();
+    const member = await lab.start({ id: 1n, snapshots });
     const answer = post(member, framed(good, Buffer.from("abc")));
     await until(() => snapshots.calls.length > 0, "the store to be asked");
     member.transport.stop();
-    open();
+    resume();
     assert.equal((await answer).status, 500);
     assert.deepEqual(member.raft.messages, []);
   });
 
   it("reads no faster than the store writes", async () => {
     const snapshots = new MemoryStore();
-    let open = (): void => undefined;
-    snapshots.gate = new Promise((resolve) => {
-      open = resolve;
-    });
-    const member = await start({ id: 1n, snapshots });
-    const headers = peerHeaders(member, 2n);
-    const request = http.request(`${member.url}/raft/snapshot`, { method: "POST", headers, agent: false });
+    const resume = snapshots.pause();
+    const member = await lab.start({ id: 1n, snapshots });
+    const request = openPost(member, "/raft/snapshot", 2n);
     request.write(framed(good));
     // Far more than socket buffers hold, so it can only be sent while the store reads.
     const chunk = Buffer.alloc(1 << 20);
@@ -225,27 +213,29 @@ describe("rafthttp/node-handlers POST /raft/snapshot", () => {
     request.end();
     await until(() => snapshots.calls.length > 0, "the store to be asked");
     assert.equal(request.writableFinished, false);
-    open();
-    const [response] = (await once(request, "response")) as [http.IncomingMessage];
-    response.resume();
-    assert.equal(response.statusCode, 204);
+    resume();
+    assert.equal(await responseStatus(request), 204);
     assert.equal(snapshots.bytes.length, 32 << 20);
   });
 });
 
 describe("rafthttp/node-snapshot-sender", () => {
   const pair = async (receiver: Omit<MemberOptions, "id"> = {}): Promise<[PeerMember, PeerMember]> => {
-    const [to, from] = [await start({ id: 1n, ...receiver }), await start({ id: 2n })];
+    const [to, from] = [await lab.start({ id: 1n, ...receiver }), await lab.start({ id: 2n })];
     from.transport.addRemote(1n, to.identity.urls);
     return [to, from];
+  };
+
+  const assertReported = async (from: PeerMember, status: string): Promise<void> => {
+    await until(() => from.raft.snapshots.length > 0, "the report");
+    assert.deepEqual(from.raft.snapshots, [{ id: 1n, status }]);
   };
 
   it("sends message and backend, and reports that it finished", async () => {
     const snapshots = new MemoryStore();
     const [to, from] = await pair({ snapshots });
     from.transport.sendSnapshot(snapshot(), backendOf(Buffer.from("ab"), Buffer.from("cd")));
-    await until(() => from.raft.snapshots.length > 0, "the report");
-    assert.deepEqual(from.raft.snapshots, [{ id: 1n, status: "finish" }]);
+    await assertReported(from, "finish");
     assert.deepEqual(from.raft.unreachable, []);
     assert.equal(snapshots.bytes.toString(), "abcd");
     assert.deepEqual(to.raft.messages.map(encodeMessage), [encodeMessage(snapshot())]);
@@ -287,8 +277,7 @@ describe("rafthttp/node-snapshot-sender", () => {
         open: async (isAccepted) => backendOf(Buffer.from(isAccepted ? "own" : "etcd")),
         close: () => closes++,
       });
-      await until(() => from.raft.snapshots.length > 0, "the report");
-      assert.deepEqual(from.raft.snapshots, [{ id: 1n, status }]);
+      await assertReported(from, status);
       assert.deepEqual([special.bytes.toString(), plain.bytes.toString(), closes], [own, etcds, 1]);
       assert.equal(to.raft.messages.length, status === "finish" ? 1 : 0);
     });
@@ -311,8 +300,7 @@ describe("rafthttp/node-snapshot-sender", () => {
   it("sends the message alone without a backend", async () => {
     const [to, from] = await pair();
     from.transport.sendSnapshot(snapshot());
-    await until(() => from.raft.snapshots.length > 0, "the report");
-    assert.deepEqual(from.raft.snapshots, [{ id: 1n, status: "finish" }]);
+    await assertReported(from, "finish");
     assert.equal(to.raft.messages.length, 1);
   });
 
@@ -343,23 +331,21 @@ describe("rafthttp/node-snapshot-sender", () => {
       const [to, from] = await pair({ snapshots });
       arrange(to);
       from.transport.sendSnapshot(snapshot(), backendOf(Buffer.from("x")));
-      await until(() => from.raft.snapshots.length > 0, "the report");
-      assert.deepEqual(from.raft.snapshots, [{ id: 1n, status: "failure" }]);
+      await assertReported(from, "failure");
       assert.deepEqual(from.raft.unreachable, [1n]);
     });
   }
 
   it("reports failure when nobody listens", async () => {
-    const from = await start({ id: 2n });
+    const from = await lab.start({ id: 2n });
     from.transport.addRemote(1n, ["http://127.0.0.1:1"]);
     from.transport.sendSnapshot(snapshot(), backendOf(Buffer.from("x")));
-    await until(() => from.raft.snapshots.length > 0, "the report");
-    assert.deepEqual(from.raft.snapshots, [{ id: 1n, status: "failure" }]);
+    await assertReported(from, "failure");
     assert.deepEqual(from.raft.unreachable, [1n]);
   });
 
   it("reports failure for a receiver that is not known", async () => {
-    const from = await start({ id: 2n });
+    const from = await lab.start({ id: 2n });
     from.transport.sendSnapshot(snapshot());
     assert.deepEqual(from.raft.snapshots, [{ id: 1n, status: "failure" }]);
   });
@@ -375,8 +361,7 @@ describe("rafthttp/node-snapshot-sender", () => {
         throw new Error("the file is damaged");
       })(),
     );
-    await until(() => from.raft.snapshots.length > 0, "the report");
-    assert.deepEqual(from.raft.snapshots, [{ id: 1n, status: "failure" }]);
+    await assertReported(from, "failure");
     await until(() => snapshots.calls.includes("abort"), "the receiver to throw the file away");
     assert.deepEqual(to.raft.messages, []);
   });
@@ -397,22 +382,18 @@ describe("rafthttp/node-snapshot-sender", () => {
         }
       })(),
     );
-    await until(() => from.raft.snapshots.length > 0, "the report");
-    assert.deepEqual(from.raft.snapshots, [{ id: 1n, status: "failure" }]);
+    await assertReported(from, "failure");
     await until(() => released, "the backend to be let go");
   });
 
   it("tells that this member was removed when the receiver answers 403", async () => {
-    const requests: http.IncomingMessage[] = [];
-    const server = http.createServer((request, response) => {
-      requests.push(request);
+    const { url, requests } = await lab.serve((request, response) => {
       request.resume();
       response.writeHead(403);
       response.end();
     });
-    const port = await listenOnLoopback(server);
-    const from = await start({ id: 2n });
-    from.transport.addRemote(1n, [`http://127.0.0.1:${port}`]);
+    const from = await lab.start({ id: 2n });
+    from.transport.addRemote(1n, [url]);
     from.transport.sendSnapshot(snapshot());
     await until(() => from.removals.length > 0, "word of the removal");
     assert.equal(from.removals[0]?.code, "MemberRemoved");
@@ -422,7 +403,5 @@ describe("rafthttp/node-snapshot-sender", () => {
     assert.equal(request?.headers["transfer-encoding"], "chunked");
     assert.equal(request?.headers["x-server-from"], "2");
     assert.deepEqual(from.raft.snapshots, [{ id: 1n, status: "failure" }]);
-    server.closeAllConnections();
-    server.close();
   });
 });

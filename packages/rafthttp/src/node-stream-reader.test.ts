@@ -1,16 +1,13 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import * as http from "node:http";
+import type * as http from "node:http";
 import * as net from "node:net";
 import { afterEach, describe, it } from "node:test";
 import { Worker } from "node:worker_threads";
 import { encodeMessage, type Message, MessageType, newMessage } from "@quorate/proto";
-import { listenOnLoopback, type MemberOptions, PeerMember, requestOnce, until } from "@quorate/testkit";
+import { type FakePeer, type MemberOptions, PeerLab, type PeerMember, request, until } from "@quorate/testkit";
 import { createMessageEncoder } from "./message-codec.ts";
 import { OutputBuffer } from "./output-buffer.ts";
-
-/** A stand-in for a peer, whose responses the test controls. */
-type FakePeer = { readonly url: string; readonly requests: http.IncomingMessage[] };
 
 const PEER = 2n;
 const STREAM_HEADERS = { "X-Server-Version": "3.5.30" };
@@ -25,43 +22,32 @@ const framed = (...messages: readonly (Message | undefined)[]): Uint8Array => {
 
 const isMessageStream = (request: http.IncomingMessage): boolean => request.url?.includes("/message/") === true;
 
+/** Accepts both streams, and writes nothing but `bytes` on the message stream. */
+function streams(bytes?: Uint8Array): http.RequestListener {
+  return (request, response) => {
+    response.writeHead(200, STREAM_HEADERS);
+    if (bytes !== undefined && isMessageStream(request)) response.write(bytes);
+    else response.flushHeaders();
+  };
+}
+
 describe("rafthttp/node-stream-reader", () => {
-  const cleanups: (() => Promise<unknown>)[] = [];
-  afterEach(async () => {
-    for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
-  });
+  const lab = new PeerLab();
+  afterEach(() => lab.stop());
 
   const start = async (urls: readonly string[], options: Partial<MemberOptions> = {}): Promise<PeerMember> => {
-    const member = await PeerMember.start({ id: 1n, ...options });
-    cleanups.push(() => member.stop());
+    const member = await lab.start({ id: 1n, ...options });
     member.transport.addPeer(PEER, urls);
     return member;
   };
 
-  const listen = async (server: net.Server): Promise<string> => {
-    const port = await listenOnLoopback(server);
-    return `http://127.0.0.1:${port}`;
-  };
-
-  const serve = async (answer: http.RequestListener): Promise<FakePeer> => {
-    const requests: http.IncomingMessage[] = [];
-    const server = http.createServer((request, response) => {
-      requests.push(request);
-      answer(request, response);
-    });
-    const url = await listen(server);
-    cleanups.push(async () => {
-      server.close();
-      server.closeAllConnections();
-    });
-    return { url, requests };
-  };
+  const listen = async (server: net.Server): Promise<string> => `http://127.0.0.1:${await lab.listen(server)}`;
 
   const failures = (member: PeerMember): number => member.transport.stats(PEER)?.failures ?? 0;
   const countOf = (peer: FakePeer): number => peer.requests.filter(isMessageStream).length;
 
   it("dials both streams with the headers of a peer", async () => {
-    const peer = await serve((_request, response) => response.writeHead(200, STREAM_HEADERS).flushHeaders());
+    const peer = await lab.serve(streams());
     const member = await start([peer.url]);
     await member.transport.whenActive(PEER);
     await until(() => peer.requests.length === 2, "both dials");
@@ -81,7 +67,7 @@ describe("rafthttp/node-stream-reader", () => {
   });
 
   it("hands on what it reads, and never a link heartbeat", async () => {
-    const peer = await serve((request, response) => {
+    const peer = await lab.serve((request, response) => {
       response.writeHead(200, STREAM_HEADERS);
       response.write(isMessageStream(request) ? framed(undefined, vote(1), undefined, vote(2)) : new Uint8Array([0]));
     });
@@ -94,13 +80,8 @@ describe("rafthttp/node-stream-reader", () => {
   it("refuses messages for others and from removed members on a stream too", async () => {
     const strange = { ...vote(1), to: 3n };
     const removed = { ...vote(2), from: 9n };
-    const peer = await serve((request, response) => {
-      response.writeHead(200, STREAM_HEADERS);
-      if (isMessageStream(request)) response.write(framed(strange, removed, vote(3)));
-      else response.flushHeaders();
-    });
-    const member = await PeerMember.start({ id: 1n });
-    cleanups.push(() => member.stop());
+    const peer = await lab.serve(streams(framed(strange, removed, vote(3))));
+    const member = await lab.start({ id: 1n });
     member.raft.removed.add(9n);
     member.transport.addPeer(PEER, [peer.url]);
     await until(() => member.raft.messages.length > 0, "the message");
@@ -112,13 +93,8 @@ describe("rafthttp/node-stream-reader", () => {
   });
 
   it("goes on after messages that raft refuses", async () => {
-    const peer = await serve((request, response) => {
-      response.writeHead(200, STREAM_HEADERS);
-      if (isMessageStream(request)) response.write(framed(vote(1), vote(2)));
-      else response.flushHeaders();
-    });
-    const member = await PeerMember.start({ id: 1n });
-    cleanups.push(() => member.stop());
+    const peer = await lab.serve(streams(framed(vote(1), vote(2))));
+    const member = await lab.start({ id: 1n });
     member.raft.onProcess = (m) => {
       if (m.term === 1) throw new Error("no");
     };
@@ -129,11 +105,7 @@ describe("rafthttp/node-stream-reader", () => {
 
   it("hands on everything else before proposals that came earlier", async () => {
     const proposal = newMessage({ type: MessageType.MsgProp, from: PEER, to: 1n });
-    const peer = await serve((request, response) => {
-      response.writeHead(200, STREAM_HEADERS);
-      if (isMessageStream(request)) response.write(framed(proposal, vote(1)));
-      else response.flushHeaders();
-    });
+    const peer = await lab.serve(streams(framed(proposal, vote(1))));
     const member = await start([peer.url]);
     await until(() => member.raft.messages.length === 2, "both messages");
     assert.deepEqual(
@@ -145,11 +117,7 @@ describe("rafthttp/node-stream-reader", () => {
   it("bounds what it keeps for raft, and proposals apart", async () => {
     const proposal = newMessage({ type: MessageType.MsgProp, from: PEER, to: 1n });
     const bytes = framed(...[1, 2, 3, 4, 5].map(vote), proposal, proposal, proposal, proposal);
-    const peer = await serve((request, response) => {
-      response.writeHead(200, STREAM_HEADERS);
-      if (isMessageStream(request)) response.write(bytes);
-      else response.flushHeaders();
-    });
+    const peer = await lab.serve(streams(bytes));
     const member = await start([peer.url], { limits: { receiveQueue: 3 } });
     await until(() => member.transport.stats(PEER)?.dropped === 3, "three messages to be dropped");
     assert.deepEqual(
@@ -164,7 +132,7 @@ describe("rafthttp/node-stream-reader", () => {
     ["a version that is none", { "X-Server-Version": "x" }],
   ] as const) {
     it(`refuses a stream from a peer of ${why}`, async () => {
-      const peer = await serve((_request, response) => {
+      const peer = await lab.serve((_request, response) => {
         response.writeHead(200, headers);
         response.write(framed(vote(1)));
       });
@@ -176,16 +144,16 @@ describe("rafthttp/node-stream-reader", () => {
   }
 
   it("dials again when the peer ends a stream", async () => {
-    const peer = await serve((_request, response) => response.writeHead(200, STREAM_HEADERS).end());
+    const peer = await lab.serve((_request, response) => response.writeHead(200, STREAM_HEADERS).end());
     const member = await start([peer.url]);
     await until(() => countOf(peer) >= 5, "five dials");
-    assert.ok(member.log.includes("warn: peer 2 became inactive: the peer closed the stream"), member.log.join("\n"));
+    assert.ok(member.log.includes("WARN peer 2 became inactive: the peer closed the stream"), member.log.join("\n"));
   });
 
   it("leaves time between two dials", async () => {
     const redialMs = 30;
     const dialledAt: number[] = [];
-    const peer = await serve((request, response) => {
+    const peer = await lab.serve((request, response) => {
       if (isMessageStream(request)) dialledAt.push(performance.now());
       response.writeHead(404, STREAM_HEADERS).end();
     });
@@ -196,7 +164,7 @@ describe("rafthttp/node-stream-reader", () => {
   });
 
   it("gives up a stream on which nothing is heard, not even a beat", async () => {
-    const peer = await serve((_request, response) => response.writeHead(200, STREAM_HEADERS).flushHeaders());
+    const peer = await lab.serve(streams());
     const member = await start([peer.url], { limits: { readTimeoutMs: 50 } });
     await until(() => countOf(peer) >= 3, "it to dial again");
     assert.ok(
@@ -206,8 +174,7 @@ describe("rafthttp/node-stream-reader", () => {
   });
 
   it("keeps a stream on which beats are heard", async () => {
-    const other = await PeerMember.start({ id: PEER, limits: { linkHeartbeatMs: 20 } });
-    cleanups.push(() => other.stop());
+    const other = await lab.start({ id: PEER, limits: { linkHeartbeatMs: 20 } });
     const member = await start([other.url], { limits: { readTimeoutMs: 500 } });
     other.join(member);
     const received = (): number => member.transport.stats(PEER)?.receivedBytes ?? 0;
@@ -220,13 +187,7 @@ describe("rafthttp/node-stream-reader", () => {
 
   it("gives up a peer that accepts and says nothing", async () => {
     const silent = net.createServer((socket) => socket.on("error", () => undefined).resume());
-    const sockets = new Set<net.Socket>();
-    silent.on("connection", (socket) => sockets.add(socket));
     const url = await listen(silent);
-    cleanups.push(async () => {
-      for (const socket of sockets) socket.destroy();
-      silent.close();
-    });
     const member = await start([url], { limits: { dialTimeoutMs: 40 } });
     await until(() => failures(member) >= 4, "the dials to fail");
   });
@@ -244,18 +205,18 @@ describe("rafthttp/node-stream-reader", () => {
     const [port] = (await once(worker, "message")) as [number];
     const fillers = Array.from({ length: 4 }, () => net.connect(port, "127.0.0.1").on("error", () => undefined));
     await until(() => fillers.filter((socket) => !socket.connecting).length >= 2, "the backlog to be full");
-    cleanups.push(async () => {
+    lab.defer(async () => {
       for (const filler of fillers) filler.destroy();
       await worker.terminate();
     });
-    const peer = await serve((_request, response) => response.writeHead(200, STREAM_HEADERS).flushHeaders());
+    const peer = await lab.serve(streams());
     await start([`http://127.0.0.1:${port}`, peer.url], { limits: { dialTimeoutMs: 50 } });
     await until(() => peer.requests.length >= 1, "the next URL to be tried");
   });
 
   it("goes round the peer's URLs and stays with one that works", async () => {
-    const refusing = await serve((_request, response) => response.writeHead(503, STREAM_HEADERS).end());
-    const working = await serve((_request, response) => response.writeHead(200, STREAM_HEADERS).flushHeaders());
+    const refusing = await lab.serve((_request, response) => response.writeHead(503, STREAM_HEADERS).end());
+    const working = await lab.serve(streams());
     const member = await start(["http://127.0.0.1:1", refusing.url, working.url]);
     await until(() => working.requests.length === 2, "both streams on the URL that works");
     assert.ok(refusing.requests.length >= 1);
@@ -263,8 +224,8 @@ describe("rafthttp/node-stream-reader", () => {
   });
 
   it("goes to new URLs of the peer at once", async () => {
-    const first = await serve((_request, response) => response.writeHead(200, STREAM_HEADERS).flushHeaders());
-    const second = await serve((_request, response) => response.writeHead(200, STREAM_HEADERS).flushHeaders());
+    const first = await lab.serve(streams());
+    const second = await lab.serve(streams());
     const member = await start([first.url]);
     await until(() => first.requests.length === 2, "the streams");
     member.transport.updatePeer(PEER, [second.url]);
@@ -273,8 +234,8 @@ describe("rafthttp/node-stream-reader", () => {
   });
 
   it("goes to new URLs of the peer at once while the old one has not answered yet", async () => {
-    const silent = await serve(() => {});
-    const second = await serve((_request, response) => response.writeHead(200, STREAM_HEADERS).flushHeaders());
+    const silent = await lab.serve(() => {});
+    const second = await lab.serve(streams());
     const member = await start([silent.url], { limits: { dialTimeoutMs: 60_000 } });
     await until(() => silent.requests.length === 2, "the dials");
     member.transport.updatePeer(PEER, [second.url]);
@@ -282,7 +243,7 @@ describe("rafthttp/node-stream-reader", () => {
   });
 
   it("does not fall over a URL that is none", async () => {
-    const peer = await serve((_request, response) => response.writeHead(200, STREAM_HEADERS).flushHeaders());
+    const peer = await lab.serve(streams());
     const member = await start(["http://[", peer.url]);
     await until(() => peer.requests.length >= 2, "the next URL to be tried");
     member.transport.updatePeer(PEER, ["no url at all"]);
@@ -293,7 +254,9 @@ describe("rafthttp/node-stream-reader", () => {
   });
 
   it("tells that this member was removed on 410, and dials no more", async () => {
-    const peer = await serve((_request, response) => response.writeHead(410, STREAM_HEADERS).end("removed member\n"));
+    const peer = await lab.serve((_request, response) =>
+      response.writeHead(410, STREAM_HEADERS).end("removed member\n"),
+    );
     const member = await start([peer.url]);
     await until(() => member.removals.length === 2, "word from both streams");
     for (const error of member.removals) {
@@ -302,7 +265,7 @@ describe("rafthttp/node-stream-reader", () => {
     }
     // A request that comes after what a redial would have sent shows that there was none.
     await until(() => failures(member) === 2, "both dials to be counted");
-    await requestOnce(`${peer.url}/marker`, {});
+    await request(peer.port, "GET", "/marker");
     assert.equal(peer.requests.filter(({ url }) => url !== "/marker").length, 2);
   });
 
@@ -314,7 +277,7 @@ describe("rafthttp/node-stream-reader", () => {
     [500, "x".repeat(100_000)],
   ] as const) {
     it(`dials again after ${status} ${JSON.stringify(body.slice(0, 25))}`, async () => {
-      const peer = await serve((_request, response) => response.writeHead(status, STREAM_HEADERS).end(body));
+      const peer = await lab.serve((_request, response) => response.writeHead(status, STREAM_HEADERS).end(body));
       const member = await start([peer.url]);
       await until(() => countOf(peer) >= 3, "three dials");
       assert.deepEqual(member.removals, []);
@@ -326,7 +289,7 @@ describe("rafthttp/node-stream-reader", () => {
     "a frame that does not decode": Buffer.from("000000000000000108", "hex"),
   })) {
     it(`dials again after ${why}`, async () => {
-      const peer = await serve((_request, response) => response.writeHead(200, STREAM_HEADERS).write(bytes));
+      const peer = await lab.serve((_request, response) => response.writeHead(200, STREAM_HEADERS).write(bytes));
       await start([peer.url]);
       await until(() => countOf(peer) >= 3, "three dials");
     });
@@ -348,7 +311,6 @@ describe("rafthttp/node-stream-reader", () => {
         socket.once("data", () => socket.end(answer));
       });
       const url = await listen(server);
-      cleanups.push(async () => server.close());
       await start([url]);
       await until(() => connections >= 6, "further dials");
     });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { afterEach, describe, it } from "node:test";
 import { encodeMessage, type Message, MessageType, newEntry, newMessage } from "@quorate/proto";
-import { type MemberOptions, openStream, PeerMember, type RawStream, until } from "@quorate/testkit";
+import { type MemberOptions, openStream, PeerLab, type PeerMember, type RawStream, until } from "@quorate/testkit";
 import { createMessageDecoder } from "./message-codec.ts";
 import { createMsgAppV2Decoder } from "./msgapp-v2-codec.ts";
 
@@ -30,16 +30,14 @@ const hex = (messages: readonly Message[]): string[] =>
   messages.map((m) => Buffer.from(encodeMessage(m)).toString("hex"));
 
 describe("rafthttp/node-stream-writer", () => {
-  const members: PeerMember[] = [];
+  const lab = new PeerLab();
+  afterEach(() => lab.stop());
+
   const start = async (options: Omit<MemberOptions, "id"> = {}): Promise<PeerMember> => {
-    const member = await PeerMember.start({ id: 1n, ...options });
+    const member = await lab.start({ id: 1n, ...options });
     member.transport.addPeer(PEER, ["http://127.0.0.1:1"]);
-    members.push(member);
     return member;
   };
-  afterEach(async () => {
-    for (const member of members.splice(0)) await member.stop();
-  });
 
   /** Long enough that no heartbeat comes within a test. */
   const SILENT = { linkHeartbeatMs: 1_000_000 };

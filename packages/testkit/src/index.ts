@@ -51,17 +51,15 @@ export { skipWithoutLinux } from "./node-linux.ts";
 export { listenOnLoopback } from "./node-listen.ts";
 export { type CodeBlock, codeBlocksOf, examplesRunBy, manualBlocks } from "./node-manual.ts";
 export {
-  LAB_CLUSTER_ID,
-  LAB_LIMITS,
+  type FakePeer,
   type MemberOptions,
+  openPost,
   openStream,
+  PeerLab,
   PeerMember,
   peerHeaders,
-  type RawAnswer,
   type RawStream,
-  RecordingRaft,
-  requestOnce,
-  startMembers,
+  responseStatus,
 } from "./node-peer-lab.ts";
 export {
   type ClusterOptions,

@@ -4,8 +4,7 @@
  */
 import { once } from "node:events";
 import * as http from "node:http";
-import type { AddressInfo, Socket } from "node:net";
-import type { Logger } from "@quorate/base";
+import type { AddressInfo, Server, Socket } from "node:net";
 import type { Message } from "@quorate/proto";
 import {
   createPeerServer,
@@ -18,13 +17,16 @@ import {
   type TlsOptions,
   Transport,
 } from "@quorate/rafthttp";
+import { type Reply, type RequestOptions, request } from "./node-http-probe.ts";
+import { listenOnLoopback } from "./node-listen.ts";
 import { until } from "./node-wait.ts";
+import { recordingLogger } from "./raft-fixtures.ts";
 
 /** The cluster that members of the lab belong to. */
-export const LAB_CLUSTER_ID = 0xcdf818194e3a8c32n;
+const LAB_CLUSTER_ID = 0xcdf818194e3a8c32n;
 
 /** Intervals small enough for tests, with a margin for a busy machine. */
-export const LAB_LIMITS: Partial<Limits> = { linkHeartbeatMs: 20, redialMs: 5, dialTimeoutMs: 2_000, probeMs: 60_000 };
+const LAB_LIMITS: Partial<Limits> = { linkHeartbeatMs: 20, redialMs: 5, dialTimeoutMs: 2_000, probeMs: 60_000 };
 
 /** A fake raft that records all calls. */
 export class RecordingRaft implements Raft {
@@ -56,7 +58,6 @@ export class RecordingRaft implements Raft {
 export type MemberOptions = {
   readonly id: bigint;
   readonly clusterId?: bigint;
-  readonly version?: string;
   /** 0, the default, for any that is free. */
   readonly port?: number;
   readonly tls?: TlsOptions;
@@ -75,14 +76,14 @@ export class PeerMember {
   /** Connections that the server accepted and that are still open. */
   readonly accepted: Set<Socket> = new Set();
 
-  private constructor(options: MemberOptions, server: http.Server, handle: { listener: http.RequestListener }) {
+  private constructor(options: MemberOptions, server: http.Server) {
     const { port } = server.address() as AddressInfo;
     const url = `${options.tls === undefined ? "http" : "https"}://127.0.0.1:${port}`;
     this.id = options.id;
     this.identity = {
       id: options.id,
       clusterId: options.clusterId ?? LAB_CLUSTER_ID,
-      version: options.version ?? "3.5.30",
+      version: "3.5.30",
       urls: [url],
     };
     this.server = server;
@@ -96,23 +97,19 @@ export class PeerMember {
       {
         raft: this.raft,
         ...(snapshots === undefined ? {} : { snapshots }),
-        logger: this.#logger(),
+        logger: recordingLogger(this.log),
         onRemoved: (error) => this.removals.push(error),
       },
     );
-    handle.listener = (request, response) => {
-      if (this.transport.handle(request, response)) return;
-      response.writeHead(404);
-      response.end();
-    };
   }
 
   static async start(options: MemberOptions): Promise<PeerMember> {
-    const handle: { listener: http.RequestListener } = { listener: (_request, response) => response.destroy() };
-    const server = createPeerServer(options.tls, (request, response) => handle.listener(request, response));
-    server.listen(options.port ?? 0, "127.0.0.1");
-    await once(server, "listening");
-    return new PeerMember(options, server, handle);
+    const server = createPeerServer(options.tls, (request, response) => {
+      if (!member.transport.handle(request, response)) response.writeHead(404).end();
+    });
+    await listenOnLoopback(server, options.port);
+    const member = new PeerMember(options, server);
+    return member;
   }
 
   get url(): string {
@@ -128,6 +125,11 @@ export class PeerMember {
     for (const other of others) this.transport.addPeer(other.id, other.identity.urls);
   }
 
+  /** One request over plain HTTP, on a connection of its own. */
+  request(method: string, path: string, options?: RequestOptions): Promise<Reply> {
+    return request(this.port, method, path, options);
+  }
+
   /** Stops as a member does, and waits until every connection it had is gone. */
   async stop(): Promise<void> {
     this.transport.stop();
@@ -137,22 +139,53 @@ export class PeerMember {
     await closed;
     await until(() => this.accepted.size === 0, "the member's connections to close");
   }
-
-  #logger(): Logger {
-    const take =
-      (level: string) =>
-      (line: string): void =>
-        void this.log.push(`${level}: ${line}`);
-    return { debug: take("debug"), info: take("info"), warn: take("warn"), error: take("error") };
-  }
 }
 
-/** Starts members 1 to `count` that know each other. */
-export async function startMembers(count: number, options: Omit<MemberOptions, "id"> = {}): Promise<PeerMember[]> {
-  const members: PeerMember[] = [];
-  for (let id = 1; id <= count; id++) members.push(await PeerMember.start({ ...options, id: BigInt(id) }));
-  for (const member of members) member.join(...members.filter((other) => other !== member));
-  return members;
+/** A stand-in for a peer, whose responses the test controls. */
+export type FakePeer = { readonly url: string; readonly port: number; readonly requests: http.IncomingMessage[] };
+
+/** Starts members and servers, and stops them all in reverse order. */
+export class PeerLab {
+  readonly #cleanups: (() => unknown)[] = [];
+
+  async start(options: MemberOptions): Promise<PeerMember> {
+    const member = await PeerMember.start(options);
+    this.defer(() => member.stop());
+    return member;
+  }
+
+  /** Starts members 1 to `count` that know each other. */
+  async startCluster(count: number, options: Omit<MemberOptions, "id"> = {}): Promise<PeerMember[]> {
+    const members: PeerMember[] = [];
+    for (let id = 1; id <= count; id++) members.push(await this.start({ ...options, id: BigInt(id) }));
+    for (const member of members) member.join(...members.filter((other) => other !== member));
+    return members;
+  }
+
+  /** Listens on loopback until `stop`, which also closes the connections. Returns the port. */
+  listen(server: Server, port?: number): Promise<number> {
+    const sockets: Socket[] = [];
+    server.on("connection", (socket) => sockets.push(socket));
+    this.defer(() => {
+      for (const socket of sockets) socket.destroy();
+      return new Promise((closed) => server.close(closed));
+    });
+    return listenOnLoopback(server, port);
+  }
+
+  async serve(listener: http.RequestListener): Promise<FakePeer> {
+    const requests: http.IncomingMessage[] = [];
+    const port = await this.listen(http.createServer(listener).on("request", (incoming) => requests.push(incoming)));
+    return { url: `http://127.0.0.1:${port}`, port, requests };
+  }
+
+  defer(cleanup: () => unknown): void {
+    this.#cleanups.push(cleanup);
+  }
+
+  async stop(): Promise<void> {
+    for (const cleanup of this.#cleanups.splice(0).reverse()) await cleanup();
+  }
 }
 
 /** Headers with which the peer `from` would call `member`; `undefined` removes a header. */
@@ -169,28 +202,20 @@ export function peerHeaders(
   return headers;
 }
 
-export type RawAnswer = { readonly status: number; readonly headers: http.IncomingHttpHeaders; readonly body: string };
+/** Starts a POST to `member` as peer `from`. The caller writes the body. */
+export function openPost(
+  member: PeerMember,
+  path: string,
+  from: bigint,
+  more?: Readonly<Record<string, string>>,
+): http.ClientRequest {
+  return http.request(member.url + path, { method: "POST", headers: peerHeaders(member, from, more), agent: false });
+}
 
-/** One request and its whole response, on a connection of its own. */
-export function requestOnce(
-  url: string,
-  options: http.RequestOptions,
-  body: Uint8Array = new Uint8Array(0),
-): Promise<RawAnswer> {
-  return new Promise((resolve, reject) => {
-    const request = http.request(url, { ...options, agent: false });
-    request.on("error", reject);
-    request.on("response", (response) => {
-      let text = "";
-      response.setEncoding("utf8");
-      response.on("data", (chunk: string) => {
-        text += chunk;
-      });
-      response.on("error", reject);
-      response.on("end", () => resolve({ status: response.statusCode ?? 0, headers: response.headers, body: text }));
-    });
-    request.end(body);
-  });
+/** Waits for the response, and discards its body. */
+export async function responseStatus(outgoing: http.ClientRequest): Promise<number | undefined> {
+  const [response] = (await once(outgoing, "response")) as [http.IncomingMessage];
+  return response.resume().statusCode;
 }
 
 /** The reading end of a stream that a test dialled by hand. */
