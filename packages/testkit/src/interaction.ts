@@ -130,36 +130,15 @@ export class Interaction {
         "receiving messages",
         (n) => void this.deliver(n.id, { drop: false }),
       );
-      this.#storageRound(
-        nodes,
-        "append",
-        (n) => n.appendWork,
-        (n) => this.processAppend(n),
-        () => (busy = true),
-      );
-      this.#storageRound(
-        nodes,
-        "apply",
-        (n) => n.applyWork,
-        (n) => this.processApply(n),
-        () => (busy = true),
-      );
-    }
-  }
-
-  /** Runs all jobs of a storage thread, under one title per member. */
-  #storageRound(
-    nodes: readonly InteractionNode[],
-    thread: "append" | "apply",
-    work: (n: InteractionNode) => readonly Message[],
-    act: (n: InteractionNode) => void,
-    wasBusy: () => void,
-  ): void {
-    for (const node of nodes) {
-      if (work(node).length === 0) continue;
-      wasBusy();
-      this.output.write(`> ${node.id} processing ${thread} thread\n`);
-      while (work(node).length > 0) this.output.indented(() => act(node));
+      for (const thread of ["append", "apply"] as const) {
+        const hasWork = (n: InteractionNode): boolean => n[`${thread}Work`].length > 0;
+        round(hasWork, `processing ${thread} thread`, (n) => {
+          while (hasWork(n)) {
+            if (thread === "append") this.processAppend(n);
+            else this.processApply(n);
+          }
+        });
+      }
     }
   }
 }
