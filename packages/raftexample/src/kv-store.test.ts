@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Slab, silentTrace } from "@quorate/base";
+import { promiseState } from "@quorate/testkit";
 import { Channel } from "./channel.ts";
 import { encodePut } from "./kv-codec.ts";
 import { type Commit, type CommittedEntry, KvStore, MAX_PENDING_WRITES, type ProposeRequest } from "./kv-store.ts";
@@ -41,18 +42,6 @@ class Harness {
   }
 }
 
-/** The state of a promise after all pending microtasks have run. */
-async function outcome(promise: Promise<void>): Promise<string> {
-  const pending = new Promise<string>((done) => setImmediate(() => done("pending")));
-  return Promise.race([
-    promise.then(
-      () => "done",
-      (error: { code: string; message: string }) => `${error.code}: ${error.message}`,
-    ),
-    pending,
-  ]);
-}
-
 describe("raftexample/kv-store", () => {
   it("fails a write that was lost with its leader once the new leader has caught up, and keeps the others", async () => {
     const proposeC = new Channel<ProposeRequest>("proposeC");
@@ -75,10 +64,10 @@ describe("raftexample/kv-store", () => {
   it("settles a write once it is applied here, not before", async () => {
     const h = new Harness();
     const write = h.store.propose("a", text("1"));
-    assert.equal(await outcome(write), "pending");
+    assert.equal(await promiseState(write), "pending");
     assert.equal(h.store.lookup("a"), undefined);
     h.commitProposal(0);
-    assert.equal(await outcome(write), "done");
+    assert.equal(await promiseState(write), "done");
     assert.deepEqual(h.store.lookup("a"), text("1"));
   });
 
@@ -86,9 +75,9 @@ describe("raftexample/kv-store", () => {
     const h = new Harness();
     const writes = ["1", "2", "3"].map((value) => h.store.propose("a", text(value)));
     h.commitProposal(2);
-    assert.deepEqual(await Promise.all(writes.map(outcome)), ["pending", "pending", "done"]);
+    assert.deepEqual(await Promise.all(writes.map(promiseState)), ["pending", "pending", "done"]);
     h.commit(...[1, 0].map((at) => (h.proposals[at] as ProposeRequest).data));
-    assert.deepEqual(await Promise.all(writes.map(outcome)), ["done", "done", "done"]);
+    assert.deepEqual(await Promise.all(writes.map(promiseState)), ["done", "done", "done"]);
     assert.deepEqual(h.store.lookup("a"), text("1"));
   });
 
@@ -97,9 +86,9 @@ describe("raftexample/kv-store", () => {
     const write = h.store.propose("mine", text("1"));
     h.commit(encodePut({ origin: FOREIGN, sequence: 1, key: "theirs", value: text("2") }, slab));
     assert.deepEqual(h.store.lookup("theirs"), text("2"));
-    assert.equal(await outcome(write), "pending");
+    assert.equal(await promiseState(write), "pending");
     h.commitProposal(0);
-    assert.equal(await outcome(write), "done");
+    assert.equal(await promiseState(write), "done");
   });
 
   it("treats a replayed write of an earlier run, which has another origin, as foreign", async () => {
@@ -110,7 +99,7 @@ describe("raftexample/kv-store", () => {
     const after = new Harness();
     const write = after.store.propose("b", text("new"));
     after.commit(replayed);
-    assert.equal(await outcome(write), "pending");
+    assert.equal(await promiseState(write), "pending");
     assert.deepEqual(after.store.lookup("a"), text("old"));
   });
 
@@ -123,14 +112,14 @@ describe("raftexample/kv-store", () => {
     h.nowMs += 10 * TIMEOUT_MS;
     h.store.expire();
     h.store.stop();
-    assert.equal(await outcome(write), "done");
+    assert.equal(await promiseState(write), "done");
   });
 
   it("fails a write that raft drops, with raft's reason", async () => {
     const h = new Harness();
     const write = h.store.propose("a", text("1"));
     h.proposals[0]?.dropped("raft proposal dropped");
-    assert.equal(await outcome(write), "Dropped: raft proposal dropped");
+    assert.equal(await promiseState(write), "Dropped: raft proposal dropped");
   });
 
   it("fails a write at its deadline, not a moment earlier, and keeps the younger ones", async () => {
@@ -140,11 +129,11 @@ describe("raftexample/kv-store", () => {
     const second = h.store.propose("b", text("2"));
     h.nowMs = 1_000 + TIMEOUT_MS - 0.001;
     h.store.expire();
-    assert.equal(await outcome(first), "pending");
+    assert.equal(await promiseState(first), "pending");
     h.nowMs = 1_000 + TIMEOUT_MS;
     h.store.expire();
-    assert.equal(await outcome(first), "TimedOut: not committed in time; it may still take effect");
-    assert.equal(await outcome(second), "pending");
+    assert.equal(await promiseState(first), "TimedOut: not committed in time; it may still take effect");
+    assert.equal(await promiseState(second), "pending");
     // It may indeed still take effect.
     h.commitProposal(0);
     assert.deepEqual(h.store.lookup("a"), text("1"));
@@ -154,22 +143,22 @@ describe("raftexample/kv-store", () => {
     const h = new Harness();
     const waiting = h.store.propose("a", text("1"));
     h.store.stop();
-    assert.equal(await outcome(waiting), "Stopped: this member is stopping");
+    assert.equal(await promiseState(waiting), "Stopped: this member is stopping");
     h.proposeC.close();
-    assert.equal(await outcome(h.store.propose("b", text("2"))), "Stopped: this member is stopping");
+    assert.equal(await promiseState(h.store.propose("b", text("2"))), "Stopped: this member is stopping");
     assert.equal(h.proposals.length, 1);
   });
 
   it(`allows ${MAX_PENDING_WRITES} pending writes, rejects the next, and accepts again once one completes`, async () => {
     const h = new Harness();
     const writes = Array.from({ length: MAX_PENDING_WRITES }, () => h.store.propose("a", new Uint8Array(0)));
-    assert.equal(await outcome(h.store.propose("b", text("1"))), "Busy: too many writes are waiting");
+    assert.equal(await promiseState(h.store.propose("b", text("1"))), "Busy: too many writes are waiting");
     assert.equal(h.proposals.length, MAX_PENDING_WRITES);
     h.commitProposal(0);
     await writes[0];
     const next = h.store.propose("b", text("1"));
     h.commitProposal(MAX_PENDING_WRITES);
-    assert.equal(await outcome(next), "done");
+    assert.equal(await promiseState(next), "done");
     const rest = Promise.allSettled(writes);
     h.store.stop();
     assert.equal((await rest).filter(({ status }) => status === "rejected").length, MAX_PENDING_WRITES - 1);

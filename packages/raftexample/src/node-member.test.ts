@@ -4,7 +4,7 @@ import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { silentLogger, silentTrace } from "@quorate/base";
-import { freePort, request, tempFolder, waitUntil } from "@quorate/testkit";
+import { freePort, listenOnLoopback, request, tempFolder, waitUntil } from "@quorate/testkit";
 import { type Member, startMember } from "./node-member.ts";
 import type { Options } from "./options.ts";
 
@@ -50,7 +50,7 @@ describe("raftexample/node-member", () => {
     const given = await options("taken");
     const taken: Server = createServer();
     const port = Number(new URL(given.cluster[0] as string).port);
-    await new Promise<void>((done) => taken.listen(port, "127.0.0.1", done));
+    await listenOnLoopback(taken, port);
     await assert.rejects(startMember(given, deps), {
       name: "StartError",
       code: "ListenFailed",

@@ -26,10 +26,7 @@ describe("raftexample/released data", () => {
       const cluster = `http://127.0.0.1:${await freePort()}`;
       const flags = ["--id", "1", "--cluster", cluster, "--port", `${api}`, "--data-dir", dataDir];
       const member = spawnNode([MEMBER_MAIN, ...flags], join(root, "log"));
-      t.after(async () => {
-        member.child.kill("SIGKILL");
-        await member.exited;
-      });
+      t.after(() => member.stop("SIGKILL"));
       await waitUntil("it writes", 30_000, async () => {
         const reply = await request(api, "PUT", "/after", { body: "the upgrade" }).catch(() => undefined);
         return reply?.status === 204 ? true : undefined;

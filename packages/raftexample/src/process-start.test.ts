@@ -1,10 +1,19 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { createServer, type Server } from "node:net";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
-import { freePort, MEMBER_MAIN, request, type Spawned, spawnNode, tempFolder, waitUntil } from "@quorate/testkit";
+import {
+  freePort,
+  listenOnLoopback,
+  MEMBER_MAIN,
+  request,
+  type Spawned,
+  spawnNode,
+  tempFolder,
+  waitUntil,
+} from "@quorate/testkit";
 
 let count = 0;
 
@@ -13,10 +22,7 @@ describe("raftexample/processes, started", { concurrency: 4 }, () => {
   const running: Spawned[] = [];
 
   after(async () => {
-    for (const { child, exited } of running) {
-      child.kill("SIGKILL");
-      await exited;
-    }
+    for (const member of running) await member.stop("SIGKILL");
   });
 
   for (const [args, problem] of [
@@ -39,23 +45,24 @@ describe("raftexample/processes, started", { concurrency: 4 }, () => {
   });
 
   it("says that a port is taken, and leaves no data behind", async () => {
-    const taken = await occupy();
+    const server = createServer();
+    const taken = await listenOnLoopback(server);
     const free = await freePort();
     for (const [peer, api] of [
-      [taken.port, free],
-      [free, taken.port],
+      [taken, free],
+      [free, taken],
     ] as const) {
       const dir = join(root, `taken-${api}`);
       const member = runOne(dir, peer, api);
       assert.deepEqual(await member.exited, { code: 1, signal: null });
       assert.equal(
         lastLine(member),
-        `raftexample: cannot listen on 127.0.0.1:${taken.port}: the port is taken`,
+        `raftexample: cannot listen on 127.0.0.1:${taken}: the port is taken`,
         member.output(),
       );
       assert.equal(existsSync(dir), false, "the data directory was made");
     }
-    taken.server.close();
+    server.close();
   });
 
   it("refuses a data directory in use, and one of another member", async () => {
@@ -66,8 +73,7 @@ describe("raftexample/processes, started", { concurrency: 4 }, () => {
     const second = runOne(dir, await freePort(), await freePort());
     assert.deepEqual(await second.exited, { code: 1, signal: null });
     assert.equal(second.output(), `raftexample: ${dir} is in use by another process\n`);
-    owner.child.kill("SIGTERM");
-    assert.deepEqual(await owner.exited, { code: 0, signal: null });
+    assert.deepEqual(await owner.stop("SIGTERM"), { code: 0, signal: null });
     const files = listing(dir);
     const cluster = `http://127.0.0.1:${await freePort()},http://127.0.0.1:${await freePort()}`;
     const port = `${await freePort()}`;
@@ -129,8 +135,7 @@ describe("raftexample/processes, started", { concurrency: 4 }, () => {
     assert.match(await curl(put), /^HTTP\/1\.1 204 /);
     assert.equal(await curl(get), "hello, quorum");
     assert.equal(JSON.parse(await curl(status)).members["3"] !== undefined, true);
-    first.child.kill("SIGINT");
-    assert.deepEqual(await first.exited, { code: 0, signal: null });
+    assert.deepEqual(await first.stop("SIGINT"), { code: 0, signal: null });
     assert.match(first.output(), /stopping \.\.\.\nstopped; the data is kept for the next start\n$/);
 
     const second = track(spawnNode([main, data], join(root, "three-2.log")));
@@ -138,8 +143,7 @@ describe("raftexample/processes, started", { concurrency: 4 }, () => {
     assert.equal(again, get);
     assert.equal(await curl(again), "hello, quorum");
     // Closing the terminal sends SIGHUP, which must stop the members too.
-    second.child.kill("SIGHUP");
-    assert.deepEqual(await second.exited, { code: 0, signal: null });
+    assert.deepEqual(await second.stop("SIGHUP"), { code: 0, signal: null });
   });
 
   function run(...args: string[]): Spawned {
@@ -180,13 +184,6 @@ async function serves(port: number): Promise<void> {
     const reply = await request(port, "GET", "/status").catch(() => undefined);
     return reply?.body.includes('"state":"StateLeader"') === true ? true : undefined;
   });
-}
-
-async function occupy(): Promise<{ readonly server: Server; readonly port: number }> {
-  const server = createServer();
-  const port = await freePort();
-  await new Promise<void>((done) => server.listen(port, "127.0.0.1", done));
-  return { server, port };
 }
 
 function lastLine(member: Spawned): string {

@@ -7,6 +7,7 @@ import {
   type Entry,
   type Message,
   MessageType,
+  messageTypeName,
   newConfChange,
   newConfState,
   newEntry,
@@ -82,7 +83,7 @@ class Harness {
       peers: {
         send: (messages) => {
           this.sent.push(...messages);
-          note(`send ${messages.map(({ type }) => MessageName[type] ?? type).join(" ")}`);
+          note(`send ${messages.map(({ type }) => messageTypeName(type)).join(" ")}`);
         },
         sendSnapshot: (m) => {
           this.snapshotsSent.push(m);
@@ -162,14 +163,6 @@ class Harness {
     return new Promise((resolve, reject) => void this.held.push({ resolve, reject }));
   }
 }
-
-const MessageName: Readonly<Record<number, string>> = {
-  [MessageType.MsgApp]: "MsgApp",
-  [MessageType.MsgAppResp]: "MsgAppResp",
-  [MessageType.MsgVote]: "MsgVote",
-  [MessageType.MsgHeartbeat]: "MsgHeartbeat",
-  [MessageType.MsgHeartbeatResp]: "MsgHeartbeatResp",
-};
 
 const appResp = (from: bigint, index: number, term = 2): Message =>
   newMessage({ type: MessageType.MsgAppResp, from, to: 1n, term, index });
@@ -259,8 +252,7 @@ for (const loop of LOOPS)
         const h = new Harness(loop, 1n, [1n, 2n]);
         await h.lead([2n]);
         h.node.step(appResp(2n, 3));
-        await h.settle();
-        h.events.length = 0;
+        await h.happened();
         h.isHolding = true;
         h.propose("a");
         assert.deepEqual(await h.happened(), loop === "RaftNode" ? ["save 1 sync"] : ["save 1 sync", "send MsgApp"]);
@@ -395,16 +387,7 @@ for (const loop of LOOPS)
         const file = h.storage.snapshot().metadata;
         assert.deepEqual(file.confState.voters, [1n, 2n]);
         // Member 3 is new and has nothing; raft must find that its log is gone.
-        const reject = {
-          type: MessageType.MsgAppResp,
-          from: 3n,
-          to: 1n,
-          term: 2,
-          index: 7,
-          reject: true,
-          rejectHint: 0,
-        };
-        h.node.step(newMessage(reject));
+        h.node.step({ ...appResp(3n, 7), reject: true, rejectHint: 0 });
         await h.settle();
         const [sent] = h.snapshotsSent;
         assert.deepEqual([sent?.to, sent?.snapshot?.metadata.index], [3n, file.index]);
@@ -418,8 +401,7 @@ for (const loop of LOOPS)
         const h = new Harness(loop, 1n, [1n, 2n]);
         await h.lead([2n]);
         h.node.step(appResp(2n, 3));
-        await h.settle();
-        h.events.length = 0;
+        await h.happened();
         h.node.proposeConfChange(add(8n, 2n));
         await h.settle();
         h.node.step(appResp(2n, 4));
@@ -438,8 +420,7 @@ for (const loop of LOOPS)
           h.node.step(appResp(2n, 3));
           await h.settle();
           h.node.proposeConfChange(remove(8n, gone));
-          await h.settle();
-          h.events.length = 0;
+          await h.happened();
           h.node.step(appResp(2n, 4));
           const events = await h.happened();
           assert.ok(events.includes(expected), events.join(", "));
@@ -519,8 +500,7 @@ describe("raftexample/raft-node: the overlapping steps of ReadyLoop", () => {
     const h = new Harness("ReadyLoop", 1n, [1n, 2n]);
     await h.lead([2n]);
     h.node.step(appResp(2n, 3));
-    await h.settle();
-    h.events.length = 0;
+    await h.happened();
     h.isHolding = true;
     h.propose("a");
     assert.deepEqual(await h.happened(), ["save 1 sync", "send MsgApp"]);
@@ -538,8 +518,7 @@ describe("raftexample/raft-node: the overlapping steps of ReadyLoop", () => {
     await h.settle();
     h.isHolding = true;
     h.propose("a");
-    await h.settle();
-    h.events.length = 0;
+    await h.happened();
     for (const peer of [2n, 3n]) h.node.step(appResp(peer, 5));
     assert.deepEqual(await h.happened(), ["save 0", "send MsgApp MsgApp"]);
     assert.equal(h.node.status()?.hardState.commit, 5);

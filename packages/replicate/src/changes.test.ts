@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type ConfChange, ConfChangeType } from "@quorate/proto";
+import { promiseState } from "@quorate/testkit";
 import { Changes } from "./changes.ts";
 
 const TIMEOUT_MS = 7_000;
@@ -25,16 +26,6 @@ class Harness {
   }
 }
 
-async function outcome(promise: Promise<void>): Promise<string> {
-  return Promise.race([
-    promise.then(
-      () => "done",
-      (error: { code: string; message: string }) => `${error.code}: ${error.message}`,
-    ),
-    new Promise<string>((done) => setImmediate(() => done("waits"))),
-  ]);
-}
-
 describe("replicate/changes", () => {
   it("proposes an addition with its URL, and a removal", () => {
     const h = new Harness();
@@ -51,16 +42,16 @@ describe("replicate/changes", () => {
     const first = h.changes.add(4n, "http://a:1");
     const second = h.changes.add(5n, "http://a:2");
     h.changes.applied(h.proposed[1]?.id as bigint, undefined);
-    assert.deepEqual([await outcome(first), await outcome(second)], ["waits", "done"]);
+    assert.deepEqual([await promiseState(first), await promiseState(second)], ["pending", "done"]);
     h.changes.applied(12_345n, undefined);
-    assert.equal(await outcome(first), "waits");
+    assert.equal(await promiseState(first), "pending");
   });
 
   it("reports why a change was refused", async () => {
     const h = new Harness();
     const change = h.changes.remove(9n);
     h.changes.applied(h.proposed[0]?.id as bigint, "member 9 is not in the cluster");
-    assert.equal(await outcome(change), "Refused: member 9 is not in the cluster");
+    assert.equal(await promiseState(change), "Refused: member 9 is not in the cluster");
   });
 
   it("retries a pending change under the same id", async () => {
@@ -81,7 +72,7 @@ describe("replicate/changes", () => {
     // The duplicates are committed too: they are rejected, and have no waiter.
     h.changes.applied(id, "member 4 is in the cluster already");
     h.changes.applied(id, "member 4 is in the cluster already");
-    assert.equal(await outcome(change), "done");
+    assert.equal(await promiseState(change), "done");
     h.nowMs += RETRY_MS;
     h.changes.expire();
     assert.equal(h.proposed.length, 4);
@@ -92,10 +83,10 @@ describe("replicate/changes", () => {
     const change = h.changes.remove(2n);
     h.nowMs = TIMEOUT_MS - 0.001;
     h.changes.expire();
-    assert.equal(await outcome(change), "waits");
+    assert.equal(await promiseState(change), "pending");
     h.nowMs = TIMEOUT_MS;
     h.changes.expire();
-    assert.equal(await outcome(change), "TimedOut: not applied in time; it may still take effect");
+    assert.equal(await promiseState(change), "TimedOut: not applied in time; it may still take effect");
     h.changes.applied(h.proposed[0]?.id as bigint, undefined);
   });
 
@@ -103,7 +94,7 @@ describe("replicate/changes", () => {
     const h = new Harness();
     const change = h.changes.remove(2n);
     h.changes.stop();
-    assert.equal(await outcome(change), "Stopped: this member is stopping");
+    assert.equal(await promiseState(change), "Stopped: this member is stopping");
     h.nowMs = RETRY_MS;
     h.changes.expire();
     assert.equal(h.proposed.length, 1);
@@ -112,10 +103,10 @@ describe("replicate/changes", () => {
   it(`lets ${MAX_PENDING} changes wait and refuses one more`, async () => {
     const h = new Harness();
     const waiting = Array.from({ length: MAX_PENDING }, (_, i) => h.changes.remove(BigInt(i + 1)));
-    assert.equal(await outcome(h.changes.remove(99n)), "Busy: too many changes are waiting");
+    assert.equal(await promiseState(h.changes.remove(99n)), "Busy: too many changes are waiting");
     h.changes.applied(h.proposed[0]?.id as bigint, undefined);
     await waiting[0];
-    assert.equal(await outcome(h.changes.remove(99n)), "waits");
+    assert.equal(await promiseState(h.changes.remove(99n)), "pending");
     const settled = Promise.allSettled(waiting);
     h.changes.stop();
     await settled;

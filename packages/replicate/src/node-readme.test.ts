@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
-import { freePort, type Reply, request, type Spawned, spawnNode, until, waitUntil } from "@quorate/testkit";
+import { freePort, type Reply, request, type Spawned, spawnNode, tempFolder, until, waitUntil } from "@quorate/testkit";
 
 const PACKAGE = join(import.meta.dirname, "..");
 const ROOT = join(PACKAGE, "../..");
@@ -20,7 +19,7 @@ function program(name: string): string {
 
 /** The README's bank, run as processes in a folder that has only the package. */
 class Bank {
-  readonly folder = mkdtempSync(join(tmpdir(), "quorate-bank-"));
+  readonly folder = tempFolder();
   readonly processes = new Map<number, Spawned>();
   readonly #ports: number[] = [];
 
@@ -44,10 +43,9 @@ class Bank {
   }
 
   async end(id: number, signal: NodeJS.Signals): Promise<string> {
-    const { child, exited, output } = this.processes.get(id) as Spawned;
+    const { stop, output } = this.processes.get(id) as Spawned;
     this.processes.delete(id);
-    child.kill(signal);
-    await exited;
+    await stop(signal);
     return output();
   }
 
@@ -93,7 +91,6 @@ describe("replicate/readme", () => {
   before(() => bank.prepare());
   after(async () => {
     for (const id of [...bank.processes.keys()]) await bank.end(id, "SIGKILL");
-    rmSync(bank.folder, { recursive: true, force: true });
   });
 
   it("shows a bank that keeps every acknowledged payment while each replica is killed in turn", async () => {

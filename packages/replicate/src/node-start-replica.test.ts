@@ -1,39 +1,26 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
-import {
-  copyFileSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { after, before, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { hasCode } from "@quorate/base";
 import {
   createCertificateAuthority,
   freePort,
+  listenOnLoopback,
   releasedProgram,
   releasedVersions,
+  tempFolder,
   unpackReleased,
 } from "@quorate/testkit";
 import { fileStorage, httpTransport, type ReplicaOptions, startReplica } from "./library.ts";
 
 describe("replicate/node-start-replica", () => {
-  let root: string;
-  before(() => {
-    root = mkdtempSync(join(tmpdir(), "quorate-replica-"));
-  });
-  after(() => rmSync(root, { recursive: true, force: true }));
+  const root = tempFolder();
 
   /** The options of a single replica with a counter. */
   async function options(name: string): Promise<ReplicaOptions<number>> {
@@ -86,7 +73,7 @@ describe("replicate/node-start-replica", () => {
     const given = await options("taken");
     const port = Number(new URL(given.members[1] as string).port);
     const taken = createServer();
-    await new Promise<void>((done) => taken.listen(port, "127.0.0.1", done));
+    await listenOnLoopback(taken, port);
     await assert.rejects(startReplica(given), {
       code: "ListenFailed",
       message: `cannot listen on 127.0.0.1:${port}: the port is taken`,
@@ -107,7 +94,7 @@ describe("replicate/node-start-replica", () => {
   it("listens at another address than its peers dial", async (t) => {
     const [inner, outer] = [await freePort(), await freePort()];
     const forwarder = createServer((client) => pipeline(client, connect(inner, "127.0.0.1"), client, () => {}));
-    await once(forwarder.listen(outer, "127.0.0.1"), "listening");
+    await listenOnLoopback(forwarder, outer);
     t.after(() => void forwarder.close());
     const members = { 1: `http://127.0.0.1:${outer}`, 2: `http://127.0.0.1:${await freePort()}` };
     const transport = httpTransport({ listen: `127.0.0.1:${inner}` });

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { corpusFolder, replayCorpus } from "./node-corpus.ts";
+import { tempFolder } from "./node-temp-folder.ts";
 
 const folder = corpusFolder();
 
@@ -19,9 +19,8 @@ describe("testkit/node-corpus", () => {
     }
   });
 
-  it("reports where a transcript differs, and continues with the next", (t) => {
-    const root = mkdtempSync(join(tmpdir(), "corpus-"));
-    t.after(() => rmSync(root, { recursive: true }));
+  it("reports where a transcript differs, and continues with the next", () => {
+    const root = tempFolder();
     mkdirSync(join(root, "quorum/deeper"), { recursive: true });
     writeFileSync(join(root, "quorum/README.md"), "not a transcript");
     writeFileSync(join(root, "quorum/a.txt"), "# bad\n\nvote cfg=(1,2) votes=(y,y)\n----\nVoteLost\n");

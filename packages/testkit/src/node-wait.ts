@@ -21,6 +21,15 @@ export async function until(
   }
 }
 
+/** The state of a promise after all pending microtasks have run: "pending", "done", or its error's code and message. */
+export function promiseState(promise: Promise<unknown>): Promise<string> {
+  const settled = promise.then(
+    () => "done",
+    (error: { code: string; message: string }) => `${error.code}: ${error.message}`,
+  );
+  return Promise.race([settled, new Promise<string>((done) => setImmediate(done, "pending"))]);
+}
+
 /** Collects the warnings of this process, such as "possible EventEmitter memory leak": a leak counts as a failure. */
 export function collectWarnings(): { readonly warnings: readonly string[]; readonly stop: () => void } {
   const warnings: string[] = [];
