@@ -7,6 +7,7 @@ import { CANCELLED, OK } from "../account/accounted-call.ts";
 import type { Action, KeyOp } from "../account/action.ts";
 import { prefixRange } from "../account/action.ts";
 import { type Status, statusOf } from "../call/statuses.ts";
+import { deleteOf, getOf, putOf, txnOf } from "../testing/limits-lab.ts";
 import { UsersLab } from "../testing/users-lab.ts";
 import { AuditLog } from "./audit-log.ts";
 import { MAX_QUEUED } from "./audit-queue.ts";
@@ -15,11 +16,7 @@ import { OWN_METHODS } from "./own-changes.ts";
 import { type AuditRule, isRecorded, methodsMatching } from "./policy.ts";
 import { type AuditRecord, formatAccount, MAX_KEY_BYTES, MAX_KEYS } from "./record.ts";
 
-const single = (from: string) => ({ from, to: `${from}\0`, single: true });
-const put = (key: string): KeyOp => ({ op: "put", range: single(key), valueBytes: 1, lease: 0n });
-const get = (key: string): KeyOp => ({ op: "get", range: single(key) });
-const del = (key: string): KeyOp => ({ op: "delete", range: single(key) });
-const txn = (success: KeyOp[], failure: KeyOp[] = []): KeyOp => ({ op: "txn", compare: [], success, failure });
+const put = (key: string): KeyOp => putOf(key, 1);
 const write = (op: KeyOp): Account => accountOf({ kind: "write", op });
 const read = (op: KeyOp): Account => accountOf({ kind: "read", op }, "KV.Range");
 const recordOf = (account: Account): AuditRecord => JSON.parse(`{${formatAccount(account, "ok", "")}`);
@@ -112,7 +109,7 @@ describe("api/audit/audit-log", () => {
     assert.equal(lab.log.refusal(write(put("k"))), undefined);
     lab.passTimer(2);
     const login = accountOf({ kind: "login" });
-    const refusals = [write(put("k")), write(put("noise")), read(get("k")), login].map((one) => lab.log.refusal(one));
+    const refusals = [write(put("k")), write(put("noise")), read(getOf("k")), login].map((one) => lab.log.refusal(one));
     assert.deepEqual(refusals, [AUDIT_REFUSAL, undefined, undefined, undefined]);
     await lab.respond(login);
     await lab.respond();
@@ -145,13 +142,13 @@ describe("api/audit/audit-log", () => {
       [{ code: StatusCode.ResourceExhausted, message: "a rule" }, "refused", "refused"],
       [statusOf("LeaseNotFound"), "failed", "failed"],
     ] as const) {
-      const outcomes = [write(put("k")), gated, read(get("k"))].map((account) => outcomeOf(account, status));
+      const outcomes = [write(put("k")), gated, read(getOf("k"))].map((account) => outcomeOf(account, status));
       assert.deepEqual(outcomes, [ofAdmitted, ofOthers, ofOthers], status.message);
     }
   });
 
   it("lists the branches that ran, or all if that is unknown", () => {
-    const account = write(txn([put("a")], [put("b"), txn([del("c")], [put("d")])]));
+    const account = write(txnOf([put("a")], [put("b"), txnOf([deleteOf("c")], [put("d")])]));
     const places = recordOf(account).keys?.map((key) => `${key.key} ${key.in}`);
     assert.deepEqual(places, ["a success", "b failure", "c failure.1.success", "d failure.1.failure"]);
     const deleted: OpOutcome = { kind: "deleteRange", revision: 2, deleted: 1, prevRows: [] };
@@ -166,8 +163,8 @@ describe("api/audit/audit-log", () => {
   });
 
   it("cuts long keys and lists, says so, and keeps the changes", () => {
-    const gets = Array.from({ length: MAX_KEYS + 5 }, (_, i) => get(`${i}`));
-    const { keys = [], omittedKeys } = recordOf(write(txn([...gets, del("x".repeat(MAX_KEY_BYTES + 1))])));
+    const gets = Array.from({ length: MAX_KEYS + 5 }, (_, i) => getOf(`${i}`));
+    const { keys = [], omittedKeys } = recordOf(write(txnOf([...gets, deleteOf("x".repeat(MAX_KEY_BYTES + 1))])));
     assert.deepEqual(keys[0], { op: "delete", key: "x".repeat(MAX_KEY_BYTES), cut: true, in: "success" });
     assert.deepEqual([keys.length, omittedKeys], [MAX_KEYS, 6]);
   });
@@ -184,11 +181,11 @@ describe("api/audit/audit-log", () => {
     const cases: [Account, boolean][] = [
       [write(put("/noise/a")), false],
       [write(put("/noise/not/a")), true],
-      [write(txn([put("/noise/a")], [txn([del("/other")])])), true],
+      [write(txnOf([put("/noise/a")], [txnOf([deleteOf("/other")])])), true],
       [write({ op: "delete", range: { from: "/noise/z", to: "/o", single: false } }), true],
       [revoking(1), false],
       [revoking(2), true],
-      [read(get("/other")), false],
+      [read(getOf("/other")), false],
       [read({ op: "get", range: prefixRange("/") }), true],
       [Object.assign(write(put("/other")), { user: "bot" }), false],
       [Object.assign(write(put("/secret/a")), { user: "bot" }), true],
@@ -196,11 +193,11 @@ describe("api/audit/audit-log", () => {
     for (const [i, [account, expected]] of cases.entries())
       assert.equal(isRecorded(rules, account, "ok"), expected, `${i}`);
     assert.ok(isRecorded(rules, write(put("/noise/a")), "denied"));
-    assert.ok(isRecorded([], read(get("a")), "refused"));
+    assert.ok(isRecorded([], read(getOf("a")), "refused"));
   });
 
-  it("knows each method by the name that its records have", () => {
-    const served = new UsersLab().services.methods.map(({ service, name }) => `${service.split(".").at(-1)}.${name}`);
+  it("knows each method by the name that its records have", (t) => {
+    const served = new UsersLab(t).services.methods.map(({ service, name }) => `${service.split(".").at(-1)}.${name}`);
     // Both versions of reflection have one name.
     assert.deepEqual(methodsMatching("*").sort(), [...new Set(served), ...OWN_METHODS].sort());
   });

@@ -1,6 +1,6 @@
 /** What went wrong with users and roles in etcd, as it was published, each case by the name of its advisory. */
 import assert from "node:assert/strict";
-import { afterEach, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii } from "@quorate/base";
 import * as proto from "@quorate/proto";
 import { NO_CREDENTIALS } from "../call/call.ts";
@@ -13,12 +13,10 @@ const NO_USER = "etcdserver: user name is empty";
 const LEASE = 7n;
 
 const op = (kind, value) => proto.newRequestOp({ request: { kind, value } });
-const open = [];
 
 /** "alice" may write "w" and read "r"; the key "secret" and its lease are root's. */
-async function start() {
-  const lab = new UsersLab();
-  open.push(lab);
+async function start(t) {
+  const lab = new UsersLab(t);
   await lab.addRole("r", [
     { permType: WRITE, key: "w" },
     { permType: READ, key: "r" },
@@ -34,12 +32,8 @@ async function start() {
 }
 
 describe("api/auth/advisories", () => {
-  afterEach(() => {
-    for (const lab of open.splice(0)) lab.close();
-  });
-
-  it("CVE-2026-33413: unauthenticated callers get no response", async () => {
-    const { lab, asNobody } = await start();
+  it("CVE-2026-33413: unauthenticated callers get no response", async (t) => {
+    const { lab, asNobody } = await start(t);
     const calls = [
       [ClusterService.memberList, proto.newMemberListRequest()],
       [MaintenanceService.alarm, proto.newAlarmRequest()],
@@ -50,13 +44,12 @@ describe("api/auth/advisories", () => {
       [KVService.compact, proto.newCompactionRequest({ revision: 1 })],
     ];
     for (const [method, request] of calls) assert.equal(await asNobody(method, request), NO_USER, method.path);
-    const stream = lab.stream(LeaseService.leaseKeepAlive);
-    stream.write({ ID: LEASE });
+    const stream = lab.send(LeaseService.leaseKeepAlive, { ID: LEASE });
     assert.equal((await stream.ended).message, NO_USER);
   });
 
-  it("CVE-2026-33343: transactions inside transactions are checked, also in the branch that does not run", async () => {
-    const { asAlice } = await start();
+  it("CVE-2026-33343: transactions inside transactions are checked, also in the branch that does not run", async (t) => {
+    const { asAlice } = await start(t);
     for (const branch of ["success", "failure"]) {
       let txn = proto.newTxnRequest({
         [branch]: [op("requestPut", proto.newPutRequest({ key: ascii("secret") }))],
@@ -68,8 +61,8 @@ describe("api/auth/advisories", () => {
     }
   });
 
-  it("CVE-2026-44283: a put in a transaction reads and uses leases like any other", async () => {
-    const { asAlice } = await start();
+  it("CVE-2026-44283: a put in a transaction reads and uses leases like any other", async (t) => {
+    const { asAlice } = await start(t);
     const put = (init) => proto.newPutRequest({ key: ascii("w"), ...init });
     for (const request of [put({ prevKv: true }), put({ lease: LEASE })]) {
       assert.equal(await asAlice(KVService.put, request), DENIED);
@@ -79,8 +72,8 @@ describe("api/auth/advisories", () => {
     assert.equal(await asAlice(KVService.put, put({})), "");
   });
 
-  it("GHSA-xg4h-6gfc-h4m8: read permission on one key does not allow a watch from that key on", async () => {
-    const { lab, alice } = await start();
+  it("GHSA-xg4h-6gfc-h4m8: read permission on one key does not allow a watch from that key on", async (t) => {
+    const { lab, alice } = await start(t);
     const stream = lab.stream(WatchService.watch, { credentials: alice });
     for (const rangeEnd of ["", "\0"]) {
       const value = proto.newWatchCreateRequest({ key: ascii("r"), rangeEnd: ascii(rangeEnd) });
@@ -92,16 +85,16 @@ describe("api/auth/advisories", () => {
     assert.equal(all.cancelReason, `rpc error: code = PermissionDenied desc = ${DENIED}`);
   });
 
-  it("CVE-2023-32082: the keys of a lease are returned only to users who may read them", async () => {
-    const { asAlice } = await start();
+  it("CVE-2023-32082: the keys of a lease are returned only to users who may read them", async (t) => {
+    const { asAlice } = await start(t);
     assert.equal(await asAlice(LeaseService.leaseTimeToLive, { ID: LEASE, keys: true }), DENIED);
     assert.equal(await asAlice(LeaseService.leaseTimeToLive, { ID: LEASE, keys: false }), "");
     assert.equal(await asAlice(LeaseService.leaseLeases, {}), DENIED);
     assert.equal(await asAlice(LeaseService.leaseRevoke, { ID: LEASE }), DENIED);
   });
 
-  it("CVE-2021-28235: a password does not outlive its request, in the log or in what is proposed", async () => {
-    const { lab } = await start();
+  it("CVE-2021-28235: a password does not outlive its request, in the log or in what is proposed", async (t) => {
+    const { lab } = await start(t);
     const asked = lab.server.proposedBodies.map((body) =>
       JSON.stringify(body, (_key, value) => (typeof value === "bigint" ? `${value}` : value)),
     );
@@ -109,8 +102,8 @@ describe("api/auth/advisories", () => {
     for (const text of asked) assert.doesNotMatch(text, /password of/);
   });
 
-  it("etcd 14571: permissions change at once, even if they were cached", async () => {
-    const { lab, asAlice } = await start();
+  it("etcd 14571: permissions change at once, even if they were cached", async (t) => {
+    const { lab, asAlice } = await start(t);
     const get = proto.newRangeRequest({ key: ascii("r") });
     assert.equal(await asAlice(KVService.range, get), "");
     const root = await lab.logIn("root");

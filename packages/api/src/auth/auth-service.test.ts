@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { afterEach, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii, StatusCode } from "@quorate/base";
 import {
   KVService,
@@ -30,15 +30,10 @@ const { InvalidArgument, FailedPrecondition, Unknown, Unauthenticated } = Status
 const TOO_LONG = `${Unknown} bcrypt: password length exceeds 72 bytes`;
 const FAILED = `${InvalidArgument} etcdserver: authentication failed, invalid user ID or password`;
 
-const open = [];
-
-function start(deps = {}) {
+function start(t, deps = {}) {
   const server = new SingleMember();
-  const lab = new ServiceLab(server, (registry) => {
-    new AuthService(server, { passwords: labPasswords, newSecret: () => "letters", ...deps }).register(registry);
-    new KvService(server).register(registry);
-  });
-  open.push(lab);
+  const auth = new AuthService(server, { passwords: labPasswords, newSecret: () => "letters", ...deps });
+  const lab = new ServiceLab(t, server, [auth, new KvService(server)]);
   const addUser = (init) => lab.ok(Methods.userAdd, newAuthUserAddRequest(init));
   const as = (token) => ({ credentials: { ...NO_CREDENTIALS, token } });
   const enable = async () => {
@@ -51,12 +46,8 @@ function start(deps = {}) {
 }
 
 describe("api/auth-service", () => {
-  afterEach(() => {
-    for (const lab of open.splice(0)) lab.close();
-  });
-
-  it("tells a client that logs in that auth is not enabled", async () => {
-    const { lab } = start();
+  it("tells a client that logs in that auth is not enabled", async (t) => {
+    const { lab } = start(t);
     const credentials = newAuthenticateRequest({ name: "root", password: "secret" });
     assert.equal(
       await lab.failure(Methods.authenticate, credentials),
@@ -68,8 +59,8 @@ describe("api/auth-service", () => {
     assert.equal(header?.revision, 1);
   });
 
-  it("writes no password into the log", async () => {
-    const { server, addUser } = start();
+  it("writes no password into the log", async (t) => {
+    const { server, addUser } = start(t);
     const bodies = [];
     const { propose } = server;
     server.propose = (caller, body, settle) => {
@@ -82,8 +73,8 @@ describe("api/auth-service", () => {
     assert.match(bodies[0], new RegExp(Buffer.from("hash of canary").toString("base64").replace(/=+$/, "")));
   });
 
-  it("accepts the passwords that bcrypt accepts", async () => {
-    const { lab, addUser } = start();
+  it("accepts the passwords that bcrypt accepts", async (t) => {
+    const { lab, addUser } = start(t);
     const add = (init) => lab.failure(Methods.userAdd, newAuthUserAddRequest(init));
     assert.equal(await add({ password: "b" }), `${InvalidArgument} etcdserver: user name is empty`);
     assert.equal(await add({ name: "a", password: "\u00e9".repeat(37) }), TOO_LONG);
@@ -93,8 +84,8 @@ describe("api/auth-service", () => {
     assert.equal(await lab.failure(Methods.userChangePassword, change), TOO_LONG);
   });
 
-  it("finds no user by an invalid name", async () => {
-    const { lab, addUser } = start();
+  it("finds no user by an invalid name", async (t) => {
+    const { lab, addUser } = start(t);
     const long = "x".repeat(100_000);
     const tooLong = `${InvalidArgument} quorate: the name of a user or role has at most 1978 bytes`;
     for (const name of ["", long]) {
@@ -109,8 +100,8 @@ describe("api/auth-service", () => {
     await addUser({ name: "\u00e9".repeat(989) });
   });
 
-  it("logs in with the right password, and gives one error for all other attempts", async () => {
-    const { lab, addUser, enable, logIn, as } = start();
+  it("logs in with the right password, and gives one error for all other attempts", async (t) => {
+    const { lab, addUser, enable, logIn, as } = start(t);
     await enable();
     const { token } = await logIn("root", "secret");
     assert.match(token, /^letters\.\d+$/);
@@ -131,13 +122,13 @@ describe("api/auth-service", () => {
     ["the password changed", (auth) => auth.saveUser({ ...auth.user("root"), password: ascii("other") }), [2, FAILED]],
     ["only a role was added", (auth) => auth.saveRole({ name: ascii("r"), keyPermission: [] }), [1, "0 "]],
   ]) {
-    it(`checks a password ${expected[0]} times where ${what} during the check`, async () => {
+    it(`checks a password ${expected[0]} times where ${what} during the check`, async (t) => {
       let checks = 0;
       const verify = (password, hash, done) => {
         if (++checks === 1) change(server.machine.parts.auth);
         return labPasswords.verify(password, hash, done);
       };
-      const { server, lab, enable } = start({ passwords: { ...labPasswords, verify } });
+      const { server, lab, enable } = start(t, { passwords: { ...labPasswords, verify } });
       await enable();
       const request = newAuthenticateRequest({ name: "root", password: "secret" });
       const outcome = await lab.failure(Methods.authenticate, request);
@@ -145,8 +136,8 @@ describe("api/auth-service", () => {
     });
   }
 
-  it("shows users their own roles, and root everybody's", async () => {
-    const { lab, addUser, enable, logIn, as } = start();
+  it("shows users their own roles, and root everybody's", async (t) => {
+    const { lab, addUser, enable, logIn, as } = start(t);
     await addUser({ name: "a", password: "a" });
     await lab.ok(Methods.roleAdd, newAuthRoleAddRequest({ name: "r" }));
     await lab.ok(Methods.roleAdd, newAuthRoleAddRequest({ name: "root" }));

@@ -101,8 +101,8 @@ async function refusalOf(lab, { method, request }, credentials) {
 }
 
 describe("api/auth/permissions", () => {
-  it("lets users touch the keys that they were granted, and no others, however they ask", async () => {
-    const lab = new UsersLab();
+  it("lets users touch the keys that they were granted, and no others, however they ask", async (t) => {
+    const lab = new UsersLab(t);
     const users = [];
     for (const permType of [READ, WRITE, READWRITE]) {
       for (const granted of GRANTED) {
@@ -128,11 +128,10 @@ describe("api/auth/permissions", () => {
       }
     }
     assert.ok(cases >= 5_000, `${cases} cases`);
-    lab.close();
   });
 
-  it("requires authentication for every method that is not public", async () => {
-    const lab = new UsersLab();
+  it("requires authentication for every method that is not public", async (t) => {
+    const lab = new UsersLab(t);
     await lab.addUser("nobody special");
     await lab.addUser("gone");
     await lab.enable();
@@ -174,6 +173,5 @@ describe("api/auth/permissions", () => {
       }
     }
     assert.ok(cases > 100);
-    lab.close();
   });
 });

@@ -16,8 +16,7 @@ const WATCH = proto.newWatchRequest({
 
 /** "alice" may use the keys that begin with "k"; the leases 1 and 2 exist. */
 async function start(t, kind, options) {
-  const lab = new UsersLab(options);
-  t.after(() => lab.close());
+  const lab = new UsersLab(t, options);
   if (kind === "signed") {
     lab.server.signedTokens = {
       sign: (caller, done) => done(JSON.stringify(caller)),
@@ -37,8 +36,7 @@ async function start(t, kind, options) {
   const waitInLine = async (method) => {
     const request = (lease) => ({ name: NAME, lease, value: NAME });
     await asRoot(method, request(1n));
-    const waiter = lab.stream(method, { credentials: alice });
-    waiter.write(request(2n));
+    const waiter = lab.send(method, request(2n), { credentials: alice });
     await nextTurn();
     assert.equal(keysOf(2n), 1);
     return waiter;
@@ -141,11 +139,7 @@ describe("api/auth/withdrawal", () => {
   const STREAMS = {
     Watch: ({ lab, alice }) => lab.stream(WatchService.watch, { credentials: alice }),
     LeaseKeepAlive: ({ lab, alice }) => lab.stream(LeaseService.leaseKeepAlive, { credentials: alice }),
-    Observe: ({ lab, alice }) => {
-      const stream = lab.stream(ElectionService.observe, { credentials: alice });
-      stream.write({ name: NAME });
-      return stream;
-    },
+    Observe: ({ lab, alice }) => lab.send(ElectionService.observe, { name: NAME }, { credentials: alice }),
     Lock: ({ waitInLine }) => waitInLine(LockService.lock),
   };
   for (const [name, open] of Object.entries(STREAMS)) {

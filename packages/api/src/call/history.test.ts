@@ -13,9 +13,8 @@ import { UsersLab } from "../testing/users-lab.ts";
 const PENDING = "quorate: the member does not know its history ID yet";
 
 function labWith(t: TestContext, history: HistoryView): UsersLab {
-  const lab = new UsersLab();
+  const lab = new UsersLab(t);
   Object.assign(lab.server, { history });
-  t.after(() => lab.close());
   return lab;
 }
 

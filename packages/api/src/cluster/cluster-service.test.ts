@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { afterEach, describe, it } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { EMPTY_BYTES, StatusCode } from "@quorate/base";
 import { addedMemberId } from "@quorate/machine";
 import {
@@ -37,14 +37,10 @@ class ConnectedMember extends SingleMember {
 
 type Lab = { readonly lab: ServiceLab; readonly server: ConnectedMember };
 
-const open: ServiceLab[] = [];
-
-async function start(options: SingleMemberOptions = {}): Promise<Lab> {
+function start(t: TestContext, options: SingleMemberOptions = {}): Lab {
   const server = new ConnectedMember(options);
   const service = new ClusterService(server, { sha1, unixSeconds: () => SECONDS });
-  const lab = new ServiceLab(server, (registry) => service.register(registry));
-  open.push(lab);
-  return { server, lab };
+  return { server, lab: new ServiceLab(t, server, [service]) };
 }
 
 const add = (...peerURLs: string[]) => newMemberAddRequest({ peerURLs });
@@ -57,12 +53,8 @@ const NOT_STARTED = `${Unknown} etcdserver: re-configuration failed due to not e
 const NO_MEMBER = `${NotFound} etcdserver: member not found`;
 
 describe("api/cluster-service", () => {
-  afterEach(() => {
-    for (const lab of open.splice(0)) lab.close();
-  });
-
-  it("adds a member under the id that etcd would give it, and lists it without a name", async () => {
-    const { lab, server } = await start();
+  it("adds a member under the id that etcd would give it, and lists it without a name", async (t) => {
+    const { lab, server } = start(t);
     const response = await lab.ok(Methods.memberAdd, add(" http://b:1 ", "http://a:1"));
     const id = addedMemberId(["http://a:1", "http://b:1"], SECONDS, sha1);
     const member = { ID: id, name: "", peerURLs: ["http://a:1", "http://b:1"], clientURLs: [], isLearner: false };
@@ -81,8 +73,8 @@ describe("api/cluster-service", () => {
     assert.deepEqual((await lab.ok(Methods.memberList, { linearizable: false })).members, response.members);
   });
 
-  it("rejects invalid URLs, URLs in use, and a second learner", async () => {
-    const { lab } = await start();
+  it("rejects invalid URLs, URLs in use, and a second learner", async (t) => {
+    const { lab } = start(t);
     const bad = `${InvalidArgument} etcdserver: given member URLs are invalid`;
     assert.equal(await lab.failure(Methods.memberAdd, add()), bad);
     assert.equal(await lab.failure(Methods.memberAdd, add("ftp://a:1")), bad);
@@ -95,8 +87,8 @@ describe("api/cluster-service", () => {
     assert.equal(await lab.failure(Methods.memberAdd, addLearner("http://c:1")), tooMany);
   });
 
-  it("adds a member only if a quorum of the new cluster has been connected for five seconds, unless the check is off", async () => {
-    const { lab, server } = await start();
+  it("adds a member only if a quorum of the new cluster has been connected for five seconds, unless the check is off", async (t) => {
+    const { lab, server } = start(t);
     for (const id of [OTHER, THIRD, 13n]) server.join(id, false);
     server.advance(6_000);
     server.since.set(OTHER, 0);
@@ -108,21 +100,21 @@ describe("api/cluster-service", () => {
     server.since.set(THIRD, 1_000);
     await lab.ok(Methods.memberAdd, addLearner("http://a:1"));
     await lab.ok(Methods.memberAdd, add("http://b:1"));
-    const lax = await start({ limits: { strictReconfigCheck: false } });
+    const lax = start(t, { limits: { strictReconfigCheck: false } });
     lax.server.join(OTHER, false);
     await lax.lab.ok(Methods.memberAdd, add("http://a:1"));
     await lax.lab.ok(Methods.memberAdd, add("http://b:1"));
   });
 
-  it("adds no voter while too few members have started, and lets a cluster of one grow", async () => {
-    const { lab } = await start();
+  it("adds no voter while too few members have started, and lets a cluster of one grow", async (t) => {
+    const { lab } = start(t);
     const { member } = await lab.ok(Methods.memberAdd, add("http://a:1"));
     assert.equal(await lab.failure(Methods.memberAdd, add("http://b:1")), NOT_STARTED);
     await lab.ok(Methods.memberRemove, { ID: member!.ID });
   });
 
-  it("removes a connected voter only if the others have been connected for five seconds", async () => {
-    const { lab, server } = await start();
+  it("removes a connected voter only if the others have been connected for five seconds", async (t) => {
+    const { lab, server } = start(t);
     server.join(OTHER, false);
     server.join(THIRD, false);
     server.advance(6_000);
@@ -133,8 +125,8 @@ describe("api/cluster-service", () => {
     await lab.ok(Methods.memberRemove, { ID: THIRD });
   });
 
-  it("always removes learners and disconnected members, and others while a quorum remains", async () => {
-    const { lab, server } = await start();
+  it("always removes learners and disconnected members, and others while a quorum remains", async (t) => {
+    const { lab, server } = start(t);
     server.join(OTHER, false);
     server.join(THIRD, false);
     assert.equal(await lab.failure(Methods.memberRemove, { ID: 99n }), NO_MEMBER);
@@ -150,8 +142,8 @@ describe("api/cluster-service", () => {
     await lab.ok(Methods.memberRemove, { ID: 11n });
   });
 
-  it("accepts any URLs in an update, except another member's", async () => {
-    const { lab, server } = await start();
+  it("accepts any URLs in an update, except another member's", async (t) => {
+    const { lab, server } = start(t);
     server.join(OTHER, false);
     const request = newMemberUpdateRequest({ ID: OTHER, peerURLs: ["nonsense", "http://a:1"] });
     const { members } = await lab.ok(Methods.memberUpdate, request);
@@ -162,8 +154,8 @@ describe("api/cluster-service", () => {
     assert.equal(await lab.failure(Methods.memberUpdate, taken), exists);
   });
 
-  it("promotes a learner that has nine tenths of the leader's log", async () => {
-    const { lab, server } = await start();
+  it("promotes a learner that has nine tenths of the leader's log", async (t) => {
+    const { lab, server } = start(t);
     server.join(OTHER, true);
     server.progress = { match: 89, leaderMatch: 100 };
     const request = newMemberPromoteRequest({ ID: OTHER });
@@ -178,8 +170,8 @@ describe("api/cluster-service", () => {
     assert.equal(await lab.failure(Methods.memberPromote, { ID: 99n }), NO_MEMBER);
   });
 
-  it("forwards a promotion to the leader, and retries after an unusable response", async () => {
-    const { lab, server } = await start();
+  it("forwards a promotion to the leader, and retries after an unusable response", async (t) => {
+    const { lab, server } = start(t);
     server.follow(OTHER);
     const asked: string[] = [];
     const answers: (PeerResponse | undefined)[] = [
@@ -199,12 +191,8 @@ describe("api/cluster-service", () => {
     };
     const request = newMemberPromoteRequest({ ID: 18249187646912138824n });
     const client = { credentials: { ...NO_CREDENTIALS, token: "letters.7" } };
-    const promote = () => lab.call(Methods.memberPromote, request, client);
-    const refusal = async (): Promise<string> => {
-      const { status } = await promote();
-      return `${status.code} ${status.message}`;
-    };
-    const members = (await promote()).response?.members ?? [];
+    const refusal = (): Promise<string> => lab.failure(Methods.memberPromote, request, client);
+    const members = (await lab.call(Methods.memberPromote, request, client)).response?.members ?? [];
     assert.deepEqual(asked, Array(3).fill("/members/promote/18249187646912138824"));
     assert.deepEqual(
       members.map(({ ID, name, peerURLs }) => [ID, name, peerURLs]),
@@ -217,8 +205,8 @@ describe("api/cluster-service", () => {
     assert.equal(await refusal(), notLearner);
   });
 
-  it("makes a member list linearizable only on request", async () => {
-    const { lab, server } = await start();
+  it("makes a member list linearizable only on request", async (t) => {
+    const { lab, server } = start(t);
     server.failure = "Timeout";
     assert.equal((await lab.ok(Methods.memberList, { linearizable: false })).members.length, 1);
     const timeout = `${Unavailable} etcdserver: request timed out`;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { afterEach, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { bytesFromLatin1, latin1FromBytes, StatusCode } from "@quorate/base";
 import {
   type CampaignRequest,
@@ -14,27 +14,16 @@ import {
 import { until } from "@quorate/testkit";
 import type { LabCall } from "../testing/lab-call.ts";
 import { LockLab } from "../testing/lock-lab.ts";
-import type { SingleMemberOptions } from "../testing/single-member.ts";
 
 type Campaign = LabCall<CampaignRequest, CampaignResponse>;
 type Observed = LabCall<LeaderRequest, LeaderResponse>;
 
 const NAME = bytesFromLatin1("job");
 const NOT_LEADER = `${StatusCode.Unknown} election: not leader`;
-const open: LockLab[] = [];
 const bytes = (text: string): Uint8Array => bytesFromLatin1(text);
 
-async function start(options?: SingleMemberOptions): Promise<LockLab> {
-  const lab = new LockLab(options);
-  open.push(lab);
-  await lab.grant(1n, 2n, 3n);
-  return lab;
-}
-
 function campaign(lab: LockLab, lease: bigint, value: string): Campaign {
-  const call = lab.stream(Methods.campaign);
-  call.write({ name: NAME, lease, value: bytes(value) });
-  return call;
+  return lab.send(Methods.campaign, { name: NAME, lease, value: bytes(value) });
 }
 
 async function elected(call: Campaign): Promise<LeaderKey> {
@@ -61,8 +50,7 @@ function told(kv: LeaderResponse["kv"]): string {
 }
 
 async function observe(lab: LockLab): Promise<Observed> {
-  const call = lab.stream(Methods.observe);
-  call.write({ name: NAME });
+  const call = lab.send(Methods.observe, { name: NAME });
   await until(() => lab.server.watchable.counts.synced > 0, "the observer watches");
   return call;
 }
@@ -72,12 +60,8 @@ async function heard(call: Observed, count: number): Promise<string[]> {
 }
 
 describe("api/election-service", () => {
-  afterEach(() => {
-    for (const lab of open.splice(0)) lab.close();
-  });
-
-  it("elects the first candidate, and the next one when it resigns", async () => {
-    const lab = await start();
+  it("elects the first candidate, and the next one when it resigns", async (t) => {
+    const lab = await LockLab.start(t);
     const first = await elected(campaign(lab, 1n, "one"));
     assert.deepEqual(first, { name: NAME, key: bytes("job/1"), rev: 2, lease: 1n });
     const next = await queued(lab, 2n, "two");
@@ -88,8 +72,8 @@ describe("api/election-service", () => {
     assert.equal(await leader(lab), "job/2=two");
   });
 
-  it("accepts a new value from the current leader", async () => {
-    const lab = await start();
+  it("accepts a new value from the current leader", async (t) => {
+    const lab = await LockLab.start(t);
     const first = await elected(campaign(lab, 1n, "one"));
     assert.deepEqual(await elected(campaign(lab, 1n, "uno")), first);
     assert.equal(await leader(lab), "job/1=uno");
@@ -97,8 +81,8 @@ describe("api/election-service", () => {
     assert.equal(lab.server.machine.parts.store.currentRev, 3, "the same value is not written again");
   });
 
-  it("lets the leader proclaim, and nobody else", async () => {
-    const lab = await start();
+  it("lets the leader proclaim, and nobody else", async (t) => {
+    const lab = await LockLab.start(t);
     const first = await elected(campaign(lab, 1n, "one"));
     const { header } = await lab.ok(Methods.proclaim, { leader: first, value: bytes("more") });
     assert.equal(header?.revision, 3);
@@ -111,8 +95,8 @@ describe("api/election-service", () => {
     assert.equal(await lab.failure(Methods.proclaim, { leader: first, value: bytes("x") }), NOT_LEADER);
   });
 
-  it("says what is missing", async () => {
-    const lab = await start();
+  it("says what is missing", async (t) => {
+    const lab = await LockLab.start(t);
     assert.equal(await lab.failure(Methods.leader, { name: NAME }), `${StatusCode.Unknown} election: no leader`);
     const missing = `${StatusCode.Unknown} "leader" field must be provided`;
     assert.equal(await lab.failure(Methods.proclaim, { leader: undefined, value: NAME }), missing);
@@ -124,8 +108,8 @@ describe("api/election-service", () => {
     );
   });
 
-  it("does not elect a candidate whose lease ended while it waited", async () => {
-    const lab = await start();
+  it("does not elect a candidate whose lease ended while it waited", async (t) => {
+    const lab = await LockLab.start(t);
     await elected(campaign(lab, 1n, "one"));
     const waiting = await queued(lab, 2n, "two");
     await lab.revoke(2n);
@@ -133,13 +117,12 @@ describe("api/election-service", () => {
     assert.equal(`${code} ${message}`, NOT_LEADER);
   });
 
-  it("sends an observer the leader, its values, and the next leader", async () => {
-    const lab = await start();
+  it("sends an observer the leader, its values, and the next leader", async (t) => {
+    const lab = await LockLab.start(t);
     const early = await observe(lab);
     const first = await elected(campaign(lab, 1n, "one"));
     assert.deepEqual(await heard(early, 1), ["2 job/1=one"]);
-    const late = lab.stream(Methods.observe);
-    late.write({ name: NAME });
+    const late = lab.send(Methods.observe, { name: NAME });
     assert.deepEqual(await heard(late, 1), ["2 job/1=one"]);
     const next = campaign(lab, 2n, "two");
     for (const value of ["a", "b"]) await lab.ok(Methods.proclaim, { leader: first, value: bytes(value) });
@@ -150,17 +133,16 @@ describe("api/election-service", () => {
     }
   });
 
-  it("sends a slow observer every proclaimed value once", async () => {
-    const lab = await start({ limits: { watchStream: { maxQueuedEvents: 4 } } });
+  it("sends a slow observer every proclaimed value once", async (t) => {
+    const lab = await LockLab.start(t, { limits: { watchStream: { maxQueuedEvents: 4 } } });
     await elected(campaign(lab, 1n, "one"));
-    const call = lab.stream(Methods.observe);
-    call.write({ name: NAME });
+    const call = lab.send(Methods.observe, { name: NAME });
     await call.until(1);
     call.pause();
     const value = new Uint8Array(10_000);
     const count = 100;
     for (let i = 0; i < count; i++) {
-      await lab.ask({ kind: "put", value: newPutRequest({ key: bytes("job/1"), value, lease: 1n }) });
+      await lab.server.ask({ kind: "put", value: newPutRequest({ key: bytes("job/1"), value, lease: 1n }) });
     }
     call.resume();
     const revisions = (await call.until(count + 1)).map(({ kv }) => kv?.modRevision);
@@ -170,33 +152,31 @@ describe("api/election-service", () => {
     );
   });
 
-  it("ends observers when the member stops, or cannot tell who leads", async () => {
-    const lab = await start();
+  it("ends observers when the member stops, or cannot tell who leads", async (t) => {
+    const lab = await LockLab.start(t);
     const observer = await observe(lab);
     lab.server.pump.stop();
     const stopped = { code: StatusCode.Unavailable, message: "etcdserver: server stopped" };
     assert.deepEqual(await observer.ended, stopped);
-    const other = await start();
+    const other = await LockLab.start(t);
     other.server.failure = "Timeout";
     const early = { code: StatusCode.Unknown, message: "election: observe closed early" };
-    const call = other.stream(Methods.observe);
-    call.write({ name: NAME });
+    const call = other.send(Methods.observe, { name: NAME });
     assert.deepEqual(await call.ended, early);
   });
 
-  it("keeps nothing of an observer that is refused", async () => {
-    const lab = await start();
+  it("keeps nothing of an observer that is refused", async (t) => {
+    const lab = await LockLab.start(t);
     const { auth } = lab.server.machine.parts;
     auth.saveUser(newUser({ name: bytes("eve") }));
     auth.enable();
-    const refused = lab.stream(Methods.observe, { credentials: { token: undefined, commonName: "eve" } });
-    refused.write({ name: NAME });
+    const refused = lab.send(Methods.observe, { name: NAME }, { credentials: { token: undefined, commonName: "eve" } });
     assert.deepEqual(await refused.ended, { code: StatusCode.Unknown, message: "etcdserver: permission denied" });
     assert.equal(lab.server.pump.size, 0);
   });
 
-  it("releases an observer that cancels", async () => {
-    const lab = await start();
+  it("releases an observer that cancels", async (t) => {
+    const lab = await LockLab.start(t);
     const observer = await observe(lab);
     observer.cancel();
     assert.equal(lab.server.watchable.counts.synced, 0);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { describe, it } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { bytesFromLatin1, StatusCode } from "@quorate/base";
 import { KVService, LeaseService as LeaseMethods, newPutRequest } from "@quorate/proto";
@@ -19,13 +19,10 @@ class Leaderless {
   readonly server = new SingleMember();
   readonly lab: ServiceLab;
 
-  constructor(since: "loss" | "start") {
+  constructor(t: TestContext, since: "loss" | "start") {
     const { server } = this;
     if (since === "start") server.follow(0n);
-    this.lab = new ServiceLab(server, (registry) => {
-      new KvService(server, undefined).register(registry);
-      new LeaseService(server, new LeaseKeeper(server)).register(registry);
-    });
+    this.lab = new ServiceLab(t, server, [new KvService(server), new LeaseService(server, new LeaseKeeper(server))]);
     server.follow(0n);
   }
 
@@ -39,9 +36,7 @@ class Leaderless {
   }
 
   put() {
-    const call = this.lab.stream(KVService.put, { wantsLeader: true });
-    call.write(PUT);
-    return call;
+    return this.lab.send(KVService.put, PUT, { wantsLeader: true });
   }
 
   keepAlive() {
@@ -57,8 +52,8 @@ describe("api/gates/leader-gate", () => {
     ["loss", 3],
     ["start", 60],
   ] as const) {
-    it(`holds calls and streams after a ${since}, and serves them once there is a leader`, async () => {
-      const member = new Leaderless(since);
+    it(`holds calls and streams after a ${since}, and serves them once there is a leader`, async (t) => {
+      const member = new Leaderless(t, since);
       const [put, stream] = [member.put(), member.keepAlive()];
       member.poll(polls - 1);
       await nextTurn();
@@ -71,8 +66,8 @@ describe("api/gates/leader-gate", () => {
       );
     });
 
-    it(`fails held and new calls ${polls} election timeouts after a ${since}`, async () => {
-      const member = new Leaderless(since);
+    it(`fails held and new calls ${polls} election timeouts after a ${since}`, async (t) => {
+      const member = new Leaderless(t, since);
       const held = [member.put(), member.keepAlive()];
       member.poll(polls);
       for (const call of [...held, member.put(), member.keepAlive()]) assert.deepEqual(await call.ended, NO_LEADER);
@@ -80,8 +75,8 @@ describe("api/gates/leader-gate", () => {
     });
   }
 
-  it("keeps a stream open when every poll falls into another election", async () => {
-    const member = new Leaderless("loss");
+  it("keeps a stream open when every poll falls into another election", async (t) => {
+    const member = new Leaderless(t, "loss");
     const stream = member.lab.stream(LeaseMethods.leaseKeepAlive, { wantsLeader: true });
     for (let i = 0; i < 5; i++) {
       member.server.follow(0n);
@@ -92,15 +87,15 @@ describe("api/gates/leader-gate", () => {
     assert.deepEqual(await stream.ended, OK);
   });
 
-  it("does not execute a held call whose client has left", () => {
-    const member = new Leaderless("loss");
+  it("does not execute a held call whose client has left", (t) => {
+    const member = new Leaderless(t, "loss");
     member.put().cancel();
     member.elect();
     assert.deepEqual(member.server.proposed, []);
   });
 
-  it("holds a bounded number of calls, drops cancelled ones, and releases the rest over several turns", async () => {
-    const member = new Leaderless("loss");
+  it("holds a bounded number of calls, drops cancelled ones, and releases the rest over several turns", async (t) => {
+    const member = new Leaderless(t, "loss");
     const calls = Array.from({ length: MAX_HELD_CALLS }, () => member.put());
     assert.deepEqual(await member.put().ended, NO_LEADER);
     calls.pop()?.cancel();
@@ -111,21 +106,21 @@ describe("api/gates/leader-gate", () => {
     for (const call of calls) assert.deepEqual(await call.ended, OK);
   });
 
-  it("fails held calls when the member stops", async () => {
-    const member = new Leaderless("start");
+  it("fails held calls when the member stops", async (t) => {
+    const member = new Leaderless(t, "start");
     const held = [member.put(), member.keepAlive()];
     member.lab.registry.stop();
     for (const call of [...held, member.put()]) assert.deepEqual(await call.ended, STOPPED);
   });
 
-  it("lets health checks wait for the election after a loss, but not after a start", () => {
+  it("lets health checks wait for the election after a loss, but not after a start", (t) => {
     const ends: [since: "loss" | "start", end: (member: Leaderless) => void, waits: boolean][] = [
       ["loss", (member) => member.elect(), true],
       ["loss", (member) => member.poll(3), true],
       ["start", (member) => member.elect(), false],
     ];
     for (const [since, end, waits] of ends) {
-      const member = new Leaderless(since);
+      const member = new Leaderless(t, since);
       let calls = 0;
       member.lab.registry.leaderGate.afterElection(() => calls++);
       assert.equal(calls, waits ? 0 : 1);

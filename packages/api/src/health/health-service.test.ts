@@ -7,31 +7,24 @@ import { HealthService } from "./health-service.ts";
 
 const { SERVING, NOT_SERVING, SERVICE_UNKNOWN } = ServingStatus;
 
-async function start(): Promise<{ lab: ServiceLab; health: HealthService }> {
-  const health = new HealthService();
-  const lab = new ServiceLab(new SingleMember(), (registry) => health.register(registry));
-  return { lab, health };
-}
-
 describe("api/health-service", () => {
-  it("reports the health of the whole server, and of no named service", async () => {
-    const { lab, health } = await start();
+  it("reports the health of the whole server, and of no named service", async (t) => {
+    const health = new HealthService();
+    const lab = new ServiceLab(t, new SingleMember(), [health]);
     assert.deepEqual(await lab.ok(Methods.check, { service: "" }), { status: SERVING });
     const unknown = `${StatusCode.NotFound} unknown service`;
     assert.equal(await lab.failure(Methods.check, { service: "etcdserverpb.KV" }), unknown);
     health.setServing(false);
     assert.deepEqual(await lab.ok(Methods.check, { service: "" }), { status: NOT_SERVING });
     assert.deepEqual(await lab.ok(Methods.list, {}), { statuses: new Map([["", { status: NOT_SERVING }]]) });
-    lab.close();
   });
 
-  it("sends each change to watches, and reports NOT_SERVING after shutdown", async () => {
-    const { lab, health } = await start();
-    const watch = lab.stream(Methods.watch);
-    watch.write({ service: "" });
+  it("sends each change to watches, and reports NOT_SERVING after shutdown", async (t) => {
+    const health = new HealthService();
+    const lab = new ServiceLab(t, new SingleMember(), [health]);
+    const watch = lab.send(Methods.watch, { service: "" });
     await watch.until(1);
-    const unknown = lab.stream(Methods.watch);
-    unknown.write({ service: "other" });
+    const unknown = lab.send(Methods.watch, { service: "other" });
     await unknown.until(1);
     for (const isServing of [true, false, false, true]) health.setServing(isServing);
     health.shutDown();
@@ -41,6 +34,5 @@ describe("api/health-service", () => {
     assert.deepEqual(seen, [SERVING, NOT_SERVING, SERVING, NOT_SERVING]);
     assert.deepEqual(unknown.messages, [{ status: SERVICE_UNKNOWN }]);
     assert.equal(health.status, NOT_SERVING);
-    lab.close();
   });
 });

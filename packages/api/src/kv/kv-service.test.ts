@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { describe, it } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { bytesFromLatin1, latin1FromBytes, StatusCode } from "@quorate/base";
-import { NOBODY } from "@quorate/host";
 import {
   AlarmAction,
   AlarmType,
@@ -31,10 +30,10 @@ const TIMEOUT = `${StatusCode.Unavailable} etcdserver: request timed out`;
 const bytes = bytesFromLatin1;
 const ALL = { key: bytes("\0"), rangeEnd: bytes("\0") };
 
-async function start(options: SingleMemberOptions = {}): Promise<{ lab: ServiceLab; server: SingleMember }> {
+function start(t: TestContext, options: SingleMemberOptions = {}): { lab: ServiceLab; server: SingleMember } {
   const server = new SingleMember(options);
   const service = new KvService(server);
-  return { server, lab: new ServiceLab(server, (registry) => service.register(registry)) };
+  return { server, lab: new ServiceLab(t, server, [service]) };
 }
 
 const put = (key: string, value: string, more: Partial<PutRequest> = {}): PutRequest =>
@@ -47,8 +46,8 @@ const getOp = (key: string, more: Partial<RangeRequest> = {}): RequestOp => ({
 });
 
 describe("api/kv-service", () => {
-  it("puts, reads and deletes", async () => {
-    const { lab, server } = await start();
+  it("puts, reads and deletes", async (t) => {
+    const { lab, server } = start(t);
     const first = await lab.ok(Methods.put, put("a", "1"));
     const { clusterId, memberId } = server;
     assert.deepEqual(first, { header: { clusterId, memberId, revision: 2, raftTerm: 2 }, prevKv: undefined });
@@ -69,11 +68,10 @@ describe("api/kv-service", () => {
     assert.equal((await lab.ok(Methods.range, get("a", { revision: 2 }))).header?.revision, 3, "the store's revision");
     const deleted = await lab.ok(Methods.deleteRange, newDeleteRangeRequest({ ...ALL, prevKv: true }));
     assert.deepEqual([deleted.deleted, deleted.prevKvs.length, deleted.header?.revision], [1, 1, 4]);
-    lab.close();
   });
 
-  it("confirms before a linearizable read, and not before a serializable one", async () => {
-    const { lab, server } = await start();
+  it("confirms before a linearizable read, and not before a serializable one", async (t) => {
+    const { lab, server } = start(t);
     server.isHeld = true;
     const early = lab.call(Methods.range, get("a"));
     assert.equal((await lab.ok(Methods.range, get("a", { serializable: true }))).count, 0);
@@ -83,11 +81,10 @@ describe("api/kv-service", () => {
     assert.equal((await early).status.message, "etcdserver: request timed out");
     assert.equal(await lab.failure(Methods.put, put("a", "1")), TIMEOUT);
     assert.equal((await lab.ok(Methods.range, get("a", { serializable: true }))).count, 0);
-    lab.close();
   });
 
-  it("rejects an invalid request before proposing it", async () => {
-    const { lab, server } = await start();
+  it("rejects an invalid request before proposing it", async (t) => {
+    const { lab, server } = start(t);
     const lease = `${StatusCode.InvalidArgument} etcdserver: lease is provided`;
     assert.equal(await lab.failure(Methods.range, newRangeRequest()), EMPTY_KEY);
     assert.equal(await lab.failure(Methods.put, newPutRequest()), EMPTY_KEY);
@@ -95,11 +92,10 @@ describe("api/kv-service", () => {
     assert.equal(await lab.failure(Methods.deleteRange, newDeleteRangeRequest()), EMPTY_KEY);
     assert.equal(await lab.failure(Methods.txn, newTxnRequest({ success: [{ request: undefined }] })), KEY_NOT_FOUND);
     assert.deepEqual([server.proposed, server.confirmedReads], [[], 0]);
-    lab.close();
   });
 
-  it("returns the errors of apply", async () => {
-    const { lab } = await start();
+  it("returns the errors of apply", async (t) => {
+    const { lab } = start(t);
     assert.equal(await lab.failure(Methods.put, put("a", "", { ignoreValue: true })), KEY_NOT_FOUND);
     const noLease = `${StatusCode.NotFound} etcdserver: requested lease not found`;
     assert.equal(await lab.failure(Methods.put, put("a", "1", { lease: 9n })), noLease);
@@ -107,22 +103,20 @@ describe("api/kv-service", () => {
     assert.equal(await lab.failure(Methods.compact, { revision: 5, physical: false }), FUTURE);
     const tooLarge = `${StatusCode.InvalidArgument} etcdserver: request is too large`;
     assert.equal(await lab.failure(Methods.put, put("a", "x".repeat(1_600_000))), tooLarge);
-    lab.close();
   });
 
-  it("refuses only requests that grow the store when disk space is low", async () => {
-    const { lab, server } = await start();
+  it("refuses only requests that grow the store when disk space is low", async (t) => {
+    const { lab, server } = start(t);
     await lab.ok(Methods.put, put("a", "1"));
     server.isDiskLow = true;
     assert.equal(await lab.failure(Methods.put, put("a", "2")), NO_SPACE);
     assert.deepEqual(server.proposed, ["put"], "no alarm: it is this member's disk alone");
     await lab.ok(Methods.range, get("a"));
     await lab.ok(Methods.deleteRange, newDeleteRangeRequest({ key: bytes("a") }));
-    lab.close();
   });
 
-  it("checks the quota first, and raises one alarm for all requests", async () => {
-    const { lab, server } = await start({ limits: { quotaBytes: 20_480 + 300 } });
+  it("checks the quota first, and raises one alarm for all requests", async (t) => {
+    const { lab, server } = start(t, { limits: { quotaBytes: 20_480 + 300 } });
     await lab.ok(Methods.put, put("a", "x".repeat(20)));
     const refused = newPutRequest({ value: bytes("x".repeat(100)) });
     const failures = await Promise.all([1, 2, 3].map(() => lab.failure(Methods.put, refused)));
@@ -135,13 +129,12 @@ describe("api/kv-service", () => {
     await lab.ok(Methods.deleteRange, newDeleteRangeRequest({ key: bytes("a") }));
     const { memberId: memberID } = server;
     const off = newAlarmRequest({ action: AlarmAction.DEACTIVATE, memberID, alarm: AlarmType.NOSPACE });
-    await new Promise<void>((done) => server.propose(NOBODY, { kind: "alarm", value: off }, () => done()));
+    await server.ask({ kind: "alarm", value: off });
     await lab.ok(Methods.put, put("a", "1"));
-    lab.close();
   });
 
-  it("sends a transaction through the log only where it may change something", async () => {
-    const { lab, server } = await start();
+  it("sends a transaction through the log only where it may change something", async (t) => {
+    const { lab, server } = start(t);
     await lab.ok(Methods.put, put("a", "1"));
     const isThere = newCompare({ key: bytes("a"), target: 0, result: 1 });
     const read = await lab.ok(Methods.txn, newTxnRequest({ compare: [isThere], success: [getOp("a")] }));
@@ -157,11 +150,10 @@ describe("api/kv-service", () => {
     const [, range] = write.responses;
     assert.equal(range?.response?.kind === "responseRange" && range.response.value.kvs.length, 1);
     assert.deepEqual(server.proposed, ["put", "txn", "txn"]);
-    lab.close();
   });
 
-  it("does not propose a transaction that may not read what it reads", async () => {
-    const lab = new UsersLab();
+  it("does not propose a transaction that may not read what it reads", async (t) => {
+    const lab = new UsersLab(t);
     await lab.addRole("r", [{ permType: PermissionType.WRITE, key: "w" }]);
     await lab.addUser("alice", "r");
     await lab.enable();
@@ -172,11 +164,10 @@ describe("api/kv-service", () => {
     assert.equal(lab.server.proposedBodies.length, proposed);
     const allowed = newTxnRequest({ success: [putOp("w", "1")] });
     assert.equal((await lab.call(Methods.txn, allowed, { credentials })).status.message, "");
-    lab.close();
   });
 
-  it("checks the revisions of a transaction before proposing it", async () => {
-    const { lab, server } = await start();
+  it("checks the revisions of a transaction before proposing it", async (t) => {
+    const { lab, server } = start(t);
     for (const value of ["1", "2", "3"]) await lab.ok(Methods.put, put("a", value));
     await lab.ok(Methods.compact, { revision: 3, physical: false });
     const before = server.proposed.length;
@@ -187,11 +178,10 @@ describe("api/kv-service", () => {
     assert.equal(server.proposed.length, before);
     const good = await lab.ok(Methods.txn, txn(3));
     assert.equal(good.header?.revision, 5);
-    lab.close();
   });
 
-  it("answers a physical compaction when the deletion of its rows is committed", async () => {
-    const { lab, server } = await start();
+  it("answers a physical compaction when the deletion of its rows is committed", async (t) => {
+    const { lab, server } = start(t);
     for (const value of ["1", "2", "3"]) await lab.ok(Methods.put, put("a", value));
     const logical = await lab.ok(Methods.compact, { revision: 2, physical: false });
     assert.equal(logical.header?.revision, 4);
@@ -207,23 +197,20 @@ describe("api/kv-service", () => {
     assert.equal(store.finishedCompactRev, 3);
     server.backend.commit({ index: server.raft.appliedIndex, term: server.raft.term });
     await physical;
-    lab.close();
   });
 
-  it("lets a learner serve serializable reads only", async () => {
-    const { lab } = await start({ isLearner: true });
+  it("lets a learner serve serializable reads only", async (t) => {
+    const { lab } = start(t, { isLearner: true });
     const refused = `${StatusCode.Unavailable} etcdserver: rpc not supported for learner`;
     await lab.ok(Methods.range, get("a", { serializable: true }));
     assert.equal(await lab.failure(Methods.range, get("a")), refused);
     assert.equal(await lab.failure(Methods.put, put("a", "1")), refused);
-    lab.close();
   });
 
-  it("drops a read whose call was cancelled", async () => {
-    const { lab, server } = await start();
+  it("drops a read whose call was cancelled", async (t) => {
+    const { lab, server } = start(t);
     server.isHeld = true;
-    const stream = lab.stream(Methods.range);
-    stream.write(get("a"));
+    const stream = lab.send(Methods.range, get("a"));
     stream.endRequests();
     await lab.ok(Methods.range, get("a", { serializable: true }));
     stream.cancel();
@@ -231,6 +218,5 @@ describe("api/kv-service", () => {
     server.release();
     assert.equal((await stream.ended).code, StatusCode.Canceled);
     assert.equal((await lab.ok(Methods.range, get("a"))).count, 0);
-    lab.close();
   });
 });

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { describe, it } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { bytesFromLatin1, StatusCode } from "@quorate/base";
-import { NOBODY } from "@quorate/host";
 import {
   encodeRangeResponse,
   KVService as Methods,
@@ -21,25 +20,19 @@ const bytes = bytesFromLatin1;
 const KEYS = 500;
 const ALL = { key: bytes("\0"), rangeEnd: bytes("\0") };
 
-async function start(valueBytes: number, maxRequestBytes = 20_000): Promise<{ lab: ServiceLab; server: SingleMember }> {
+type Lab = { readonly lab: ServiceLab; readonly server: SingleMember };
+
+async function start(t: TestContext, valueBytes: number, maxRequestBytes = 20_000): Promise<Lab> {
   const server = new SingleMember({ limits: { maxRequestBytes } });
-  const service = new KvService(server);
-  const value = new Uint8Array(valueBytes).fill(7);
-  for (let i = 0; i < KEYS; i++) {
-    const key = bytes(`k${String(i).padStart(4, "0")}`);
-    await new Promise<void>((done) => {
-      server.propose(NOBODY, { kind: "put", value: newPutRequest({ key, value }) }, () => done());
-    });
-  }
+  for (let i = 0; i < KEYS; i++) await server.put(`k${String(i).padStart(4, "0")}`, "x".repeat(valueBytes));
   assert.equal(server.machine.parts.store.currentRev, KEYS + 1);
-  return { server, lab: new ServiceLab(server, (registry) => service.register(registry)) };
+  return { server, lab: new ServiceLab(t, server, [new KvService(server)]) };
 }
 
 type Stream = LabCall<RangeRequest, { rangeResponse: RangeResponse | undefined }>;
 
 function open(lab: ServiceLab, request: Partial<RangeRequest>): Stream {
-  const stream = lab.stream(Methods.rangeStream);
-  stream.write(newRangeRequest(request));
+  const stream = lab.send(Methods.rangeStream, newRangeRequest(request));
   stream.endRequests();
   return stream;
 }
@@ -55,13 +48,9 @@ function merge(stream: Stream): RangeResponse {
 }
 
 describe("api/kv-range-stream", () => {
-  it("bounds a piece whose values are much larger than those before it", async () => {
-    const { lab, server } = await start(1, 1536 * 1024);
-    const value = new Uint8Array(1024 * 1024);
-    for (let i = 0; i < 40; i++) {
-      const put = newPutRequest({ key: bytes(`l${10 + i}`), value });
-      await new Promise((done) => server.propose(NOBODY, { kind: "put", value: put }, done));
-    }
+  it("bounds a piece whose values are much larger than those before it", async (t) => {
+    const { lab, server } = await start(t, 1, 1536 * 1024);
+    for (let i = 0; i < 40; i++) await server.put(`l${10 + i}`, "x".repeat(1024 * 1024));
     const stream = open(lab, ALL);
     await until(() => stream.messages.at(-1)?.rangeResponse?.header !== undefined, "the last piece");
     const large = stream.messages.map(({ rangeResponse }) => rangeResponse?.kvs.filter((kv) => kv.value.length > 1));
@@ -72,8 +61,8 @@ describe("api/kv-range-stream", () => {
     );
   });
 
-  it("streams the same result as Range for any request", async () => {
-    const { lab } = await start(300);
+  it("streams the same result as Range for any request", async (t) => {
+    const { lab } = await start(t, 300);
     const requests: Partial<RangeRequest>[] = [
       ALL,
       { ...ALL, serializable: true },
@@ -97,11 +86,10 @@ describe("api/kv-range-stream", () => {
       assert.deepEqual(encodeRangeResponse(merge(stream)), encodeRangeResponse(whole));
       assert.equal(stream.messages.length === 1, whole.kvs.length <= 10);
     }
-    lab.close();
   });
 
-  it("refuses orders and filters, and revisions that a range refuses", async () => {
-    const { lab } = await start(1);
+  it("refuses orders and filters, and revisions that a range refuses", async (t) => {
+    const { lab } = await start(t, 1);
     const failures: [Partial<RangeRequest>, string][] = [
       [{}, `${StatusCode.InvalidArgument} etcdserver: key is not provided`],
       [
@@ -119,11 +107,10 @@ describe("api/kv-range-stream", () => {
       const { code, message } = await open(lab, request).ended;
       assert.equal(`${code} ${message}`, expected);
     }
-    lab.close();
   });
 
-  it("fails if its revision is compacted during the stream", async () => {
-    const { lab } = await start(10_000);
+  it("fails if its revision is compacted during the stream", async (t) => {
+    const { lab } = await start(t, 10_000);
     const stream = open(lab, ALL);
     stream.pause();
     await lab.ok(Methods.put, newPutRequest({ key: bytes("z") }));
@@ -134,6 +121,5 @@ describe("api/kv-range-stream", () => {
       `${code} ${message}`,
       `${StatusCode.OutOfRange} etcdserver: mvcc: required revision has been compacted`,
     );
-    lab.close();
   });
 });

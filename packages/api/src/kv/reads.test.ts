@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { describe, it } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import {
@@ -26,17 +26,11 @@ type State = ReadonlyMap<string, string>;
 class Lab {
   readonly server: SingleMember = new SingleMember();
   readonly states: State[] = [new Map(), new Map()];
-  #net: ServiceLab | undefined;
+  readonly net: ServiceLab;
 
-  async start(valueBytes: number): Promise<void> {
-    const service = new KvService(this.server, PACE);
-    this.#net = new ServiceLab(this.server, (registry) => service.register(registry));
+  constructor(t: TestContext, valueBytes: number) {
+    this.net = new ServiceLab(t, this.server, [new KvService(this.server, PACE)]);
     for (let i = 0; i < KEYS; i++) this.put(`k${1000 + i}`, "x".repeat(valueBytes));
-  }
-
-  get net(): ServiceLab {
-    assert.ok(this.#net !== undefined);
-    return this.#net;
   }
 
   put(key: string, value: string): void {
@@ -75,9 +69,8 @@ const range = (more: Partial<RangeRequest> = {}): RangeRequest => newRangeReques
 describe("api/kv-reads", () => {
   // Short values fit into one message, long ones go out in parts.
   for (const valueBytes of [3, 2_000]) {
-    it(`reads one revision while others write and compact (values of ${valueBytes} bytes)`, async () => {
-      const lab = new Lab();
-      await lab.start(valueBytes);
+    it(`reads one revision while others write and compact (values of ${valueBytes} bytes)`, async (t) => {
+      const lab = new Lab(t, valueBytes);
       const reads = Array.from({ length: 4 }, () => lab.net.ok(Methods.range, range()));
       const turns = await lab.busyUntil(Promise.all(reads));
       assert.ok(turns > 50, `${turns} turns`);
@@ -86,12 +79,10 @@ describe("api/kv-reads", () => {
         lab.assertState(kvs, header!.revision);
       }
       while (lab.server.machine.parts.store.compacting) lab.server.machine.parts.store.stepCompaction(1000);
-      lab.net.close();
     });
 
-    it(`reads all ranges of a transaction at one revision (values of ${valueBytes} bytes)`, async () => {
-      const lab = new Lab();
-      await lab.start(valueBytes);
+    it(`reads all ranges of a transaction at one revision (values of ${valueBytes} bytes)`, async (t) => {
+      const lab = new Lab(t, valueBytes);
       const op = { request: { kind: "requestRange", value: range() } } as const;
       const read = lab.net.ok(Methods.txn, newTxnRequest({ success: [op, op] }));
       assert.ok((await lab.busyUntil(read)) > 50);
@@ -102,13 +93,11 @@ describe("api/kv-reads", () => {
         assert.equal(response.value.header?.revision, header!.revision);
         lab.assertState(response.value.kvs, header!.revision);
       }
-      lab.net.close();
     });
   }
 
-  it("serves a short read during a long one, and continues after a client has left", async () => {
-    const lab = new Lab();
-    await lab.start(3);
+  it("serves a short read during a long one, and continues after a client has left", async (t) => {
+    const lab = new Lab(t, 3);
     const { store } = lab.server.machine.parts;
     let isLongDone = false;
     const long = lab.net.ok(Methods.range, range()).then(() => {
@@ -129,9 +118,8 @@ describe("api/kv-reads", () => {
     }
   });
 
-  it("restarts on the new store after a snapshot is installed", async () => {
-    const lab = new Lab();
-    await lab.start(3);
+  it("restarts on the new store after a snapshot is installed", async (t) => {
+    const lab = new Lab(t, 3);
     const read = lab.net.ok(Methods.range, range());
     for (let i = 0; i < 20; i++) await nextTurn();
     const other = new SingleMember();
@@ -144,7 +132,6 @@ describe("api/kv-reads", () => {
       kvs.map(({ key }) => latin1FromBytes(key)),
       ["new"],
     );
-    lab.net.close();
   });
 
   const HOST = { front: "grpc", address: "192.0.2.1", port: 1 } as const;
@@ -159,14 +146,11 @@ describe("api/kv-reads", () => {
       { origin: HOST, caller: { user: "other", authRevision: 0 } },
     ],
   ] satisfies [string, (i: number) => Origin, Partial<Client>][]) {
-    it(`serves another caller before the long reads of ${name}`, async () => {
-      const lab = new Lab();
-      await lab.start(1);
-      const flood = Array.from({ length: FLOOD }, (_, i) => {
-        const call = lab.net.stream(Methods.range, { origin: floodFrom(i) });
-        call.write(newRangeRequest(ALL));
-        return call;
-      });
+    it(`serves another caller before the long reads of ${name}`, async (t) => {
+      const lab = new Lab(t, 1);
+      const flood = Array.from({ length: FLOOD }, (_, i) =>
+        lab.net.send(Methods.range, newRangeRequest(ALL), { origin: floodFrom(i) }),
+      );
       for (let turn = 0; turn < FLOOD; turn++) await nextTurn();
       const { response } = await lab.net.call(Methods.range, newRangeRequest({ ...ALL, limit: 20 }), other);
       assert.equal(response?.kvs.length, 20);

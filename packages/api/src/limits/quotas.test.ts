@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { inspect } from "node:util";
-import type { KeyOp } from "../account/action.ts";
-import { deleteOf, getOf, LimitsLab, putOf, txnOf, under, writing } from "../testing/limits-lab.ts";
+import { type KeyOp, prefixRange } from "../account/action.ts";
+import { deleteOf, getOf, LimitsLab, putOf, txnOf, writing } from "../testing/limits-lab.ts";
 import { type LimitRule, newLimitRule, newRate } from "./rules.ts";
 
 const NONE = Number.POSITIVE_INFINITY;
 
 function quota(maxKeys: number, maxBytes: number, fields: Partial<LimitRule> = {}): LimitRule {
-  return newLimitRule({ name: "q", quota: { range: under("q/"), maxKeys, maxBytes }, ...fields });
+  return newLimitRule({ name: "q", quota: { range: prefixRange("q/"), maxKeys, maxBytes }, ...fields });
 }
 
 /** Whether a write passes. It then ends without having been applied. */

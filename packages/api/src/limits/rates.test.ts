@@ -3,19 +3,9 @@ import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { MaintenanceService as Maintenance, newSnapshotRequest } from "@quorate/proto";
 import type { Account } from "../account/account.ts";
-import type { Action } from "../account/action.ts";
+import { type Action, prefixRange } from "../account/action.ts";
 import { MaintenanceService } from "../maintenance/maintenance-service.ts";
-import {
-  getOf,
-  LimitsLab,
-  putOf,
-  reading,
-  type Sender,
-  type Sent,
-  txnOf,
-  under,
-  writing,
-} from "../testing/limits-lab.ts";
+import { getOf, LimitsLab, putOf, reading, type Sender, type Sent, txnOf, writing } from "../testing/limits-lab.ts";
 import { ServiceLab } from "../testing/service-lab.ts";
 import { LabImage } from "../testing/single-member.ts";
 import { parseNetwork } from "./networks.ts";
@@ -132,7 +122,7 @@ describe("api/limits/rates", () => {
   });
 
   it("matches a prefix by any overlap, in any part of a transaction", () => {
-    const prefixes = [under("/a/")];
+    const prefixes = [prefixRange("/a/")];
     const inside = [
       getOf("/a/1"),
       getOf("*"),
@@ -186,10 +176,12 @@ describe("api/limits/rates", () => {
   });
 
   it("charges a watch's events by its own keys, also after an exempt request, and no exempt response", () => {
-    const lab = new LimitsLab(rule({ bytesPerSecond: 1_000 }, { prefixes: [under("a")] }));
+    const lab = new LimitsLab(rule({ bytesPerSecond: 1_000 }, { prefixes: [prefixRange("a")] }));
     const { account } = lab.send({ kind: "read", op: getOf("a") });
     account.action = { ...account.action, isExempt: true };
-    const waits = [undefined, under("b"), under("a")].map((watched) => lab.limiter.sent(account, 3_000, watched));
+    const waits = [undefined, prefixRange("b"), prefixRange("a")].map((watched) =>
+      lab.limiter.sent(account, 3_000, watched),
+    );
     assert.deepEqual(waits, [0, 0, 2_000]);
   });
 
@@ -205,14 +197,13 @@ describe("api/limits/rates", () => {
     assert.equal(call.fate, "at 1001");
   });
 
-  it("paces a snapshot, and stops doing so soon after the limit is lifted", async () => {
+  it("paces a snapshot, and stops doing so soon after the limit is lifted", async (t) => {
     const lab = new LimitsLab(rule({ bytesPerSecond: 1_000 }));
     lab.image = new LabImage(new Uint8Array(100_000), 50_000);
     const newSha256 = () => ({ update() {}, digest: () => new Uint8Array(32) });
     const maintenance = new MaintenanceService(lab, { newSha256, health: undefined });
-    const services = new ServiceLab(lab, (registry) => maintenance.register(registry), { limiter: lab.limiter });
-    const call = services.stream(Maintenance.snapshot);
-    call.write(newSnapshotRequest());
+    const services = new ServiceLab(t, lab, [maintenance], { limiter: lab.limiter });
+    const call = services.send(Maintenance.snapshot, newSnapshotRequest());
     await call.until(1);
     lab.pass(20_000);
     await nextTurn();

@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
-import { describe, it, type TestContext } from "node:test";
+import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { bytesFromLatin1 as bytes, latin1FromBytes, prefixEnd } from "@quorate/base";
 import { keyRange } from "@quorate/mvcc";
 import * as proto from "@quorate/proto";
 import { KVService, LoadService, type LoadTable, type MemberLoad, type RangeRequest } from "@quorate/proto";
 import type { Client } from "../call/call.ts";
-import type { SingleMemberOptions } from "../testing/single-member.ts";
 import { UsersLab } from "../testing/users-lab.ts";
 import { SLICE_STEPS } from "./lagging-watchers.ts";
 import { MAX_NAME_LENGTH, prefixName } from "./names.ts";
@@ -22,12 +21,6 @@ const from = (address: string): Partial<Client> => ({ origin: { front: "grpc", a
 function watchOf(prefix: string): proto.WatchRequest {
   const value = proto.newWatchCreateRequest({ key: bytes(prefix), rangeEnd: prefixEnd(bytes(prefix)) });
   return { requestUnion: { kind: "createRequest", value } };
-}
-
-function start(t: TestContext, options?: SingleMemberOptions): UsersLab {
-  const lab = new UsersLab(options);
-  t.after(() => lab.close());
-  return lab;
 }
 
 /** Without a call, so that nothing is counted. */
@@ -66,7 +59,7 @@ describe("api/load", () => {
   });
 
   it("counts by user, address, prefix and key, and reports only to root", async (t) => {
-    const lab = start(t);
+    const lab = new UsersLab(t);
     await lab.addRole("app", [{ permType: proto.PermissionType.READWRITE, key: "/", rangeEnd: "0" }]);
     await lab.addUser("ann", "app");
     await lab.enable();
@@ -84,7 +77,7 @@ describe("api/load", () => {
   });
 
   it("counts the rows that a request visits, whatever it returns", async (t) => {
-    const lab = start(t);
+    const lab = new UsersLab(t);
     const prefixes = ["filter/", "sort/", "page/", "count/", "old/", "txn/", "write/", "stream/", "delete/"];
     for (const prefix of prefixes) fill(lab, prefix, 100);
     const sorted = { limit: 1, sortTarget: proto.SortTarget.MOD, sortOrder: proto.SortOrder.DESCEND };
@@ -104,17 +97,16 @@ describe("api/load", () => {
   });
 
   it("counts the rows of a read that was cancelled", async (t) => {
-    const lab = start(t, { limits: { readPace: { turnUnits: 20, sliceUnits: 10 } } });
+    const lab = new UsersLab(t, { limits: { readPace: { turnUnits: 20, sliceUnits: 10 } } });
     fill(lab, "big/", 1_000);
-    const call = lab.stream(KVService.range);
-    call.write(under("big/", { minModRevision: 1_000, serializable: true }));
+    const call = lab.send(KVService.range, under("big/", { minModRevision: 1_000, serializable: true }));
     call.cancel();
     await nextTurn();
     assert.deepEqual(column((await loadOf(lab)).keys, "rowsScanned"), { "big/": 10 });
   });
 
   it("counts a transaction once, by the branches that ran", async (t) => {
-    const lab = start(t);
+    const lab = new UsersLab(t);
     const never = proto.newCompare({ key: bytes("c"), targetUnion: { kind: "version", value: 7 } });
     const inner = proto.newTxnRequest({ success: [putOp("ran/2")], failure: [putOp("not/2")] });
     const failure = [putOp("ran/1"), { request: { kind: "requestTxn", value: inner } } as const];
@@ -125,7 +117,7 @@ describe("api/load", () => {
   });
 
   it("cuts a long key at a whole character, and forgets it after a minute", async (t) => {
-    const lab = start(t);
+    const lab = new UsersLab(t);
     const euro = "\xe2\x82\xac";
     await lab.ok(KVService.put, putOf(euro.repeat(10_000)));
     lab.server.passUnseen(59_000);
@@ -140,7 +132,7 @@ describe("api/load", () => {
   });
 
   it("lists the slowest requests, but no wait for a lock", async (t) => {
-    const lab = start(t);
+    const lab = new UsersLab(t);
     const lock = { name: bytes("lock"), lease: (await lab.ok(proto.LeaseService.leaseGrant, { ID: 0n, TTL: 60 })).ID };
     lab.server.isHeld = true;
     const calls: Promise<unknown>[] = [lab.ok(proto.LockService.lock, lock)];
@@ -157,7 +149,7 @@ describe("api/load", () => {
   });
 
   it("counts events by their watch, and finds the watcher that lags among many, in slices", async (t) => {
-    const lab = start(t);
+    const lab = new UsersLab(t);
     const [idle, stuck] = [lab.stream(proto.WatchService.watch), lab.stream(proto.WatchService.watch, from("::2"))];
     for (let i = 0; i < 2 * SLICE_STEPS; i++) {
       idle.write(watchOf("idle/"));
@@ -182,6 +174,6 @@ describe("api/load", () => {
   });
 
   it("reports on a learner", async (t) => {
-    assert.equal((await loadOf(start(t, { isLearner: true }))).total?.calls, 0);
+    assert.equal((await loadOf(new UsersLab(t, { isLearner: true }))).total?.calls, 0);
   });
 });

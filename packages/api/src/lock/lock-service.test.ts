@@ -1,30 +1,19 @@
 import assert from "node:assert/strict";
-import { afterEach, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { bytesFromLatin1, latin1FromBytes, StatusCode } from "@quorate/base";
 import { openMachine } from "@quorate/machine";
 import { type LockRequest, type LockResponse, LockService as Methods } from "@quorate/proto";
 import { until } from "@quorate/testkit";
 import type { LabCall } from "../testing/lab-call.ts";
 import { LockLab } from "../testing/lock-lab.ts";
-import type { SingleMemberOptions } from "../testing/single-member.ts";
 
 type LockCall = LabCall<LockRequest, LockResponse>;
 
 const WAITERS = 50;
 const NAME = bytesFromLatin1("job");
-const open: LockLab[] = [];
-
-async function start(options?: SingleMemberOptions): Promise<LockLab> {
-  const lab = new LockLab(options);
-  open.push(lab);
-  await lab.grant(1n, 2n, 3n);
-  return lab;
-}
 
 function lock(lab: LockLab, lease: bigint, wantsLeader = false): LockCall {
-  const call = lab.stream(Methods.lock, { wantsLeader });
-  call.write({ name: NAME, lease });
-  return call;
+  return lab.send(Methods.lock, { name: NAME, lease }, { wantsLeader });
 }
 
 /** The key that a call got. */
@@ -50,12 +39,8 @@ function transactions({ server }: LockLab): number {
 }
 
 describe("api/lock-service", () => {
-  afterEach(() => {
-    for (const lab of open.splice(0)) lab.close();
-  });
-
-  it("gives the lock to the first caller, and to the next when it is unlocked", async () => {
-    const lab = await start();
+  it("gives the lock to the first caller, and to the next when it is unlocked", async (t) => {
+    const lab = await LockLab.start(t);
     const first = lock(lab, 1n);
     assert.equal(await held(first), "job/1");
     assert.equal(first.messages[0]?.header?.revision, 2);
@@ -68,16 +53,16 @@ describe("api/lock-service", () => {
     assert.equal(lab.server.watchable.counts.synced, 0, "nobody watches any more");
   });
 
-  it("returns the same key to the current holder", async () => {
-    const lab = await start();
+  it("returns the same key to the current holder", async (t) => {
+    const lab = await LockLab.start(t);
     await held(lock(lab, 1n));
     const again = lock(lab, 1n);
     assert.equal(await held(again), "job/1");
     assert.equal(again.messages[0]?.header?.revision, 2, "nothing was written");
   });
 
-  it("serves waiters in order", async () => {
-    const lab = await start();
+  it("serves waiters in order", async (t) => {
+    const lab = await LockLab.start(t);
     const ids = Array.from({ length: WAITERS }, (_, i) => BigInt(0x1000 + ((i * 7) % WAITERS)));
     await lab.grant(...ids);
     await held(lock(lab, 1n));
@@ -99,16 +84,16 @@ describe("api/lock-service", () => {
     assert.deepEqual(lab.keys, []);
   });
 
-  it("passes the lock on when the lease of its holder ends", async () => {
-    const lab = await start();
+  it("passes the lock on when the lease of its holder ends", async (t) => {
+    const lab = await LockLab.start(t);
     await held(lock(lab, 1n));
     const next = await queued(lab, 2n);
     await lab.revoke(1n);
     assert.equal(await held(next), "job/2");
   });
 
-  it("fails a waiter as soon as its lease ends", async () => {
-    const lab = await start();
+  it("fails a waiter as soon as its lease ends", async (t) => {
+    const lab = await LockLab.start(t);
     await held(lock(lab, 1n));
     const waiting = await queued(lab, 2n);
     await lab.revoke(2n);
@@ -116,8 +101,8 @@ describe("api/lock-service", () => {
     assert.deepEqual(lab.keys, ["job/1"]);
   });
 
-  it("deletes the key of a call that is cancelled, and nobody waits for it", async () => {
-    const lab = await start();
+  it("deletes the key of a call that is cancelled, and nobody waits for it", async (t) => {
+    const lab = await LockLab.start(t);
     await held(lock(lab, 1n));
     const cancelled = await queued(lab, 2n);
     const last = await queued(lab, 3n);
@@ -128,59 +113,58 @@ describe("api/lock-service", () => {
     assert.equal(await held(last), "job/3");
   });
 
-  it("deletes the key of a call that is cancelled before its key is there", async () => {
-    const lab = await start();
+  it("deletes the key of a call that is cancelled before its key is there", async (t) => {
+    const lab = await LockLab.start(t);
     lab.server.isHeld = true;
     lock(lab, 1n).cancel();
     lab.server.release();
     await until(() => transactions(lab) === 2, "the key was created and given up");
-    await lab.remove("another");
+    await lab.server.remove("another");
     assert.deepEqual(lab.keys, []);
   });
 
-  it("leaves the lock with its holder when another call of the holder is cancelled", async () => {
-    const lab = await start();
+  it("leaves the lock with its holder when another call of the holder is cancelled", async (t) => {
+    const lab = await LockLab.start(t);
     await held(lock(lab, 1n));
     lab.server.isHeld = true;
     lock(lab, 1n).cancel();
     lab.server.release();
-    for (let i = 0; i < 2; i++) await lab.remove("another");
+    for (let i = 0; i < 2; i++) await lab.server.remove("another");
     assert.deepEqual(lab.keys, ["job/1"]);
   });
 
-  it("tries again where the key of a cancelled call could not be deleted", async () => {
-    const lab = await start();
+  it("tries again where the key of a cancelled call could not be deleted", async (t) => {
+    const lab = await LockLab.start(t);
     await held(lock(lab, 1n));
     const cancelled = await queued(lab, 2n);
     lab.server.failure = "Timeout";
     cancelled.cancel();
     await until(() => transactions(lab) === 3, "the key is given up");
-    await lab.remove("another");
+    await lab.server.remove("another");
     assert.deepEqual(lab.keys, ["job/1", "job/2"]);
     lab.server.failure = undefined;
     await until(() => lab.keys.length === 1, "its key is deleted");
   });
 
-  it("grants a lease of 60 s to a caller without one", async () => {
-    const lab = await start();
+  it("grants a lease of 60 s to a caller without one", async (t) => {
+    const lab = await LockLab.start(t);
     const key = await held(lock(lab, 0n));
     const lease = BigInt(`0x${key.slice("job/".length)}`);
     assert.equal(lab.server.machine.parts.lessor.timeToLive(lease)?.grantedSeconds, 60);
     assert.ok(lease > 0n && lease < 1n << 63n);
   });
 
-  it("proposes in the name of the caller", async () => {
-    const lab = await start();
+  it("proposes in the name of the caller", async (t) => {
+    const lab = await LockLab.start(t);
     const caller = { user: "alice", authRevision: 3 };
     lab.server.callers.length = 0;
-    const call = lab.stream(Methods.lock, { caller });
-    call.write({ name: NAME, lease: 0n });
+    const call = lab.send(Methods.lock, { name: NAME, lease: 0n }, { caller });
     await held(call);
     assert.deepEqual(lab.server.callers, [caller, caller]);
   });
 
-  it("reports internal errors as etcd does: their message, with the status Unknown", async () => {
-    const lab = await start({ limits: { quotaBytes: 20_900 } });
+  it("reports internal errors as etcd does: their message, with the status Unknown", async (t) => {
+    const lab = await LockLab.start(t, { limits: { quotaBytes: 20_900 } });
     const failure = (lease: bigint): Promise<string> => lab.failure(Methods.lock, { name: NAME, lease });
     assert.equal(await failure(9n), `${StatusCode.Unknown} etcdserver: requested lease not found`);
     const noKey = `${StatusCode.Unknown} etcdserver: key is not provided`;
@@ -189,8 +173,8 @@ describe("api/lock-service", () => {
     assert.equal(await failure(1n), `${StatusCode.Unknown} etcdserver: mvcc: database space exceeded`);
   });
 
-  it("fails waiters when the member stops", async () => {
-    const lab = await start();
+  it("fails waiters when the member stops", async (t) => {
+    const lab = await LockLab.start(t);
     await held(lock(lab, 1n));
     const waiting = await queued(lab, 2n);
     lab.server.pump.stop();
@@ -199,8 +183,8 @@ describe("api/lock-service", () => {
     assert.equal(await held(lock(lab, 3n)), stopped);
   });
 
-  it("fails only the waiters that require a leader when there is none for a while", async () => {
-    const lab = await start({ limits: { electionTimeoutMs: 1 } });
+  it("fails only the waiters that require a leader when there is none for a while", async (t) => {
+    const lab = await LockLab.start(t, { limits: { electionTimeoutMs: 1 } });
     await held(lock(lab, 1n));
     const patient = await queued(lab, 2n);
     const waiting = await queued(lab, 3n, true);
@@ -209,16 +193,16 @@ describe("api/lock-service", () => {
     assert.equal(patient.status, undefined);
   });
 
-  it("continues after a snapshot in which all older keys are gone, with their history", async () => {
-    const [lab, newer] = [await start(), await start()];
+  it("continues after a snapshot in which all older keys are gone, with their history", async (t) => {
+    const [lab, newer] = [await LockLab.start(t), await LockLab.start(t)];
     const calls: LockCall[] = [];
     for (const one of [lab, newer]) {
       await held(lock(one, 1n));
       calls.push(await queued(one, 2n), await queued(one, 3n));
     }
-    await newer.remove("job/1");
-    await newer.remove("job/2");
-    await newer.ask({ kind: "compaction", value: { revision: 6, physical: false } });
+    await newer.server.remove("job/1");
+    await newer.server.remove("job/2");
+    await newer.server.compact(6);
     // A member that was far behind: it never sees the deletions.
     const machine = openMachine(newer.server.backend);
     Object.assign(lab.server, { machine });

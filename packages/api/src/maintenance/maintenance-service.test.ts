@@ -1,16 +1,13 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { afterEach, describe, it } from "node:test";
-import { bytesFromLatin1, concatBytes, StatusCode } from "@quorate/base";
-import { NOBODY } from "@quorate/host";
+import { describe, it, type TestContext } from "node:test";
+import { concatBytes, StatusCode } from "@quorate/base";
 import {
   AlarmAction,
   AlarmType,
   DowngradeAction,
   MaintenanceService as Methods,
   newAlarmRequest,
-  newCompactionRequest,
-  newPutRequest,
   type SnapshotResponse,
 } from "@quorate/proto";
 import { ServiceLab } from "../testing/service-lab.ts";
@@ -32,37 +29,22 @@ type StartOptions = SingleMemberOptions & {
   readonly health?: { readonly setServing: (isServing: boolean) => void };
 };
 
-const open: ServiceLab[] = [];
-
-async function start(options: StartOptions = {}): Promise<Lab> {
+function start(t: TestContext, options: StartOptions = {}): Lab {
   const server = new SingleMember(options);
   if (options.version !== undefined) Object.defineProperty(server, "version", { value: options.version });
   const service = new MaintenanceService(server, { newSha256, health: options.health });
-  const lab = new ServiceLab(server, (registry) => service.register(registry));
-  open.push(lab);
-  return { server, lab };
+  return { server, lab: new ServiceLab(t, server, [service]) };
 }
 
-function put(server: SingleMember, key: string): Promise<void> {
-  const value = newPutRequest({ key: bytesFromLatin1(key) });
-  return new Promise((resolve) => server.propose(NOBODY, { kind: "put", value }, () => resolve()));
-}
-
-function setVersion(server: SingleMember, ver: string): Promise<void> {
-  return new Promise((resolve) =>
-    server.propose(NOBODY, { kind: "clusterVersionSet", value: { ver } }, () => resolve()),
-  );
+function setVersion(server: SingleMember, ver: string): Promise<unknown> {
+  return server.ask({ kind: "clusterVersionSet", value: { ver } });
 }
 
 const { InvalidArgument, FailedPrecondition, OutOfRange, Unknown, Unavailable } = StatusCode;
 
 describe("api/maintenance-service", () => {
-  afterEach(() => {
-    for (const lab of open.splice(0)) lab.close();
-  });
-
-  it("raises alarms once, lists them, and disarms only the named one", async () => {
-    const { lab } = await start();
+  it("raises alarms once, lists them, and disarms only the named one", async (t) => {
+    const { lab } = start(t);
     const ask = async (action: AlarmAction, memberID: bigint, alarm: AlarmType): Promise<unknown[]> => {
       const { alarms } = await lab.ok(Methods.alarm, newAlarmRequest({ action, memberID, alarm }));
       return alarms.map((one) => [one.memberID, one.alarm]);
@@ -84,9 +66,9 @@ describe("api/maintenance-service", () => {
     assert.deepEqual(await ask(9 as AlarmAction, 0n, NONE), []);
   });
 
-  it("reports its status locally, with its error messages", async () => {
-    const { lab, server } = await start({ limits: { quotaBytes: Number.POSITIVE_INFINITY } });
-    await put(server, "a");
+  it("reports its status locally, with its error messages", async (t) => {
+    const { lab, server } = start(t, { limits: { quotaBytes: Number.POSITIVE_INFINITY } });
+    await server.put("a");
     await lab.ok(Methods.alarm, { action: AlarmAction.ACTIVATE, memberID: 3n, alarm: AlarmType.NOSPACE });
     server.follow(0n);
     server.failure = "NoLeader";
@@ -110,8 +92,8 @@ describe("api/maintenance-service", () => {
     });
   });
 
-  it("reports more fields if it claims a newer version", async () => {
-    const { lab, server } = await start({ version: "3.6.14", limits: { quotaBytes: 1_000 } });
+  it("reports more fields if it claims a newer version", async (t) => {
+    const { lab, server } = start(t, { version: "3.6.14", limits: { quotaBytes: 1_000 } });
     await setVersion(server, "3.6.0");
     const status = await lab.ok(Methods.status, {});
     assert.deepEqual([status.storageVersion, status.dbSizeQuota], ["3.6.0", 1_000]);
@@ -122,30 +104,28 @@ describe("api/maintenance-service", () => {
     assert.equal((await lab.ok(Methods.hashKV, { revision: 0 })).hashRevision, 1);
   });
 
-  it("serves status and snapshots as a learner, and nothing else", async () => {
-    const { lab } = await start({ isLearner: true });
+  it("serves status and snapshots as a learner, and nothing else", async (t) => {
+    const { lab } = start(t, { isLearner: true });
     assert.equal((await lab.ok(Methods.status, {})).isLearner, true);
-    const stream = lab.stream(Methods.snapshot);
-    stream.write({});
+    const stream = lab.send(Methods.snapshot, {});
     assert.equal((await stream.ended).code, StatusCode.OK);
     const refused = `${Unavailable} etcdserver: rpc not supported for learner`;
     assert.equal(await lab.failure(Methods.hash, {}), refused);
   });
 
-  it("hashes the backend, and the keys at any available revision", async () => {
-    const { lab, server } = await start();
+  it("hashes the backend, and the keys at any available revision", async (t) => {
+    const { lab, server } = start(t);
     assert.equal((await lab.ok(Methods.hash, {})).hash, 1);
     const fresh = await lab.ok(Methods.hashKV, { revision: 0 });
     assert.deepEqual([fresh.compactRevision, fresh.hashRevision, fresh.header?.revision], [-1, 0, 1]);
-    for (let i = 0; i < 2_000; i++) await put(server, `k${i % 10}`);
+    for (let i = 0; i < 2_000; i++) await server.put(`k${i % 10}`);
     const { store } = server.machine.parts;
     const now = await lab.ok(Methods.hashKV, { revision: 0 });
     assert.equal(now.hash, store.hashKv(0).finish().hash);
     const then = await lab.ok(Methods.hashKV, { revision: 900 });
     assert.equal(then.hash, store.hashKv(900).finish().hash);
     assert.equal(then.header?.revision, 2_001);
-    const value = newCompactionRequest({ revision: 1_000 });
-    await new Promise<void>((resolve) => server.propose(NOBODY, { kind: "compaction", value }, () => resolve()));
+    await server.compact(1_000);
     const future = `${OutOfRange} etcdserver: mvcc: required revision is a future revision`;
     const compacted = `${OutOfRange} etcdserver: mvcc: required revision has been compacted`;
     assert.equal(await lab.failure(Methods.hashKV, { revision: 2_002 }), future);
@@ -155,12 +135,11 @@ describe("api/maintenance-service", () => {
     assert.equal((await lab.ok(Methods.hashKV, { revision: 1_500 })).compactRevision, 1_000);
   });
 
-  it("sends a snapshot in pieces with the remaining size, followed by its checksum", async () => {
-    const { lab, server } = await start();
+  it("sends a snapshot in pieces with the remaining size, followed by its checksum", async (t) => {
+    const { lab, server } = start(t);
     const image = new Uint8Array(300_000).map((_, i) => i * 7);
     server.image = new LabImage(image, 100_000);
-    const stream = lab.stream(Methods.snapshot);
-    stream.write({});
+    const stream = lab.send(Methods.snapshot, {});
     assert.equal((await stream.ended).code, StatusCode.OK);
     const pieces: readonly SnapshotResponse[] = stream.messages.slice(0, -1);
     const last = stream.messages.at(-1)!;
@@ -175,8 +154,8 @@ describe("api/maintenance-service", () => {
     }
   });
 
-  it("moves leadership to a voter, and only when it leads", async () => {
-    const { lab, server } = await start();
+  it("moves leadership to a voter, and only when it leads", async (t) => {
+    const { lab, server } = start(t);
     const bad = `${FailedPrecondition} etcdserver: bad leader transferee`;
     assert.equal(await lab.failure(Methods.moveLeader, { targetID: OTHER }), bad);
     server.join(9n, true);
@@ -192,15 +171,15 @@ describe("api/maintenance-service", () => {
     assert.equal(await lab.failure(Methods.moveLeader, { targetID: server.memberId }), notLeader);
   });
 
-  it("defragments, and answers without a header", async () => {
-    const { lab } = await start();
+  it("defragments, and answers without a header", async (t) => {
+    const { lab } = start(t);
     assert.deepEqual(await lab.ok(Methods.defragment, {}), { header: undefined });
   });
 
-  it("reports NOT_SERVING during a defragmentation if so configured, and recovers even if that fails", async () => {
+  it("reports NOT_SERVING during a defragmentation if so configured, and recovers even if that fails", async (t) => {
     const said: string[] = [];
     const health = { setServing: (isServing: boolean): void => void said.push(isServing ? "serving" : "not serving") };
-    const { lab, server } = await start({ health });
+    const { lab, server } = start(t, { health });
     const work = (done: () => void): void => {
       said.push("defragments");
       done();
@@ -214,8 +193,8 @@ describe("api/maintenance-service", () => {
     assert.deepEqual(said, ["not serving", "serving"]);
   });
 
-  it("validates downgrades as 3.5 does, and starts none there", async () => {
-    const { lab, server } = await start();
+  it("validates downgrades as 3.5 does, and starts none there", async (t) => {
+    const { lab, server } = start(t);
     const { VALIDATE, ENABLE, CANCEL } = DowngradeAction;
     const ask = (action: DowngradeAction, version: string): Promise<string> =>
       lab.failure(Methods.downgrade, { action, version });
@@ -236,8 +215,8 @@ describe("api/maintenance-service", () => {
     assert.equal(await ask(VALIDATE, "3.4"), `${Unavailable} etcdserver: request timed out`);
   });
 
-  it("begins and cancels a downgrade from 3.6 on", async () => {
-    const { lab, server } = await start({ version: "3.6.14" });
+  it("begins and cancels a downgrade from 3.6 on", async (t) => {
+    const { lab, server } = start(t, { version: "3.6.14" });
     await setVersion(server, "3.6.0");
     const { VALIDATE, ENABLE, CANCEL } = DowngradeAction;
     assert.equal((await lab.ok(Methods.downgrade, { action: ENABLE, version: "3.5" })).version, "3.6");

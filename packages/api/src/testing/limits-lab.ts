@@ -71,13 +71,9 @@ export class LimitsLab extends WatchedMember {
   }
 }
 
-export function under(prefix: string): LimitRule["prefixes"][number] {
-  return prefixRange(prefix);
-}
-
 /** A key, or a prefix if it ends with "*". */
 function rangeOf(key: string): LimitRule["prefixes"][number] {
-  return key.endsWith("*") ? under(key.slice(0, -1)) : { from: key, to: `${key}\0`, single: true };
+  return key.endsWith("*") ? prefixRange(key.slice(0, -1)) : { from: key, to: `${key}\0`, single: true };
 }
 
 export function putOf(key: string, valueBytes = 0, lease = 0n): KeyOp {

@@ -12,20 +12,23 @@ import { LabCall } from "./lab-call.ts";
 
 const CLIENT: Client = { caller: NOBODY, credentials: NO_CREDENTIALS, apiVersion: "unknown", wantsLeader: false };
 
+/** What a lab needs of a test's context. */
+export type TestHooks = { after(hook: () => void): void };
+
+type Service = { register(registry: MethodRegistry): void };
+
 export class ServiceLab {
   readonly registry: MethodRegistry;
   /** The gates feed them, as in a member, unless `users` has another meter. */
   readonly load: LoadCounters;
   readonly #open = new Set<Pick<LabCall<unknown, unknown>, "cancel">>();
 
-  constructor(
-    server: EtcdServer,
-    register: (registry: MethodRegistry, load: LoadCounters) => void,
-    users?: AccountUsers,
-  ) {
+  /** The client leaves at the end of the test. */
+  constructor(t: TestHooks, server: EtcdServer, services: readonly Service[], users?: AccountUsers) {
     this.load = new LoadCounters(server);
     this.registry = new MethodRegistry(server, undefined, { load: this.load, ...users });
-    register(this.registry, this.load);
+    for (const service of services) service.register(this.registry);
+    t.after(() => this.close());
   }
 
   /** The client leaves: its calls are cancelled. */
@@ -39,8 +42,7 @@ export class ServiceLab {
     request: Req,
     client?: Partial<Client>,
   ): Promise<{ readonly status: Status; readonly response: Res | undefined }> {
-    const call = this.stream(method, client);
-    call.write(request);
+    const call = this.send(method, request, client);
     const status = await call.ended;
     return { status, response: call.messages[0] };
   }
@@ -53,9 +55,16 @@ export class ServiceLab {
   }
 
   /** A call that fails, as "code text". */
-  async failure<Req, Res>(method: Method<Req, Res>, request: Req): Promise<string> {
-    const { status } = await this.call(method, request);
+  async failure<Req, Res>(method: Method<Req, Res>, request: Req, client?: Partial<Client>): Promise<string> {
+    const { status } = await this.call(method, request, client);
     return `${status.code} ${status.message}`;
+  }
+
+  /** Opens a call, and writes its first request. */
+  send<Req, Res>(method: Method<Req, Res>, request: Req, client?: Partial<Client>): LabCall<Req, Res> {
+    const call = this.stream(method, client);
+    call.write(request);
+    return call;
   }
 
   stream<Req, Res>(method: Method<Req, Res>, client: Partial<Client> = {}): LabCall<Req, Res> {

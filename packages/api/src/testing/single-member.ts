@@ -3,8 +3,8 @@
  * implements the whole port with a member's gates. The test controls time, leadership and faults.
  */
 
-import { type AppliedPosition, MemoryBackend, type Timers } from "@quorate/base";
-import type { Caller } from "@quorate/host";
+import { type AppliedPosition, bytesFromLatin1, MemoryBackend, type Timers } from "@quorate/base";
+import { type Caller, NOBODY } from "@quorate/host";
 import { encodeContext, type Machine, newMember, type Outcome, openMachine, SimpleTokens } from "@quorate/machine";
 import type { FailureCode } from "@quorate/member";
 import { WatchableStore } from "@quorate/mvcc";
@@ -16,7 +16,9 @@ import {
   encodeInternalRaftRequest,
   type InternalRaftRequestBody,
   newConfChange,
+  newDeleteRangeRequest,
   newInternalRaftRequest,
+  newPutRequest,
   newRequestHeader,
   sizeInternalRaftRequest,
 } from "@quorate/proto";
@@ -141,6 +143,24 @@ export class SingleMember implements EtcdServer {
     const member = newMember({ id, name: `m${id}`, peerUrls: [`http://127.0.0.1:${id % 1000n}`], isLearner });
     const type = isLearner ? ConfChangeType.ConfChangeAddLearnerNode : ConfChangeType.ConfChangeAddNode;
     this.#applyChange(newConfChange({ type, nodeId: id, context: encodeContext({ member, isPromote: false }) }));
+  }
+
+  /** Proposes as another client would, without a call to a service. */
+  ask(body: InternalRaftRequestBody): Promise<Settled> {
+    return new Promise((resolve) => this.propose(NOBODY, body, resolve));
+  }
+
+  put(key: string, value = "", lease = 0n): Promise<Settled> {
+    const request = newPutRequest({ key: bytesFromLatin1(key), value: bytesFromLatin1(value), lease });
+    return this.ask({ kind: "put", value: request });
+  }
+
+  remove(key: string): Promise<Settled> {
+    return this.ask({ kind: "deleteRange", value: newDeleteRangeRequest({ key: bytesFromLatin1(key) }) });
+  }
+
+  compact(revision: number): Promise<Settled> {
+    return this.ask({ kind: "compaction", value: { revision, physical: false } });
   }
 
   /** Lets time pass for leases too. */

@@ -15,7 +15,7 @@ import {
 import { type Credentials, NO_CREDENTIALS } from "../call/call.ts";
 import { Services } from "../services.ts";
 import { labPasswords } from "./lab-passwords.ts";
-import { ServiceLab } from "./service-lab.ts";
+import { ServiceLab, type TestHooks } from "./service-lab.ts";
 import { SingleMember, type SingleMemberOptions } from "./single-member.ts";
 
 export type LabPermission = { readonly permType: PermissionType; readonly key: string; readonly rangeEnd?: string };
@@ -39,24 +39,20 @@ export class UsersLab extends ServiceLab {
   readonly server: RememberingMember;
   readonly services: Services;
 
-  constructor(options?: SingleMemberOptions) {
+  constructor(t: TestHooks, options?: SingleMemberOptions) {
     const server = new RememberingMember(options);
-    const made: Services[] = [];
-    super(server, (registry, load) => {
-      const services = new Services(registry, server, {
-        load,
-        sha1: unused,
-        newSha256: unused,
-        isServingWhileDefragmenting: true,
-        unixSeconds: () => 0,
-        random: () => 0,
-        passwords: labPasswords,
-        newSecret: () => "secret",
-      });
-      made.push(services);
-    });
+    super(t, server, []);
     this.server = server;
-    this.services = made[0]!;
+    this.services = new Services(this.registry, server, {
+      load: this.load,
+      sha1: unused,
+      newSha256: unused,
+      isServingWhileDefragmenting: true,
+      unixSeconds: () => 0,
+      random: () => 0,
+      passwords: labPasswords,
+      newSecret: () => "secret",
+    });
   }
 
   async addRole(name: string, permissions: readonly LabPermission[]): Promise<void> {

@@ -4,15 +4,10 @@ import type { Caller } from "@quorate/host";
 import type { InternalRaftRequestBody } from "@quorate/proto";
 import type { Settled } from "../etcd-server.ts";
 import { WatchPump } from "../watch/pump.ts";
-import { SingleMember, type SingleMemberOptions } from "./single-member.ts";
+import { SingleMember } from "./single-member.ts";
 
 export class WatchedMember extends SingleMember {
-  readonly pump: WatchPump;
-
-  constructor(options: SingleMemberOptions = {}) {
-    super(options);
-    this.pump = new WatchPump(this);
-  }
+  readonly pump: WatchPump = new WatchPump(this);
 
   override propose(caller: Caller, body: InternalRaftRequestBody, settle: (settled: Settled) => void): void {
     super.propose(caller, body, (settled) => {

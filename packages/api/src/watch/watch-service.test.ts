@@ -1,14 +1,11 @@
 import assert from "node:assert/strict";
-import { afterEach, describe, it } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { bytesFromLatin1, latin1FromBytes, StatusCode } from "@quorate/base";
-import { NOBODY } from "@quorate/host";
 import {
   EventType,
   encodeWatchResponse,
   FilterType,
   WatchService as Methods,
-  newCompactionRequest,
-  newDeleteRangeRequest,
   newPutRequest,
   newRequestOp,
   newTxnRequest,
@@ -29,38 +26,17 @@ const bytes = (text: string): Uint8Array => bytesFromLatin1(text);
 type Stream = LabCall<WatchRequest, WatchResponse>;
 type Lab = { readonly lab: ServiceLab; readonly server: WatchedMember };
 
-const open: ServiceLab[] = [];
-
-async function start(options: SingleMemberOptions = {}): Promise<Lab> {
+function start(t: TestContext, options: SingleMemberOptions = {}): Lab {
   const server = new WatchedMember(options);
   const service = new WatchService(server, server.pump, () => 0);
-  const lab = new ServiceLab(server, (registry) => service.register(registry));
-  open.push(lab);
-  return { server, lab };
+  return { server, lab: new ServiceLab(t, server, [service]) };
 }
 
-function put(server: WatchedMember, key: string, value = "v"): Promise<void> {
-  const request = newPutRequest({ key: bytes(key), value: bytes(value) });
-  return new Promise((resolve) => server.propose(NOBODY, { kind: "put", value: request }, () => resolve()));
-}
-
-function remove(server: WatchedMember, key: string): Promise<void> {
-  const value = newDeleteRangeRequest({ key: bytes(key) });
-  return new Promise((resolve) => server.propose(NOBODY, { kind: "deleteRange", value }, () => resolve()));
-}
-
-function putAll(server: WatchedMember, keys: readonly string[], value: string): Promise<void> {
+function putAll(server: WatchedMember, keys: readonly string[], value: string): Promise<unknown> {
   const success = keys.map((key) =>
     newRequestOp({ request: { kind: "requestPut", value: newPutRequest({ key: bytes(key), value: bytes(value) }) } }),
   );
-  return new Promise((resolve) =>
-    server.propose(NOBODY, { kind: "txn", value: newTxnRequest({ success }) }, () => resolve()),
-  );
-}
-
-function compact(server: WatchedMember, revision: number): Promise<void> {
-  const value = newCompactionRequest({ revision });
-  return new Promise((resolve) => server.propose(NOBODY, { kind: "compaction", value }, () => resolve()));
+  return server.ask({ kind: "txn", value: newTxnRequest({ success }) });
 }
 
 type Create = Omit<Partial<WatchCreateRequest>, "key" | "rangeEnd">;
@@ -108,20 +84,15 @@ async function revisions(stream: Stream, count: number): Promise<number[]> {
 }
 
 describe("api/watch-service", () => {
-  afterEach(() => {
-    for (const lab of open.splice(0)) lab.close();
-  });
-
-  it("confirms a watch before its events, which hold the revision of their change", async () => {
-    const { lab, server } = await start();
-    await put(server, "before");
-    const stream = lab.stream(Methods.watch);
-    stream.write(create("a", "c"));
+  it("confirms a watch before its events, which hold the revision of their change", async (t) => {
+    const { lab, server } = start(t);
+    await server.put("before", "v");
+    const stream = lab.send(Methods.watch, create("a", "c"));
     await stream.until(1);
-    await put(server, "a");
-    await put(server, "z");
-    await put(server, "b");
-    await remove(server, "a");
+    await server.put("a", "v");
+    await server.put("z", "v");
+    await server.put("b", "v");
+    await server.remove("a");
     assert.deepEqual(await lines(stream, 4), ["0 at 2: created", "0 at 3: +a@3", "0 at 5: +b@5", "0 at 6: -a@6"]);
     const { header, events } = stream.messages[1]!;
     const { clusterId, memberId, raft } = server;
@@ -132,8 +103,8 @@ describe("api/watch-service", () => {
     assert.deepEqual([deleted.createRevision, deleted.version, deleted.value.length], [0, 0, 0]);
   });
 
-  it("multiplexes watches on a stream, with generated or client-chosen IDs", async () => {
-    const { lab, server } = await start();
+  it("multiplexes watches on a stream, with generated or client-chosen IDs", async (t) => {
+    const { lab, server } = start(t);
     const stream = lab.stream(Methods.watch);
     stream.write(create("a"));
     stream.write(create("a", "\0", { watchId: 7 }));
@@ -151,7 +122,7 @@ describe("api/watch-service", () => {
       "-1 at 1: created canceled etcdserver: mvcc: required revision has been compacted",
       "-9 at 1: created",
     ]);
-    await put(server, "a");
+    await server.put("a", "v");
     assert.deepEqual((await lines(stream, 11)).slice(7).sort(), [
       "-9 at 2: +a@2",
       "0 at 2: +a@2",
@@ -160,8 +131,8 @@ describe("api/watch-service", () => {
     ]);
   });
 
-  it("cancels existing watches, ignores unknown IDs, and continues after a half-close", async () => {
-    const { lab, server } = await start();
+  it("cancels existing watches, ignores unknown IDs, and continues after a half-close", async (t) => {
+    const { lab, server } = start(t);
     const stream = lab.stream(Methods.watch);
     stream.write(create("a"));
     stream.write(create("b"));
@@ -170,8 +141,8 @@ describe("api/watch-service", () => {
     stream.write(cancel(0));
     stream.endRequests();
     await stream.until(3);
-    await put(server, "a");
-    await put(server, "b");
+    await server.put("a", "v");
+    await server.put("b", "v");
     assert.deepEqual(await lines(stream, 4), [
       "0 at 1: created",
       "1 at 1: created",
@@ -181,27 +152,27 @@ describe("api/watch-service", () => {
     assert.equal(stream.status, undefined);
   });
 
-  it("applies filters, sends previous values, and keeps a transaction in one response", async () => {
-    const { lab, server } = await start();
+  it("applies filters, sends previous values, and keeps a transaction in one response", async (t) => {
+    const { lab, server } = start(t);
     const stream = lab.stream(Methods.watch);
     stream.write(create("a", "c", { filters: [FilterType.NOPUT], prevKv: true }));
     stream.write(create("a", "c", { filters: [FilterType.NODELETE] }));
     stream.write(create("a", "c", { filters: [FilterType.NODELETE, FilterType.NOPUT] }));
     await stream.until(3);
     await putAll(server, ["a", "b"], "1");
-    await remove(server, "a");
-    await remove(server, "x");
+    await server.remove("a");
+    await server.remove("x");
     assert.deepEqual((await lines(stream, 5)).slice(3), ["1 at 2: +a@2 +b@2", "0 at 3: -a@3 (was @2)"]);
   });
 
-  it("sends history from the requested revision in one response, then live events", async () => {
-    const { lab, server } = await start();
-    for (let i = 0; i < 5; i++) await put(server, `k${i}`);
+  it("sends history from the requested revision in one response, then live events", async (t) => {
+    const { lab, server } = start(t);
+    for (let i = 0; i < 5; i++) await server.put(`k${i}`, "v");
     const stream = lab.stream(Methods.watch);
     stream.write(create("k", "l", { startRevision: 3 }));
     stream.write(create("k", "l", { startRevision: 9 }));
     assert.deepEqual(await lines(stream, 3), ["0 at 6: created", "1 at 6: created", "0 at 6: +k1@3 +k2@4 +k3@5 +k4@6"]);
-    for (let i = 0; i < 3; i++) await put(server, "k");
+    for (let i = 0; i < 3; i++) await server.put("k", "v");
     assert.deepEqual((await lines(stream, 7)).slice(3).sort(), [
       "0 at 7: +k@7",
       "0 at 8: +k@8",
@@ -210,24 +181,23 @@ describe("api/watch-service", () => {
     ]);
   });
 
-  it("cancels a watch at a compacted revision, without a revision in the header", async () => {
-    const { lab, server } = await start();
-    for (let i = 0; i < 5; i++) await put(server, "a");
-    await compact(server, 4);
-    const stream = lab.stream(Methods.watch);
-    stream.write(create("a", "", { startRevision: 3 }));
+  it("cancels a watch at a compacted revision, without a revision in the header", async (t) => {
+    const { lab, server } = start(t);
+    for (let i = 0; i < 5; i++) await server.put("a", "v");
+    await server.compact(4);
+    const stream = lab.send(Methods.watch, create("a", "", { startRevision: 3 }));
     assert.deepEqual(await lines(stream, 2), ["0 at 6: created", "0 at 0: canceled compact=4"]);
     stream.write(create("a", "", { startRevision: 4 }));
     assert.deepEqual((await lines(stream, 4)).slice(2), ["1 at 6: created", "1 at 6: +a@4 +a@5 +a@6"]);
   });
 
-  it("responds to a progress request only when every watch is synced", async () => {
-    const { lab, server } = await start();
+  it("responds to a progress request only when every watch is synced", async (t) => {
+    const { lab, server } = start(t);
     const stream = lab.stream(Methods.watch);
     stream.write(PROGRESS);
     stream.write(create("a"));
     await stream.until(1);
-    await put(server, "b");
+    await server.put("b", "v");
     stream.write(PROGRESS);
     assert.deepEqual(await lines(stream, 2), ["0 at 1: created", "-1 at 2:"]);
     stream.write(create("a", "", { startRevision: 7 }));
@@ -237,17 +207,17 @@ describe("api/watch-service", () => {
     assert.deepEqual((await lines(stream, 5)).slice(2), ["1 at 2: created", "1 at 2: canceled", "-1 at 2:"]);
   });
 
-  it("sends periodic progress notifications to the watches that request them", async () => {
-    const { lab, server } = await start({ limits: { watchProgressNotifyMs: 20 } });
+  it("sends periodic progress notifications to the watches that request them", async (t) => {
+    const { lab, server } = start(t, { limits: { watchProgressNotifyMs: 20 } });
     const stream = lab.stream(Methods.watch);
     stream.write(create("a", "", { progressNotify: true }));
     stream.write(create("a"));
-    await put(server, "b");
+    await server.put("b", "v");
     assert.deepEqual((await lines(stream, 4)).slice(2), ["0 at 2:", "0 at 2:"]);
   });
 
-  it("splits a long transaction where the watch allows it, and only there", async () => {
-    const { lab, server } = await start({ limits: { maxRequestBytes: 1_000_000 } });
+  it("splits a long transaction where the watch allows it, and only there", async (t) => {
+    const { lab, server } = start(t, { limits: { maxRequestBytes: 1_000_000 } });
     // What a request may hold, twice over: with what was there before it is too long.
     const value = "x".repeat(300_000);
     await putAll(server, ["a", "b", "c"], value);
@@ -269,14 +239,14 @@ describe("api/watch-service", () => {
     }
   });
 
-  it("sends nothing that a client with gRPC's usual limit cannot take, however much is written at once", async () => {
-    const { lab, server } = await start();
+  it("sends nothing that a client with gRPC's usual limit cannot take, however much is written at once", async (t) => {
+    const { lab, server } = start(t);
     const live = lab.stream(Methods.watch);
     const key = "large";
     for (const prevKv of [true, false]) live.write(create(key, "", { prevKv }));
     await live.until(2);
     const puts = 16;
-    await Promise.all(Array.from({ length: puts }, () => put(server, key, "x".repeat(500_000))));
+    await Promise.all(Array.from({ length: puts }, () => server.put(key, "x".repeat(500_000))));
     const past = lab.stream(Methods.watch);
     for (const prevKv of [true, false]) past.write(create(key, "", { prevKv, startRevision: 1 }));
     for (const stream of [live, past]) {
@@ -285,10 +255,9 @@ describe("api/watch-service", () => {
     }
   });
 
-  it("ends its streams when the member stops, and opens no more", async () => {
-    const { lab, server } = await start();
-    const stream = lab.stream(Methods.watch);
-    stream.write(create("a"));
+  it("ends its streams when the member stops, and opens no more", async (t) => {
+    const { lab, server } = start(t);
+    const stream = lab.send(Methods.watch, create("a"));
     await stream.until(1);
     server.pump.stop();
     const stopped = { code: StatusCode.Unavailable, message: "etcdserver: server stopped" };
@@ -298,8 +267,8 @@ describe("api/watch-service", () => {
     assert.deepEqual(server.watchable.counts, { synced: 0, unsynced: 0, victims: 0 });
   });
 
-  it("releases the watches of a client that is gone, or that lost its leader", async () => {
-    const { lab, server } = await start();
+  it("releases the watches of a client that is gone, or that lost its leader", async (t) => {
+    const { lab, server } = start(t);
     const gone = lab.stream(Methods.watch);
     const leaderless = lab.stream(Methods.watch, { wantsLeader: true });
     gone.write(create("a"));
@@ -312,15 +281,14 @@ describe("api/watch-service", () => {
     assert.equal(server.watchable.counts.synced, 1);
     gone.cancel();
     await gone.ended;
-    const probe = lab.stream(Methods.watch);
-    probe.write(create("a"));
+    const probe = lab.send(Methods.watch, create("a"));
     await probe.until(1);
     assert.equal(server.pump.size, 1);
     assert.equal(server.watchable.counts.synced, 1);
   });
 
-  it("serves thousands of watches on one stream without leaving any behind", async () => {
-    const { lab, server } = await start();
+  it("serves thousands of watches on one stream without leaving any behind", async (t) => {
+    const { lab, server } = start(t);
     const stream = lab.stream(Methods.watch);
     const watches = 2_000;
     stream.write(create("a", "b"));
@@ -328,7 +296,7 @@ describe("api/watch-service", () => {
     for (let i = 1; i < watches; i++) stream.write(create("a", "b"));
     await stream.until(watches);
     const puts = 5;
-    for (let i = 0; i < puts; i++) await put(server, "a");
+    for (let i = 0; i < puts; i++) await server.put("a", "v");
     await revisions(stream, watches * puts);
     const told = new Map<number, number[]>();
     for (const { watchId, events } of stream.messages) {
