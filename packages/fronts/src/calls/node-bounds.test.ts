@@ -4,8 +4,7 @@ import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { get, LabClient, put } from "@quorate/harness";
-import { NOBODY } from "@quorate/host";
+import { get, LabClient } from "@quorate/harness";
 import { nodeTimers } from "@quorate/http";
 import { encodeRangeRequest, KVService } from "@quorate/proto";
 import { until } from "@quorate/testkit";
@@ -32,7 +31,7 @@ function liveMib() {
 async function start(t, options) {
   const lab = await openHttpLab(t, options);
   for (const [key, value] of Object.entries({ large: LARGE, medium: MEDIUM, small: "x" })) {
-    await new Promise((resolve) => lab.member.propose(NOBODY, { kind: "put", value: put(key, value) }, resolve));
+    await lab.member.put(key, value);
   }
   const probe = new LabClient(lab.port);
   t.after(() => probe.close());

@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import type { Server } from "node:http";
-import type { AddressInfo } from "node:net";
 import { describe, it } from "node:test";
 import { type Logger, silentLogger } from "@quorate/base";
 import { PeerAckTracker } from "@quorate/control";
@@ -20,7 +18,7 @@ import {
   encodeLeaseKeepAliveRequest,
 } from "@quorate/proto";
 import { Metrics } from "@quorate/telemetry";
-import { type Reply, request, skipWithoutEtcd } from "@quorate/testkit";
+import { listenOnLoopback, type Reply, request, skipWithoutEtcd } from "@quorate/testkit";
 import { type AccessRules, clientHandlers, metricsHandlers, route } from "./client-handlers.ts";
 import type { HandledServer } from "./handled-server.ts";
 import { parseHashRequest, peerHandlers } from "./peer-handlers.ts";
@@ -84,20 +82,24 @@ type Ask = {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array | string;
+  readonly isSecure?: boolean;
 };
 
-/** Calls a handler, which must respond synchronously and exactly once. */
-function ask(handler: Handler, target: string, { method = "GET", headers = {}, body = "" }: Ask = {}): HandlerResponse {
-  const answers: HandlerResponse[] = [];
-  const handlerRequest: HandlerRequest = {
+function requestOf(target: string, { method = "GET", headers = {}, body = "", isSecure = false }: Ask): HandlerRequest {
+  return {
     method,
     ...parseTarget(target)!,
     header: (name) => headers[name],
     host: headers["host"] ?? "127.0.0.1:2379",
-    isSecure: false,
+    isSecure,
     body: typeof body === "string" ? new TextEncoder().encode(body) : body,
   };
-  handler(handlerRequest, (response) => answers.push(response));
+}
+
+/** Calls a handler, which must respond synchronously and exactly once. */
+function ask(handler: Handler, target: string, options: Ask = {}): HandlerResponse {
+  const answers: HandlerResponse[] = [];
+  handler(requestOf(target, options), (response) => answers.push(response));
   assert.equal(answers.length, 1);
   return answers[0]!;
 }
@@ -213,15 +215,7 @@ describe("fronts/client-handlers", () => {
     let finish: (() => void) | undefined;
     const handler = onClient({ linearizableRead: (done) => (finish = () => done(undefined)) });
     const answers: HandlerResponse[] = [];
-    const readyz: HandlerRequest = {
-      method: "GET",
-      ...parseTarget("/readyz")!,
-      header: () => undefined,
-      host: "a",
-      isSecure: false,
-      body: new Uint8Array(0),
-    };
-    handler(readyz, (response) => answers.push(response));
+    handler(requestOf("/readyz", {}), (response) => answers.push(response));
     assert.equal(answers.length, 0);
     finish?.();
     assert.deepEqual(
@@ -304,15 +298,7 @@ describe("fronts/client-handlers", () => {
       assert.match(answer.body as string, /^\netcd received your request, but the Host header was unrecognized\.\n\n/);
       assert.ok((answer.body as string).includes(`etcd --host-whitelist "${named}"\n`), named);
     }
-    const secure: HandlerRequest = {
-      method: "GET",
-      ...parseTarget("/version")!,
-      header: () => undefined,
-      host: "evil.com",
-      isSecure: true,
-      body: new Uint8Array(0),
-    };
-    handler(secure, ({ status }) => assert.equal(status, 200));
+    assert.equal(ask(handler, "/version", { headers: { host: "evil.com" }, isSecure: true }).status, 200);
   });
 
   it("sends CORS headers to allowed origins, and an empty response to OPTIONS", () => {
@@ -535,41 +521,35 @@ describe("fronts/handlers beside a live etcd", () => {
   // Divergence: etcd refuses HEAD. See docs/divergence.md.
   const methods = ["GET", "POST", "OPTIONS", "DELETE"];
 
-  it("answers as etcd does, on all three ports", { skip: skipWithoutEtcd() }, async () => {
+  it("answers as etcd does, on all three ports", { skip: skipWithoutEtcd() }, async (t) => {
     const etcd = await startEtcd();
-    const servers: Server[] = [];
-    const listen = async (handler: Handler): Promise<number> => {
+    t.after(() => etcd.stop());
+    const listen = (handler: Handler): Promise<number> => {
       const server = createHandlerServer(handler, false);
-      servers.push(server);
-      await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-      return (server.address() as AddressInfo).port;
+      t.after(() => server.close());
+      return listenOnLoopback(server);
     };
-    try {
-      const server = await sameAs(etcd);
-      const deps = { server, metrics: new Metrics({ isExtensive: false }), logger: silentLogger };
-      const ours = {
-        client: await listen(clientHandlers(deps, ANYBODY)),
-        metrics: await listen(metricsHandlers(deps)),
-        peer: await listen(peerHandlers(server)),
-      };
-      const theirs = { client: etcd.clientPort, metrics: etcd.metricsPort, peer: etcd.peerPort };
-      let compared = 0;
-      for (const port of ["client", "metrics", "peer"] as const) {
-        for (const [method, path, body] of requests(port)) {
-          const mine = comparable(await send(ours[port], method, path, body));
-          assert.deepEqual(
-            mine,
-            comparable(withFullAllow(await send(theirs[port], method, path, body))),
-            `${port} ${method} ${path} ${body}`,
-          );
-          compared++;
-        }
+    const server = await sameAs(etcd);
+    const deps = { server, metrics: new Metrics({ isExtensive: false }), logger: silentLogger };
+    const ours = {
+      client: await listen(clientHandlers(deps, ANYBODY)),
+      metrics: await listen(metricsHandlers(deps)),
+      peer: await listen(peerHandlers(server)),
+    };
+    const theirs = { client: etcd.clientPort, metrics: etcd.metricsPort, peer: etcd.peerPort };
+    let compared = 0;
+    for (const port of ["client", "metrics", "peer"] as const) {
+      for (const [method, path, body] of requests(port)) {
+        const mine = comparable(await send(ours[port], method, path, body));
+        assert.deepEqual(
+          mine,
+          comparable(withFullAllow(await send(theirs[port], method, path, body))),
+          `${port} ${method} ${path} ${body}`,
+        );
+        compared++;
       }
-      assert.ok(compared > 100);
-    } finally {
-      for (const server of servers) server.close();
-      await etcd.stop();
     }
+    assert.ok(compared > 100);
   });
 
   /** etcd's Allow lacks HEAD, and is missing at /leases. */

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
-import { afterEach, describe, it } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { KvService, MaintenanceService, WatchService } from "@quorate/api";
 import { LabImage, SingleMember, WatchedMember } from "@quorate/api/testing";
 import { StatusCode } from "@quorate/grpc";
-import { getPrefix, type OpenStream, put, watchPrefix } from "@quorate/harness";
-import { NOBODY } from "@quorate/host";
+import { getPrefix, type OpenStream, watchPrefix } from "@quorate/harness";
 import {
   KVService as KvMethods,
   MaintenanceService as MaintenanceMethods,
@@ -14,25 +13,13 @@ import {
   type WatchResponse,
 } from "@quorate/proto";
 import { newSha256 } from "@quorate/storage";
-import { GrpcLab } from "../testing/grpc-lab.ts";
+import { GrpcLab } from "../testing/node-grpc-lab.ts";
 
 const MEGABYTE = 1024 * 1024;
 const KEYS = 500;
 
-const open: GrpcLab[] = [];
-
-async function start(...parameters: Parameters<typeof GrpcLab.start>): Promise<GrpcLab> {
-  const lab = await GrpcLab.start(...parameters);
-  open.push(lab);
-  return lab;
-}
-
-function write(server: SingleMember, key: string, value: string): Promise<void> {
-  return new Promise((resolve) => server.propose(NOBODY, { kind: "put", value: put(key, value) }, () => resolve()));
-}
-
-function startWatches(server: WatchedMember): Promise<GrpcLab> {
-  return start(server, (router) => new WatchService(server, server.pump, () => 0).register(router));
+function startWatches(t: TestContext, server: WatchedMember): Promise<GrpcLab> {
+  return GrpcLab.start(t, server, (router) => new WatchService(server, server.pump, () => 0).register(router));
 }
 
 /** The revisions of the first `count` events, however many responses they come in. */
@@ -46,13 +33,9 @@ async function revisions(stream: OpenStream<WatchRequest, WatchResponse>, count:
 }
 
 describe("fronts/grpc/flow-control", () => {
-  afterEach(async () => {
-    for (const lab of open.splice(0)) await lab.close();
-  });
-
-  it("keeps all events for a client that does not read, and still serves the others", async () => {
+  it("keeps all events for a client that does not read, and still serves the others", async (t) => {
     const server = new WatchedMember();
-    const lab = await startWatches(server);
+    const lab = await startWatches(t, server);
     const slow = lab.stream(WatchMethods.watch);
     const quick = lab.stream(WatchMethods.watch);
     for (const stream of [slow, quick]) stream.call.write(watchPrefix("a"));
@@ -60,7 +43,7 @@ describe("fronts/grpc/flow-control", () => {
     slow.call.pause();
     const puts = 1_000;
     const value = "x".repeat(4_096);
-    for (let i = 0; i < puts; i++) await write(server, `a${i}`, value);
+    for (let i = 0; i < puts; i++) await server.put(`a${i}`, value);
     const all = Array.from({ length: puts }, (_, i) => i + 2);
     assert.deepEqual(await revisions(quick, puts), all);
     assert.equal(slow.messages.length, 1);
@@ -69,9 +52,9 @@ describe("fronts/grpc/flow-control", () => {
     assert.equal(server.watchable.counts.synced, 2);
   });
 
-  it("stops reading requests from a client that reads no responses", async () => {
+  it("stops reading requests from a client that reads no responses", async (t) => {
     const server = new WatchedMember();
-    const lab = await startWatches(server);
+    const lab = await startWatches(t, server);
     const stream = lab.stream(WatchMethods.watch);
     const emptyRange = watchPrefix("b", { rangeEnd: Uint8Array.of(97) });
     stream.call.write(emptyRange);
@@ -85,12 +68,12 @@ describe("fronts/grpc/flow-control", () => {
     assert.equal(server.watchable.counts.synced, 0);
   });
 
-  it("reads a snapshot only as fast as its client does, and releases it when the client leaves", async () => {
+  it("reads a snapshot only as fast as its client does, and releases it when the client leaves", async (t) => {
     const server = new SingleMember();
     const image = new LabImage(new Uint8Array(32 * MEGABYTE), MEGABYTE);
     server.image = image;
     const service = new MaintenanceService(server, { newSha256, health: undefined });
-    const lab = await start(server, (router) => service.register(router));
+    const lab = await GrpcLab.start(t, server, (router) => service.register(router));
     const stream = lab.stream(MaintenanceMethods.snapshot);
     stream.call.pause();
     stream.call.send({});
@@ -103,10 +86,10 @@ describe("fronts/grpc/flow-control", () => {
     assert.equal(image.isClosed, true);
   });
 
-  it("keeps a streamed range at the revision of its first piece while its client is slow", async () => {
+  it("keeps a streamed range at the revision of its first piece while its client is slow", async (t) => {
     const server = new SingleMember({ limits: { maxRequestBytes: 20_000 } });
-    for (let i = 0; i < KEYS; i++) await write(server, `k${String(i).padStart(4, "0")}`, "x".repeat(5_000));
-    const lab = await start(server, (router) => new KvService(server).register(router));
+    for (let i = 0; i < KEYS; i++) await server.put(`k${String(i).padStart(4, "0")}`, "x".repeat(5_000));
+    const lab = await GrpcLab.start(t, server, (router) => new KvService(server).register(router));
     const all = getPrefix("k");
     const stream = lab.stream(KvMethods.rangeStream);
     stream.call.send(all);

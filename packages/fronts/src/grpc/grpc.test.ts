@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { describe, it } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import type { Call } from "@quorate/api";
 import { SingleMember } from "@quorate/api/testing";
 import { bytesMethod, Metadata, StatusCode } from "@quorate/grpc";
 import { until } from "@quorate/testkit";
-import { GrpcLab } from "../testing/grpc-lab.ts";
+import { GrpcLab } from "../testing/node-grpc-lab.ts";
 import type { CallObserver } from "./grpc.ts";
 
 const ECHO = bytesMethod("/test.Service/Echo", { isClientStreaming: false, isServerStreaming: false });
@@ -41,13 +41,15 @@ class Counts implements CallObserver {
 }
 
 type Talk = Call<Uint8Array, Uint8Array>;
+type Started = { lab: GrpcLab; counts: Counts; talks: Talk[]; gone: Talk[] };
 
 /** Talk streams are handed to the test. Learners serve an Echo request that is the single byte 1. */
-async function start(server: SingleMember): Promise<{ lab: GrpcLab; counts: Counts; talks: Talk[]; gone: Talk[] }> {
+async function start(t: TestContext, server: SingleMember): Promise<Started> {
   const counts = new Counts();
   const talks: Talk[] = [];
   const gone: Talk[] = [];
   const lab = await GrpcLab.start(
+    t,
     server,
     (router) => {
       const onLearner = ([first]: Uint8Array): boolean => first === 1;
@@ -71,18 +73,17 @@ async function start(server: SingleMember): Promise<{ lab: GrpcLab; counts: Coun
 }
 
 describe("fronts/grpc/grpc", () => {
-  it("lists its methods by their metric labels", async () => {
-    const { lab } = await start(new SingleMember());
+  it("lists its methods by their metric labels", async (t) => {
+    const { lab } = await start(t, new SingleMember());
     assert.deepEqual(lab.router.methods, [
       { service: "test.Service", name: "Echo", type: "unary" },
       { service: "test.Service", name: "List", type: "server_stream" },
       { service: "test.Service", name: "Talk", type: "bidi_stream" },
     ]);
-    await lab.close();
   });
 
-  it("reports each call once, with its messages and its status", async () => {
-    const { lab, counts, talks } = await start(new SingleMember());
+  it("reports each call once, with its messages and its status", async (t) => {
+    const { lab, counts, talks } = await start(t, new SingleMember());
     await lab.ok(ECHO, bytes(1, 2, 3));
     const expected = ["started 0", "received 0 3", "requested false unknown", "sent 0 3", "handled 0 0"];
     assert.deepEqual(counts.lines.splice(0), expected);
@@ -98,35 +99,33 @@ describe("fronts/grpc/grpc", () => {
     await until(() => talks[0]?.isFinished === true, "the cancellation");
     const talked = ["started 2", "requested true 3.5", "received 2 1", "sent 2 1", `handled 2 ${StatusCode.Canceled}`];
     assert.deepEqual(counts.lines.splice(0), talked);
-    await lab.close();
   });
 
-  it("lets a learner serve what its rule allows and nothing else", async () => {
-    const { lab } = await start(new SingleMember({ isLearner: true }));
+  it("lets a learner serve what its rule allows and nothing else", async (t) => {
+    const { lab } = await start(t, new SingleMember({ isLearner: true }));
     assert.deepEqual(await lab.ok(ECHO, bytes(1)), bytes(1));
     assert.equal(await lab.failure(ECHO, bytes(2)), NO_LEARNER);
     const { code, message } = await lab.stream(TALK).ended;
     assert.equal(`${code} ${message}`, NO_LEARNER);
-    await lab.close();
   });
 
-  it("rejects require-leader calls when an election is overdue, and serves the others", async () => {
+  it("rejects require-leader calls when an election is overdue, and serves the others", async (t) => {
     const server = new SingleMember();
-    const { lab, counts } = await start(server);
-    assert.equal((await lab.call(ECHO, bytes(1), WANTS_LEADER)).status.code, StatusCode.OK);
+    const { lab, counts } = await start(t, server);
+    assert.equal((await lab.call(ECHO, bytes(1), { metadata: WANTS_LEADER })).status.code, StatusCode.OK);
     server.follow(0n);
     for (let i = 0; i < 3; i++) lab.router.pollLeader();
     assert.equal(await lab.failure(ECHO, bytes(1), WANTS_LEADER), NO_LEADER);
     assert.ok(counts.lines.includes("requested false unknown"), "a refused call counts too");
-    assert.equal((await lab.call(ECHO, bytes(1), Metadata.of([["hasleader", "yes"]]))).status.code, StatusCode.OK);
+    const metadata = Metadata.of([["hasleader", "yes"]]);
+    assert.equal((await lab.call(ECHO, bytes(1), { metadata })).status.code, StatusCode.OK);
     const { code, message } = await lab.stream(TALK, WANTS_LEADER).ended;
     assert.equal(`${code} ${message}`, NO_LEADER);
-    await lab.close();
   });
 
-  it("cancels require-leader streams after three consecutive polls without a leader", async () => {
+  it("cancels require-leader streams after three consecutive polls without a leader", async (t) => {
     const server = new SingleMember();
-    const { lab, talks, gone } = await start(server);
+    const { lab, talks, gone } = await start(t, server);
     const wants = lab.stream(TALK, WANTS_LEADER);
     const other = lab.stream(TALK);
     for (const { call } of [wants, other]) call.write(bytes(1));
@@ -142,6 +141,5 @@ describe("fronts/grpc/grpc", () => {
     assert.deepEqual(gone, [talks[0]], "its handler lets go");
     other.call.write(bytes(2));
     await other.until(2);
-    await lab.close();
   });
 });

@@ -6,6 +6,8 @@ import * as http2 from "node:http2";
 import * as https from "node:https";
 import { connect, type Socket } from "node:net";
 import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
+import { text as readText } from "node:stream/consumers";
 import { describe, it, type TestContext } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { LabImage } from "@quorate/api/testing";
@@ -13,22 +15,9 @@ import { startEtcd } from "@quorate/harness";
 import { JSON_PATHS } from "@quorate/protojson";
 import { newSha256 } from "@quorate/storage";
 import { createCertificateAuthority, endWithTest, type Reply, request, skipWithoutEtcd, until } from "@quorate/testkit";
-import { HOST, HttpLab, type HttpLabOptions, MAX_REQUEST_BYTES, openHttpLab } from "../testing/node-http-lab.ts";
+import { HOST, MAX_REQUEST_BYTES, openHttpLab } from "../testing/node-http-lab.ts";
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
-/** All services of one member behind the client port. */
-class Lab extends HttpLab {
-  static async start(t: TestContext, options?: HttpLabOptions): Promise<Lab> {
-    return new Lab(await openHttpLab(t, options));
-  }
-
-  /** Opens a stream whose body is not at its end. */
-  stream(t: TestContext, path: string): Stream {
-    const stream = new Stream(this.port, path);
-    t.after(() => stream.close());
-    return stream;
-  }
-}
 
 /** A POST whose body stays open while its response arrives. */
 class Stream {
@@ -37,7 +26,7 @@ class Stream {
   text = "";
   isOver = false;
 
-  constructor(port: number, path: string) {
+  constructor(t: TestContext, port: number, path: string) {
     this.request = http.request({ host: HOST, port, path, method: "POST", agent: false });
     this.request.on("error", () => {});
     this.request.on("response", (response) => {
@@ -47,6 +36,7 @@ class Stream {
       response.on("close", () => (this.isOver = true));
     });
     this.request.flushHeaders();
+    t.after(() => this.close());
   }
 
   send(json: string): void {
@@ -68,6 +58,10 @@ class Stream {
   close(): void {
     this.request.destroy();
   }
+}
+
+async function readLines(response: Readable): Promise<string[]> {
+  return (await readText(response)).trimEnd().split("\n");
 }
 
 /** Waits until a counter stops growing because of backpressure. */
@@ -110,7 +104,7 @@ describe("fronts/node-json-gateway", () => {
     const body = '{"key": "X3Rlc3Q=", "value": ""}';
     const form = { "content-type": "application/x-www-form-urlencoded" };
     for (const tls of [undefined, { cert, key }]) {
-      const { port } = await Lab.start(t, tls === undefined ? {} : { tls });
+      const { port } = await openHttpLab(t, tls === undefined ? {} : { tls });
       const client = tls === undefined ? http : https;
       const outgoing = client.request({
         host: HOST,
@@ -136,7 +130,7 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("puts, reads, compares and deletes", async (t) => {
-    const lab = await Lab.start(t);
+    const lab = await openHttpLab(t);
     const key = base64("k");
     await lab.ok("/v3/kv/put", { key, value: base64("\u0000\u00ff") });
     const kv = { key, create_revision: "2", mod_revision: "2", version: "1", value: base64("\u0000\u00ff") };
@@ -152,7 +146,7 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("serves every method of the registry, by POST only", async (t) => {
-    const lab = await Lab.start(t);
+    const lab = await openHttpLab(t);
     for (const [path, method] of JSON_PATHS) {
       const { status, headers, body } = await request(lab.port, "GET", path);
       assert.deepEqual(
@@ -169,7 +163,7 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("reports errors as etcd does", async (t) => {
-    const lab = await Lab.start(t);
+    const lab = await openHttpLab(t);
     for (const { path, body, status, code, message } of [
       { path: "/v3/kv/put", body: "{}", status: 400, code: 3, message: "etcdserver: key is not provided" },
       { path: "/v3/kv/put", body: "", status: 400, code: 3, message: "etcdserver: key is not provided" },
@@ -208,9 +202,9 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("passes the same gates as gRPC", async (t) => {
-    const learner = await Lab.start(t, { isLearner: true });
+    const learner = await openHttpLab(t, { isLearner: true });
     assert.deepEqual(await learner.post("/v3/kv/put", '{"key":"eA=="}').then(({ status }) => status), 503);
-    const lab = await Lab.start(t);
+    const lab = await openHttpLab(t);
     lab.member.follow(0n);
     for (let i = 0; i < 3; i++) lab.services.pollLeader();
     const refused = await lab.post("/v3/lease/leases", "{}", { "Grpc-Metadata-HasLeader": "true" });
@@ -219,7 +213,7 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("honors the client's timeout", async (t) => {
-    const lab = await Lab.start(t);
+    const lab = await openHttpLab(t);
     lab.member.isHeld = true;
     const late = await lab.post("/v3/kv/put", '{"key":"eA=="}', { "Grpc-Timeout": "5m" });
     assert.deepEqual([late.status, late.body], [504, '{"code":4,"message":"context deadline exceeded"}']);
@@ -229,7 +223,7 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("applies the port's host and origin rules", async (t) => {
-    const lab = await Lab.start(t, { rules: { hostWhitelist: ["good"], corsOrigins: ["http://page"] } });
+    const lab = await openHttpLab(t, { rules: { hostWhitelist: ["good"], corsOrigins: ["http://page"] } });
     assert.equal((await lab.post("/v3/kv/range", "{}")).status, 421);
     const asked = { Host: "good:1", Origin: "http://page" };
     const allowed = await lab.post("/v3/lease/leases", "{}", asked);
@@ -241,8 +235,8 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("streams watch events while the request body is open, and after it ends", async (t) => {
-    const lab = await Lab.start(t);
-    const stream = lab.stream(t, "/v3/watch");
+    const lab = await openHttpLab(t);
+    const stream = new Stream(t, lab.port, "/v3/watch");
     stream.send(`{"create_request":{"key":"${base64("a")}"}}{"create_req`);
     const [created] = await stream.lines(1);
     assert.deepEqual([created?.["result"]?.["created"], created?.["result"]?.["watch_id"]], [true, undefined]);
@@ -264,8 +258,8 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("ignores malformed JSON on a watch stream, and keeps its existing watches", async (t) => {
-    const lab = await Lab.start(t);
-    const stream = lab.stream(t, "/v3/watch");
+    const lab = await openHttpLab(t);
+    const stream = new Stream(t, lab.port, "/v3/watch");
     stream.send('{"create_request":{"key":"YQ=="}} {"create_request":x} {"create_request":{"key":"YQ=="}}');
     await stream.lines(1);
     await lab.ok("/v3/kv/put", { key: base64("a") });
@@ -276,8 +270,8 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("ends the streams of a server that stops", async (t) => {
-    const lab = await Lab.start(t);
-    const stream = lab.stream(t, "/v3/watch");
+    const lab = await openHttpLab(t);
+    const stream = new Stream(t, lab.port, "/v3/watch");
     stream.send('{"create_request":{"key":"YQ=="}}');
     await stream.lines(1);
     lab.services.stop();
@@ -287,7 +281,7 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("renews leases in sequence, and ends the stream when the client does", async (t) => {
-    const lab = await Lab.start(t);
+    const lab = await openHttpLab(t);
     await lab.ok("/v3/lease/grant", { TTL: "60", ID: 7 });
     const { status, body } = await lab.post("/v3/lease/keepalive", '{"ID":7}{"ID":"8"}\n{"ID":7}'.repeat(100));
     const results = body
@@ -309,7 +303,7 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("sends a snapshot as fast as its client reads it", async (t) => {
-    const lab = await Lab.start(t);
+    const lab = await openHttpLab(t);
     const image = new LabImage(new Uint8Array(24 * 1024 * 1024).fill(5), 64 * 1024);
     lab.member.image = image;
     const outgoing = http.request({ host: HOST, port: lab.port, path: "/v3/maintenance/snapshot", method: "POST" });
@@ -317,10 +311,7 @@ describe("fronts/node-json-gateway", () => {
     const [response] = (await once(outgoing, "response")) as [http.IncomingMessage];
     await halt(() => image.chunksRead);
     assert.ok(image.chunksRead < 300, `${image.chunksRead} chunks were read`);
-    const lines = Buffer.concat(await response.toArray())
-      .toString()
-      .trimEnd()
-      .split("\n");
+    const lines = await readLines(response);
     const sum = newSha256();
     let length = 0;
     for (const line of lines.slice(0, -1)) {
@@ -334,7 +325,7 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("streams over HTTP/2 as over HTTP/1.1, both ways", async (t) => {
-    const lab = await Lab.start(t);
+    const lab = await openHttpLab(t);
     const session = http2.connect(`http://${HOST}:${lab.port}`);
     t.after(() => session.destroy());
     const post = (path: string): http2.ClientHttp2Stream =>
@@ -358,24 +349,18 @@ describe("fronts/node-json-gateway", () => {
     await once(snapshot, "response");
     await halt(() => image.chunksRead);
     assert.ok(image.chunksRead < 128, `${image.chunksRead} chunks were read`);
-    const lines = Buffer.concat(await snapshot.toArray())
-      .toString()
-      .trimEnd()
-      .split("\n");
+    const lines = await readLines(snapshot);
     assert.equal(lines.length, image.bytes.length / (32 * 1024) + 1);
 
     await lab.ok("/v3/lease/grant", { TTL: "60", ID: 7 });
     const renewals = post("/v3/lease/keepalive");
     renewals.end('{"ID":7}'.repeat(20_000));
-    const answers = Buffer.concat(await renewals.toArray())
-      .toString()
-      .trimEnd()
-      .split("\n");
+    const answers = await readLines(renewals);
     assert.equal(answers.length, 20_000);
   });
 
   it("answers large reads piece by piece", async (t) => {
-    const lab = await Lab.start(t);
+    const lab = await openHttpLab(t);
     const value = Buffer.alloc(200_000, 9).toString("base64");
     for (let i = 0; i < 30; i++) await lab.ok("/v3/kv/put", { key: base64(`k${i}`), value });
     const { status, headers, body } = await lab.post("/v3/kv/range", `{"key":"AA==","range_end":"AA=="}`);
@@ -386,7 +371,7 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("ignores an h2c upgrade offer and serves the request", async (t) => {
-    const { port } = await Lab.start(t);
+    const { port } = await openHttpLab(t);
     const offer = "Host: a\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n";
     const socket = connect(port, HOST);
     t.after(() => socket.destroy());
@@ -400,7 +385,7 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("serves browser WebSockets with text messages", async (t) => {
-    const lab = await Lab.start(t, { rules: { hostWhitelist: [], corsOrigins: ["http://page"] } });
+    const lab = await openHttpLab(t, { rules: { hostWhitelist: [], corsOrigins: ["http://page"] } });
     const watcher = webSocket(t, lab.port, "/v3/watch", `{"create_request":{"key":"${base64("a")}"}}`);
     await until(() => watcher.lines.length > 0, "the watch");
     await lab.ok("/v3/kv/put", { key: base64("a"), value: Buffer.alloc(100_000).toString("base64") });
@@ -418,7 +403,7 @@ describe("fronts/node-json-gateway", () => {
   });
 
   it("opens WebSockets only for allowed origins", async (t) => {
-    const { port } = await Lab.start(t, { rules: { hostWhitelist: [], corsOrigins: ["http://page"] } });
+    const { port } = await openHttpLab(t, { rules: { hostWhitelist: [], corsOrigins: ["http://page"] } });
     const upgrade = {
       Connection: "Upgrade",
       Upgrade: "websocket",
@@ -441,7 +426,7 @@ describe("fronts/node-json-gateway", () => {
   it("answers as etcd does", { skip: skipWithoutEtcd() }, async (t) => {
     const etcd = await startEtcd();
     t.after(() => etcd.stop());
-    const lab = await Lab.start(t);
+    const lab = await openHttpLab(t);
     const key = base64("k");
     const putOp = { request_put: { key, value: base64("2") } };
     const requests: readonly (readonly [path: string, body: unknown])[] = [
@@ -498,8 +483,7 @@ describe("fronts/node-json-gateway", () => {
     const creates = `{"create_request":{"key":"${key}","start_revision":3,"prev_kv":true}}{"create_request":{"key":"${key}","start_revision":1}}`;
     const [ours, theirs] = await Promise.all(
       [lab.port, etcd.clientPort].map(async (port) => {
-        const stream = new Stream(port, "/v3/watch");
-        t.after(() => stream.close());
+        const stream = new Stream(t, port, "/v3/watch");
         stream.send(creates);
         const lines = (await stream.lines(4)).map((line) => JSON.stringify(withoutIds(JSON.stringify(line))));
         // Two watchers of a stream do not wait for each other.

@@ -3,8 +3,6 @@ import { once } from "node:events";
 import * as http from "node:http";
 import * as http2 from "node:http2";
 import { describe, it } from "node:test";
-import { put as putRequest } from "@quorate/harness";
-import { NOBODY } from "@quorate/host";
 import { nodeTimers } from "@quorate/http";
 import { request, until } from "@quorate/testkit";
 import { HOST, openHttpLab } from "../testing/node-http-lab.ts";
@@ -362,8 +360,7 @@ describe("fronts/node-rest", () => {
     // Many small values make the pieces long, and then large ones follow.
     const keys = Array.from({ length: 1_000 }, (_, i) => `k${1_000 + i}`);
     const values = keys.map((_, i) => "x".repeat(i < 640 ? 1 : 150_000));
-    for (const [i, key] of keys.entries())
-      lab.member.propose(NOBODY, { kind: "put", value: putRequest(key, values[i]) }, () => {});
+    for (const [i, key] of keys.entries()) void lab.member.put(key, values[i]);
     const outgoing = http.get({ host: HOST, port: lab.port, path: "/kv/k?prefix&watch&initial", agent: false });
     t.after(() => outgoing.destroy());
     const [response] = await once(outgoing, "response");
@@ -422,17 +419,14 @@ describe("fronts/node-rest", () => {
     await put("/kv/a/1", "1");
     await put("/kv/b", "2");
     const basic = (user) => ({ Authorization: `Basic ${Buffer.from(user).toString("base64")}` });
-    const key = Buffer.from("a/").toString("base64");
+    const key = btoa("a/");
     for (const [path, message] of [
       ["user/add", { name: "root", password: "r" }],
       ["role/add", { name: "root" }],
       ["user/grant", { user: "root", role: "root" }],
       ["user/add", { name: "eve", password: "e:ü" }],
       ["role/add", { name: "reads a" }],
-      [
-        "role/grant",
-        { name: "reads a", perm: { permType: "READ", key, range_end: Buffer.from("a0").toString("base64") } },
-      ],
+      ["role/grant", { name: "reads a", perm: { permType: "READ", key, range_end: btoa("a0") } }],
       ["user/grant", { user: "eve", role: "reads a" }],
       ["enable", {}],
     ])
@@ -481,7 +475,7 @@ describe("fronts/node-rest", () => {
     };
     const { lab, put } = await open(t, { timers: { ...nodeTimers, every } });
     const basic = (name) => ({ Authorization: `Basic ${Buffer.from(`${name}:p`).toString("base64")}` });
-    const key = Buffer.from("a").toString("base64");
+    const key = btoa("a");
     const withdrawals = {
       deleted: ["user/delete", { name: "deleted" }],
       changed: ["user/changepw", { name: "changed", password: "new" }],
@@ -523,7 +517,7 @@ describe("fronts/node-rest", () => {
     const { lab, ask } = await open(t);
     const count = 3_000;
     const keys = Array.from({ length: count }, (_, i) => `${"a".repeat(1_000)}${i}`);
-    for (const key of keys) lab.member.propose(NOBODY, { kind: "put", value: putRequest(key, "") }, () => {});
+    for (const key of keys) void lab.member.put(key, "");
     const source = listen(t, lab, "/kv/a?watch&prefix");
     await until(() => source.lastEventId !== "", "the watch");
     await ask("DELETE", "/kv/a?prefix");
