@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
-import { Client, credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
-import { bytesMethod, GrpcServer, type Limits, Router } from "./index.ts";
+import { type CallOptions, Client, credentials, type ServiceError } from "@grpc/grpc-js";
+import { bytesMethod, type Limits, Router } from "./index.ts";
+import { HOST, serve } from "./testing/node-loopback.ts";
 
-const HOST = "127.0.0.1";
 const READ = bytesMethod("/test.T/Read", { isClientStreaming: false, isServerStreaming: false });
 const WRITE = bytesMethod("/test.T/Write", { isClientStreaming: false, isServerStreaming: false });
 const WATCH = bytesMethod("/test.T/Watch", { isClientStreaming: true, isServerStreaming: true });
@@ -36,24 +36,13 @@ async function start(t: TestContext, limits: Partial<Limits>) {
       call.onMessage = () => void call.write(Uint8Array.of(0));
       call.onCancel = () => watchers.delete(tell);
     });
-  const closed: string[] = [];
-  const server = new GrpcServer({ router, limits, onConnectionClosed: (why) => closed.push(why) });
-  const { port } = await server.listen(0, HOST);
-  t.after(() => server.close(0));
+  const { port, closed } = await serve(t, { router, limits });
   const client = new Client(`${HOST}:${port}`, credentials.createInsecure());
   t.after(() => client.close());
-  const call = (path: string, request: Buffer, deadline?: number): Promise<string> =>
+  const call = (path: string, request: Buffer, options: CallOptions = {}): Promise<string> =>
     new Promise((resolve) => {
       const done = (error: ServiceError | null): void => resolve(error === null ? "ok" : String(error.code));
-      client.makeUnaryRequest(
-        path,
-        same,
-        same,
-        request,
-        new Metadata(),
-        deadline === undefined ? {} : { deadline },
-        done,
-      );
+      client.makeUnaryRequest(path, same, same, request, options, done);
     });
   return { client, call, seen, closed };
 }
@@ -109,7 +98,7 @@ describe("grpc/node-at-work", () => {
       });
       assert.deepEqual(tally(await Promise.all(streams)), { 1: 200 });
     }
-    await Promise.all(times(600, () => call(WRITE.path, Buffer.alloc(1), Date.now() + 1)));
+    await Promise.all(times(600, () => call(WRITE.path, Buffer.alloc(1), { deadline: Date.now() + 1 })));
     assert.equal(await call(WRITE.path, Buffer.alloc(1)), "ok");
     assert.deepEqual(closed, []);
   });

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
 import { describe, it, type TestContext } from "node:test";
-import { createCertificateAuthority, until } from "@quorate/testkit";
+import { createCertificateAuthority, listenOnLoopback, until } from "@quorate/testkit";
 import { MAX_STREAM_ID } from "./http2/frame.ts";
 import {
   bytesMethod,
@@ -42,10 +41,10 @@ async function startRelay(t: TestContext, target: number) {
     far.on("data", (chunk) => link.isSilent || near.write(chunk)).on("close", () => near.destroySoon());
     for (const socket of [near, far]) socket.on("error", () => {});
   });
-  await once(server.listen(0, HOST), "listening");
+  const port = await listenOnLoopback(server);
   t.after(() => void server.close());
   const open = (): number => links.filter(({ near }) => !near.destroyed).length;
-  return { port: (server.address() as AddressInfo).port, links, state, open };
+  return { port, links, state, open };
 }
 
 async function start(

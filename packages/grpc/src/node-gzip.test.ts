@@ -4,9 +4,9 @@ import * as http2 from "node:http2";
 import { describe, it, type TestContext } from "node:test";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
-import { bytesMethod, GrpcServer, Router } from "./index.ts";
+import { bytesMethod, Router } from "./index.ts";
+import { HOST, serve } from "./testing/node-loopback.ts";
 
-const HOST = "127.0.0.1";
 const MAX_BYTES = 100_000;
 const ECHO = bytesMethod("/test.T/Echo", { isClientStreaming: false, isServerStreaming: false });
 const FAIL = bytesMethod("/test.T/Fail", { isClientStreaming: false, isServerStreaming: false });
@@ -27,9 +27,7 @@ async function start(t: TestContext) {
       call.onMessage = (bytes) => void call.write(bytes.slice());
       call.onEnd = () => call.end();
     });
-  const server = new GrpcServer({ router, maxReceiveBytes: MAX_BYTES });
-  const { port } = await server.listen(0, HOST);
-  t.after(() => server.close(0));
+  const { port } = await serve(t, { router, maxReceiveBytes: MAX_BYTES });
   const session = http2.connect(`http://${HOST}:${port}`);
   t.after(() => session.destroy());
   const ask = async (path: string, encoding: string | undefined, ...frames: Buffer[]): Promise<Answer> => {

@@ -1,30 +1,25 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { createServer as createHttp1, get } from "node:http";
+import { createServer as createHttp1 } from "node:http";
 import * as http2 from "node:http2";
 import { describe, it, type TestContext } from "node:test";
 import { Client, credentials, Metadata as JsMetadata, Server as JsServer, ServerCredentials } from "@grpc/grpc-js";
-import { createCertificateAuthority, listenOnLoopback, until } from "@quorate/testkit";
+import { createCertificateAuthority, request as httpRequest, listenOnLoopback, until } from "@quorate/testkit";
 import {
   bytesMethod,
-  GrpcClient,
-  type GrpcClientOptions,
-  GrpcServer,
+  type GrpcClient,
   type GrpcServerOptions,
   Metadata,
   Router,
   type ServerCall,
   type Status,
 } from "./index.ts";
+import { connect, HOST, type Served, serve } from "./testing/node-loopback.ts";
+import { BIDI, CLIENT, SERVER, UNARY, uint32 } from "./testing/raw-client.ts";
 
-const UNARY = bytesMethod("/test.T/Unary", { isClientStreaming: false, isServerStreaming: false });
-const CLIENT = bytesMethod("/test.T/Client", { isClientStreaming: true, isServerStreaming: false });
-const SERVER = bytesMethod("/test.T/Server", { isClientStreaming: false, isServerStreaming: true });
-const BIDI = bytesMethod("/test.T/Bidi", { isClientStreaming: true, isServerStreaming: true });
 const HANG = bytesMethod("/test.T/Hang", { isClientStreaming: false, isServerStreaming: false });
 const FAIL = bytesMethod("/test.T/Fail", { isClientStreaming: false, isServerStreaming: false });
 const SLICED = bytesMethod("/test.T/Sliced", { isClientStreaming: false, isServerStreaming: false });
-const HOST = "127.0.0.1";
 const same = (bytes: Buffer): Buffer => bytes;
 
 type Call = ServerCall<Uint8Array, Uint8Array>;
@@ -101,21 +96,11 @@ class Service {
     .handle(FAIL, (_request, call) => call.fail(11, "etcdserver: mvcc: 50% \u00e9"));
 }
 
-type Lab = { readonly service: Service; readonly server: GrpcServer; readonly port: number; readonly closed: string[] };
+type Lab = Served & { readonly service: Service };
 
 async function startLab(t: TestContext, options: Partial<GrpcServerOptions> = {}): Promise<Lab> {
   const service = new Service();
-  const closed: string[] = [];
-  const server = new GrpcServer({ router: service.router, onConnectionClosed: (why) => closed.push(why), ...options });
-  const { port } = await server.listen(0, HOST);
-  t.after(() => server.close(0));
-  return { service, server, port, closed };
-}
-
-function connect(t: TestContext, port: number, options: Partial<GrpcClientOptions> = {}): GrpcClient {
-  const client = new GrpcClient({ host: HOST, port, ...options });
-  t.after(() => client.close());
-  return client;
+  return { service, ...(await serve(t, { router: service.router, ...options })) };
 }
 
 type Answer = { readonly status: Status; readonly response: Uint8Array | undefined; readonly trailers: Metadata };
@@ -127,8 +112,6 @@ function unary(client: GrpcClient, method: typeof UNARY, request: Uint8Array, op
     );
   });
 }
-
-const count = (n: number): Uint8Array => Uint8Array.of(n >>> 24, n >>> 16, n >>> 8, n);
 
 describe("grpc/node-interop", () => {
   it("answers our own client: unary, errors, unknown methods, large messages", async (t) => {
@@ -147,7 +130,7 @@ describe("grpc/node-interop", () => {
     const paths = { "/test.T/None": "unknown method None for service test.T", "/x.Y/Z": "unknown service x.Y" };
     for (const [path, message] of Object.entries(paths)) {
       const method = bytesMethod(path, { isClientStreaming: false, isServerStreaming: false });
-      assert.deepEqual((await unary(client, method, count(1))).status, { code: 12, message });
+      assert.deepEqual((await unary(client, method, uint32(1))).status, { code: 12, message });
     }
   });
 
@@ -188,7 +171,7 @@ describe("grpc/node-interop", () => {
           onStatus: () => resolve(),
         },
       );
-      call.send(count(5_000));
+      call.send(uint32(5_000));
     });
     assert.equal(bytes, 5_000_000);
     const sizes: number[] = [];
@@ -222,19 +205,19 @@ describe("grpc/node-interop", () => {
     const client = connect(t, port);
     // On a busy machine the time may be over before the call arrives: the next one gets more.
     for (let timeoutMs = 30; service.hanging.length === 0; timeoutMs *= 2) {
-      const late = await unary(client, HANG, count(1), { timeoutMs });
+      const late = await unary(client, HANG, uint32(1), { timeoutMs });
       assert.deepEqual(late.status, { code: 4, message: "context deadline exceeded" });
     }
     await until(() => service.cancels === service.hanging.length, "the handler to hear of the deadline");
     const late = service.cancels;
     const status = new Promise<Status>((resolve) => {
-      const call = client.unary(HANG, count(1), {}, resolve);
+      const call = client.unary(HANG, uint32(1), {}, resolve);
       void until(() => service.hanging.length > late, "the call to arrive").then(() => call.cancel());
     });
     assert.deepEqual(await status, { code: 1, message: "context canceled" });
     await until(() => service.cancels > late, "the handler to hear of the cancellation");
-    service.hanging[0]?.respond(count(1));
-    assert.equal((await unary(client, UNARY, count(1))).status.code, 0);
+    service.hanging[0]?.respond(uint32(1));
+    assert.equal((await unary(client, UNARY, uint32(1))).status.code, 0);
   });
 
   it("carries metadata both ways", async (t) => {
@@ -257,7 +240,7 @@ describe("grpc/node-interop", () => {
           onStatus: (_status, received) => resolve(received),
         },
       );
-      call.send(count(1));
+      call.send(uint32(1));
     });
     assert.deepEqual(head?.getBytes("head-bin"), Uint8Array.of(1, 0, 255));
     assert.equal(trailers.get("trail"), "yes");
@@ -266,16 +249,16 @@ describe("grpc/node-interop", () => {
   it("holds thousands of concurrent streams on one connection", async (t) => {
     const { port, service } = await startLab(t);
     const client = connect(t, port);
-    const answers = Array.from({ length: 5_000 }, (_, i) => unary(client, HANG, count(i)));
+    const answers = Array.from({ length: 5_000 }, (_, i) => unary(client, HANG, uint32(i)));
     await until(() => service.hanging.length === 5_000, "all calls to arrive");
-    for (const [i, call] of service.hanging.entries()) call.respond(count(i * 2));
-    for (const [i, answer] of (await Promise.all(answers)).entries()) assert.deepEqual(answer.response, count(i * 2));
+    for (const [i, call] of service.hanging.entries()) call.respond(uint32(i * 2));
+    for (const [i, answer] of (await Promise.all(answers)).entries()) assert.deepEqual(answer.response, uint32(i * 2));
   });
 
   it("lets calls wait where the server allows few streams", async (t) => {
     const { port } = await startLab(t, { limits: { maxConcurrentStreams: 3 } });
     const client = connect(t, port);
-    const answers = await Promise.all(Array.from({ length: 100 }, (_, i) => unary(client, UNARY, count(i))));
+    const answers = await Promise.all(Array.from({ length: 100 }, (_, i) => unary(client, UNARY, uint32(i))));
     assert.deepEqual(
       answers.map(({ status }) => status.code),
       new Array(100).fill(0),
@@ -285,13 +268,13 @@ describe("grpc/node-interop", () => {
   it("drains: open calls end, new ones are refused, the connection closes", async (t) => {
     const { port, service, server } = await startLab(t);
     const client = connect(t, port);
-    const open = unary(client, HANG, count(1));
+    const open = unary(client, HANG, uint32(1));
     await until(() => service.hanging.length === 1, "the call to arrive");
     const closed = server.close(10_000);
     await until(() => client.isClosing, "the client to hear of it");
-    assert.equal((await unary(client, UNARY, count(1))).status.code, 14);
-    service.hanging[0]?.respond(count(2));
-    assert.deepEqual((await open).response, count(2));
+    assert.equal((await unary(client, UNARY, uint32(1))).status.code, 14);
+    service.hanging[0]?.respond(uint32(2));
+    assert.deepEqual((await open).response, uint32(2));
     await closed;
     assert.equal(server.connectionCount, 0);
   });
@@ -299,26 +282,20 @@ describe("grpc/node-interop", () => {
   it("ends calls with Unavailable when nobody listens or the connection is lost", async (t) => {
     const { port, service, server } = await startLab(t);
     const client = connect(t, port);
-    const open = unary(client, HANG, count(1));
+    const open = unary(client, HANG, uint32(1));
     await until(() => service.hanging.length === 1, "the call to arrive");
     await server.close(0);
     assert.equal((await open).status.code, 14);
     const nobody = connect(t, port);
-    assert.equal((await unary(nobody, UNARY, count(1))).status.code, 14);
+    assert.equal((await unary(nobody, UNARY, uint32(1))).status.code, 14);
     assert.equal(service.cancels, 1);
   });
 
   it("shares its port with HTTP/1.1, plain and over TLS, and asks for client certificates", async (t) => {
     const http1 = (): ReturnType<typeof createHttp1> => createHttp1((_request, response) => response.end("one"));
-    const fetchText = async (options: object): Promise<string> => {
-      const [response] = (await once(get(options), "response")) as [NodeJS.ReadableStream];
-      let text = "";
-      for await (const part of response) text += String(part);
-      return text;
-    };
     const plain = await startLab(t, { http1: http1() });
-    assert.equal(await fetchText({ host: HOST, port: plain.port, path: "/version" }), "one");
-    assert.equal((await unary(connect(t, plain.port), UNARY, count(1))).status.code, 0);
+    assert.equal((await httpRequest(plain.port, "GET", "/version")).body, "one");
+    assert.equal((await unary(connect(t, plain.port), UNARY, uint32(1))).status.code, 0);
 
     const authority = createCertificateAuthority("ca");
     const tls = { ...authority.issue("leaf"), ca: authority.ca, requestCert: true };
@@ -327,12 +304,12 @@ describe("grpc/node-interop", () => {
     const large = new Uint8Array(1_000_000).fill(3);
     assert.deepEqual((await unary(client, UNARY, large)).response, large);
     const https = await import("node:https");
-    const request = https.get({ host: HOST, port: secure.port, ...tls, agent: false });
-    const [response] = (await once(request, "response")) as [NodeJS.ReadableStream];
+    const outgoing = https.get({ host: HOST, port: secure.port, ...tls, agent: false });
+    const [response] = (await once(outgoing, "response")) as [NodeJS.ReadableStream];
     response.resume();
     await once(response, "end");
     const stranger = connect(t, secure.port, { tls: { ca: "" } });
-    assert.equal((await unary(stranger, UNARY, count(1))).status.code, 14);
+    assert.equal((await unary(stranger, UNARY, uint32(1))).status.code, 14);
   });
 
   it("answers node:http2 as a client, over HTTP where it is not gRPC", async (t) => {
@@ -421,7 +398,7 @@ describe("grpc/node-interop", () => {
     });
     assert.deepEqual(answer, Buffer.from("hi"));
     let bytes = 0;
-    for await (const part of client.makeServerStreamRequest(SERVER.path, same, same, Buffer.from(count(2_000))))
+    for await (const part of client.makeServerStreamRequest(SERVER.path, same, same, Buffer.from(uint32(2_000))))
       bytes += (part as Buffer).length;
     assert.equal(bytes, 2_000_000);
     const bidi = client.makeBidiStreamRequest(BIDI.path, same, same);

@@ -4,27 +4,22 @@ import { createServer as createHttp1 } from "node:http";
 import { connect as connectNet, type Socket } from "node:net";
 import { describe, it, type TestContext } from "node:test";
 import { createCertificateAuthority, until } from "@quorate/testkit";
-import { HpackEncoder } from "./hpack/encoder.ts";
-import { HeaderField } from "./hpack/header-field.ts";
 import { Flag, FrameType, PREFACE } from "./http2/frame.ts";
-import { bytesMethod, GrpcClient, GrpcServer, type GrpcServerOptions, Router, type ServerCall } from "./index.ts";
-import { frame } from "./testing/raw-client.ts";
+import { bytesMethod, type GrpcServerOptions, Router, type ServerCall } from "./index.ts";
+import { connect, HOST, serve } from "./testing/node-loopback.ts";
+import { frame, RawClient } from "./testing/raw-client.ts";
 
-const HOST = "127.0.0.1";
 const ECHO = bytesMethod("/test.T/Echo", { isClientStreaming: false, isServerStreaming: false });
 const FLOOD = bytesMethod("/test.T/Flood", { isClientStreaming: false, isServerStreaming: true });
 
 const HELLO = [PREFACE, frame(FrameType.Settings, 0, 0), frame(FrameType.Settings, Flag.Ack, 0)];
 
 async function start(t: TestContext, options: Partial<GrpcServerOptions>) {
-  const closed: string[] = [];
   const floods: ServerCall<Uint8Array, Uint8Array>[] = [];
   const router = new Router()
     .handle(ECHO, (request, call) => call.respond(request))
     .handle(FLOOD, (_request, call) => void floods.push(call));
-  const server = new GrpcServer({ router, tickMs: 5, onConnectionClosed: (why) => closed.push(why), ...options });
-  const { port } = await server.listen(0, HOST);
-  t.after(() => server.close(0));
+  const { server, port } = await serve(t, { router, tickMs: 5, ...options });
   const dial = async (): Promise<Socket> => {
     const socket = connectNet(port, HOST);
     socket.on("error", () => {});
@@ -32,12 +27,9 @@ async function start(t: TestContext, options: Partial<GrpcServerOptions>) {
     await once(socket, "connect");
     return socket;
   };
-  const echo = (): Promise<number> => {
-    const client = new GrpcClient({ host: HOST, port });
-    t.after(() => client.close());
-    return new Promise((resolve) => client.unary(ECHO, new Uint8Array(10), {}, ({ code }) => resolve(code)));
-  };
-  return { server, closed, floods, dial, echo, port, isSecure: options.tls !== undefined };
+  const echo = (client = connect(t, port)): Promise<number> =>
+    new Promise((resolve) => client.unary(ECHO, new Uint8Array(10), {}, ({ code }) => resolve(code)));
+  return { server, floods, dial, echo, port, isSecure: options.tls !== undefined };
 }
 
 function gone(socket: Socket): Promise<unknown> {
@@ -51,14 +43,7 @@ describe("grpc/node-limits", () => {
     const socket = await lab.dial();
     socket.pause();
     const window = [0, 4, 0x7f, 0xff, 0xff, 0xff];
-    const block = new HpackEncoder().encode(
-      [
-        [":method", "POST"],
-        [":scheme", "http"],
-        [":path", FLOOD.path],
-        ["content-type", "application/grpc"],
-      ].map(([name, value]) => new HeaderField(name!, value!)),
-    );
+    const block = new RawClient().block(FLOOD.path);
     const parts = [
       ...HELLO,
       frame(FrameType.Settings, 0, 0, window),
@@ -125,11 +110,8 @@ describe("grpc/node-limits", () => {
       const authority = createCertificateAuthority("ca");
       const tls = { ...authority.issue("leaf"), ca: authority.ca };
       for (const lab of [await start(t, bounds), await start(t, { ...bounds, tls })]) {
-        const client = new GrpcClient({ host: HOST, port: lab.port, ...(lab.isSecure ? { tls } : {}) });
-        t.after(() => client.close());
-        const echo = (): Promise<number> =>
-          new Promise((resolve) => client.unary(ECHO, new Uint8Array(10), {}, ({ code }) => resolve(code)));
-        assert.equal(await echo(), 0);
+        const client = connect(t, lab.port, lab.isSecure ? { tls } : {});
+        assert.equal(await lab.echo(client), 0);
         const idle: Socket[] = [];
         for (let n = 0; n < 6; n++) idle.push(await lab.dial());
         for (const socket of idle.slice(0, 4)) await gone(socket);
@@ -137,7 +119,7 @@ describe("grpc/node-limits", () => {
           idle.slice(4).map(({ closed }) => closed),
           [false, false],
         );
-        assert.equal(await echo(), 0);
+        assert.equal(await lab.echo(client), 0);
       }
     });
 

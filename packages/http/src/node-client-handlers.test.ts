@@ -226,15 +226,9 @@ describe("http/node-client-handlers", () => {
     const authority = createCertificateAuthority("handlers");
     const { cert, key } = authority.issue("server");
     const port = await listen(t, createHandlerPort(echo, { cert, key }));
-    const body = await new Promise<string>((resolve, reject) => {
-      const outgoing = https.get({ host: HOST, port, path: "/", ca: authority.ca, agent: false }, (response) => {
-        let text = "";
-        response.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
-        response.on("end", () => resolve(text));
-      });
-      outgoing.on("error", reject);
-    });
-    assert.equal(JSON.parse(body).isSecure, true);
+    const outgoing = https.get({ host: HOST, port, path: "/", ca: authority.ca, agent: false });
+    const [response] = await once(outgoing, "response");
+    assert.equal(JSON.parse((await response.toArray()).join("")).isSecure, true);
   });
 
   it("drops a response whose client has disconnected, and serves the next request", async (t) => {

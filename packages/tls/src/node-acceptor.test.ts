@@ -4,7 +4,13 @@ import { createServer } from "node:http";
 import { connect, createServer as createNetServer, type Socket } from "node:net";
 import { describe, it, type TestContext } from "node:test";
 import * as tls from "node:tls";
-import { type Certificate, createCertificateAuthority, listenOnLoopback, until } from "@quorate/testkit";
+import {
+  type Certificate,
+  collectWarnings,
+  createCertificateAuthority,
+  listenOnLoopback,
+  until,
+} from "@quorate/testkit";
 import { Acceptor, type AcceptorOptions, guardHttp, handshakeOf } from "./index.ts";
 
 const HOST = "127.0.0.1";
@@ -160,10 +166,8 @@ describe("tls/node-acceptor, limits", () => {
   });
 
   it("runs many concurrent handshakes without a Node warning", async (t) => {
-    const warnings: Error[] = [];
-    const onWarning = (warning: Error): void => void warnings.push(warning);
-    process.on("warning", onWarning);
-    t.after(() => process.off("warning", onWarning));
+    const { warnings, stop } = collectWarnings();
+    t.after(stop);
     const { port } = await start(t);
     const pair = authority.issue("x");
     const heard = await Promise.all(Array.from({ length: 15 }, () => receive(t, port, client(pair))));

@@ -6,15 +6,12 @@ import { tempFolder } from "@quorate/testkit";
 import { RenewedFiles } from "./index.ts";
 
 describe("tls/node-renewed-files", () => {
-  const root = tempFolder();
-  let made = 0;
-
   /** Two files that are consistent if their contents are equal. */
   let folder: string;
   let said: string[];
   let files: RenewedFiles<string>;
   beforeEach(() => {
-    folder = join(root, `${++made}`);
+    folder = tempFolder();
     mkdirSync(join(folder, "first"), { recursive: true });
     symlinkSync("first", join(folder, "now"));
     for (const name of ["a", "b"]) {
