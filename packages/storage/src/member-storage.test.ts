@@ -157,10 +157,7 @@ describe("storage/member-storage", () => {
     first.close();
     const path = "/data/member/snap/0000000000000001-0000000000000028.snap";
     disk.replace(path, disk.contents(path).subarray(0, 20));
-    assert.throws(
-      () => open(disk, 512),
-      (error) => hasCode(error, "SnapshotNotFound"),
-    );
+    assert.throws(() => open(disk, 512), { name: "StorageError", code: "SnapshotNotFound" });
   });
 
   it("writes the snapshot file before the record that vouches for it", () => {

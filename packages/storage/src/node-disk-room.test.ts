@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import fs, { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import fs, { writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { skipWithoutLinux } from "@quorate/testkit";
+import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { hasRoomFor, judgeDiskRoom, LOW_DISK_BYTES } from "./disk-room.ts";
 import { checkRoomFor, freeBytes, isRoomFor } from "./node-disk-room.ts";
+import { mountSmallDisk } from "./testing/node-small-disk.ts";
 
 const MIB = 1024 * 1024;
 
@@ -75,22 +75,11 @@ describe("storage/node-disk-room", () => {
   });
 
   it("tells what a file system has left", async (t) => {
-    const disk = mkdtempSync(join(tmpdir(), "quorate-room-"));
-    try {
-      execFileSync("mount", ["-t", "tmpfs", "-o", "size=8m", "tmpfs", disk], { stdio: "ignore" });
-    } catch {
-      rmSync(disk, { recursive: true });
-      t.skip("needs Linux with the right to mount a tmpfs");
-      return;
-    }
-    try {
-      assert.equal(await freeBytes(disk), 8 * MIB);
-      writeFileSync(join(disk, "file"), new Uint8Array(3 * MIB));
-      assert.equal(await freeBytes(disk), 5 * MIB);
-    } finally {
-      execFileSync("umount", [disk]);
-      rmSync(disk, { recursive: true });
-    }
+    const disk = tempFolder();
+    if (!mountSmallDisk(t, disk, 8)) return;
+    assert.equal(await freeBytes(disk), 8 * MIB);
+    writeFileSync(join(disk, "file"), new Uint8Array(3 * MIB));
+    assert.equal(await freeBytes(disk), 5 * MIB);
   });
 
   it("says what it cannot ask", async () => {

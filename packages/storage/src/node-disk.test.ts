@@ -53,14 +53,8 @@ describe("storage/node-disk", () => {
       () => disk.open(join(root, "taken"), "create"),
       (error) => hasCode(error, "Exists") && error.message.endsWith("open failed with EEXIST"),
     );
-    assert.throws(
-      () => disk.makeDir(join(root, "taken")),
-      (error) => hasCode(error, "Exists"),
-    );
-    assert.throws(
-      () => disk.list(join(root, "taken")),
-      (error) => hasCode(error, "IoFailed"),
-    );
+    assert.throws(() => disk.makeDir(join(root, "taken")), { name: "StorageError", code: "Exists" });
+    assert.throws(() => disk.list(join(root, "taken")), { name: "StorageError", code: "IoFailed" });
     const closed = disk.open(join(root, "taken"), "readwrite");
     closed.close();
     assert.throws(

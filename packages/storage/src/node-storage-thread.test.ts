@@ -12,10 +12,17 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { hasCode, type Logger, silentLogger } from "@quorate/base";
 import { newEntry } from "@quorate/proto";
-import { entryIds, sampleEntries, sampleSnapshot, sampleState, skipWithoutLinux, tempFolder } from "@quorate/testkit";
+import {
+  entryIds,
+  sampleEntries,
+  sampleSnapshot,
+  sampleState,
+  skipWithoutLinux,
+  tempFolder,
+  until,
+} from "@quorate/testkit";
 import { dataDir } from "./data-dir.ts";
 import type { DurableStorage } from "./durable-storage.ts";
 import { startStorageThread } from "./node-storage-thread.ts";
@@ -156,11 +163,7 @@ describe("storage/node-storage-thread", () => {
     await storage.save(sampleState(1, 0), sampleEntries(1, 3), true);
     // The thread must be at rest, its next segment prepared, so that it opens nothing meanwhile.
     const spare = join(base, "g/member/wal/0.tmp");
-    const deadline = Date.now() + 10_000;
-    while (!existsSync(spare) || statSync(spare).size < 64 * 1024) {
-      assert.ok(Date.now() < deadline, "no segment was prepared");
-      await nextTurn();
-    }
+    await until(() => existsSync(spare) && statSync(spare).size >= 64 * 1024, "a prepared segment", 10_000);
     loseBacking(join(base, "g/member/wal/0000000000000000-0000000000000000.wal"));
     const isPoisoned = (error: unknown): boolean =>
       hasCode(error, "Poisoned") && /fdatasync failed with EINVAL.*this process must end/.test(error.message);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,6 +9,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { bytesFromLatin1, MemoryBackend, Prng } from "@quorate/base";
 import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
+import { mountSmallDisk } from "../testing/node-small-disk.ts";
 import { type Opened, openAt } from "../testing/node-test-backend.ts";
 import { hashBackend } from "./node-image-export.ts";
 
@@ -20,17 +21,18 @@ function rowKey(i: number): Uint8Array {
 }
 
 /** Many rows, most of them deleted again: committed at 2. */
-async function fillAndEmpty({ backend, commit }: Opened): Promise<void> {
+async function openFragmented(file: string): Promise<Opened> {
+  const { backend, commit } = await openAt(file);
   for (let i = 0; i < ROWS; i++) backend.put("key", rowKey(i), new Uint8Array(1_000).fill(i));
   await commit(1);
   for (let i = 0; i < ROWS; i++) if (i % 10 > 0) backend.delete("key", rowKey(i));
   await commit(2);
+  return { backend, commit };
 }
 
 /** What a child does until it is killed: commits and defragments, and says how far the commits are. */
 async function defragmentForEver(file: string): Promise<void> {
-  const opened = await openAt(file);
-  const { backend, commit } = opened;
+  const { backend, commit } = await openAt(file);
   const defragment = async (): Promise<void> => {
     for (;;) {
       await backend.defragment();
@@ -62,9 +64,7 @@ function describeDefragment(): void {
     it("gives space back, keeps every row, and the file goes on as before", async () => {
       const dir = tempFolder();
       const file = join(dir, "db");
-      const opened = await openAt(file);
-      await fillAndEmpty(opened);
-      const { backend, commit } = opened;
+      const { backend, commit } = await openFragmented(file);
       backend.put("lease", bytesFromLatin1("buffered"), NOTHING);
       const before = rowsOf(backend);
       const { sizeBytesBefore, sizeBytesAfter } = await backend.defragment();
@@ -112,9 +112,7 @@ function describeDefragment(): void {
       const prng = new Prng(seed);
       try {
         const file = join(tempFolder(), "db");
-        const opened = await openAt(file);
-        await fillAndEmpty(opened);
-        const { backend, commit } = opened;
+        const { backend, commit } = await openFragmented(file);
         const model = new MemoryBackend();
         for (let i = 0; i < ROWS; i += 10) model.put("key", rowKey(i), new Uint8Array(1_000).fill(i));
         let isDone = false;
@@ -181,9 +179,7 @@ function describeDefragment(): void {
 
     it("leaves snapshots and images as they are, and the old file goes with the last of them", async () => {
       const file = join(tempFolder(), "db");
-      const opened = await openAt(file);
-      await fillAndEmpty(opened);
-      const { backend, commit } = opened;
+      const { backend, commit } = await openFragmented(file);
       const snapshot = backend.snapshot();
       const image = await backend.exportImage();
       const before = rowsOf(snapshot);
@@ -203,9 +199,7 @@ function describeDefragment(): void {
 
     it("on Windows serves reads while both files are closed, and lets only an image finish first", async (t) => {
       const file = join(tempFolder(), "db");
-      const opened = await openAt(file);
-      await fillAndEmpty(opened);
-      const { backend, commit } = opened;
+      const { backend, commit } = await openFragmented(file);
       const snapshot = backend.snapshot();
       const image = await backend.exportImage();
       actAsWindows(t);
@@ -236,9 +230,7 @@ function describeDefragment(): void {
 
     it("refuses a second one, and is given up when the backend is closed", async () => {
       const dir = tempFolder();
-      const opened = await openAt(join(dir, "db"));
-      await fillAndEmpty(opened);
-      const { backend } = opened;
+      const { backend } = await openFragmented(join(dir, "db"));
       const first = backend.defragment();
       await assert.rejects(backend.defragment(), { code: "Busy" });
       const outcome = assert.rejects(first, { code: "Aborted" });
@@ -251,17 +243,12 @@ function describeDefragment(): void {
     it("fails on a damaged row, and the old file goes on", async () => {
       const dir = tempFolder();
       const file = join(dir, "db");
-      const opened = await openAt(file);
-      await fillAndEmpty(opened);
+      const { backend, commit } = await openFragmented(file);
       const bytes = readFileSync(file);
-      for (
-        let at = bytes.indexOf(Buffer.alloc(1_000, 50));
-        at >= 0;
-        at = bytes.indexOf(Buffer.alloc(1_000, 50), at + 1_000)
-      )
+      const value = Buffer.alloc(1_000, 50);
+      for (let at = bytes.indexOf(value); at >= 0; at = bytes.indexOf(value, at + value.length))
         bytes[at + 500] = (bytes[at + 500] as number) ^ 1;
       writeFileSync(file, bytes, { flag: "r+" });
-      const { backend, commit } = opened;
       await assert.rejects(backend.defragment(), { code: "Corrupt", message: /does not match its checksum/ });
       assert.deepEqual(readdirSync(dir).sort(), [".quorate.lock", "db", "db-lock"]);
       backend.put("key", rowKey(1), NOTHING);
@@ -272,24 +259,13 @@ function describeDefragment(): void {
 
     it("is refused on a disk without room for a copy, and the old file goes on", async (t) => {
       const disk = tempFolder();
-      try {
-        execFileSync("mount", ["-t", "tmpfs", "-o", "size=66m", "tmpfs", disk], { stdio: "ignore" });
-      } catch {
-        t.skip("needs Linux with the right to mount a tmpfs");
-        return;
-      }
-      try {
-        const opened = await openAt(join(disk, "db"));
-        await fillAndEmpty(opened);
-        const { backend, commit } = opened;
-        await assert.rejects(backend.defragment(), { code: "NoSpace", message: /has no room for a file of \d+ bytes/ });
-        backend.put("key", rowKey(1), NOTHING);
-        await commit(3);
-        assert.deepEqual(readdirSync(disk).sort(), [".quorate.lock", "db", "db-lock"]);
-        await backend.close();
-      } finally {
-        execFileSync("umount", [disk]);
-      }
+      if (!mountSmallDisk(t, disk, 66)) return;
+      const { backend, commit } = await openFragmented(join(disk, "db"));
+      await assert.rejects(backend.defragment(), { code: "NoSpace", message: /has no room for a file of \d+ bytes/ });
+      backend.put("key", rowKey(1), NOTHING);
+      await commit(3);
+      assert.deepEqual(readdirSync(disk).sort(), [".quorate.lock", "db", "db-lock"]);
+      await backend.close();
     });
 
     it("holds every commit that was reported when it is killed at any moment", async () => {

@@ -18,7 +18,7 @@ import {
 import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { BboltImage } from "../bbolt/reader.ts";
 import { bytesSource } from "../bbolt/source.ts";
-import { MAP_BYTES, openAt } from "../testing/node-test-backend.ts";
+import { MAP_BYTES, type Opened, openAt } from "../testing/node-test-backend.ts";
 import type { ImageExport } from "./image-protocol.ts";
 import { exportImage, hashBackend } from "./node-image-export.ts";
 import { ImageJob } from "./node-image-job.ts";
@@ -41,6 +41,14 @@ function fill(backend: Backend, rows: number): void {
   backend.put("cluster", bytesFromLatin1("clusterVersion"), bytesFromLatin1("3.5.0"));
   backend.put("meta", bytesFromLatin1("confState"), bytesFromLatin1('{"voters":[1]}'));
   backend.put("alarm", bytesFromLatin1("\x08\x01\x10\x01"), NOTHING);
+}
+
+/** A backend with those rows, committed at index 1. */
+async function openFilled(file: string, rows: number): Promise<Opened> {
+  const opened = await openAt(file, APPLIED.term);
+  fill(opened.backend, rows);
+  await opened.commit(1);
+  return opened;
 }
 
 async function collect({ chunks }: ImageExport): Promise<Uint8Array> {
@@ -118,9 +126,7 @@ describe("storage/node-image-export", () => {
   it("lowers the priority of a background job's thread, and of no other", {
     skip: skipWithoutLinux("/proc"),
   }, async () => {
-    const { backend, commit } = await openAt(newFile(), APPLIED.term);
-    fill(backend, 3_000);
-    await commit(1);
+    const { backend } = await openFilled(newFile(), 3_000);
     const own = getPriority();
     const niceOf = (thread: string) => {
       try {
@@ -152,9 +158,7 @@ describe("storage/node-image-export", () => {
   });
 
   it("is of the commit before, whatever is committed while it is made", async () => {
-    const { backend, commit } = await openAt(newFile(), APPLIED.term);
-    fill(backend, 3_000);
-    await commit(1);
+    const { backend, commit } = await openFilled(newFile(), 3_000);
     const before = backendRows(backend);
     const exporting = backend.exportImage();
     // Held back until the view is taken, though it was started first.
@@ -171,10 +175,8 @@ describe("storage/node-image-export", () => {
   });
 
   it("lets go when it is left early, when it is never begun, and refuses a fifth at a time", async () => {
-    const { backend, commit } = await openAt(newFile(), APPLIED.term);
     // More than is produced ahead: a complete image no longer needs its thread.
-    fill(backend, 20_000);
-    await commit(1);
+    const { backend } = await openFilled(newFile(), 20_000);
     for (let i = 0; i < 3; i++) {
       const image = await backend.exportImage();
       if (i % 2 === 0) for await (const chunk of image.chunks) if (chunk.length > 0) break;
@@ -208,9 +210,7 @@ describe("storage/node-image-export", () => {
 
   it("is given up when nobody takes a piece of it", async () => {
     const file = newFile();
-    const { backend, commit } = await openAt(file, APPLIED.term);
-    fill(backend, 4_000);
-    await commit(1);
+    const { backend } = await openFilled(file, 4_000);
     const job = new ImageJob({ file, mapSizeBytes: MAP_BYTES, work: "image" }, 1);
     const image = await job.image();
     // Settles even though the image is not closed.
@@ -220,9 +220,7 @@ describe("storage/node-image-export", () => {
   });
 
   it("ends with an error when the backend is closed under it", async () => {
-    const { backend, commit } = await openAt(newFile(), APPLIED.term);
-    fill(backend, 20_000);
-    await commit(1);
+    const { backend } = await openFilled(newFile(), 20_000);
     const image = await backend.exportImage();
     const chunks = image.chunks[Symbol.asyncIterator]();
     await chunks.next();
@@ -237,9 +235,7 @@ describe("storage/node-image-export", () => {
 
   it("never gives out a damaged row", async () => {
     const file = newFile();
-    const { backend, commit } = await openAt(file, APPLIED.term);
-    fill(backend, 100);
-    await commit(1);
+    const { backend } = await openFilled(file, 100);
     const bytes = readFileSync(file);
     const at = bytes.indexOf(Buffer.alloc(300, 50));
     bytes[at + 7] = (bytes[at + 7] as number) ^ 1;

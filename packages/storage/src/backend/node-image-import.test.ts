@@ -15,14 +15,23 @@ import {
   MemoryBackend,
   Prng,
 } from "@quorate/base";
-import { drawSeed, readFixture, rerun, rowsOf, samplePairs, tempFolder } from "@quorate/testkit";
+import {
+  drawSeed,
+  readFixture,
+  rerun,
+  rowsOf,
+  type SampleBucket,
+  samplePairs,
+  sizesOf,
+  tempFolder,
+} from "@quorate/testkit";
 import { planImage } from "../bbolt/plan.ts";
-import { type BucketPairs, encodeImage } from "../bbolt/writer.ts";
+import { encodeImage } from "../bbolt/writer.ts";
+import { MAP_BYTES } from "../testing/node-test-backend.ts";
 import { exportImage } from "./node-image-export.ts";
 import { importImage, receivedFile, replaceBackend } from "./node-image-import.ts";
 import { type LmdbBackend, type LmdbBackendOptions, openLmdbBackend } from "./node-lmdb-backend.ts";
 
-const MAP_BYTES = 1024 * 1024 * 1024;
 const NOTHING = new Uint8Array(0);
 const ROWS = 3_000;
 
@@ -49,15 +58,12 @@ async function imageBytes(fillWith: (backend: Backend) => void, index: number): 
 
 /** An image of buckets of any name, for what no backend would export. */
 function rawImage(buckets: Readonly<Record<string, readonly (readonly [key: string, value: string])[]>>): Uint8Array {
-  const all: BucketPairs[] = Object.entries(buckets).map(([name, pairs]) => ({
+  const all: SampleBucket[] = Object.entries(buckets).map(([name, pairs]) => ({
     name: bytesFromLatin1(name),
+    sequence: 0,
     pairs: pairs.map(([key, value]) => ({ key: bytesFromLatin1(key), value: bytesFromLatin1(value) })),
   }));
-  const sizes = all.map(({ name, pairs }) => ({
-    name,
-    pairs: [...pairs].map(({ key, value }) => ({ keyBytes: key.length, valueBytes: value.length })),
-  }));
-  return concatBytes([...encodeImage(planImage(sizes), all)]);
+  return concatBytes([...encodeImage(planImage(sizesOf(all)), all)]);
 }
 
 /** What a child does until it is killed: replaces its backend by the next generation, and says so. */

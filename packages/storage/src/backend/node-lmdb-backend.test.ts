@@ -2,62 +2,31 @@ import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { type AppliedPosition, type BackendReader, type BucketName, MemoryBackend, Prng, toHex } from "@quorate/base";
+import { type BackendReader, type BucketName, MemoryBackend, Prng, toHex } from "@quorate/base";
 import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
+import { type Opened, openAt } from "../testing/node-test-backend.ts";
 import { mapSizeForQuota } from "./map-size.ts";
-import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 
-const MAP_BYTES = 1024 * 1024 * 1024;
 const NOTHING = new Uint8Array(0);
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
-
-/** A backend with its commits as promises. */
-class Lab {
-  readonly backend: LmdbBackend;
-  readonly #waiting: ((position: AppliedPosition) => void)[];
-
-  private constructor(backend: LmdbBackend, waiting: ((position: AppliedPosition) => void)[]) {
-    this.backend = backend;
-    this.#waiting = waiting;
-  }
-
-  static async open(file: string): Promise<Lab> {
-    const waiting: ((position: AppliedPosition) => void)[] = [];
-    const backend = await openLmdbBackend({
-      file,
-      mapSizeBytes: MAP_BYTES,
-      onCommitted: (position) => waiting.shift()?.(position),
-      onFailure: (error) => assert.fail(error),
-    });
-    return new Lab(backend, waiting);
-  }
-
-  /** Starts a commit; the promise tells when it is finished. */
-  commit(applied: AppliedPosition): Promise<AppliedPosition> {
-    const finished = new Promise<AppliedPosition>((resolve) => this.#waiting.push(resolve));
-    assert.ok(this.backend.startCommit(applied));
-    return finished;
-  }
-}
 
 describe("storage/node-lmdb-backend", () => {
   const newFile = (): string => join(tempFolder(), "backend.mdb");
 
   it("keeps rows and the applied position over a restart, in a file for its owner alone", async () => {
     const file = newFile();
-    const first = await Lab.open(file);
+    const first = await openAt(file, 3);
     assert.deepEqual(first.backend.committed, { index: 0, term: 0 });
     first.backend.put("key", bytes(1, 2), bytes(3));
     first.backend.put("lease", bytes(0), NOTHING);
     first.backend.put("auth", bytes(0), new Uint8Array(3_000_000).fill(7));
-    await first.commit({ index: 258, term: 3 });
+    await first.commit(258);
     first.backend.put("key", bytes(9), bytes(9));
     await first.backend.close();
     assert.equal(statSync(file).mode & 0o777, 0o600);
     assert.equal(statSync(`${file}-lock`).mode & 0o777, 0o600);
 
-    const second = await Lab.open(file);
-    const { backend } = second;
+    const { backend } = await openAt(file);
     assert.deepEqual(backend.committed, { index: 258, term: 3 });
     assert.deepEqual(backend.get("key", bytes(1, 2)), bytes(3));
     assert.deepEqual(backend.get("lease", bytes(0)), NOTHING);
@@ -73,9 +42,9 @@ describe("storage/node-lmdb-backend", () => {
     const seed = drawSeed();
     const prng = new Prng(seed);
     const file = newFile();
-    let lab = await Lab.open(file);
+    let lab = await openAt(file);
     let model = new MemoryBackend();
-    let pending: Promise<AppliedPosition> | undefined;
+    let pending: Promise<void> | undefined;
     const buckets: readonly BucketName[] = ["key", "lease", "meta"];
     const someKey = (): Uint8Array => bytes(...Array.from({ length: 1 + prng.below(3) }, () => prng.below(6)));
     const settle = async (): Promise<void> => {
@@ -113,14 +82,14 @@ describe("storage/node-lmdb-backend", () => {
           if (pending !== undefined && prng.chance(0.7)) await settle();
           const position = { index: i, term: 1 };
           if (pending === undefined) {
-            pending = lab.commit(position);
+            pending = lab.commit(i);
             assert.ok(model.startCommit(position));
           } else assert.ok(!lab.backend.startCommit(position));
         } else {
           await settle();
           assert.deepEqual(rowsOf(lab.backend), rowsOf(model));
           await lab.backend.close();
-          lab = await Lab.open(file);
+          lab = await openAt(file);
           model = model.crash(false);
           assert.deepEqual(rowsOf(lab.backend), rowsOf(model));
           assert.deepEqual(lab.backend.committed, model.committed);
@@ -136,7 +105,7 @@ describe("storage/node-lmdb-backend", () => {
   it("shows deletes and overwrites of either buffer over the file, in order", async () => {
     const { backend, commit } = await openWithRows();
     for (let i = 0; i < 300; i += 2) backend.delete("key", bytes(i >> 8, i & 255));
-    const finished = commit({ index: 2, term: 1 });
+    const finished = commit(2);
     // Sealed, not yet reported: reads see the deletes, and new changes over them.
     for (let i = 0; i < 300; i += 4) backend.put("key", bytes(i >> 8, i & 255), bytes(1));
     const check = (): void => {
@@ -166,7 +135,7 @@ describe("storage/node-lmdb-backend", () => {
     for (let round = 2; round < 12; round++) {
       for (let i = 0; i < 300; i++) backend.put("key", bytes(i >> 8, i & 255), bytes(round));
       backend.delete("key", bytes(0, round));
-      await commit({ index: round, term: 1 });
+      await commit(round);
       assert.deepEqual(rowsOf(snapshot), before);
       assert.deepEqual(backend.get("key", bytes(1, 0))?.slice(), bytes(round));
     }
@@ -195,7 +164,7 @@ describe("storage/node-lmdb-backend", () => {
     for (let round = 2; round < 30; round++) {
       for (let i = 0; i < 200; i++) backend.put("key", bytes(round, i), new Uint8Array(2_000));
       if (round > 2) for (let i = 0; i < 200; i++) backend.delete("key", bytes(round - 1, i));
-      await commit({ index: round, term: 1 });
+      await commit(round);
       sizes.push(backend.stats.sizeBytes);
     }
     assert.ok((sizes.at(-1) as number) < 3_000_000, `${sizes.at(-1)} bytes`);
@@ -205,15 +174,15 @@ describe("storage/node-lmdb-backend", () => {
 
   it("refuses a second opener, keys that do not fit, and use after close", async () => {
     const file = newFile();
-    const { backend } = await Lab.open(file);
-    await assert.rejects(Lab.open(file), { code: "Locked" });
+    const { backend } = await openAt(file);
+    await assert.rejects(openAt(file), { code: "Locked" });
     assert.throws(() => backend.put("key", new Uint8Array(1_979), bytes(1)), { code: "IoFailed" });
     assert.throws(() => backend.put("key", NOTHING, bytes(1)), { code: "IoFailed" });
     await backend.close();
     await backend.close();
     assert.throws(() => backend.get("key", bytes(1)), { code: "Poisoned" });
     assert.throws(() => backend.startCommit({ index: 1, term: 1 }), { code: "Poisoned" });
-    await (await Lab.open(file)).backend.close();
+    await (await openAt(file)).backend.close();
   });
 
   it("maps four times the quota, and never less than a gigabyte", () => {
@@ -222,10 +191,10 @@ describe("storage/node-lmdb-backend", () => {
   });
 
   /** 300 rows, committed at index 1. */
-  async function openWithRows(): Promise<{ backend: LmdbBackend; commit: Lab["commit"] }> {
-    const lab = await Lab.open(newFile());
+  async function openWithRows(): Promise<Opened> {
+    const lab = await openAt(newFile());
     for (let i = 0; i < 300; i++) lab.backend.put("key", bytes(i >> 8, i & 255), bytes(0));
-    await lab.commit({ index: 1, term: 1 });
-    return { backend: lab.backend, commit: (position) => lab.commit(position) };
+    await lab.commit(1);
+    return lab;
   }
 });

@@ -1,16 +1,7 @@
 import assert from "node:assert/strict";
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  truncateSync,
-  writeFileSync,
-} from "node:fs";
+import { copyFileSync, existsSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { describe, it } from "node:test";
@@ -18,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { Prng } from "@quorate/base";
 import { drawSeed, rerun, tempFolder } from "@quorate/testkit";
 import type { StorageError } from "../errors.ts";
+import { mountSmallDisk } from "../testing/node-small-disk.ts";
 import { openLmdb } from "./node-lmdb.ts";
 import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 
@@ -116,7 +108,6 @@ else describeFaults();
 
 function describeFaults(): void {
   describe("storage/node-lmdb-faults", () => {
-    const base = tempFolder();
     const newFile = (): string => join(tempFolder(), "backend.mdb");
     const written = async (rows: number): Promise<string> => {
       const file = newFile();
@@ -241,40 +232,30 @@ function describeFaults(): void {
     });
 
     it("commits nothing while the disk is full, and goes on once there is room", async (t) => {
-      const disk = join(base, "small-disk");
-      mkdirSync(disk);
-      try {
-        execFileSync("mount", ["-t", "tmpfs", "-o", "size=12m", "tmpfs", disk], { stdio: "ignore" });
-      } catch {
-        t.skip("needs Linux with the right to mount a tmpfs");
-        return;
-      }
-      try {
-        const file = join(disk, "backend.mdb");
-        const ballast = join(disk, "ballast");
-        const { backend, commit, failures } = await openAt(file);
-        putRows(backend, 0, 1_000);
-        await commit(1);
-        writeFileSync(ballast, new Uint8Array(8 * 1024 * 1024));
-        putRows(backend, 1_000, 2_000);
-        const second = commit(2);
-        // The thread that commits answers this one meanwhile.
-        assert.deepEqual(backend.committed, { index: 1, term: 1 });
-        assert.equal(countRows(backend), 2_000);
-        rmSync(ballast);
-        assert.equal(await second, 2);
-        writeFileSync(ballast, new Uint8Array(8 * 1024 * 1024));
-        putRows(backend, 2_000, 3_000);
-        const never = commit(3);
-        never.catch(() => undefined);
-        await backend.close();
-        assert.deepEqual(failures, []);
-        const again = await openAt(file);
-        assert.deepEqual([again.backend.committed.index, countRows(again.backend)], [2, 2_000]);
-        await again.backend.close();
-      } finally {
-        execFileSync("umount", [disk]);
-      }
+      const disk = tempFolder();
+      if (!mountSmallDisk(t, disk, 12)) return;
+      const file = join(disk, "backend.mdb");
+      const ballast = join(disk, "ballast");
+      const { backend, commit, failures } = await openAt(file);
+      putRows(backend, 0, 1_000);
+      await commit(1);
+      writeFileSync(ballast, new Uint8Array(8 * 1024 * 1024));
+      putRows(backend, 1_000, 2_000);
+      const second = commit(2);
+      // The thread that commits answers this one meanwhile.
+      assert.deepEqual(backend.committed, { index: 1, term: 1 });
+      assert.equal(countRows(backend), 2_000);
+      rmSync(ballast);
+      assert.equal(await second, 2);
+      writeFileSync(ballast, new Uint8Array(8 * 1024 * 1024));
+      putRows(backend, 2_000, 3_000);
+      const never = commit(3);
+      never.catch(() => undefined);
+      await backend.close();
+      assert.deepEqual(failures, []);
+      const again = await openAt(file);
+      assert.deepEqual([again.backend.committed.index, countRows(again.backend)], [2, 2_000]);
+      await again.backend.close();
     });
 
     it("starts over after a crash while the file was made", async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { latin1FromBytes, type Prng } from "@quorate/base";
+import { bytesFromLatin1 as bytes, latin1FromBytes, type Prng } from "@quorate/base";
 import { withSeed } from "@quorate/testkit";
 import { Overlay } from "./overlay.ts";
 
@@ -8,10 +8,6 @@ type Model = Map<string, string | undefined>;
 
 const CHANGES = 3_000;
 const KEYS = 400;
-
-function bytes(text: string): Uint8Array {
-  return Uint8Array.from(text, (c) => c.charCodeAt(0));
-}
 
 /** Two bytes in rising order, some with a byte more, which lie between their neighbours. */
 function keyOf(number: number, longer: boolean): string {

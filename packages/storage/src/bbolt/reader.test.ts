@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { concatBytes, hasCode } from "@quorate/base";
+import { concatBytes } from "@quorate/base";
 import { type SampleBucket, sizesOf, textBytes } from "@quorate/testkit";
 import { BboltError, type BboltErrorCode } from "./errors.ts";
 import { FIRST_TREE_PAGE, PAGE_HEADER_BYTES } from "./format.ts";
@@ -47,10 +47,7 @@ function dump(source: ImageSource): string {
 
 function refuses(code: BboltErrorCode, change: (view: DataView, bytes: Uint8Array) => void, bytes = sample()): void {
   change(new DataView(bytes.buffer), bytes);
-  assert.throws(
-    () => dump(bytesSource(bytes)),
-    (error) => hasCode(error, code),
-  );
+  assert.throws(() => dump(bytesSource(bytes)), { name: "BboltError", code });
 }
 
 const ROOT = 8;
@@ -141,10 +138,7 @@ describe("storage/bbolt/reader", () => {
   it("refuses an image that is cut anywhere", () => {
     const bytes = sample();
     for (let length = 0; length < bytes.length; length += 37)
-      assert.throws(
-        () => dump(bytesSource(bytes.subarray(0, length))),
-        (error) => hasCode(error, "Truncated"),
-      );
+      assert.throws(() => dump(bytesSource(bytes.subarray(0, length))), { name: "BboltError", code: "Truncated" });
   });
 
   it("refuses children outside the image, cycles, and pages with two owners", () => {
@@ -178,10 +172,7 @@ describe("storage/bbolt/reader", () => {
       ...new BboltImage(source, { maxValueBytes }).bucket(textBytes("large"))!.pairs(),
     ];
     assert.equal(large(2_500).length, 1);
-    assert.throws(
-      () => large(2_499),
-      (error) => hasCode(error, "ValueTooLarge"),
-    );
+    assert.throws(() => large(2_499), { name: "BboltError", code: "ValueTooLarge" });
   });
 
   it("refuses keys that do not ascend, in a leaf, from leaf to leaf, and against the branch", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { describe, it } from "node:test";
-import { concatBytes, hasCode } from "@quorate/base";
+import { concatBytes } from "@quorate/base";
 import { readFixture, type SampleBucket, sizesOf, textBytes } from "@quorate/testkit";
 import { newSha256 } from "../node-digests.ts";
 import { planImage } from "./plan.ts";
@@ -52,10 +52,7 @@ describe("storage/bbolt/snapshot-save", () => {
   it("refuses a file with any byte flipped, and one without its digest", () => {
     const bytes = saved(small, 1024);
     const refused = (code: "BadDigest" | "NoDigest", file: Uint8Array): void =>
-      assert.throws(
-        () => openSnapshot(bytesSource(file), newSha256()),
-        (error) => hasCode(error, code),
-      );
+      assert.throws(() => openSnapshot(bytesSource(file), newSha256()), { name: "BboltError", code });
     for (let at = 0; at < bytes.length; at++) {
       bytes[at]! ^= 1 << (at % 8);
       refused("BadDigest", bytes);

@@ -62,10 +62,7 @@ describe("storage/snap/snapshotter", () => {
     withSeed("snap/snapshotter", ({ prng }) => {
       for (let i = 0; i < 1000; i++) {
         const bytes = Uint8Array.from({ length: prng.below(50) }, () => prng.below(256));
-        assert.throws(
-          () => decodeSnapshotFile("f", bytes),
-          (error) => hasCode(error, "Corrupt"),
-        );
+        assert.throws(() => decodeSnapshotFile("f", bytes), { name: "StorageError", code: "Corrupt" });
       }
     });
   });

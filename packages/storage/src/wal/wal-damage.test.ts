@@ -13,11 +13,7 @@ const OPTIONS = { segmentSizeBytes: 512, keepSegments: 5 };
 const COMMIT = 9;
 
 /** Two segments: one that is full, one with entries, a committed index that is durable, and entries beyond it. */
-function smallLog(): {
-  readonly disk: MemoryDisk;
-  readonly entries: readonly Entry[];
-  readonly paths: readonly string[];
-} {
+function smallLog(): { readonly disk: MemoryDisk; readonly paths: readonly string[] } {
   const disk = new MemoryDisk();
   const wal = Wal.create(disk, DIR, Uint8Array.of(8, 1, 16, 9), OPTIONS);
   wal.save(sampleState(2, 0), sampleEntries(1, 7, 2, 40), true);
@@ -25,7 +21,14 @@ function smallLog(): {
   wal.save(sampleState(2, COMMIT), sampleEntries(11, 12, 2), true);
   wal.close();
   const paths = disk.list(DIR).map((name) => `${DIR}/${name}`);
-  return { disk, entries: sampleEntries(1, 12, 2), paths };
+  return { disk, paths };
+}
+
+/** A copy of the disk on which one file has other contents. */
+function withFile(disk: MemoryDisk, path: string, bytes: Uint8Array): MemoryDisk {
+  const copy = disk.clone();
+  copy.replace(path, bytes);
+  return copy;
 }
 
 /** What opening a damaged log may come to: a refusal, or true entries up to the commit index at least. */
@@ -75,8 +78,7 @@ describe("storage/wal/wal-damage", () => {
       },
     });
     for (let length = 0; length <= used; length++) {
-      const damaged = disk.clone();
-      damaged.replace(last, bytes.subarray(0, length));
+      const damaged = withFile(disk, last, bytes.subarray(0, length));
       // What says how much was committed may be cut off with it: only what is left can be held against the log.
       const committed = commits.filter(({ end }) => end <= length).at(-1)?.commit ?? 0;
       outcomes[check(damaged, originals, `cut at ${length}`, committed)]++;
@@ -87,8 +89,7 @@ describe("storage/wal/wal-damage", () => {
   it("refuses every cut of a segment that is not the last", () => {
     const bytes = disk.contents(full);
     for (let length = 0; length < bytes.length; length++) {
-      const damaged = disk.clone();
-      damaged.replace(full, bytes.subarray(0, length));
+      const damaged = withFile(disk, full, bytes.subarray(0, length));
       assert.equal(check(damaged, originals, `cut at ${length}`), "refused", `cut at ${length}`);
     }
   });
@@ -102,10 +103,7 @@ describe("storage/wal/wal-damage", () => {
       const end = path === last ? used : bytes.length;
       for (let at = 0; at < end; at++) {
         for (let bit = 0; bit < 8; bit++) {
-          const damaged = disk.clone();
-          const flipped = bytes.slice();
-          flipped[at]! ^= 1 << bit;
-          damaged.replace(path, flipped);
+          const damaged = withFile(disk, path, bytes.with(at, bytes[at]! ^ (1 << bit)));
           assert.notEqual(check(damaged, originals, `byte ${at} bit ${bit}`), "cut", `byte ${at} bit ${bit}`);
         }
       }
@@ -116,10 +114,7 @@ describe("storage/wal/wal-damage", () => {
       const end = path === last ? used : bytes.length;
       for (let at = 0; at < end; at++) {
         for (const value of [0, 0xff, bytes[at]! ^ 0xff]) {
-          const damaged = disk.clone();
-          const flipped = bytes.slice();
-          flipped[at] = value;
-          damaged.replace(path, flipped);
+          const damaged = withFile(disk, path, bytes.with(at, value));
           assert.notEqual(check(damaged, originals, `byte ${at} to ${value}`), "cut", `byte ${at} to ${value}`);
         }
       }
@@ -128,10 +123,9 @@ describe("storage/wal/wal-damage", () => {
 
   it("takes every sector of zeros in the last segment for a torn write or for damage, by what was committed", () => {
     for (let sector = 0; sector < disk.contents(last).length; sector += 512) {
-      const damaged = disk.clone();
       const bytes = disk.contents(last);
       bytes.fill(0, sector, sector + 512);
-      damaged.replace(last, bytes);
+      const damaged = withFile(disk, last, bytes);
       check(damaged, originals, `sector ${sector}`);
     }
   });
@@ -154,8 +148,7 @@ describe("storage/wal/wal-damage", () => {
       const moved = new Uint8Array(options.segmentSizeBytes);
       moved.set(bytes.subarray(0, readable));
       if (distance > 0) moved.set(tail, readable + distance);
-      const damaged = log.clone();
-      damaged.replace(path, moved);
+      const damaged = withFile(log, path, moved);
       assert.equal(check(damaged, sampleEntries(1, 5, 2), `${distance} bytes on`, 3), expected);
     }
   });

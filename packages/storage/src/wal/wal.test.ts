@@ -22,21 +22,27 @@ const operations = (disk: MemoryDisk): string[] =>
     [kind, path.replace(`${DIR}/`, ""), ...(to === undefined ? [] : [to.replace(`${DIR}/`, "")])].join(" "),
   );
 
+type Log = { readonly disk: MemoryDisk; readonly wal: Wal };
+
+function newLog(): Log {
+  const disk = new MemoryDisk();
+  return { disk, wal: Wal.create(disk, DIR, METADATA, SMALL) };
+}
+
 /** A log of `count` segments or more, one entry a save, each committed at the next. */
-function longLog(disk: MemoryDisk, count: number): { readonly wal: Wal; readonly last: number } {
-  const wal = Wal.create(disk, DIR, METADATA, SMALL);
+function longLog(count: number): Log & { readonly last: number } {
+  const { disk, wal } = newLog();
   let last = 0;
   while (disk.list(DIR).filter((name) => name.endsWith(".wal")).length < count) {
     wal.save(sampleState(1, last), sampleEntries(last + 1, last + 1, 1, 100), true);
     last++;
   }
-  return { wal, last };
+  return { disk, wal, last };
 }
 
 describe("storage/wal/wal", () => {
   it("starts under a temporary name, and gives the name when the head is durable", () => {
-    const disk = new MemoryDisk();
-    Wal.create(disk, DIR, METADATA, SMALL);
+    const { disk } = newLog();
     assert.deepEqual(operations(disk), [
       "makeDir /data",
       "makeDir /data/wal",
@@ -62,8 +68,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("does not start where a log is", () => {
-    const disk = new MemoryDisk();
-    Wal.create(disk, DIR, METADATA, SMALL);
+    const { disk } = newLog();
     assert.throws(() => Wal.create(disk, DIR, METADATA, SMALL), has("Exists"));
   });
 
@@ -90,8 +95,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("syncs when it must and only then", () => {
-    const disk = new MemoryDisk();
-    const wal = Wal.create(disk, DIR, METADATA, SMALL);
+    const { disk, wal } = newLog();
     disk.operations.length = 0;
     wal.save(undefined, sampleEntries(1, 2), true);
     wal.save(sampleState(1, 2), [], false);
@@ -102,8 +106,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("holds a commit index back until its entries are durable, and writes it when it closes", () => {
-    const disk = new MemoryDisk();
-    const wal = Wal.create(disk, DIR, METADATA, SMALL);
+    const { disk, wal } = newLog();
     wal.save(sampleState(1, 3), sampleEntries(1, 4), true);
     assert.equal(readWal(disk, DIR, START).hardState.commit, 0);
     wal.save(sampleState(1, 4), [], false);
@@ -115,16 +118,14 @@ describe("storage/wal/wal", () => {
   });
 
   it("holds a commit index back to what is left of entries that are being replaced", () => {
-    const disk = new MemoryDisk();
-    const wal = Wal.create(disk, DIR, METADATA, SMALL);
+    const { disk, wal } = newLog();
     wal.save(sampleState(1, 0), sampleEntries(1, 6), true);
     wal.save(sampleState(2, 4), sampleEntries(3, 4, 2), true);
     assert.equal(readWal(disk, DIR, START).hardState.commit, 2);
   });
 
   it("lets later entries replace earlier ones", () => {
-    const disk = new MemoryDisk();
-    const wal = Wal.create(disk, DIR, METADATA, SMALL);
+    const { disk, wal } = newLog();
     wal.save(sampleState(1, 2), sampleEntries(1, 6), true);
     wal.save(sampleState(3, 2), sampleEntries(4, 5, 3), true);
     assert.equal(entryIds(open(disk).content.entries), "1/1 2/1 3/1 4/3 5/3");
@@ -134,8 +135,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("drops entries behind a snapshot that were replaced from below it", () => {
-    const disk = new MemoryDisk();
-    const wal = Wal.create(disk, DIR, METADATA, SMALL);
+    const { disk, wal } = newLog();
     wal.save(sampleState(3, 1), sampleEntries(1, 6, 3), true);
     wal.save(sampleState(5, 1), sampleEntries(2, 5, 5), true);
     wal.save(sampleState(5, 5), [], false);
@@ -144,8 +144,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("cuts a full segment: trims and syncs it, then gives the next its name when its head is durable", () => {
-    const disk = new MemoryDisk();
-    const wal = Wal.create(disk, DIR, METADATA, SMALL);
+    const { disk, wal } = newLog();
     disk.operations.length = 0;
     wal.save(sampleState(1, 0), sampleEntries(1, 7, 1, 200), true);
     const next = "0000000000000001-0000000000000008.wal";
@@ -163,8 +162,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("repeats metadata and the newest HardState at the head of each segment", () => {
-    const disk = new MemoryDisk();
-    const wal = Wal.create(disk, DIR, METADATA, SMALL);
+    const { disk, wal } = newLog();
     wal.save(sampleState(4, 7, 3n), sampleEntries(1, 7, 1, 200), true);
     const { segments } = readWal(disk, DIR, START);
     assert.equal(segments.length, 2);
@@ -174,8 +172,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("goes over from segment to segment without losing an entry or the chain", () => {
-    const disk = new MemoryDisk();
-    const { last } = longLog(disk, 6);
+    const { disk, last } = longLog(6);
     const { content } = open(disk);
     assert.equal(content.entries.length, last);
     assert.deepEqual(content.entries, sampleEntries(1, last, 1, 100));
@@ -262,8 +259,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("syncs a snapshot record at once, and opens at it", () => {
-    const disk = new MemoryDisk();
-    const wal = Wal.create(disk, DIR, METADATA, SMALL);
+    const { disk, wal } = newLog();
     wal.save(sampleState(1, 0), sampleEntries(1, 9), true);
     wal.save(sampleState(1, 8), [], false);
     disk.operations.length = 0;
@@ -280,8 +276,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("does not open at a snapshot that it does not hold", () => {
-    const disk = new MemoryDisk();
-    const wal = Wal.create(disk, DIR, METADATA, SMALL);
+    const { disk, wal } = newLog();
     wal.save(sampleState(1, 0), sampleEntries(1, 9), true);
     wal.saveSnapshot(at(5));
     assert.throws(() => open(disk, at(4)), has("SnapshotNotFound"));
@@ -289,8 +284,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("does not count a snapshot beyond the commit index", () => {
-    const disk = new MemoryDisk();
-    const wal = Wal.create(disk, DIR, METADATA, SMALL);
+    const { disk, wal } = newLog();
     wal.saveSnapshot(at(50));
     assert.deepEqual(
       validSnapshots(disk, DIR).map(({ index }) => index),
@@ -304,8 +298,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("releases segments that are not needed, oldest first, each removal durable before the next", () => {
-    const disk = new MemoryDisk();
-    const { wal } = longLog(disk, 4);
+    const { disk, wal } = longLog(4);
     const names = disk.list(DIR);
     const third = Number.parseInt(names[2]!.slice(17, 33), 16);
     disk.operations.length = 0;
@@ -322,8 +315,8 @@ describe("storage/wal/wal", () => {
       { keep: 3, left: 3 },
       { keep: undefined, left: 5 },
     ]) {
-      const disk = new MemoryDisk();
-      longLog(disk, 7).wal.close();
+      const { disk, wal: first } = longLog(7);
+      first.close();
       const { wal } = Wal.open(disk, DIR, START, keep === undefined ? {} : { keepSegments: keep });
       wal.release(Number.MAX_SAFE_INTEGER);
       assert.equal(disk.list(DIR).length, left);
@@ -331,8 +324,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("releases the segments of earlier runs too, though it did not read them, and leaves no gap", () => {
-    const disk = new MemoryDisk();
-    const { wal, last } = longLog(disk, 4);
+    const { disk, wal, last } = longLog(4);
     wal.save(sampleState(1, last), [], false);
     wal.saveSnapshot(at(last));
     wal.close();
@@ -347,8 +339,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("opens behind a snapshot when older segments are gone", () => {
-    const disk = new MemoryDisk();
-    const { wal, last } = longLog(disk, 4);
+    const { disk, wal, last } = longLog(4);
     wal.save(sampleState(1, last), [], false);
     wal.saveSnapshot(at(last));
     wal.release(last);
@@ -358,15 +349,14 @@ describe("storage/wal/wal", () => {
   });
 
   it("refuses a log with a segment missing in the middle", () => {
-    const disk = new MemoryDisk();
-    longLog(disk, 4).wal.close();
+    const { disk, wal } = longLog(4);
+    wal.close();
     disk.remove(`${DIR}/${disk.list(DIR)[1]}`);
     assert.throws(() => open(disk), /a segment file is missing/);
   });
 
   it("refuses a segment of another member", () => {
-    const disk = new MemoryDisk();
-    const { wal } = longLog(disk, 2);
+    const { disk, wal } = longLog(2);
     wal.close();
     const other = new MemoryDisk();
     const strange = Wal.create(other, DIR, Uint8Array.of(8, 2, 16, 9), SMALL);
@@ -387,8 +377,7 @@ describe("storage/wal/wal", () => {
   });
 
   it("closes once, and takes nothing after", () => {
-    const disk = new MemoryDisk();
-    const wal = Wal.create(disk, DIR, METADATA, SMALL);
+    const { wal } = newLog();
     wal.close();
     wal.close();
     assert.throws(() => wal.save(undefined, sampleEntries(1, 1), true), /the log in \/data\/wal is closed/);
