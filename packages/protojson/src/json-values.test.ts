@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { hasCode } from "@quorate/base";
 import { JsonValues } from "./json-values.ts";
 
 const encoder = new TextEncoder();
@@ -44,10 +43,7 @@ describe("protojson/json-values", () => {
 
   it("rejects a value as soon as it exceeds the limit", () => {
     const body = encoder.encode(`{"a":"${"x".repeat(20)}`);
-    assert.throws(
-      () => valuesOf([body], 20),
-      (error: unknown) => hasCode(error, "TooLarge"),
-    );
+    assert.throws(() => valuesOf([body], 20), { name: "JsonError", code: "TooLarge" });
     assert.deepEqual(valuesOf([encoder.encode("{}".repeat(100))], 2).length, 100, "all of them together may be longer");
   });
 });

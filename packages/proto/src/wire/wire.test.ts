@@ -16,26 +16,17 @@ function naiveVarint(value: bigint): Uint8Array {
   return Uint8Array.from(bytes);
 }
 
-function writtenNumber(value: number): Uint8Array {
-  const w = new Writer(new Uint8Array(sizeNumber(value)));
-  w.number(value);
+/** What `write` writes, which must be exactly `size` bytes. */
+function written(size: number, write: (w: Writer) => void): Uint8Array {
+  const w = new Writer(new Uint8Array(size));
+  write(w);
   assert.equal(w.pos, w.bytes.length);
   return w.bytes;
 }
 
-function writtenId(value: bigint): Uint8Array {
-  const w = new Writer(new Uint8Array(sizeId(value)));
-  w.id(value);
-  assert.equal(w.pos, w.bytes.length);
-  return w.bytes;
-}
-
-function writtenInt(value: number): Uint8Array {
-  const w = new Writer(new Uint8Array(sizeInt(value)));
-  w.int(value);
-  assert.equal(w.pos, w.bytes.length);
-  return w.bytes;
-}
+const writtenNumber = (value: number): Uint8Array => written(sizeNumber(value), (w) => w.number(value));
+const writtenId = (value: bigint): Uint8Array => written(sizeId(value), (w) => w.id(value));
+const writtenInt = (value: number): Uint8Array => written(sizeInt(value), (w) => w.int(value));
 
 const fails = (code: ProtoErrorCode) => (error: unknown) => error instanceof ProtoError && hasCode(error, code);
 
@@ -128,10 +119,8 @@ describe("proto/wire", () => {
 
   it("writes and reads texts, and refuses what is none", () => {
     for (const text of ["", "a", "x".repeat(200), "\u20ac\u{1f600}"]) {
-      const w = new Writer(new Uint8Array(sizeString(text)));
-      w.string(text);
-      assert.equal(w.pos, w.bytes.length);
-      assert.equal(new Reader(w.bytes).string(), text);
+      const bytes = written(sizeString(text), (w) => w.string(text));
+      assert.equal(new Reader(bytes).string(), text);
     }
     assert.throws(() => new Reader(fromHex("01ff")).string(), fails("BadUtf8"));
     assert.throws(() => new Reader(fromHex("0361")).string(), fails("Truncated"));

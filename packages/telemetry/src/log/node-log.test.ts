@@ -1,24 +1,24 @@
 import assert from "node:assert/strict";
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { closeSync, constants, openSync, readFileSync, statSync } from "node:fs";
 import { Socket } from "node:net";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { hasCode } from "@quorate/base";
-import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
+import { runCommand, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { openLog, reopenPipe } from "./node-log.ts";
 
 const MODULE = JSON.stringify(join(import.meta.dirname, "node-log.js"));
 const NEEDS_PROC = { skip: skipWithoutLinux("/proc") };
 
-/** A process that runs `body` with a log on standard error. */
-function start(body: string, stderr: "pipe" | number = "pipe"): ChildProcess {
+/** The arguments for Node to run `body` with a log on standard error. */
+function argsFor(body: string): string[] {
   const program = `import { openLog } from ${MODULE};
     const log = openLog({ level: "info", format: "console", outputs: ["stderr"] });
     const { logger } = log;
     ${body}`;
-  return spawn(process.execPath, ["--input-type=module", "-e", program], { stdio: ["ignore", "pipe", stderr] });
+  return ["--input-type=module", "-e", program];
 }
 
 describe("telemetry/log/node-log", () => {
@@ -72,25 +72,17 @@ describe("telemetry/log/node-log", () => {
   });
 
   it("writes a fatal line before the process exits", async () => {
-    const child = start(`logger.info("first"); logger.fatal("last"); process.exit(3);`);
-    let text = "";
-    child.stderr?.on("data", (chunk: Buffer) => {
-      text += chunk.toString();
-    });
-    const code = await new Promise((resolve) => child.on("close", resolve));
-    assert.equal(code, 3);
-    assert.match(text, /first\n.*last\n$/);
+    const args = argsFor(`logger.info("first"); logger.fatal("last"); process.exit(3);`);
+    const { exitCode, stderr } = await runCommand(process.execPath, args);
+    assert.equal(exitCode, 3);
+    assert.match(stderr, /first\n.*last\n$/);
   });
 
   it("flushes when the process exits, normally or by process.exit", async () => {
     for (const end of ["", "process.exit(0);"]) {
-      const child = start(`logger.info("only"); ${end}`);
-      let text = "";
-      child.stderr?.on("data", (chunk: Buffer) => {
-        text += chunk.toString();
-      });
-      await new Promise((resolve) => child.on("close", resolve));
-      assert.match(text, /only\n$/);
+      const args = argsFor(`logger.info("only"); ${end}`);
+      const { stderr } = await runCommand(process.execPath, args);
+      assert.match(stderr, /only\n$/);
     }
   });
 
@@ -112,13 +104,13 @@ describe("telemetry/log/node-log", () => {
     const readEnd = openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK);
     const writeEnd = openSync(fifo, "w");
     // 8 MiB of lines into a pipe that nobody reads; "done" comes on the other stream.
-    const child = start(
+    const args = argsFor(
       `for (let i = 0; i < 8192; i++) logger.info("x".repeat(1000));
       process.stdout.write("done");
       setInterval(() => logger.info("room again"), 20);
       process.on("SIGTERM", () => { log.close(); process.exit(0); });`,
-      writeEnd,
     );
+    const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", writeEnd] });
     closeSync(writeEnd);
     await new Promise((resolve) => child.stdout?.once("data", resolve));
     const reader = new Socket({ fd: readEnd, readable: true, writable: false });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { gunzipSync } from "node:zlib";
@@ -18,10 +18,7 @@ const ROTATION: LogRotation = {
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 describe("telemetry/log/node-rotating-file", () => {
-  const root = tempFolder();
-  let made = 0;
-
-  const open = (rotation: Partial<LogRotation> = {}, folder = join(root, `${++made}`, "logs")) => {
+  const open = (rotation: Partial<LogRotation> = {}, folder = join(tempFolder(), "logs")) => {
     const failures: string[] = [];
     const deps = { wallMs: () => 0, onFailure: (why: string): void => void failures.push(why) };
     return { file: new RotatingFile(join(folder, "a.log"), { ...ROTATION, ...rotation }, deps), folder, failures };
@@ -79,8 +76,7 @@ describe("telemetry/log/node-rotating-file", () => {
   });
 
   it("rotates a log's file outputs at line boundaries", () => {
-    const folder = join(root, "outputs");
-    mkdirSync(folder);
+    const folder = tempFolder();
     const path = join(folder, "a.log");
     const log = openLog({ level: "info", format: "json", outputs: [path], rotation: { ...ROTATION, maxBytes: 1_000 } });
     // An error is written at once, with the backlog.
