@@ -25,7 +25,7 @@ import { parseHashRequest, peerHandlers } from "./peer-handlers.ts";
 
 const ID = 17010963214147749224n;
 const LEARNER = 5594313560822288765n;
-const LEASE = 0x0568a20fb6ebd110n;
+const LEASE = 0x05694547b6ebd110n;
 const ANYBODY: AccessRules = { hostWhitelist: [], corsOrigins: ["*"] };
 
 /** An in-memory server that is healthy unless a test overrides it. */
@@ -460,7 +460,7 @@ describe("fronts/peer-handlers", () => {
     const alive = ask(onPeer(), "/leases/internal", { method: "POST", body: timeToLive });
     // As written by an etcd leader, with an empty header.
     const bytes = "0a150a001090a2afb7fba8d1b40518e70720e8072a016b";
-    assert.equal(Buffer.from(alive.body as Uint8Array).toString("hex").length, bytes.length);
+    assert.equal(Buffer.from(alive.body as Uint8Array).toString("hex"), bytes);
     assert.deepEqual(
       { ...decodeLeaseInternalResponse(alive.body as Uint8Array).leaseTimeToLiveResponse, header: undefined },
       { header: undefined, ID: LEASE, TTL: 999, grantedTTL: 1000, keys: [Uint8Array.of(0x6b)] },

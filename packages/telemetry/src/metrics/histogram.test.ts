@@ -30,7 +30,7 @@ describe("telemetry/histogram", () => {
     });
   });
 
-  it("counts values above all bounds, and NaN", () => {
+  it("counts values above all bounds, and infinity", () => {
     const histogram = new Histogram([1, 2]);
     histogram.observe(Number.POSITIVE_INFINITY);
     histogram.observe(3);
