@@ -9,6 +9,7 @@ import { keyRange } from "./key-range.ts";
 import { Restore } from "./restore.ts";
 import { RowCheck } from "./row-check.ts";
 import type { Store } from "./store.ts";
+import { putKey } from "./testing/stores.ts";
 
 const LEASES = [1n, -1n, 2n ** 63n - 1n, -(2n ** 63n)];
 
@@ -17,11 +18,7 @@ function open(backend: Store["backend"] = new MemoryBackend(), indexes = emptyIn
 }
 
 function filled(count: number, keyOf = (i: number) => `k${i}`, store = open()) {
-  for (let i = 0; i < count; i++) {
-    const txn = store.write();
-    txn.put({ key: bytesFromLatin1(keyOf(i)), value: Uint8Array.of(1), lease: 0n });
-    txn.end();
-  }
+  for (let i = 0; i < count; i++) putKey(store, keyOf(i), "\x01");
   return store;
 }
 
@@ -113,14 +110,8 @@ describe("mvcc/checkpoint", () => {
 
   it("rejects one of other data, of a newer backend, or from before a compaction", () => {
     const file = save(filled(50));
-    assert.throws(
-      () =>
-        load(
-          file,
-          filled(50, (i) => `other${i}`),
-        ),
-      /does not match/,
-    );
+    const other = filled(50, (i) => `other${i}`);
+    assert.throws(() => load(file, other), /does not match/);
     assert.throws(() => load(file, filled(49)), /newer than the backend/);
     const compacted = filled(51);
     compacted.compact(compacted.currentRev);

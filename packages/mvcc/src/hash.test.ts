@@ -5,6 +5,7 @@ import { MemoryBackend } from "@quorate/base";
 import { keyRange } from "./key-range.ts";
 import { openStore } from "./restore.ts";
 import type { Store } from "./store.ts";
+import { deleteKeys, putKey } from "./testing/stores.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
 /** Requests to etcd 3.5.30 and its responses, one per line. */
@@ -77,19 +78,14 @@ describe("mvcc/hash", () => {
 
   it("does not depend on how far a compaction has come, nor on writes meanwhile", () => {
     const store = openStore(new MemoryBackend());
-    const put = (key: string, value: string): void => {
-      const txn = store.write();
-      txn.put({ key: bytes(key), value: bytes(value), lease: 0n });
-      txn.end();
-    };
-    for (let i = 0; i < 40; i++) put(`k${i % 7}`, `${i}`);
+    for (let i = 0; i < 40; i++) putKey(store, `k${i % 7}`, `${i}`);
     store.compact(20);
     const before = store.hashKv(30).finish();
     const slow = store.hashKv(30);
     slow.step(1);
     for (let i = 0; i < 100; i++) assert.equal(store.stepCompaction(2), false);
     slow.step(4);
-    put("k1", "later");
+    putKey(store, "k1", "later");
     while (!slow.step(3));
     assert.deepEqual(slow.result(), before);
     while (!store.stepCompaction(2));
@@ -98,11 +94,7 @@ describe("mvcc/hash", () => {
 
   it("answers with a compaction's own hash even after the next compaction, as etcd does", () => {
     const store = openStore(new MemoryBackend());
-    for (let i = 0; i < 9; i++) {
-      const txn = store.write();
-      txn.put({ key: bytes("a"), value: bytes(`${i}`), lease: 0n });
-      txn.end();
-    }
+    for (let i = 0; i < 9; i++) putKey(store, "a", `${i}`);
     for (const rev of [4, 8]) {
       store.compact(rev);
       while (!store.stepCompaction(100));
@@ -117,17 +109,10 @@ describe("mvcc/hash", () => {
 
   it("remembers no hash of a compaction that a restart cut short, whose rows are gone in part", () => {
     const backend = new MemoryBackend();
-    const fill = (store: Store): void => {
-      for (let i = 0; i < 30; i++) {
-        const txn = store.write();
-        txn.put({ key: bytes(`k${i % 3}`), value: bytes(`${i}`), lease: 0n });
-        txn.end();
-      }
-    };
     const whole = openStore(new MemoryBackend());
     const before = openStore(backend);
     for (const store of [whole, before]) {
-      fill(store);
+      for (let i = 0; i < 30; i++) putKey(store, `k${i % 3}`, `${i}`);
       store.compact(20);
     }
     while (!whole.stepCompaction(5));
@@ -153,15 +138,9 @@ describe("mvcc/hash", () => {
     const stores = [openStore(new MemoryBackend()), openStore(new MemoryBackend())] as const;
     for (const store of stores) {
       for (const key of ["a", "b"]) {
-        for (const value of ["1", "2"]) {
-          const txn = store.write();
-          txn.put({ key: bytes(key), value: bytes(value), lease: 0n });
-          txn.end();
-        }
+        for (const value of ["1", "2"]) putKey(store, key, value);
       }
-      const txn = store.write();
-      txn.deleteRange(keyRange(bytes("a"), bytes("z")));
-      txn.end();
+      deleteKeys(store, "a", "z");
       assert.equal(store.hashKv(0).finish().isComparable, true);
       store.compact(6);
     }
@@ -174,9 +153,7 @@ describe("mvcc/hash", () => {
 
   it("lets compaction go on when it is closed", () => {
     const store = openStore(new MemoryBackend());
-    const txn = store.write();
-    txn.put({ key: bytes("a"), value: bytes("1"), lease: 0n });
-    txn.end();
+    putKey(store, "a", "1");
     const run = store.hashKv(0);
     store.compact(2);
     assert.equal(store.stepCompaction(100), false);

@@ -1,23 +1,17 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1, MemoryBackend } from "@quorate/base";
+import { bytesFromLatin1 as bytes, MemoryBackend } from "@quorate/base";
 import { decodeKeyValue, newRangeRequest, type RangeRequest, SortOrder, SortTarget } from "@quorate/proto";
 import { openStore } from "./restore.ts";
 import type { Store } from "./store.ts";
-
-const bytes = (text: string): Uint8Array => bytesFromLatin1(text);
+import { putKey } from "./testing/stores.ts";
 
 /** a..e, created in this order at revisions 2 to 6; then b at 7 and a at 8 are put again. Values fall as keys rise. */
 function filled(): Store {
   const store = openStore(new MemoryBackend());
-  const put = (key: string, value: string): void => {
-    const txn = store.write();
-    txn.put({ key: bytes(key), value: bytes(value), lease: 7n });
-    txn.end();
-  };
-  for (const key of "abcde") put(key, String.fromCharCode(219 - key.charCodeAt(0)));
-  put("b", "y");
-  put("a", "z");
+  for (const key of "abcde") putKey(store, key, String.fromCharCode(219 - key.charCodeAt(0)), 7n);
+  putKey(store, "b", "y", 7n);
+  putKey(store, "a", "z", 7n);
   return store;
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1, MemoryBackend, type Prng } from "@quorate/base";
+import { bytesFromLatin1 as bytes, MemoryBackend, type Prng } from "@quorate/base";
 import { decodeKeyValue, newRangeRequest } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
 import { keyRange } from "./key-range.ts";
@@ -9,8 +9,8 @@ import { openStore, Restore } from "./restore.ts";
 import { encodeRevision } from "./revision.ts";
 import { META_FINISHED_COMPACT } from "./schema.ts";
 import type { Store } from "./store.ts";
+import { deleteKeys, putKey } from "./testing/stores.ts";
 
-const bytes = (text: string): Uint8Array => bytesFromLatin1(text);
 const KEYS = ["a", "b", "ba", "b\xff", "c", "d", "\xff"];
 
 type Kv = {
@@ -44,18 +44,6 @@ class Leases implements LeaseAttachments {
     if (lease === 0n) this.byKey.delete(key);
     else this.byKey.set(key, lease);
   }
-}
-
-function put(store: Store, key: string, value: string, lease = 0n): number {
-  const txn = store.write();
-  txn.put({ key: bytes(key), value: bytes(value), lease });
-  return txn.end();
-}
-
-function remove(store: Store, key: string): number {
-  const txn = store.write();
-  txn.deleteRange(keyRange(bytes(key)));
-  return txn.end();
 }
 
 function read(store: Store, rev: number): [string, Kv][] {
@@ -163,9 +151,9 @@ describe("mvcc/store", () => {
   it("begins at revision 1, never compacted, and takes no revision for nothing", () => {
     const store = openStore(new MemoryBackend());
     assert.deepEqual([store.currentRev, store.compactRev], [1, -1]);
-    assert.equal(remove(store, "a"), 1);
+    assert.equal(deleteKeys(store, "a"), 1);
     assert.equal(store.write().end(), 1);
-    assert.equal(put(store, "a", "1"), 2);
+    assert.equal(putKey(store, "a", "1"), 2);
   });
 
   it("accepts a compaction at 0 once, refuses what is done and what is to come", () => {
@@ -185,10 +173,10 @@ describe("mvcc/store", () => {
   it("removes only rows that no reader can ask for, and the key with its last one", () => {
     const backend = new MemoryBackend();
     const store = openStore(backend);
-    for (const value of ["1", "2", "3"]) put(store, "a", value);
-    put(store, "b", "1");
-    remove(store, "b");
-    put(store, "c", "1");
+    for (const value of ["1", "2", "3"]) putKey(store, "a", value);
+    putKey(store, "b", "1");
+    deleteKeys(store, "b");
+    putKey(store, "c", "1");
     store.compact(7);
     while (!store.stepCompaction(1));
     const rows: number[] = [];
@@ -205,7 +193,7 @@ describe("mvcc/store", () => {
   it("deletes rows in revision order, whatever the order of their keys", (t) => {
     const backend = new MemoryBackend();
     const store = openStore(backend);
-    for (const key of "dbcaadcbbacd") put(store, key, "1");
+    for (const key of "dbcaadcbbacd") putKey(store, key, "1");
     const deletes = t.mock.method(backend, "delete");
     store.compact(store.currentRev);
     while (!store.stepCompaction(3));
@@ -218,10 +206,10 @@ describe("mvcc/store", () => {
   it("never gives a revision out twice, though the last ones were compacted away", () => {
     const backend = new MemoryBackend();
     const store = openStore(backend);
-    put(store, "a", "1");
-    remove(store, "a");
-    put(store, "b", "1");
-    remove(store, "b");
+    putKey(store, "a", "1");
+    deleteKeys(store, "a");
+    putKey(store, "b", "1");
+    deleteKeys(store, "b");
     store.compact(5);
     while (!store.stepCompaction(10));
     assert.equal(openStore(backend).currentRev, 5);
@@ -231,7 +219,7 @@ describe("mvcc/store", () => {
   it("goes on with a compaction that a crash interrupted", () => {
     let backend = new MemoryBackend();
     let store = openStore(backend);
-    for (let i = 0; i < 50; i++) put(store, `k${i % 5}`, `${i}`);
+    for (let i = 0; i < 50; i++) putKey(store, `k${i % 5}`, `${i}`);
     store.compact(40);
     while (store.index.get("k0")!.length > 5) store.stepCompaction(3);
     backend.commit({ index: 1, term: 1 });
@@ -245,7 +233,7 @@ describe("mvcc/store", () => {
 
   it("compacts to the last of several revisions that were asked for meanwhile", () => {
     const store = openStore(new MemoryBackend());
-    for (let i = 0; i < 20; i++) put(store, "k", `${i}`);
+    for (let i = 0; i < 20; i++) putKey(store, "k", `${i}`);
     for (const rev of [5, 9, 15]) store.compact(rev);
     const finished = new Set<number>();
     while (!store.stepCompaction(2)) finished.add(store.finishedCompactRev);
@@ -274,11 +262,11 @@ describe("mvcc/store", () => {
   it("counts the keys that live, after a restore and a compaction too", () => {
     const backend = new MemoryBackend();
     const store = openStore(backend);
-    for (const key of ["a", "b", "c", "b"]) put(store, key, "1");
-    remove(store, "b");
-    remove(store, "c");
-    remove(store, "c");
-    put(store, "c", "2");
+    for (const key of ["a", "b", "c", "b"]) putKey(store, key, "1");
+    deleteKeys(store, "b");
+    deleteKeys(store, "c");
+    deleteKeys(store, "c");
+    putKey(store, "c", "2");
     assert.equal(store.index.living, 2);
     assert.equal(openStore(backend).index.living, 2);
     store.compact(store.currentRev);
@@ -303,7 +291,7 @@ describe("mvcc/store", () => {
   it("says which row is damaged or missing", () => {
     const backend = new MemoryBackend();
     const store = openStore(backend);
-    put(store, "a", "1");
+    putKey(store, "a", "1");
     backend.delete("key", encodeRevision({ main: 2, sub: 0 }));
     assert.throws(() => read(store, 0), { code: "Corrupt" });
     backend.put("key", encodeRevision({ main: 2, sub: 0 }), bytes("\x0a\x09a"));

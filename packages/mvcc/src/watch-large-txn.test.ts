@@ -2,21 +2,19 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1, EMPTY_BYTES, latin1FromBytes, MemoryBackend } from "@quorate/base";
 import { openStore } from "./restore.ts";
+import { takeAll, watchOn } from "./testing/stores.ts";
 import type { WatchStream } from "./watch-stream.ts";
 import { WatchableStore } from "./watchable-store.ts";
 
 function watch(watchable: WatchableStore, key: string): WatchStream {
   const stream = watchable.openStream();
-  const flags = { prevKv: false, noPut: false, noDelete: false, fragment: false, progressNotify: false };
-  stream.create({ key: bytesFromLatin1(key), rangeEnd: undefined, startRevision: 0, watchId: 0, ...flags });
+  stream.create(watchOn(key));
   return stream;
 }
 
 function receivedKeys(stream: WatchStream): string[] {
-  const keys: string[] = [];
-  for (let reply = stream.take(); reply !== undefined; reply = stream.take())
-    for (const { kv } of reply.batch?.decoded() ?? []) keys.push(latin1FromBytes(kv!.key));
-  return keys;
+  const events = takeAll(stream).flatMap(({ batch }) => batch?.decoded() ?? []);
+  return events.map(({ kv }) => latin1FromBytes(kv!.key));
 }
 
 describe("mvcc/watches of a large transaction", () => {

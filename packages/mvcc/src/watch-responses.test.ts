@@ -3,21 +3,12 @@ import { describe, it } from "node:test";
 import { bytesFromLatin1, MemoryBackend } from "@quorate/base";
 import { withSeed } from "@quorate/testkit";
 import { openStore } from "./restore.ts";
+import { newWatchable, watchOn } from "./testing/stores.ts";
 import { MAX_JOINED_BYTES } from "./watch-responses.ts";
 import type { WatchCreate, WatchReply, WatchStream } from "./watch-stream.ts";
 import { WatchableStore } from "./watchable-store.ts";
 
-const EVERYTHING: WatchCreate = {
-  key: bytesFromLatin1("\0"),
-  rangeEnd: bytesFromLatin1("\0"),
-  startRevision: 0,
-  watchId: 0,
-  noPut: false,
-  noDelete: false,
-  prevKv: false,
-  fragment: false,
-  progressNotify: false,
-};
+const EVERYTHING: WatchCreate = watchOn("\0", "\0");
 
 /** Counts the rows that are read. */
 class CountingBackend extends MemoryBackend {
@@ -66,7 +57,7 @@ function sizesOf(replies: readonly WatchReply[]): { readonly revisions: readonly
 describe("mvcc/watch-responses", () => {
   it("joins revisions while they are short, and lets a long one go alone, live and from the past, previous rows counted", () => {
     withSeed("mvcc/watch-responses", ({ prng }) => {
-      const watchable = new WatchableStore(openStore(new MemoryBackend()));
+      const watchable = newWatchable();
       const live = watchable.openStream();
       for (const prevKv of [false, true]) live.create({ ...EVERYTHING, prevKv });
       const replies: WatchReply[] = [];
@@ -121,7 +112,7 @@ describe("mvcc/watch-responses", () => {
   });
 
   it("brings whoever is nearly there up, while others read all of history", () => {
-    const watchable = new WatchableStore(openStore(new MemoryBackend()));
+    const watchable = newWatchable();
     for (let i = 0; i < 20_000; i++) write(watchable, [10]);
     const far = watchable.openStream();
     far.create({ ...EVERYTHING, startRevision: 1 });

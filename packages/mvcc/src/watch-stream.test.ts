@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1, concatBytes, MemoryBackend } from "@quorate/base";
+import { bytesFromLatin1 as bytes, concatBytes } from "@quorate/base";
 import {
   decodeWatchResponse,
   EventType,
@@ -9,29 +9,12 @@ import {
   newKeyValue,
   newWatchResponse,
 } from "@quorate/proto";
-import { keyRange } from "./key-range.ts";
-import { openStore } from "./restore.ts";
+import { deleteKeys, newWatchable, takeAll, watchOn } from "./testing/stores.ts";
 import { DEFAULT_CATCH_UP_LIMITS } from "./watch-catch-up.ts";
-import type { WatchCreate, WatchReply, WatchStream } from "./watch-stream.ts";
-import { WatchableStore } from "./watchable-store.ts";
+import type { WatchCreate, WatchStream } from "./watch-stream.ts";
+import type { WatchableStore } from "./watchable-store.ts";
 
-const bytes = (text: string): Uint8Array => bytesFromLatin1(text);
-
-const ON_A: WatchCreate = {
-  key: bytes("a"),
-  rangeEnd: undefined,
-  startRevision: 0,
-  watchId: 0,
-  noPut: false,
-  noDelete: false,
-  prevKv: false,
-  fragment: false,
-  progressNotify: false,
-};
-
-function newWatchable(): WatchableStore {
-  return new WatchableStore(openStore(new MemoryBackend()));
-}
+const ON_A: WatchCreate = watchOn("a");
 
 /** A transaction in a turn of its own. */
 function put(watchable: WatchableStore, ...keys: string[]): void {
@@ -46,16 +29,8 @@ function write(watchable: WatchableStore, ...keys: string[]): void {
 }
 
 function remove(watchable: WatchableStore, key: string): void {
-  const txn = watchable.store.write();
-  txn.deleteRange(keyRange(bytes(key)));
-  txn.end();
+  deleteKeys(watchable.store, key);
   watchable.publish();
-}
-
-function takeAll(stream: WatchStream): WatchReply[] {
-  const replies: WatchReply[] = [];
-  for (let reply = stream.take(); reply !== undefined; reply = stream.take()) replies.push(reply);
-  return replies;
 }
 
 /** One line a reply. */

@@ -1,16 +1,17 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1, MemoryBackend, type Prng } from "@quorate/base";
+import { bytesFromLatin1 as bytes, type Prng } from "@quorate/base";
 import { decodeKeyValue, EventType, newRangeRequest } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
 import { contains, type KeyRange, keyRange } from "./key-range.ts";
 import { openStore } from "./restore.ts";
+import { deleteKeys, newWatchable, putKey, takeAll, watchOn } from "./testing/stores.ts";
 import type { WatchCreate, WatchReply, WatchStream } from "./watch-stream.ts";
-import { WatchableStore } from "./watchable-store.ts";
+import type { WatchableStore } from "./watchable-store.ts";
 
-const bytes = (text: string): Uint8Array => bytesFromLatin1(text);
 const text = (b: Uint8Array): string => String.fromCharCode(...b);
 const KEYS = ["a", "b", "c", "d", "e"];
+const EVERYTHING: WatchCreate = watchOn("", "\0");
 const LIMITS = { watchers: 3, revisions: 4, rows: 6, bytes: 200 };
 const STREAM = { maxQueuedEvents: 2, maxQueuedControls: 1000, maxQueuedBytes: 1_000_000, fragmentBytes: 40 };
 
@@ -80,7 +81,7 @@ class Client {
 
 /** A store, its history, and clients on streams that are too slow now and then. */
 class World {
-  watchable = new WatchableStore(openStore(new MemoryBackend()));
+  watchable = newWatchable();
   readonly history: Happened[] = [];
   readonly streams: WatchStream[] = [];
   readonly clients = new Map<WatchStream, Map<number, Client>>();
@@ -246,27 +247,25 @@ describe("mvcc/watchable-store", () => {
       while (!store.stepCompaction(100));
       const stream = world.watchable.openStream();
       stream.create({ ...EVERYTHING, startRevision: 20, prevKv: true });
-      const told: Happened[] = [];
       const client = new Client({ ...EVERYTHING, startRevision: 20, prevKv: true }, store.currentRev);
       while (!world.watchable.syncUnsynced());
       for (let i = 0; i < 10; i++) world.write();
-      for (let reply = stream.take(); reply !== undefined; reply = stream.take()) client.take(reply);
-      told.push(...client.told);
+      for (const reply of takeAll(stream)) client.take(reply);
       const wanted = world.history.filter(({ rev }) => rev >= 20);
       assert.deepEqual(
-        told,
+        client.told,
         wanted.map((h) => (h.rev === 20 ? { ...h, before: "" } : h)),
       );
     });
   });
 
   it("shares one batch, and one encoding, among all watchers of an event", () => {
-    const watchable = new WatchableStore(openStore(new MemoryBackend()));
+    const watchable = newWatchable();
     const streams = [watchable.openStream(), watchable.openStream()];
     for (const stream of streams) for (let i = 0; i < 3; i++) stream.create({ ...EVERYTHING, prevKv: i === 2 });
     put(watchable, "a", "1");
     put(watchable, "a", "2");
-    const batches = streams.flatMap((stream) => drainAll(stream)).flatMap(({ batch }) => batch ?? []);
+    const batches = streams.flatMap((stream) => takeAll(stream)).flatMap(({ batch }) => batch ?? []);
     assert.equal(batches.length, 12);
     assert.equal(new Set(batches).size, 4);
     const encodings = new Set(batches.map((batch) => batch.encoded()));
@@ -274,7 +273,7 @@ describe("mvcc/watchable-store", () => {
   });
 
   it("tells whoever comes in the middle of a transaction all of it", () => {
-    const watchable = new WatchableStore(openStore(new MemoryBackend()));
+    const watchable = newWatchable();
     const txn = watchable.store.write();
     txn.put({ key: bytes("a"), value: bytes("1"), lease: 0n });
     const stream = watchable.openStream();
@@ -285,12 +284,12 @@ describe("mvcc/watchable-store", () => {
     assert.deepEqual(watchable.counts, { synced: 1, unsynced: 1, victims: 0 });
     assert.ok(watchable.syncUnsynced());
     put(watchable, "c", "3");
-    const told = drainAll(stream).flatMap(({ batch }) => batch?.events.map(({ change }) => change.key).join("") ?? []);
+    const told = takeAll(stream).flatMap(({ batch }) => batch?.events.map(({ change }) => change.key).join("") ?? []);
     assert.deepEqual(told.sort(), ["ab", "c", "c"]);
   });
 
   it("cancels as compacted the watchers that need a revision too large for memory, and no others", () => {
-    const watchable = new WatchableStore(openStore(new MemoryBackend()));
+    const watchable = newWatchable();
     watchable.maxRevisionEvents = 1_000;
     for (let i = 0; i < 2_500; i++) put(watchable, `k${i}`, "1");
     const watch = (create: Partial<WatchCreate>) => {
@@ -300,22 +299,20 @@ describe("mvcc/watchable-store", () => {
     };
     const streams = [watch({}), watch({ key: bytes("z") })];
     put(watchable, "z", "1");
-    const txn = watchable.store.write();
-    txn.deleteRange(keyRange(bytes("k"), bytes("l")));
-    const rev = txn.end();
+    const rev = deleteKeys(watchable.store, "k", "l");
     put(watchable, "z", "2");
     streams.push(watch({ startRevision: rev - 1 }), watch({ startRevision: rev + 1 }));
     while (!watchable.syncUnsynced());
     const describeReply = ({ batch, canceled, compactRevision }: WatchReply): (number | string)[] =>
       canceled ? [`compacted ${compactRevision - rev}`] : (batch?.events.map(({ change }) => change.main - rev) ?? []);
     assert.deepEqual(
-      streams.map((stream) => drainAll(stream).flatMap(describeReply)),
+      streams.map((stream) => takeAll(stream).flatMap(describeReply)),
       [[-1, "compacted 1"], [-1, 1], [-1, "compacted 1"], [1]],
     );
   });
 
   it("does not list changes while nobody is in step", () => {
-    const watchable = new WatchableStore(openStore(new MemoryBackend()));
+    const watchable = newWatchable();
     assert.equal(watchable.listening, false);
     const stream = watchable.openStream();
     stream.create(EVERYTHING);
@@ -325,28 +322,8 @@ describe("mvcc/watchable-store", () => {
   });
 });
 
-const EVERYTHING: WatchCreate = {
-  key: bytes(""),
-  rangeEnd: bytes("\0"),
-  startRevision: 0,
-  watchId: 0,
-  noPut: false,
-  noDelete: false,
-  prevKv: false,
-  fragment: false,
-  progressNotify: false,
-};
-
 /** In a turn of its own. */
 function put(watchable: WatchableStore, key: string, value: string): void {
-  const txn = watchable.store.write();
-  txn.put({ key: bytes(key), value: bytes(value), lease: 0n });
-  txn.end();
+  putKey(watchable.store, key, value);
   watchable.publish();
-}
-
-function drainAll(stream: WatchStream): WatchReply[] {
-  const replies: WatchReply[] = [];
-  for (let reply = stream.take(); reply !== undefined; reply = stream.take()) replies.push(reply);
-  return replies;
 }
