@@ -3,28 +3,24 @@ import { describe, it } from "node:test";
 import { bytesFromLatin1, MemoryBackend, type Prng } from "@quorate/base";
 import {
   CompareTarget,
-  encodeInternalRaftRequest,
   type InternalRaftRequestBody,
   newCompare,
   newDeleteRangeRequest,
-  newInternalRaftRequest,
-  newPutRequest,
   newRangeRequest,
-  newRequestHeader,
   newTxnRequest,
   type RequestOp,
   type TxnRequest,
 } from "@quorate/proto";
-import { withSeed } from "@quorate/testkit";
+import { rowsOf, withSeed } from "@quorate/testkit";
 import type { Applied } from "./applied.ts";
 import type { Machine } from "./apply.ts";
 import { checkTxn } from "./kv/check.ts";
 import { openMachine } from "./open-machine.ts";
+import { deleteOp, encode, getOp, OPTIONS, putOp, txnOp } from "./testing/requests.ts";
 
 const KEYS = 40;
 const LEASES = [1n, 2n, 3n];
 const ALL = newRangeRequest({ key: bytesFromLatin1("\0"), rangeEnd: bytesFromLatin1("\0") });
-const OPTIONS = { isWanted: () => true, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };
 
 function newMachine(): { readonly machine: Machine; readonly backend: MemoryBackend } {
   const backend = new MemoryBackend();
@@ -39,13 +35,12 @@ function drawInterval(prng: Prng): { key: Uint8Array; rangeEnd: Uint8Array | und
 function drawOp(prng: Prng, depth: number): RequestOp {
   const what = prng.below(depth > 0 ? 10 : 9);
   const prevKv = prng.chance(0.5);
-  if (what === 9) return { request: { kind: "requestTxn", value: drawTxn(prng, depth - 1) } };
-  if (what < 2) return { request: { kind: "requestRange", value: newRangeRequest(drawInterval(prng)) } };
-  if (what < 3)
-    return { request: { kind: "requestDeleteRange", value: newDeleteRangeRequest({ ...drawInterval(prng), prevKv }) } };
+  if (what === 9) return txnOp(drawTxn(prng, depth - 1));
+  if (what < 2) return getOp(drawInterval(prng));
+  if (what < 3) return deleteOp({ ...drawInterval(prng), prevKv });
   const lease = prng.chance(0.3) ? prng.pick(LEASES) : 0n;
   const { key } = drawInterval(prng);
-  return { request: { kind: "requestPut", value: newPutRequest({ key, value: bytesFromLatin1("v"), lease, prevKv }) } };
+  return putOp({ key, value: bytesFromLatin1("v"), lease, prevKv });
 }
 
 function drawTxn(prng: Prng, depth: number): TxnRequest {
@@ -81,8 +76,7 @@ describe("machine/apply in slices", () => {
       const { store } = sliced.machine.parts;
       let slices = 0;
       for (let index = 1; index <= 400; index++) {
-        const header = newRequestHeader({ ID: BigInt(index) });
-        const data = encodeInternalRaftRequest(newInternalRaftRequest({ header, body: drawRequest(prng) }));
+        const data = encode(drawRequest(prng), BigInt(index));
         const wanted = whole.machine.apply({ index, data }, OPTIONS);
         const before = store.range(ALL);
         const { currentRev } = store;
@@ -103,14 +97,3 @@ describe("machine/apply in slices", () => {
     });
   });
 });
-
-function rowsOf(backend: MemoryBackend): unknown[] {
-  const rows: unknown[] = [];
-  for (const bucket of ["key", "lease", "meta"] as const) {
-    backend.range(bucket, new Uint8Array(0), undefined, (key, value) => {
-      rows.push([bucket, key, value]);
-      return true;
-    });
-  }
-  return rows;
-}

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1 as ascii, BUCKETS, latin1FromBytes, MemoryBackend, type Prng, toHex } from "@quorate/base";
+import { bytesFromLatin1 as ascii, latin1FromBytes, MemoryBackend, type Prng, toHex } from "@quorate/base";
 import {
   AlarmAction,
   AlarmType,
@@ -21,21 +21,15 @@ import {
   newLeaseRevokeRequest,
   newPutRequest,
   newRangeRequest,
-  newRequestHeader,
   newTxnRequest,
   newV2Request,
 } from "@quorate/proto";
-import { withSeed } from "@quorate/testkit";
-import type { Applied, ApplyOptions, Outcome } from "./applied.ts";
+import { rowsOf, withSeed } from "@quorate/testkit";
+import type { Applied, Outcome } from "./applied.ts";
 import { encodeContext, newMember } from "./membership/member.ts";
 import { openMachine } from "./open-machine.ts";
 import { leaseKey } from "./schema.ts";
-
-const OPTIONS: ApplyOptions = { isWanted: () => true, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };
-
-function encode(body: InternalRaftRequestBody, id = 1n): Uint8Array {
-  return encodeInternalRaftRequest(newInternalRaftRequest({ header: newRequestHeader({ ID: id }), body }));
-}
+import { encode, getOp, OPTIONS, putOp, txnOp } from "./testing/requests.ts";
 
 class Bench {
   readonly backend = new MemoryBackend();
@@ -58,6 +52,10 @@ class Bench {
     return this.apply({ kind: "leaseGrant", value: newLeaseGrantRequest({ ID, TTL }) });
   }
 
+  revoke(ID: bigint): Outcome {
+    return this.apply({ kind: "leaseRevoke", value: newLeaseRevokeRequest({ ID }) });
+  }
+
   raise(alarm: AlarmType, action: AlarmAction = AlarmAction.ACTIVATE): Outcome {
     return this.apply({ kind: "alarm", value: newAlarmRequest({ action, alarm, memberID: 1n }) });
   }
@@ -65,19 +63,6 @@ class Bench {
 
 function codeOf(outcome: Outcome): string {
   return outcome.kind === "failed" ? outcome.code : "ok";
-}
-
-function dump(backend: MemoryBackend): string[] {
-  return BUCKETS.flatMap((bucket) => {
-    const rows: string[] = [];
-    backend.range(
-      bucket,
-      new Uint8Array(0),
-      undefined,
-      (key, value) => rows.push(`${bucket} ${toHex(key)} ${toHex(value)}`) > 0,
-    );
-    return rows;
-  });
 }
 
 /** Any request, most of them sensible. */
@@ -98,15 +83,7 @@ function drawBody(prng: Prng, rev: number): InternalRaftRequestBody {
       return {
         kind: "txn",
         value: newTxnRequest({
-          success: [
-            { request: { kind: "requestPut", value: put } },
-            {
-              request: {
-                kind: "requestRange",
-                value: newRangeRequest({ key, revision: prng.chance(0.2) ? rev + 1 : 0 }),
-              },
-            },
-          ],
+          success: [putOp(put), getOp({ key, revision: prng.chance(0.2) ? rev + 1 : 0 })],
         }),
       };
     case 4:
@@ -223,23 +200,20 @@ describe("machine/apply", () => {
     for (const key of ["b", "a", "c"]) bench.put(key, -5n);
     bench.put("c");
     const before = bench.machine.parts.store.currentRev;
-    assert.deepEqual(bench.apply({ kind: "leaseRevoke", value: newLeaseRevokeRequest({ ID: -5n }) }), {
+    assert.deepEqual(bench.revoke(-5n), {
       kind: "done",
       revision: before + 1,
       revoked: { count: 2, keys: ["a", "b"] },
     });
-    const tombstones = dump(bench.backend).filter((row) => /^key .{34}74 /.test(row));
+    const tombstones = rowsOf(bench.backend).filter((row) => /^key\/.{17}t=/s.test(row));
     assert.deepEqual(
-      tombstones.map((row) => row.slice(-2)),
-      ["61", "62"],
+      tombstones.map((row) => row.at(-1)),
+      ["a", "b"],
     );
     assert.equal(bench.backend.get("lease", leaseKey(-5n)), undefined);
-    assert.equal(
-      codeOf(bench.apply({ kind: "leaseRevoke", value: newLeaseRevokeRequest({ ID: -5n }) })),
-      "LeaseNotFound",
-    );
+    assert.equal(codeOf(bench.revoke(-5n)), "LeaseNotFound");
     bench.grant(6n);
-    assert.deepEqual(bench.apply({ kind: "leaseRevoke", value: newLeaseRevokeRequest({ ID: 6n }) }), {
+    assert.deepEqual(bench.revoke(6n), {
       kind: "done",
       revision: before + 1,
     });
@@ -250,14 +224,14 @@ describe("machine/apply", () => {
     bench.grant(1n);
     bench.put("a", 1n);
     bench.raise(AlarmType.NOSPACE);
-    const put = { request: { kind: "requestPut", value: newPutRequest({ key: ascii("x") }) } } as const;
+    const put = putOp({ key: ascii("x") });
     assert.equal(codeOf(bench.put("b")), "NoSpace");
     assert.equal(codeOf(bench.grant(2n)), "NoSpace");
     assert.equal(codeOf(bench.apply({ kind: "txn", value: newTxnRequest({ failure: [put] }) })), "NoSpace");
     assert.equal(codeOf(bench.apply({ kind: "txn", value: newTxnRequest() })), "ok");
     assert.equal(codeOf(bench.apply({ kind: "deleteRange", value: newDeleteRangeRequest({ key: ascii("z") }) })), "ok");
     assert.equal(codeOf(bench.apply({ kind: "compaction", value: newCompactionRequest({ revision: 1 }) })), "ok");
-    assert.equal(codeOf(bench.apply({ kind: "leaseRevoke", value: newLeaseRevokeRequest({ ID: 1n }) })), "ok");
+    assert.equal(codeOf(bench.revoke(1n)), "ok");
     bench.raise(AlarmType.NOSPACE, AlarmAction.DEACTIVATE);
     assert.equal(codeOf(bench.put("b")), "ok");
   });
@@ -265,8 +239,8 @@ describe("machine/apply", () => {
   it("lets NOSPACE stop the put of a nested transaction from 3.6 on, as etcd does", () => {
     const bench = new Bench();
     bench.raise(AlarmType.NOSPACE);
-    const put = { request: { kind: "requestPut", value: newPutRequest({ key: ascii("x") }) } } as const;
-    const nested = { request: { kind: "requestTxn", value: newTxnRequest({ success: [put] }) } } as const;
+    const put = putOp({ key: ascii("x") });
+    const nested = txnOp({ success: [put] });
     const codeAt = (ver: string): unknown => {
       bench.apply({ kind: "clusterVersionSet", value: newClusterVersionSetRequest({ ver }) });
       return codeOf(bench.apply({ kind: "txn", value: newTxnRequest({ success: [nested] }) }));
@@ -289,7 +263,7 @@ describe("machine/apply", () => {
       "Corrupt",
     );
     assert.equal(codeOf(bench.apply({ kind: "compaction", value: newCompactionRequest({ revision: 1 }) })), "Corrupt");
-    assert.equal(codeOf(bench.apply({ kind: "leaseRevoke", value: newLeaseRevokeRequest({ ID: 1n }) })), "Corrupt");
+    assert.equal(codeOf(bench.revoke(1n)), "Corrupt");
     assert.equal(bench.raise(AlarmType.CORRUPT, AlarmAction.GET).kind, "alarm");
   });
 
@@ -373,7 +347,7 @@ describe("machine/apply", () => {
       }
       for (const { parts } of [leader.machine, follower]) while (!parts.store.stepCompaction(1000));
       for (const backend of [leader.backend, followerBackend]) backend.commit({ index: log.length, term: 1 });
-      assert.deepEqual(dump(leader.backend), dump(followerBackend));
+      assert.deepEqual(rowsOf(leader.backend), rowsOf(followerBackend));
       assert.deepEqual(leader.machine.parts.lessor.list().sort(), follower.parts.lessor.list().sort());
       for (const id of follower.parts.lessor.list())
         assert.deepEqual(

@@ -9,14 +9,13 @@ import {
   type RequestOp,
 } from "@quorate/proto";
 import { fitsQuota, quotaCost } from "./quota.ts";
+import { putOp, txnOp } from "./testing/requests.ts";
 
-const put = (value: string): RequestOp => ({
-  request: { kind: "requestPut", value: newPutRequest({ key: ascii("key"), value: ascii(value) }) },
-});
+const put = (value: string): RequestOp => putOp({ key: ascii("key"), value: ascii(value) });
 
 describe("machine/quota", () => {
   it("reckons as etcd: puts by size, leases at a flat rate, transactions by the dearer branch, all else free", () => {
-    const nested: RequestOp = { request: { kind: "requestTxn", value: newTxnRequest({ failure: [put("12")] }) } };
+    const nested: RequestOp = txnOp({ failure: [put("12")] });
     assert.equal(quotaCost({ kind: "put", value: newPutRequest({ key: ascii("key"), value: ascii("1") }) }), 260);
     assert.equal(quotaCost({ kind: "leaseGrant", value: newLeaseGrantRequest() }), 64);
     assert.equal(

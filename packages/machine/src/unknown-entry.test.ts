@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1 as ascii, BUCKETS, MemoryBackend } from "@quorate/base";
+import { bytesFromLatin1 as ascii, MemoryBackend } from "@quorate/base";
 import {
   type ConfChangeType,
-  encodeInternalRaftRequest,
   encodeV2Request,
   type InternalRaftRequestBody,
   newAuthDisableRequest,
@@ -14,17 +13,15 @@ import {
   newAuthUserListRequest,
   newConfChange,
   newDowngradeVersionTestRequest,
-  newInternalRaftRequest,
   newPutRequest,
   newRangeRequest,
-  newRequestHeader,
   newV2Request,
 } from "@quorate/proto";
+import { rowsOf } from "@quorate/testkit";
 import type { Outcome } from "./applied.ts";
 import { openMachine } from "./open-machine.ts";
+import { encode, OPTIONS } from "./testing/requests.ts";
 
-const OPTIONS = { isWanted: () => true, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };
-const header = newRequestHeader({ ID: 5n });
 const put = { kind: "put", value: newPutRequest({ key: ascii("k") }) } as const;
 /** Field 9999 of a later version, with nothing in it. */
 const FIELD_9999 = [0xfa, 0xf0, 0x04, 0];
@@ -34,17 +31,10 @@ function newLab() {
   const backend = new MemoryBackend();
   const machine = openMachine(backend);
   const raw = (data: Uint8Array): Outcome => machine.apply({ index: machine.appliedIndex + 1, data }, OPTIONS).outcome;
-  const encode = (body: InternalRaftRequestBody | undefined): Uint8Array =>
-    encodeInternalRaftRequest(newInternalRaftRequest({ header, body }));
   raw(encode(put));
-  const countRows = (): number => {
-    let rows = 0;
-    for (const bucket of BUCKETS) backend.range(bucket, new Uint8Array(0), undefined, () => ++rows > 0);
-    return rows;
-  };
   /** Applying stops at entry 2 with an error that names it and says what to do; the entry has changed nothing. */
   const stopsAt = (what: () => unknown, kind: string): void => {
-    const before = [countRows(), backend.bufferedChanges];
+    const before = [rowsOf(backend), backend.bufferedChanges];
     assert.throws(what, (error: Error) => {
       assert.equal(error.name, "UnknownEntryError");
       assert.ok(
@@ -54,11 +44,11 @@ function newLab() {
       assert.match(error.message, /run this member with that version, or remove it from the cluster$/);
       return true;
     });
-    assert.deepEqual([countRows(), backend.bufferedChanges], before);
+    assert.deepEqual([rowsOf(backend), backend.bufferedChanges], before);
     assert.equal(machine.appliedIndex, 1);
     assert.ok(!machine.isMidEntry);
   };
-  return { machine, raw, encode, stopsAt, bufferedChanges: () => backend.bufferedChanges };
+  return { machine, raw, stopsAt, bufferedChanges: () => backend.bufferedChanges };
 }
 
 describe("machine/unknown-entry", () => {
@@ -68,7 +58,7 @@ describe("machine/unknown-entry", () => {
   });
 
   it("stops at a request without a body", () => {
-    const { raw, encode, stopsAt } = newLab();
+    const { raw, stopsAt } = newLab();
     stopsAt(() => raw(encode(undefined)), "a request without a body");
   });
 
@@ -89,14 +79,14 @@ describe("machine/unknown-entry", () => {
       { kind: "authRoleList", value: newAuthRoleListRequest() },
       { kind: "downgradeVersionTest", value: newDowngradeVersionTestRequest({ ver: "3.5.0" }) },
     ];
-    const { raw, encode, bufferedChanges } = newLab();
+    const { raw, bufferedChanges } = newLab();
     const before = bufferedChanges();
     for (const body of requests) assert.deepEqual(raw(encode(body)), { kind: "done", revision: 2 }, body.kind);
     assert.equal(bufferedChanges(), before);
   });
 
   it("carries out a request that it knows although a field beside it is unknown, as every version of etcd does", () => {
-    const { raw, encode } = newLab();
+    const { raw } = newLab();
     assert.equal(raw(Uint8Array.from([...encode(put), ...FIELD_9999])).kind, "put");
   });
 

@@ -3,9 +3,9 @@ import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii, MemoryBackend } from "@quorate/base";
 import * as proto from "@quorate/proto";
 import { openMachine } from "../open-machine.ts";
+import { OPTIONS } from "../testing/requests.ts";
 import { SimpleTokens } from "./simple-tokens.ts";
 
-const OPTIONS = { isWanted: () => true, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };
 const HASH = Buffer.from("a hash").toString("base64");
 const ROOT = { username: "root" };
 const { READ, WRITE, READWRITE } = proto.PermissionType;

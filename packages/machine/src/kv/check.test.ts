@@ -10,80 +10,48 @@ import {
   type RequestOp,
   type TxnRequest,
 } from "@quorate/proto";
+import { deleteOp, getOp, putOp, txnOp } from "../testing/requests.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./check.ts";
 
 const MAX_OPS = 128;
 const a = ascii("a");
 
-const put = (key: string): RequestOp => ({
-  request: { kind: "requestPut", value: newPutRequest({ key: ascii(key) }) },
-});
-const del = (key: string, end?: string): RequestOp => ({
-  request: {
-    kind: "requestDeleteRange",
-    value: newDeleteRangeRequest({ key: ascii(key), rangeEnd: end === undefined ? undefined : ascii(end) }),
-  },
-});
-const get = (key: string): RequestOp => ({
-  request: { kind: "requestRange", value: newRangeRequest({ key: ascii(key) }) },
-});
-const nested = (success: RequestOp[], failure: RequestOp[] = []): RequestOp => ({
-  request: { kind: "requestTxn", value: newTxnRequest({ success, failure }) },
-});
+const put = (key: string): RequestOp => putOp({ key: ascii(key) });
+const del = (key: string, end?: string): RequestOp =>
+  deleteOp({ key: ascii(key), rangeEnd: end === undefined ? undefined : ascii(end) });
+const get = (key: string): RequestOp => getOp({ key: ascii(key) });
+const nested = (success: RequestOp[], failure: RequestOp[] = []): RequestOp => txnOp({ success, failure });
 
-function codeOf(run: () => void): string {
+function txnCode(init: Partial<TxnRequest>, maxOps = MAX_OPS): string {
   try {
-    run();
+    checkTxn(newTxnRequest(init), maxOps);
   } catch (error) {
     return (error as { code: string }).code;
   }
   return "ok";
 }
 
-const txnCode = (init: Partial<TxnRequest>, maxOps = MAX_OPS): string =>
-  codeOf(() => checkTxn(newTxnRequest(init), maxOps));
 const branchCode = (...success: RequestOp[]): string => txnCode({ success });
 
 describe("machine/kv/check", () => {
   it("knows a range, a put and a delete that are none", () => {
-    assert.equal(
-      codeOf(() => checkRange(newRangeRequest({ key: a }))),
-      "ok",
-    );
-    assert.equal(
-      codeOf(() => checkRange(newRangeRequest())),
-      "EmptyKey",
-    );
+    assert.doesNotThrow(() => checkRange(newRangeRequest({ key: a })));
+    assert.throws(() => checkRange(newRangeRequest()), { code: "EmptyKey" });
     for (const [sortOrder, sortTarget] of [
       [3, 0],
       [0, 5],
       [-1, 0],
       [0, -1],
     ])
-      assert.equal(
-        codeOf(() => checkRange(newRangeRequest({ key: a, sortOrder: sortOrder as 0, sortTarget: sortTarget as 0 }))),
-        "InvalidSortOption",
+      assert.throws(
+        () => checkRange(newRangeRequest({ key: a, sortOrder: sortOrder as 0, sortTarget: sortTarget as 0 })),
+        { code: "InvalidSortOption" },
       );
-    assert.equal(
-      codeOf(() => checkPut(newPutRequest({ value: a }))),
-      "EmptyKey",
-    );
-    assert.equal(
-      codeOf(() => checkPut(newPutRequest({ key: a, value: a, ignoreValue: true }))),
-      "ValueProvided",
-    );
-    assert.equal(
-      codeOf(() => checkPut(newPutRequest({ key: a, lease: 1n, ignoreLease: true }))),
-      "LeaseProvided",
-    );
-    assert.equal(
-      codeOf(() => checkPut(newPutRequest({ key: a, ignoreLease: true, ignoreValue: true }))),
-      "ok",
-    );
-    assert.equal(
-      codeOf(() => checkDeleteRange(newDeleteRangeRequest({ rangeEnd: a }))),
-      "EmptyKey",
-    );
+    assert.throws(() => checkPut(newPutRequest({ value: a })), { code: "EmptyKey" });
+    assert.throws(() => checkPut(newPutRequest({ key: a, value: a, ignoreValue: true })), { code: "ValueProvided" });
+    assert.throws(() => checkPut(newPutRequest({ key: a, lease: 1n, ignoreLease: true })), { code: "LeaseProvided" });
+    assert.doesNotThrow(() => checkPut(newPutRequest({ key: a, ignoreLease: true, ignoreValue: true })));
+    assert.throws(() => checkDeleteRange(newDeleteRangeRequest({ rangeEnd: a })), { code: "EmptyKey" });
   });
 
   it("says etcd's sentence", () => {
@@ -109,10 +77,7 @@ describe("machine/kv/check", () => {
     assert.equal(txnCode({ failure: [{ request: undefined }] }), "KeyNotFound");
     assert.equal(txnCode({ failure: [put("")] }), "EmptyKey");
     assert.equal(branchCode(nested([], [del("")])), "EmptyKey");
-    assert.equal(
-      branchCode({ request: { kind: "requestRange", value: newRangeRequest({ key: EMPTY_BYTES }) } }),
-      "EmptyKey",
-    );
+    assert.equal(branchCode(getOp({ key: EMPTY_BYTES })), "EmptyKey");
     assert.equal(txnCode({}), "ok");
   });
 

@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { BUCKETS, concatBytes, EMPTY_BYTES, MemoryBackend, type Prng, toHex } from "@quorate/base";
+import { concatBytes, EMPTY_BYTES, MemoryBackend, type Prng } from "@quorate/base";
 import { endless, newStoreCounts, WatchableStore, type WatchStream } from "@quorate/mvcc";
 import * as proto from "@quorate/proto";
-import { withSeed } from "@quorate/testkit";
+import { rowsOf, withSeed } from "@quorate/testkit";
 import type { Applied, ApplyOptions } from "../applied.ts";
 import type { Machine } from "../apply.ts";
 import { AuthStore } from "../auth/auth-store.ts";
 import { openMachine } from "../open-machine.ts";
 import { quotaCost } from "../quota.ts";
+import { deleteOp, getOp, putOp } from "../testing/requests.ts";
 import { PlainApplier } from "./plain-apply.ts";
 import { PlainEntry } from "./plain-entry.ts";
 
@@ -150,12 +151,9 @@ class Replica {
   }
 
   state(): unknown {
-    const rows: string[] = [];
-    for (const bucket of BUCKETS)
-      this.#backend.range(bucket, EMPTY_BYTES, undefined, (key, row) => rows.push(bucket, toHex(key), toHex(row)) > 0);
     const { lessor } = this.machine.parts;
     const attached = LEASES.map((id) => (lessor.has(id) ? [...lessor.attachedTo(id)] : []));
-    return { rows, attached, counts: this.#counts };
+    return { rows: rowsOf(this.#backend), attached, counts: this.#counts };
   }
 }
 
@@ -175,18 +173,6 @@ function enableAuth(backend: MemoryBackend): void {
 
 function encode(body: Body, header: Partial<proto.RequestHeader> | undefined): Uint8Array {
   return proto.encodeInternalRaftRequest({ ID: 0n, header: header && proto.newRequestHeader(header), body });
-}
-
-function putOp(put: Partial<proto.PutRequest>): proto.RequestOp {
-  return { request: { kind: "requestPut", value: proto.newPutRequest(put) } };
-}
-
-function getOp(range: Partial<proto.RangeRequest>): proto.RequestOp {
-  return { request: { kind: "requestRange", value: proto.newRangeRequest(range) } };
-}
-
-function deleteOp(range: Partial<proto.DeleteRangeRequest>): proto.RequestOp {
-  return { request: { kind: "requestDeleteRange", value: proto.newDeleteRangeRequest(range) } };
 }
 
 /** Raises an alarm at a multiple of ten, and clears it five entries later. */

@@ -6,18 +6,19 @@ import {
   type Compare,
   CompareResult,
   CompareTarget,
+  type KeyValue,
   newCompare,
   newDeleteRangeRequest,
   newPutRequest,
   newRangeRequest,
   newResponseHeader,
   newTxnRequest,
-  type PutRequest,
-  type RangeRequest,
   type RequestOp,
   type TxnRequest,
+  type TxnResponse,
 } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
+import { deleteOp, getOp, putOp, txnOp } from "../testing/requests.ts";
 import { checkTxn } from "./check.ts";
 import { applyingDeleteRange, applyPut } from "./kv.ts";
 import { type TxnOutcome, toDeleteRangeResponse, toPutResponse, toRangeResponse, toTxnResponse } from "./outcome.ts";
@@ -28,17 +29,8 @@ import { finish } from "./work.ts";
 const LEASE = 7n;
 const leases = { has: (id: bigint): boolean => id === LEASE };
 
-const put = (init: Partial<PutRequest>): RequestOp => ({ request: { kind: "requestPut", value: newPutRequest(init) } });
-const range = (init: Partial<RangeRequest>): RequestOp => ({
-  request: { kind: "requestRange", value: newRangeRequest(init) },
-});
-const del = (key: string, end?: string, prevKv = false): RequestOp => ({
-  request: {
-    kind: "requestDeleteRange",
-    value: newDeleteRangeRequest({ key: ascii(key), rangeEnd: end === undefined ? undefined : ascii(end), prevKv }),
-  },
-});
-const txn = (init: Partial<TxnRequest>): RequestOp => ({ request: { kind: "requestTxn", value: newTxnRequest(init) } });
+const del = (key: string, end?: string, prevKv = false): RequestOp =>
+  deleteOp({ key: ascii(key), rangeEnd: end === undefined ? undefined : ascii(end), prevKv });
 
 class Bench {
   readonly store: Store = openStore(new MemoryBackend());
@@ -61,6 +53,10 @@ class Bench {
       return (error as { code: string }).code;
     }
     return "ok";
+  }
+
+  txnCode(init: Partial<TxnRequest>): string {
+    return this.code(() => this.txn(init));
   }
 
   value(key: string): string | undefined {
@@ -190,15 +186,7 @@ function modelHolds(state: ModelState, { key, rangeEnd, target, targetUnion, res
 
 /** The real outcome in the model's terms. */
 function simplify(outcome: TxnOutcome): unknown {
-  type Kv = {
-    key: Uint8Array;
-    createRevision: number;
-    modRevision: number;
-    version: number;
-    value: Uint8Array;
-    lease: bigint;
-  };
-  const kv = ({ key, createRevision, modRevision, version, value, lease }: Kv): unknown => ({
+  const kv = ({ key, createRevision, modRevision, version, value, lease }: KeyValue): unknown => ({
     key: latin1FromBytes(key),
     create: createRevision,
     mod: modRevision,
@@ -206,10 +194,7 @@ function simplify(outcome: TxnOutcome): unknown {
     value: latin1FromBytes(value),
     lease,
   });
-  const walk = ({
-    succeeded,
-    responses,
-  }: ReturnType<typeof toTxnResponse>): { succeeded: boolean; responses: unknown[] } => ({
+  const walk = ({ succeeded, responses }: TxnResponse): { succeeded: boolean; responses: unknown[] } => ({
     succeeded,
     responses: responses.map(({ response }) => {
       assert(response !== undefined);
@@ -232,8 +217,7 @@ const ENDS = [undefined, undefined, "b", "d", "\0"];
 
 function drawInterval(prng: Prng): { key: Uint8Array; rangeEnd: Uint8Array | undefined } {
   const end = prng.pick(ENDS);
-  const bytes = (text: string): Uint8Array => Uint8Array.from(text, (c) => c.charCodeAt(0));
-  return { key: bytes(prng.pick(KEYS)), rangeEnd: end === undefined ? undefined : bytes(end) };
+  return { key: ascii(prng.pick(KEYS)), rangeEnd: end === undefined ? undefined : ascii(end) };
 }
 
 function drawCompare(prng: Prng): Compare {
@@ -262,15 +246,14 @@ function drawTxn(prng: Prng, rev: number, depth: number): TxnRequest {
     Array.from({ length: prng.below(4) }, () => {
       const draw = prng.below(depth > 0 ? 8 : 6);
       const { key, rangeEnd } = drawInterval(prng);
-      if (draw >= 6) return { request: { kind: "requestTxn", value: drawTxn(prng, rev, depth - 1) } };
-      if (draw < 2) return range({ key, rangeEnd, revision: prng.chance(0.3) ? prng.below(rev + 2) : 0 });
-      if (draw === 2)
-        return { request: { kind: "requestDeleteRange", value: { key, rangeEnd, prevKv: prng.chance(0.5) } } };
+      if (draw >= 6) return txnOp(drawTxn(prng, rev, depth - 1));
+      if (draw < 2) return getOp({ key, rangeEnd, revision: prng.chance(0.3) ? prng.below(rev + 2) : 0 });
+      if (draw === 2) return deleteOp({ key, rangeEnd, prevKv: prng.chance(0.5) });
       const ignoreValue = prng.chance(0.2);
       const ignoreLease = prng.chance(0.2);
       const lease = ignoreLease ? 0n : prng.pick([0n, 0n, 0n, LEASE, LEASE, 8n]);
       const value = ignoreValue ? new Uint8Array(0) : ascii(String(prng.below(4)));
-      return put({ key, value, lease, ignoreValue, ignoreLease, prevKv: prng.chance(0.5) });
+      return putOp({ key, value, lease, ignoreValue, ignoreLease, prevKv: prng.chance(0.5) });
     });
   const compare = Array.from({ length: prng.below(3) }, () => drawCompare(prng));
   return newTxnRequest({ compare, success: ops(), failure: ops() });
@@ -313,11 +296,7 @@ describe("machine/kv/txn", () => {
         assert.equal(codes[0], codes[1]);
         assert.equal(one.store.currentRev, other.store.currentRev);
       }
-      const hash = (bench: Bench): number => {
-        const run = bench.store.hashKv(0);
-        while (!run.step(1000));
-        return run.result().hash;
-      };
+      const hash = ({ store }: Bench): number => store.hashKv(0).finish().hash;
       assert.equal(hash(one), hash(other));
     });
   });
@@ -347,8 +326,8 @@ describe("machine/kv/txn", () => {
     ];
     bench.txn({
       success: [
-        put({ key: ascii("a") }),
-        txn({ compare, success: [put({ key: ascii("then") })], failure: [put({ key: ascii("else") })] }),
+        putOp({ key: ascii("a") }),
+        txnOp({ compare, success: [putOp({ key: ascii("then") })], failure: [putOp({ key: ascii("else") })] }),
       ],
     });
     assert.equal(bench.value("then"), undefined);
@@ -360,50 +339,31 @@ describe("machine/kv/txn", () => {
     bench.put("a", "1");
     const a = ascii("a");
     const failing: [string, RequestOp][] = [
-      ["FutureRev", range({ key: a, revision: 99 })],
-      ["LeaseNotFound", put({ key: ascii("l"), lease: 99n })],
-      ["KeyNotFound", put({ key: ascii("missing"), ignoreValue: true })],
-      ["KeyNotFound", put({ key: ascii("missing"), ignoreLease: true, lease: 0n })],
+      ["FutureRev", getOp({ key: a, revision: 99 })],
+      ["LeaseNotFound", putOp({ key: ascii("l"), lease: 99n })],
+      ["KeyNotFound", putOp({ key: ascii("missing"), ignoreValue: true })],
+      ["KeyNotFound", putOp({ key: ascii("missing"), ignoreLease: true, lease: 0n })],
       ["KeyNotFound", { request: undefined }],
     ];
     for (const [code, op] of failing) {
-      assert.equal(
-        bench.code(() => bench.txn({ success: [put({ key: ascii("z") }), op] })),
-        code,
-      );
-      assert.equal(
-        bench.code(() => bench.txn({ success: [put({ key: ascii("z") }), txn({ success: [op] })] })),
-        code,
-      );
-      assert.equal(
-        bench.code(() => bench.txn({ failure: [op] })),
-        "ok",
-        "the other branch does not matter",
-      );
+      assert.equal(bench.txnCode({ success: [putOp({ key: ascii("z") }), op] }), code);
+      assert.equal(bench.txnCode({ success: [putOp({ key: ascii("z") }), txnOp({ success: [op] })] }), code);
+      assert.equal(bench.txnCode({ failure: [op] }), "ok", "the other branch does not matter");
     }
     assert.equal(
-      bench.code(() => bench.txn({ success: [range({ key: a, revision: 99 }), put({ key: ascii("l"), lease: 99n })] })),
+      bench.txnCode({ success: [getOp({ key: a, revision: 99 }), putOp({ key: ascii("l"), lease: 99n })] }),
       "LeaseNotFound",
     );
     assert.equal(bench.value("z"), undefined);
     bench.store.compact(2);
     bench.put("b");
-    assert.equal(
-      bench.code(() => bench.txn({ success: [put({ key: ascii("z") }), range({ key: a, revision: 1 })] })),
-      "Compacted",
-    );
+    assert.equal(bench.txnCode({ success: [putOp({ key: ascii("z") }), getOp({ key: a, revision: 1 })] }), "Compacted");
   });
 
   it("takes a negative revision literally against a fresh store's -1", () => {
     const bench = new Bench();
-    assert.equal(
-      bench.code(() => bench.txn({ success: [range({ key: ascii("a"), revision: -1 })] })),
-      "ok",
-    );
-    assert.equal(
-      bench.code(() => bench.txn({ success: [range({ key: ascii("a"), revision: -2 })] })),
-      "Compacted",
-    );
+    assert.equal(bench.txnCode({ success: [getOp({ key: ascii("a"), revision: -1 })] }), "ok");
+    assert.equal(bench.txnCode({ success: [getOp({ key: ascii("a"), revision: -2 })] }), "Compacted");
     assert.equal(
       bench.code(() => readRange(bench.store, newRangeRequest({ key: ascii("a"), revision: -2 }))),
       "ok",
@@ -413,11 +373,11 @@ describe("machine/kv/txn", () => {
   it("runs a delete of everything from a key on and a put inside it in order, and finds no key to keep there", () => {
     const bench = new Bench();
     bench.put("k", "old");
-    bench.txn({ success: [del("a", "\0"), put({ key: ascii("k"), value: ascii("new") })] });
+    bench.txn({ success: [del("a", "\0"), putOp({ key: ascii("k"), value: ascii("new") })] });
     assert.equal(bench.value("k"), "new");
     const before = bench.store.currentRev;
     assert.equal(
-      bench.code(() => bench.txn({ success: [del("a", "\0"), put({ key: ascii("k"), ignoreValue: true })] })),
+      bench.txnCode({ success: [del("a", "\0"), putOp({ key: ascii("k"), ignoreValue: true })] }),
       "KeyNotFound",
     );
     assert.equal(bench.store.currentRev, before);
@@ -427,7 +387,7 @@ describe("machine/kv/txn", () => {
 
   it("shows the revision before it in the header of a delete that found nothing", () => {
     const bench = new Bench();
-    const { outcomes, revision } = bench.txn({ success: [del("x"), put({ key: ascii("a") }), del("x")] });
+    const { outcomes, revision } = bench.txn({ success: [del("x"), putOp({ key: ascii("a") }), del("x")] });
     assert.deepEqual(
       outcomes.map((outcome) => outcome.revision),
       [1, 2, 2],
@@ -438,12 +398,12 @@ describe("machine/kv/txn", () => {
   it("tells read-only and serializable transactions from others, and reads without writing", () => {
     const bench = new Bench();
     bench.put("a", "1");
-    const stale = newTxnRequest({ success: [range({ key: ascii("a"), serializable: true })] });
-    const fresh = newTxnRequest({ success: [range({ key: ascii("a") })] });
+    const stale = newTxnRequest({ success: [getOp({ key: ascii("a"), serializable: true })] });
+    const fresh = newTxnRequest({ success: [getOp({ key: ascii("a") })] });
     const none = newTxnRequest();
     assert.deepEqual([stale, fresh, none].map(isReadOnlyTxn), [true, true, true]);
     assert.deepEqual([stale, fresh, none].map(isSerializableTxn), [true, false, true]);
-    assert.equal(isReadOnlyTxn(newTxnRequest({ success: [txn({})] })), false);
+    assert.equal(isReadOnlyTxn(newTxnRequest({ success: [txnOp({})] })), false);
     assert.equal(isReadOnlyTxn(newTxnRequest({ failure: [del("a")] })), false);
     const outcome = readTxn(bench.store, fresh);
     assert.equal(outcome.revision, 2);

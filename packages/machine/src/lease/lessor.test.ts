@@ -55,27 +55,12 @@ describe("machine/lease/lessor", () => {
     assert.equal(lessor.grant(7n, 60), 60);
     assert.equal(lessor.grant(8n, 0), 2);
     assert.equal(lessor.grant(-9n, -5), 2);
-    assert.equal(
-      code(() => lessor.grant(0n, 60)),
-      "LeaseNotFound",
-    );
-    assert.equal(
-      code(() => lessor.grant(7n, 60)),
-      "LeaseExist",
-    );
-    assert.equal(
-      code(() => lessor.grant(7n, MAX_LEASE_TTL_SECONDS + 1)),
-      "LeaseTTLTooLarge",
-    );
+    assert.throws(() => lessor.grant(0n, 60), { code: "LeaseNotFound" });
+    assert.throws(() => lessor.grant(7n, 60), { code: "LeaseExist" });
+    assert.throws(() => lessor.grant(7n, MAX_LEASE_TTL_SECONDS + 1), { code: "LeaseTTLTooLarge" });
     assert.equal(lessor.grant(10n, MAX_LEASE_TTL_SECONDS), MAX_LEASE_TTL_SECONDS);
-    assert.equal(
-      code(() => lessor.remove(99n)),
-      "LeaseNotFound",
-    );
-    assert.equal(
-      code(() => lessor.keysOf(99n)),
-      "LeaseNotFound",
-    );
+    assert.throws(() => lessor.remove(99n), { code: "LeaseNotFound" });
+    assert.throws(() => lessor.keysOf(99n), { code: "LeaseNotFound" });
   });
 
   it("keeps rows in etcd's bytes, negative ids too", () => {
