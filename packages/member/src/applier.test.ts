@@ -7,17 +7,16 @@ import {
   type Entry,
   EntryType,
   encodeInternalRaftRequest,
-  encodeUtf8,
   type Message,
   newEntry,
   newInternalRaftRequest,
   newMessage,
-  newPutRequest,
   newRequestHeader,
   newSnapshotMetadata,
 } from "@quorate/proto";
 import { Applier, type ReplicatedState } from "./applier.ts";
 import { Proposals } from "./proposals.ts";
+import { put } from "./testing/lone-member.ts";
 
 function newState(index: number): ReplicatedState {
   const backend = new MemoryBackend();
@@ -26,9 +25,8 @@ function newState(index: number): ReplicatedState {
 }
 
 function putAt(index: number): Entry {
-  const value = newPutRequest({ key: encodeUtf8("k"), value: encodeUtf8(`${index}`) });
   const header = newRequestHeader({ ID: BigInt(index) });
-  const data = encodeInternalRaftRequest(newInternalRaftRequest({ header, body: { kind: "put", value } }));
+  const data = encodeInternalRaftRequest(newInternalRaftRequest({ header, body: put(`${index}`) }));
   return newEntry({ index, term: 2, data });
 }
 

@@ -1,18 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import {
-  encodeUtf8,
-  type InternalRaftRequestBody,
-  type Message,
-  MessageType,
-  newEntry,
-  newMessage,
-  newPutRequest,
-} from "@quorate/proto";
+import { encodeUtf8, MessageType, newEntry } from "@quorate/proto";
 import type { MemberEvent } from "./events.ts";
-import { type Answers, LONE_ID, LoneMember, TICK_MS } from "./testing/lone-member.ts";
-
-const PEER = 2n;
+import { type Answers, codesOf, LONE_ID, LoneMember, PEER, put, receive, TICK_MS } from "./testing/lone-member.ts";
 
 describe("member/leader-transfer", () => {
   it("passes proposals that meet a leader on its way out on to the next one, its own and those of others", () => {
@@ -21,21 +11,13 @@ describe("member/leader-transfer", () => {
     const moved: Answers = [];
     lone.step(before.event, { kind: "moveLeader", target: PEER, waiter: moved });
     const own = lone.request(put("own"));
-    const fromOther = newMessage({
-      type: MessageType.MsgProp,
-      from: PEER,
-      to: LONE_ID,
-      entries: [newEntry({ data: encodeUtf8("other") })],
-    });
-    const held = lone.step(own.event, { kind: "receive", message: fromOther });
+    const fromOther = receive({ type: MessageType.MsgProp, entries: [newEntry({ data: encodeUtf8("other") })] });
+    const held = lone.step(own.event, fromOther);
     assert.equal(entriesOf(held.appends).length, 0, "nothing more gets into its log");
     // The next leader is elected, and contacts this member.
-    lone.settle(from({ type: MessageType.MsgVote, term: term + 1, index: last + 1, logTerm: term }));
-    const next = lone.step(from({ type: MessageType.MsgApp, term: term + 1, index: last + 1, logTerm: term }));
-    assert.deepEqual(
-      moved.map(({ kind }) => kind),
-      ["confirmed"],
-    );
+    lone.settle(receive({ type: MessageType.MsgVote, term: term + 1, index: last + 1, logTerm: term }));
+    const next = lone.step(receive({ type: MessageType.MsgApp, term: term + 1, index: last + 1, logTerm: term }));
+    assert.deepEqual(codesOf(moved), ["confirmed"]);
     const passedOn = next.messages.filter(({ type }) => type === MessageType.MsgProp);
     assert.deepEqual(
       passedOn.map(({ to }) => to),
@@ -56,10 +38,7 @@ describe("member/leader-transfer", () => {
       lone.nowMs += TICK_MS;
       appended.push(entriesOf(lone.step({ kind: "tick" }, heard(lone)).appends).length);
     }
-    assert.deepEqual(
-      moved.map((settled) => settled.kind === "failed" && settled.code),
-      ["TimeoutLeaderTransfer"],
-    );
+    assert.deepEqual(codesOf(moved), ["TimeoutLeaderTransfer"]);
     assert.equal(Math.max(...appended), 1);
     assert.ok(lone.member.isLeader);
   });
@@ -67,36 +46,24 @@ describe("member/leader-transfer", () => {
   it("lets a read go on that had asked a leader that is gone", () => {
     const lone = new LoneMember({}, [LONE_ID, PEER, 3n]);
     lone.settle();
-    lone.settle(from({ type: MessageType.MsgHeartbeat, term: 2 }));
+    lone.settle(receive({ type: MessageType.MsgHeartbeat, term: 2 }));
     const read: Answers = [];
     const asked = lone.step({ kind: "read", waiter: read }).messages;
     assert.deepEqual(
       asked.map(({ type, to }) => [type, to]),
       [[MessageType.MsgReadIndex, PEER]],
     );
-    const again = lone.step(from({ type: MessageType.MsgHeartbeat, from: 3n, term: 3 })).messages;
+    const again = lone.step(receive({ type: MessageType.MsgHeartbeat, from: 3n, term: 3 })).messages;
     const [question] = again.filter(({ type }) => type === MessageType.MsgReadIndex);
     assert.equal(question?.to, 3n);
     const { entries } = question;
-    lone.settle(from({ type: MessageType.MsgReadIndexResp, from: 3n, term: 3, index: 3, entries }));
-    assert.deepEqual(
-      read.map(({ kind }) => kind),
-      ["confirmed"],
-    );
+    lone.settle(receive({ type: MessageType.MsgReadIndexResp, from: 3n, term: 3, index: 3, entries }));
+    assert.deepEqual(codesOf(read), ["confirmed"]);
   });
 });
 
-const put = (value: string): InternalRaftRequestBody => ({
-  kind: "put",
-  value: newPutRequest({ key: encodeUtf8("k"), value: encodeUtf8(value) }),
-});
-
-function from(init: Partial<Message>): MemberEvent<Answers> {
-  return { kind: "receive", message: newMessage({ from: PEER, to: LONE_ID, ...init }) };
-}
-
 function heard(lone: LoneMember): MemberEvent<Answers> {
-  return from({ type: MessageType.MsgHeartbeatResp, term: lone.member.term });
+  return receive({ type: MessageType.MsgHeartbeatResp, term: lone.member.term });
 }
 
 function entriesOf(carriers: readonly { readonly entries: readonly unknown[] }[]): unknown[] {
@@ -109,9 +76,9 @@ function leading(): { lone: LoneMember; term: number; last: number } {
   lone.settle();
   lone.settle({ kind: "campaign" });
   const { term } = lone.member;
-  lone.settle(from({ type: MessageType.MsgVoteResp, term }));
+  lone.settle(receive({ type: MessageType.MsgVoteResp, term }));
   const { last } = lone.member.logBounds;
-  lone.settle(from({ type: MessageType.MsgAppResp, term, index: last }));
+  lone.settle(receive({ type: MessageType.MsgAppResp, term, index: last }));
   assert.ok(lone.member.isLeader);
   return { lone, term, last };
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { encodeUtf8, MessageType, newEntry, newMessage, newPutRequest } from "@quorate/proto";
-import { LONE_ID, LoneMember, TICK_MS } from "./testing/lone-member.ts";
+import { MessageType, newEntry } from "@quorate/proto";
+import { codesOf, LONE_ID, LoneMember, put, receive, TICK_MS } from "./testing/lone-member.ts";
 
 /** Two leaders, one after the other, and a member that follows them. */
 const OLD = 2n;
@@ -9,13 +9,10 @@ const NEW = 3n;
 const PATIENCE_MS = 3 * 10 * TICK_MS;
 
 describe("member/lost-proposals", () => {
-  const put = (value) => ({ kind: "put", value: newPutRequest({ key: encodeUtf8("k"), value: encodeUtf8(value) }) });
-  const receive = (type, rest) => ({ kind: "receive", message: newMessage({ type, to: LONE_ID, ...rest }) });
-
   function follower() {
     const lone = new LoneMember({}, [LONE_ID, OLD, NEW]);
     lone.settle();
-    lone.settle(receive(MessageType.MsgHeartbeat, { from: OLD, term: 2 }));
+    lone.settle(receive({ type: MessageType.MsgHeartbeat, from: OLD, term: 2 }));
     return lone;
   }
 
@@ -25,17 +22,17 @@ describe("member/lost-proposals", () => {
     const first = newEntry({ index: last + 1, term: 3 });
     const all = [first, ...entries.map((data, i) => newEntry({ index: last + 2 + i, term: 3, data }))];
     const at = { from: NEW, term: 3, index: last, logTerm: 1 };
-    lone.settle(receive(MessageType.MsgApp, { ...at, entries: all, commit: last + all.length }));
+    lone.settle(receive({ type: MessageType.MsgApp, ...at, entries: all, commit: last + all.length }));
   }
 
   function pass(lone, ms) {
     for (let left = ms; left > 0; left -= TICK_MS) {
       lone.nowMs += TICK_MS;
-      lone.settle({ kind: "tick" }, receive(MessageType.MsgHeartbeat, { from: NEW, term: 3, commit: 0 }));
+      lone.settle({ kind: "tick" }, receive({ type: MessageType.MsgHeartbeat, from: NEW, term: 3, commit: 0 }));
     }
   }
 
-  const codes = ({ answers }) => answers.map(({ kind, code }) => code ?? kind);
+  const codes = ({ answers }) => codesOf(answers);
 
   it("tells clients of what went down with a leader soon after the next one has begun", () => {
     const lone = follower();
@@ -73,10 +70,7 @@ describe("member/lost-proposals", () => {
 
   it("counts what waited for a leader among what the next one gets", () => {
     const lone = follower();
-    for (let ticks = 0; ticks < 30; ticks++) {
-      lone.nowMs += TICK_MS;
-      lone.settle({ kind: "tick" });
-    }
+    lone.pass(30 * TICK_MS);
     assert.equal(lone.member.lead, 0n);
     const waiting = lone.request(put("waiting"));
     lone.settle(waiting.event);

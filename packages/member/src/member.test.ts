@@ -5,28 +5,19 @@ import {
   ConfChangeType,
   decodeInternalRaftRequest,
   EntryType,
-  encodeUtf8,
-  type InternalRaftRequestBody,
   type Message,
   MessageType,
   newConfChange,
   newConfState,
   newEntry,
-  newMessage,
-  newPutRequest,
   newSnapshot,
   newSnapshotMetadata,
   type SnapshotMetadata,
 } from "@quorate/proto";
 import type { Effects } from "./events.ts";
 import { requestTimeoutMs } from "./member-options.ts";
-import { type Answers, LONE_ID, LoneMember, stateAt, TICK_MS } from "./testing/lone-member.ts";
+import { type Answers, codesOf, LONE_ID, LoneMember, put, receive, stateAt, TICK_MS } from "./testing/lone-member.ts";
 
-const put = (value: string): InternalRaftRequestBody => ({
-  kind: "put",
-  value: newPutRequest({ key: encodeUtf8("k"), value: encodeUtf8(value) }),
-});
-const codesOf = (answers: Answers): string[] => answers.map((a) => (a.kind === "failed" ? a.code : a.kind));
 /** The requests in what a step gives to the log. */
 const appended = (effects: Effects<Answers>): (string | undefined)[] =>
   effects.appends
@@ -292,15 +283,14 @@ describe("member/member", () => {
   it("stops rather than vote on when entries that it acknowledged are gone", () => {
     const lone = new LoneMember({}, [LONE_ID, 2n]);
     lone.settle();
-    const heartbeat = newMessage({ type: MessageType.MsgHeartbeat, from: 2n, to: LONE_ID, term: 5, commit: 1_000 });
-    assert.throws(() => lone.step({ kind: "receive", message: heartbeat }), /acknowledged are gone/);
+    const heartbeat = receive({ type: MessageType.MsgHeartbeat, term: 5, commit: 1_000 });
+    assert.throws(() => lone.step(heartbeat), /acknowledged are gone/);
   });
 
   it("stands still for a second snapshot that comes while the first is installed", () => {
     const lone = new LoneMember({}, [LONE_ID, 2n]);
     lone.settle();
-    const message = (init: Partial<Message>) =>
-      ({ kind: "receive", message: newMessage({ from: 2n, to: LONE_ID, term: 2, ...init }) }) as const;
+    const message = (init: Partial<Message>) => receive({ term: 2, ...init });
     const snapshotAt = (index: number): SnapshotMetadata =>
       newSnapshotMetadata({ index, term: 2, confState: newConfState({ voters: [LONE_ID, 2n] }) });
     const snap = (metadata: SnapshotMetadata) =>

@@ -1,27 +1,17 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { encodeUtf8, type Message, MessageType, newEntry, newMessage, newPutRequest } from "@quorate/proto";
+import { encodeUtf8, type Message, MessageType, newEntry, newPutRequest } from "@quorate/proto";
 import type { MemberEvent } from "./events.ts";
-import { type Answers, LONE_ID, LoneMember, TICK_MS } from "./testing/lone-member.ts";
+import { type Answers, codesOf, LONE_ID, LoneMember, PEER, receive, TICK_MS } from "./testing/lone-member.ts";
 
 describe("member/raft-driver", () => {
   it("acknowledges entries to raft once, however many commit indexes are saved while they are under way", () => {
     const lines: string[] = [];
     const write = (line: string): void => void lines.push(line);
-    const lone = new LoneMember({ logger: { debug: write, info: write, warn: write, error: write } }, [LONE_ID, 2n]);
+    const lone = new LoneMember({ logger: { debug: write, info: write, warn: write, error: write } }, [LONE_ID, PEER]);
     lone.settle();
-    const append = (init: Partial<Message>) => {
-      const message = newMessage({
-        type: MessageType.MsgApp,
-        from: 2n,
-        to: LONE_ID,
-        term: 2,
-        logTerm: 1,
-        index: 2,
-        ...init,
-      });
-      return { kind: "receive", message } as const;
-    };
+    const append = (init: Partial<Message>) =>
+      receive({ type: MessageType.MsgApp, term: 2, logTerm: 1, index: 2, ...init });
     const entries = [newEntry({ index: 3, term: 2 }), newEntry({ index: 4, term: 2 })];
     lone.step(append({ entries, commit: 2 }));
     lines.length = 0;
@@ -37,7 +27,7 @@ describe("member/raft-driver", () => {
     assert.equal(lone.member.appliedIndex, 4);
     // It must be sent again in a new term: the old term's message does not count there.
     lone.step(append({ logTerm: 2, index: 4, entries: [newEntry({ index: 5, term: 2 })], commit: 4 }));
-    lone.step(append({ from: 2n, term: 3, logTerm: 2, index: 5, commit: 4 }));
+    lone.step(append({ from: PEER, term: 3, logTerm: 2, index: 5, commit: 4 }));
     lone.settle();
     assert.equal(lone.member.logBounds.last, 5);
   });
@@ -70,10 +60,7 @@ describe("member/raft-driver", () => {
     }
     const answers: Answers = [];
     lone.step({ kind: "read", waiter: answers });
-    assert.deepEqual(
-      answers.map(({ kind }) => kind),
-      ["confirmed"],
-    );
+    assert.deepEqual(codesOf(answers), ["confirmed"]);
     assert.equal(lone.member.isLeader, true);
   });
 });
@@ -82,17 +69,16 @@ const put = (key: string) => ({ kind: "put", value: newPutRequest({ key: encodeU
 
 /** It leads, and what it writes from now on waits. */
 function leaderOfTwo(): LoneMember {
-  const lone = new LoneMember({ preVote: false }, [LONE_ID, 2n]);
+  const lone = new LoneMember({ preVote: false }, [LONE_ID, PEER]);
   lone.settle();
   lone.settle({ kind: "campaign" });
   const { term } = lone.member;
-  const message = newMessage({ type: MessageType.MsgVoteResp, from: 2n, to: LONE_ID, term });
-  lone.settle({ kind: "receive", message });
+  lone.settle(receive({ type: MessageType.MsgVoteResp, term }));
   assert.equal(lone.member.isLeader, true);
   return lone;
 }
 
 /** The other member responds to a heartbeat. */
 function heard({ member: { term } }: LoneMember): MemberEvent<Answers> {
-  return { kind: "receive", message: newMessage({ type: MessageType.MsgHeartbeatResp, from: 2n, to: LONE_ID, term }) };
+  return receive({ type: MessageType.MsgHeartbeatResp, term });
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { MessageType, newMessage } from "@quorate/proto";
-import { LONE_ID, LoneMember, TICK_MS } from "./testing/lone-member.ts";
+import { MessageType } from "@quorate/proto";
+import { LONE_ID, LoneMember, receive, TICK_MS } from "./testing/lone-member.ts";
 
 /** One with a smaller id than the member under test, and one with a larger. */
 const SMALL = 2n;
@@ -16,8 +16,7 @@ describe("member/succession", () => {
     return lone;
   }
 
-  const hear = (lone, lead) =>
-    lone.settle({ kind: "receive", message: newMessage({ type: HEARTBEAT, from: lead, to: LONE_ID, term: 2 }) });
+  const hear = (lone, lead) => lone.settle(receive({ type: HEARTBEAT, from: lead, term: 2 }));
 
   /** Ticks until it asks for votes, within half of an election timeout. */
   function ticksToCampaign(lone) {

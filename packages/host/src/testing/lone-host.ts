@@ -2,7 +2,7 @@
  * A host on ports that the test controls. The test triggers each turn; the log, the peers and the opening of a received
  * snapshot record their calls, and complete when the test says so.
  */
-import { MemoryBackend, Prng, silentLogger } from "@quorate/base";
+import { MemoryBackend, messageOf, Prng, silentLogger } from "@quorate/base";
 import { encodeContext, newMember, openMachine } from "@quorate/machine";
 import type { MemberOptions } from "@quorate/member";
 import { type Message, MessageType, newConfState, newMessage, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
@@ -84,7 +84,7 @@ export class LoneHost {
       leadChanged: () => void this.noted.push("lead changed"),
       askVersions: () => undefined,
       removed: () => void this.noted.push("removed"),
-      failed: (error) => void this.noted.push(`failed: ${error instanceof Error ? error.message : String(error)}`),
+      failed: (error) => void this.noted.push(`failed: ${messageOf(error)}`),
     });
     return this;
   }

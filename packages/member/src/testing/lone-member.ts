@@ -1,11 +1,15 @@
 /** A cluster of one member whose disk completes at once or on request, for tests of the effects of single steps. */
-import { MemoryBackend as Backend, type MemoryBackend, Prng } from "@quorate/base";
+import { MemoryBackend, Prng } from "@quorate/base";
 import { encodeContext, type Machine, newMember, openMachine } from "@quorate/machine";
 import {
   encodeInternalRaftRequest,
+  encodeUtf8,
   type InternalRaftRequestBody,
+  type Message,
   newConfState,
   newInternalRaftRequest,
+  newMessage,
+  newPutRequest,
   newRequestHeader,
   type Snapshot,
 } from "@quorate/proto";
@@ -15,13 +19,14 @@ import { Member } from "../member.ts";
 import type { MemberOptions } from "../member-options.ts";
 
 export const LONE_ID = 0xabcn;
+export const PEER = 2n;
 export const TICK_MS = 100;
 
 /** The responses that a waiter got, in order. */
 export type Answers = Settled[];
 
 export class LoneMember {
-  readonly backend: MemoryBackend = new Backend();
+  readonly backend: MemoryBackend = new MemoryBackend();
   readonly member: Member<Answers>;
   nowMs = 0;
   backendBytes = 0;
@@ -96,9 +101,24 @@ export class LoneMember {
   }
 }
 
+/** A put of the key "k". */
+export function put(value: string): InternalRaftRequestBody {
+  return { kind: "put", value: newPutRequest({ key: encodeUtf8("k"), value: encodeUtf8(value) }) };
+}
+
+/** The arrival of a message, by default from `PEER`. */
+export function receive(init: Partial<Message>): MemberEvent<Answers> {
+  return { kind: "receive", message: newMessage({ from: PEER, to: LONE_ID, ...init }) };
+}
+
+/** The error code of each failure, and the kind of every other response. */
+export function codesOf(answers: Answers): string[] {
+  return answers.map((answer) => (answer.kind === "failed" ? answer.code : answer.kind));
+}
+
 /** A machine that has applied everything up to `index`, and holds nothing. */
 export function stateAt(index: number): { machine: Machine; backend: MemoryBackend } {
-  const backend = new Backend();
+  const backend = new MemoryBackend();
   backend.commit({ index, term: 1 });
   return { machine: openMachine(backend, { lessor: LESSOR }), backend };
 }
