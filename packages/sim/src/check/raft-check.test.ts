@@ -61,6 +61,8 @@ function append(parts: {
   };
 }
 
+type Loaded = Partial<Parameters<RaftCheck["started"]>[1]>;
+
 /** A scripted cluster of three, with only the checker in it. */
 class Scenario {
   readonly check: RaftCheck;
@@ -72,7 +74,7 @@ class Scenario {
     for (const id of VOTERS.voters) this.start(id);
   }
 
-  start(id: bigint, loaded: Partial<Parameters<RaftCheck["started"]>[1]> = {}): this {
+  start(id: bigint, loaded: Loaded = {}): this {
     const nothing = {
       hardState: { term: 0, vote: 0n },
       snapshot: { index: 0, term: 0 },
@@ -82,6 +84,11 @@ class Scenario {
     this.check.started(id, { ...nothing, ...loaded });
     this.#views.set(id, { term: 0, isLeader: false, commitIndex: 0, appliedIndex: 0, confState: VOTERS });
     return this;
+  }
+
+  restart(id: bigint, loaded: Loaded): this {
+    this.check.crashed(id);
+    return this.start(id, loaded);
   }
 
   /** A step that changes these fields of the member's state. */
@@ -166,9 +173,8 @@ describe("sim/check/raft-check", () => {
       .replicate(4, ["3"], 2n)
       .write(3n, {}, append({ entries: entriesOf(1, ["2", "2 a", "2 b", "3"]) }));
     scenario.send(3n, { type: ACK, to: 2n, term: 3, index: 4 }).step(2n, { commitIndex: 4, appliedIndex: 4 });
-    scenario.check.crashed(1n);
     const entries = entriesOf(1, ["2", "2 a", "2 b"]);
-    scenario.start(1n, { hardState: { term: 2, vote: 1n }, entries });
+    scenario.restart(1n, { hardState: { term: 2, vote: 1n }, entries });
     scenario.write(1n, { term: 3, commitIndex: 2, appliedIndex: 2 }, append({ term: 3, entries: entriesOf(4, ["3"]) }));
     scenario.step(1n, { commitIndex: 4, appliedIndex: 4 });
     assert.equal(scenario.check.committedIndex, 4);
@@ -185,8 +191,7 @@ describe("sim/check/raft-check", () => {
     const scenario = healthy().write(3n, { term: 2 }, append({ term: 2, snapshot: { index: 2, term: 2 } }));
     scenario.step(3n, { commitIndex: 2, appliedIndex: 2 }).replicate(3, ["2 b"], 3n);
     scenario.send(3n, { type: ACK, term: 2, index: 3 });
-    scenario.check.crashed(3n);
-    scenario.start(3n, {
+    scenario.restart(3n, {
       hardState: { term: 2, vote: 0n },
       snapshot: { index: 2, term: 2 },
       entries: entriesOf(3, ["2 b"]),
@@ -200,15 +205,13 @@ describe("sim/check/raft-check", () => {
       ["2", "2 a", "2 b", "2 c", "2 d"],
     ]) {
       const scenario = healthy().step(2n, {}, append({ entries: entriesOf(4, ["2 c", "2 d"]) }));
-      scenario.check.crashed(2n);
-      scenario.start(2n, { hardState: { term: 2, vote: 1n }, entries: entriesOf(1, kept) });
+      scenario.restart(2n, { hardState: { term: 2, vote: 1n }, entries: entriesOf(1, kept) });
     }
   });
 
   it("accepts data loss that an injected fault explains", () => {
     const scenario = healthy();
-    scenario.check.crashed(2n);
-    scenario.start(2n, { isExcused: true });
+    scenario.restart(2n, { isExcused: true });
     scenario.step(1n, { commitIndex: 3 });
   });
 
@@ -244,113 +247,76 @@ describe("sim/check/raft-check", () => {
     for (const { proposed, committed } of log) assert.ok(proposed.order < committed.order);
   });
 
-  const bad: readonly (readonly [what: string, rule: string, run: () => unknown])[] = [
-    [
-      "a candidate that requests votes before its term is durable",
-      "C9 term not persisted",
-      () =>
+  /** Faulty scenarios, by the rule that must report them. */
+  const bad: Record<string, Record<string, () => unknown>> = {
+    "C9 term not persisted": {
+      "a candidate that requests votes before its term is durable": () =>
         new Scenario()
           .step(1n, { term: 2 }, append({ term: 2, vote: 1n }))
           .send(1n, { type: MessageType.MsgVote, term: 2, to: 2n }),
-    ],
-    ["two leaders in a term", "C9 two leaders", () => healthy().vote(3n, 2, 3n).step(3n, { isLeader: true })],
-    [
-      "a member that leads twice in a term, as two processes",
-      "C9 two leaders",
-      () => {
-        const scenario = new Scenario().elect(1n, 2, 2n);
-        scenario.check.crashed(1n);
-        scenario.start(1n, { hardState: { term: 2, vote: 1n } }).step(1n, { term: 2, isLeader: true });
-      },
-    ],
-    ["a leader without a committed entry", "C9 leader completeness", () => healthy().elect(3n, 3, 2n)],
-    [
-      "an entry that is committed without a later leader having it",
-      "C9 leader completeness",
-      () =>
-        healthy()
-          .vote(3n, 4, 3n)
-          .vote(2n, 4, 3n)
-          .replicate(1, ["2", "2 a"], 3n)
-          .write(3n, { isLeader: true })
-          .step(1n, { commitIndex: 3 }),
-    ],
-    [
-      "a leader without votes",
-      "C9 elected without a quorum",
-      () => new Scenario().vote(1n, 2, 1n).step(1n, { isLeader: true }),
-    ],
-    [
-      "a leader whose own vote is not durable",
-      "C9 elected without a quorum",
-      () =>
-        new Scenario()
-          .step(1n, { term: 2 }, append({ term: 2, vote: 1n }))
-          .vote(2n, 2, 1n)
-          .step(1n, { isLeader: true }),
-    ],
-    [
-      "a leader of one half of a joint configuration",
-      "C9 elected without a quorum",
-      () => {
-        const scenario = new Scenario();
-        for (const id of [1n, 2n]) scenario.step(id, { confState: JOINT });
-        scenario.elect(1n, 2, 2n);
-      },
-    ],
-    [
-      "two votes in a term, on the disk",
-      "C9 two votes",
-      () => new Scenario().vote(3n, 2, 1n).write(3n, {}, append({ term: 2, vote: 2n })),
-    ],
-    [
-      "two votes in a term, to candidates",
-      "C9 two votes",
-      () => new Scenario().vote(3n, 2, 1n).send(3n, { type: VOTE, term: 2, to: 2n }),
-    ],
-    [
-      "a vote that is forgotten and given again",
-      "C9 vote lost",
-      () => {
-        const scenario = new Scenario().vote(3n, 2, 1n);
-        scenario.check.crashed(3n);
-        scenario.start(3n, { hardState: { term: 2, vote: 0n } });
-      },
-    ],
-    [
-      "a vote that is sent before it is durable",
-      "C9 vote not persisted",
-      () =>
-        new Scenario().step(3n, { term: 2 }, append({ term: 2, vote: 1n })).send(3n, { type: VOTE, term: 2, to: 1n }),
-    ],
-    [
-      "a leader that sends in a term that is not durable",
-      "C9 term not persisted",
-      () =>
+      "a leader that sends in a term that is not durable": () =>
         new Scenario()
           .step(1n, { term: 2 }, append({ term: 2, vote: 1n }))
           .vote(2n, 2, 1n)
           .vote(3n, 2, 1n)
           .step(1n, { isLeader: true })
           .send(1n, { type: MessageType.MsgApp, term: 2, to: 2n }),
-    ],
-    [
-      "an answer in a term that is not durable",
-      "C9 term not persisted",
-      () => new Scenario().step(3n, { term: 2 }, append({ term: 2 })).send(3n, { type: ACK, term: 2, index: 0 }),
-    ],
-    [
-      "an acknowledgement before the entry is durable",
-      "C9 ack not durable",
-      () =>
+      "an answer in a term that is not durable": () =>
+        new Scenario().step(3n, { term: 2 }, append({ term: 2 })).send(3n, { type: ACK, term: 2, index: 0 }),
+    },
+    "C9 two leaders": {
+      "two leaders in a term": () => healthy().vote(3n, 2, 3n).step(3n, { isLeader: true }),
+      "a member that leads twice in a term, as two processes": () =>
+        new Scenario()
+          .elect(1n, 2, 2n)
+          .restart(1n, { hardState: { term: 2, vote: 1n } })
+          .step(1n, { term: 2, isLeader: true }),
+    },
+    "C9 leader completeness": {
+      "a leader without a committed entry": () => healthy().elect(3n, 3, 2n),
+      "an entry that is committed without a later leader having it": () =>
+        healthy()
+          .vote(3n, 4, 3n)
+          .vote(2n, 4, 3n)
+          .replicate(1, ["2", "2 a"], 3n)
+          .write(3n, { isLeader: true })
+          .step(1n, { commitIndex: 3 }),
+    },
+    "C9 elected without a quorum": {
+      "a leader without votes": () => new Scenario().vote(1n, 2, 1n).step(1n, { isLeader: true }),
+      "a leader whose own vote is not durable": () =>
+        new Scenario()
+          .step(1n, { term: 2 }, append({ term: 2, vote: 1n }))
+          .vote(2n, 2, 1n)
+          .step(1n, { isLeader: true }),
+      "a leader of one half of a joint configuration": () => {
+        const scenario = new Scenario();
+        for (const id of [1n, 2n]) scenario.step(id, { confState: JOINT });
+        scenario.elect(1n, 2, 2n);
+      },
+    },
+    "C9 two votes": {
+      "two votes in a term, on the disk": () =>
+        new Scenario().vote(3n, 2, 1n).write(3n, {}, append({ term: 2, vote: 2n })),
+      "two votes in a term, to candidates": () =>
+        new Scenario().vote(3n, 2, 1n).send(3n, { type: VOTE, term: 2, to: 2n }),
+    },
+    "C9 vote lost": {
+      "a vote that is forgotten and given again": () =>
+        new Scenario().vote(3n, 2, 1n).restart(3n, { hardState: { term: 2, vote: 0n } }),
+    },
+    "C9 vote not persisted": {
+      "a vote that is sent before it is durable": () =>
+        new Scenario().step(3n, { term: 2 }, append({ term: 2, vote: 1n })).send(3n, { type: VOTE, term: 2, to: 1n }),
+    },
+    "C9 ack not durable": {
+      "an acknowledgement before the entry is durable": () =>
         healthy()
           .step(2n, {}, append({ entries: entriesOf(4, ["2 c"]) }))
           .send(2n, { type: ACK, term: 2, index: 4 }),
-    ],
-    [
-      "an acknowledgement of another entry than the leader's",
-      "C9 ack of another entry",
-      () => {
+    },
+    "C9 ack of another entry": {
+      "an acknowledgement of another entry than the leader's": () => {
         const scenario = new Scenario().write(3n, { term: 1 }, append({ term: 1, entries: entriesOf(1, ["1"]) }));
         scenario
           .elect(1n, 2, 2n)
@@ -358,129 +324,98 @@ describe("sim/check/raft-check", () => {
           .write(3n, { term: 2 }, append({ term: 2 }));
         scenario.send(3n, { type: ACK, term: 2, index: 1 });
       },
-    ],
-    [
-      "an acknowledged entry that is lost in a restart",
-      "C9 durable entry lost",
-      () => {
-        const scenario = healthy();
-        scenario.check.crashed(2n);
-        scenario.start(2n, { hardState: { term: 2, vote: 1n }, entries: entriesOf(1, ["2", "2 a"]) });
-      },
-    ],
-    [
-      "a term that is lost in a restart",
-      "C9 term lost",
-      () => {
-        const scenario = healthy();
-        scenario.check.crashed(2n);
-        scenario.start(2n, { hardState: { term: 1, vote: 0n }, entries: entriesOf(1, ["2", "2 a", "2 b"]) });
-      },
-    ],
-    [
-      "an entry that is damaged on the disk",
-      "C9 log matching",
-      () => {
-        const scenario = healthy();
-        scenario.check.crashed(2n);
-        scenario.start(2n, { hardState: { term: 2, vote: 1n }, entries: entriesOf(1, ["2", "2 A", "2 b"]) });
-      },
-    ],
-    [
-      "a commit before a quorum is durable",
-      "C9 commit not durable",
-      () => healthy().replicate(4, ["2 c"], 1n).step(1n, { commitIndex: 4 }),
-    ],
-    ["a commit by one half of a joint configuration", "C9 commit not durable", () => jointCommit()],
-    [
-      "a leader that counts entries of an older term as committed",
-      "C9 commit of an older term",
-      () =>
+    },
+    "C9 durable entry lost": {
+      "an acknowledged entry that is lost in a restart": () =>
+        healthy().restart(2n, { hardState: { term: 2, vote: 1n }, entries: entriesOf(1, ["2", "2 a"]) }),
+    },
+    "C9 term lost": {
+      "a term that is lost in a restart": () =>
+        healthy().restart(2n, { hardState: { term: 1, vote: 0n }, entries: entriesOf(1, ["2", "2 a", "2 b"]) }),
+    },
+    "C9 log matching": {
+      "an entry that is damaged on the disk": () =>
+        healthy().restart(2n, { hardState: { term: 2, vote: 1n }, entries: entriesOf(1, ["2", "2 A", "2 b"]) }),
+      "different content in one term": () => healthy().replicate(1, ["2", "2 A"], 3n),
+      "the same entry after different ones": () =>
+        healthy().write(3n, { term: 2 }, append({ term: 2, entries: entriesOf(1, ["1", "2 a"]) })),
+    },
+    "C9 commit not durable": {
+      "a commit before a quorum is durable": () => healthy().replicate(4, ["2 c"], 1n).step(1n, { commitIndex: 4 }),
+      "a commit by one half of a joint configuration": () => jointCommit(),
+    },
+    "C9 commit of an older term": {
+      "a leader that counts entries of an older term as committed": () =>
         healthy()
           .elect(2n, 3, 3n)
           .replicate(4, ["3"], 2n)
           .replicate(1, ["2", "2 a", "2 b"], 3n)
           .step(2n, { commitIndex: 3 }),
-    ],
-    ["a commit index that goes back", "C9 commit back", () => healthy().step(2n, { commitIndex: 1, appliedIndex: 1 })],
-    [
-      "a commit index beyond the end of the log",
-      "C9 commit beyond the log",
-      () => healthy().step(2n, { commitIndex: 4 }),
-    ],
-    [
-      "different entries at an index",
-      "C9 state machine safety",
-      () =>
+    },
+    "C9 commit back": {
+      "a commit index that goes back": () => healthy().step(2n, { commitIndex: 1, appliedIndex: 1 }),
+    },
+    "C9 commit beyond the log": {
+      "a commit index beyond the end of the log": () => healthy().step(2n, { commitIndex: 4 }),
+    },
+    "C9 state machine safety": {
+      "different entries at an index": () =>
         healthy()
           .write(3n, { term: 1 }, append({ term: 1, entries: entriesOf(1, ["1"]) }))
           .step(3n, { commitIndex: 1 }),
-    ],
-    [
-      "a committed entry that is replaced",
-      "C9 committed entry overwritten",
-      () => healthy().write(2n, { term: 3 }, append({ term: 3, entries: entriesOf(2, ["3"]) })),
-    ],
-    ["a leader that replaces its own entries", "C9 leader append-only", () => leaderReplaces()],
-    ["different content in one term", "C9 log matching", () => healthy().replicate(1, ["2", "2 A"], 3n)],
-    [
-      "the same entry after different ones",
-      "C9 log matching",
-      () => healthy().write(3n, { term: 2 }, append({ term: 2, entries: entriesOf(1, ["1", "2 a"]) })),
-    ],
-    ["a log with a gap", "C9 gap", () => healthy().replicate(3, ["2 b"], 3n)],
-    [
-      "a snapshot of what is not committed",
-      "C9 snapshot not committed",
-      () => healthy().write(3n, {}, append({ snapshot: { index: 3, term: 2 } })),
-    ],
-    [
-      "an applied index beyond the commit index",
-      "C9 applied beyond commit",
-      () => healthy().step(2n, { appliedIndex: 3 }),
-    ],
-    [
-      "a report of what is not applied",
-      "C9 reported before applied",
-      () => healthy().reportedApplied(2n, 2).reportedApplied(2n, 3),
-    ],
-    ["an applied index that goes back", "C9 applied back", () => healthy().step(2n, { appliedIndex: 0 })],
-    ["a term that goes back", "C9 term back", () => healthy().step(2n, { term: 1 })],
-    ["a term that goes back on the disk", "C9 term back", () => healthy().step(2n, {}, append({ term: 1 }))],
-    [
-      "a second change of membership while the first is not committed",
-      "C9 two changes at once",
-      () => healthy().replicate(4, ["2 conf", "2 conf"], 1n),
-    ],
-    [
-      "a configuration that changes by two voters at once",
-      "C9 two changes at once",
-      () =>
+    },
+    "C9 committed entry overwritten": {
+      "a committed entry that is replaced": () =>
+        healthy().write(2n, { term: 3 }, append({ term: 3, entries: entriesOf(2, ["3"]) })),
+    },
+    "C9 leader append-only": {
+      "a leader that replaces its own entries": () => leaderReplaces(),
+    },
+    "C9 gap": {
+      "a log with a gap": () => healthy().replicate(3, ["2 b"], 3n),
+    },
+    "C9 snapshot not committed": {
+      "a snapshot of what is not committed": () => healthy().write(3n, {}, append({ snapshot: { index: 3, term: 2 } })),
+    },
+    "C9 applied beyond commit": {
+      "an applied index beyond the commit index": () => healthy().step(2n, { appliedIndex: 3 }),
+    },
+    "C9 reported before applied": {
+      "a report of what is not applied": () => healthy().reportedApplied(2n, 2).reportedApplied(2n, 3),
+    },
+    "C9 applied back": {
+      "an applied index that goes back": () => healthy().step(2n, { appliedIndex: 0 }),
+    },
+    "C9 term back": {
+      "a term that goes back": () => healthy().step(2n, { term: 1 }),
+      "a term that goes back on the disk": () => healthy().step(2n, {}, append({ term: 1 })),
+    },
+    "C9 two changes at once": {
+      "a second change of membership while the first is not committed": () =>
+        healthy().replicate(4, ["2 conf", "2 conf"], 1n),
+      "a configuration that changes by two voters at once": () =>
         oneChange().step(1n, {
           commitIndex: 4,
           appliedIndex: 4,
           confState: newConfState({ voters: [1n, 2n, 3n, 4n, 5n] }),
         }),
-    ],
-    [
-      "a configuration that changes without an entry",
-      "C9 different configurations",
-      () => healthy().step(2n, { appliedIndex: 2, confState: newConfState({ voters: [1n, 2n] }) }),
-    ],
-    [
-      "members with different configurations",
-      "C9 different configurations",
-      () => {
+    },
+    "C9 different configurations": {
+      "a configuration that changes without an entry": () =>
+        healthy().step(2n, { appliedIndex: 2, confState: newConfState({ voters: [1n, 2n] }) }),
+      "members with different configurations": () => {
         const scenario = oneChange();
         scenario.step(1n, { commitIndex: 4, appliedIndex: 4, confState: newConfState({ voters: [1n, 2n, 3n, 4n] }) });
         scenario.step(2n, { commitIndex: 4, appliedIndex: 4, confState: newConfState({ voters: [1n, 2n, 3n, 5n] }) });
       },
-    ],
-  ];
-  for (const [what, rule, run] of bad) {
-    it(`rejects ${what}`, () => {
-      assert.equal(ruleOf(run), rule);
-    });
+    },
+  };
+  for (const [rule, scenarios] of Object.entries(bad)) {
+    for (const [what, run] of Object.entries(scenarios)) {
+      it(`rejects ${what}`, () => {
+        assert.equal(ruleOf(run), rule);
+      });
+    }
   }
 
   it("lets a change of membership be proposed in the step that commits the one before", () => {
