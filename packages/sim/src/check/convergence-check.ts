@@ -4,7 +4,7 @@
  */
 import { BUCKETS, type BucketName, compareBytes, equalBytes } from "@quorate/base";
 import { decodeRevision, isTombstone } from "@quorate/mvcc";
-import type { Violation } from "../history/history.ts";
+import { newViolation, type Violation } from "../history/history.ts";
 import type { Row, Rows } from "./convergence-dump.ts";
 import { showBytes } from "./describe.ts";
 
@@ -37,7 +37,7 @@ export function checkCaughtUp(dumps: readonly MemberDump[], wanted: number): Vio
   return dumps
     .filter(({ appliedIndex }) => appliedIndex < wanted)
     .map(({ name, appliedIndex }) =>
-      violation("C6 behind", `${name} has applied ${appliedIndex} entries in the end, of ${wanted}`),
+      newViolation("C6 behind", `${name} has applied ${appliedIndex} entries in the end, of ${wanted}`),
     );
 }
 
@@ -45,9 +45,9 @@ export function checkCaughtUp(dumps: readonly MemberDump[], wanted: number): Vio
 export function sameAsRebuilt(live: MemberDump, rebuilt: MemberDump): Violation[] {
   if (live.appliedIndex !== rebuilt.appliedIndex) {
     const sentence = `${live.name} has applied entry ${live.appliedIndex}, and ${rebuilt.name} has applied ${rebuilt.appliedIndex}`;
-    return [violation("C6 rebuilt differs", sentence)];
+    return [newViolation("C6 rebuilt differs", sentence)];
   }
-  const hashes = sameHash(live, rebuilt) ? [] : [violation("C6 rebuilt differs", hashSentence(live, rebuilt))];
+  const hashes = sameHash(live, rebuilt) ? [] : [newViolation("C6 rebuilt differs", hashSentence(live, rebuilt))];
   return [...compare(live, rebuilt, "C6 rebuilt differs"), ...hashes];
 }
 
@@ -59,7 +59,7 @@ function compare(a: MemberDump, b: MemberDump, rule: string): Violation[] {
     if (difference === undefined) continue;
     const { row, inA, inB } = difference;
     const sentence = `at entry ${a.appliedIndex}, in ${bucket} row ${describeKey(bucket, row)}: ${describeValue(inA)} on ${a.name}, ${describeValue(inB)} on ${b.name}`;
-    violations.push(violation(rule, sentence));
+    violations.push(newViolation(rule, sentence));
   }
   return violations;
 }
@@ -91,7 +91,7 @@ function compareHashes(dumps: readonly MemberDump[]): Violation[] {
     const place = `${revision}/${compactRevision}`;
     const first = firsts.get(place);
     if (first === undefined) firsts.set(place, dump);
-    else if (!sameHash(first, dump)) violations.push(violation("C6 hash", hashSentence(first, dump)));
+    else if (!sameHash(first, dump)) violations.push(newViolation("C6 hash", hashSentence(first, dump)));
   }
   return violations;
 }
@@ -114,8 +114,4 @@ function describeKey(bucket: BucketName, key: Uint8Array): string {
 
 function describeValue(value: Uint8Array | undefined): string {
   return value === undefined ? "nothing" : showBytes(value, MAX_SHOWN_BYTES);
-}
-
-function violation(rule: string, sentence: string): Violation {
-  return { rule, sentence, at: undefined, operations: [] };
 }

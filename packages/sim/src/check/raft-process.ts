@@ -68,7 +68,7 @@ export class RaftProcess {
   /** Ends the run with a violation by this member. */
   violate(rule: string, sentence: string): never {
     const text = `member ${this.id.toString(16)}: ${sentence}`;
-    throw new RuleBroken({ rule: `C9 ${rule}`, sentence: text, at: this.#now(), operations: [] });
+    throw new RuleBroken(`C9 ${rule}`, text, this.#now());
   }
 
   /** Records an append as durable. Call it in order. */

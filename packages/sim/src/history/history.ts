@@ -177,3 +177,8 @@ export type Violation = {
   /** Indexes into History.operations that show it. */
   readonly operations: readonly number[];
 };
+
+/** A violation that no particular operation shows. */
+export function newViolation(rule: string, sentence: string, at?: Moment): Violation {
+  return { rule, sentence, at, operations: [] };
+}

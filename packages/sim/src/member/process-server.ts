@@ -210,11 +210,6 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     this.host.stop(() => undefined);
   }
 
-  /** Rewrites the backend's file. Commits wait meanwhile. */
-  defragmentFor(ms: number): void {
-    this.#process.defragment(ms);
-  }
-
   get backendSize(): { readonly sizeBytes: number; readonly sizeInUseBytes: number } {
     const { fileBytes, liveBytes } = this.host.backend;
     return { sizeBytes: fileBytes, sizeInUseBytes: liveBytes };

@@ -83,7 +83,7 @@ export class CorruptionCheck {
       if (this.#visibility?.isVisible !== isVisible) this.#visibility = { isVisible, sinceMs: nowMs };
       if (nowMs - this.#visibility.sinceMs < (isVisible ? DETECTION_MS : VISIBILITY_WAIT_MS)) return false;
       const sentence = `${divergence.member.lane} has had a different hash for ${DETECTION_MS / 1_000} s, without an alarm or a repair`;
-      if (isVisible) throw violation("missed divergence", sentence);
+      if (isVisible) throw new RuleBroken("C15 missed divergence", sentence);
     }
     this.#restore();
     return true;
@@ -104,11 +104,11 @@ export class CorruptionCheck {
     const { roster } = this.#cluster;
     const named = memberID === WHOLE_CLUSTER ? "the whole cluster" : (roster.byId(memberID)?.lane ?? idToHex(memberID));
     const alarm = `a CORRUPT alarm names ${named}`;
-    if (divergence === undefined) throw violation("false alarm", `${alarm}, but no member has diverged`);
+    if (divergence === undefined) throw new RuleBroken("C15 false alarm", `${alarm}, but no member has diverged`);
     if (!this.#mayBlame(memberID, divergence))
-      throw violation("wrong member", `${alarm}, but ${divergence.member.lane} has diverged`);
+      throw new RuleBroken("C15 wrong member", `${alarm}, but ${divergence.member.lane} has diverged`);
     if (memberID === divergence.member.id && this.#settings.autoRepair === true && !this.#hasMetEtcd)
-      throw violation("needless alarm", `${alarm}, which could have repaired itself`);
+      throw new RuleBroken("C15 needless alarm", `${alarm}, which could have repaired itself`);
     this.#detected(divergence, alarm);
     const server = at.running?.server;
     if (divergence.state !== "restored" || server?.raft.isLeader !== true) return;
@@ -143,7 +143,7 @@ export class CorruptionCheck {
     const divergence = this.#divergence;
     const refusal = `the initial check refuses ${member.lane} at revision ${revision}`;
     if (divergence === undefined || (member !== divergence.member && peers.some((id) => id !== divergence.member.id)))
-      throw violation("false refusal", `${refusal}, but neither it nor the peers that differ have diverged`);
+      throw new RuleBroken("C15 false refusal", `${refusal}, but neither it nor the peers that differ have diverged`);
     this.#detected(divergence, refusal);
     const { running } = member;
     cluster.queue.after(0, () => member.running === running && this.#restart(member));
@@ -195,8 +195,4 @@ export class CorruptionCheck {
       hashes.some(({ hash }) => hash !== own.hash)
     );
   }
-}
-
-function violation(rule: string, sentence: string): RuleBroken {
-  return new RuleBroken({ rule: `C15 ${rule}`, sentence, at: undefined, operations: [] });
 }

@@ -15,12 +15,10 @@ export class DefragCheck {
   begin(member: SimMember): () => void {
     for (const [other, running] of this.#active) {
       if (other.running !== running || !this.#isMember(other.id) || !this.#isMember(member.id)) continue;
-      throw new RuleBroken({
-        rule: "C14 concurrent defragmentation",
-        sentence: `${member.lane} starts an automatic defragmentation while ${other.lane} runs one`,
-        at: undefined,
-        operations: [],
-      });
+      throw new RuleBroken(
+        "C14 concurrent defragmentation",
+        `${member.lane} starts an automatic defragmentation while ${other.lane} runs one`,
+      );
     }
     this.#active.set(member, member.running);
     return () => void this.#active.delete(member);

@@ -106,7 +106,7 @@ export class FullDiskCheck {
     const found = actual.filter(Boolean).join(", ");
     if (expected === undefined || found === expected) return;
     const sentence = `${SETTLE_MS / 1_000} s after the last change ${member.lane} is "${found}", not "${expected}"`;
-    throw new RuleBroken({ rule: "C16 full-disk policy", sentence, at: undefined, operations: [] });
+    throw new RuleBroken("C16 full-disk policy", sentence);
   }
 
   /** Undefined if it depends on peers that do not always respond. */

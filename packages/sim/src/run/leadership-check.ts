@@ -112,7 +112,7 @@ export class LeadershipCheck {
   }
 
   #violate(what: string, sentence: string): never {
-    throw new RuleBroken({ rule: `C31 leader policy: ${what}`, sentence, at: this.#now(), operations: [] });
+    throw new RuleBroken(`C31 leader policy: ${what}`, sentence, this.#now());
   }
 }
 

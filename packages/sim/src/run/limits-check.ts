@@ -1,8 +1,8 @@
 /** Turns failed self-checks of the members' limits (member/process-limits.ts) into violations. */
-import { RuleBroken } from "../check/raft-rule-broken.ts";
-import type { Violation } from "../history/history.ts";
+import { newViolation, type Violation } from "../history/history.ts";
 import type { LimitsWorld } from "../member/process-limits.ts";
 import type { SimMember } from "../member/sim-member.ts";
+import { violate } from "../start/checks.ts";
 import type { EventQueue } from "../world/event-queue.ts";
 import type { Plan } from "./plan.ts";
 
@@ -11,11 +11,7 @@ type World = { readonly queue: EventQueue; readonly isHealing: boolean };
 export function limitsWorldOf(world: World, member: () => SimMember): LimitsWorld {
   return {
     isHealing: () => world.isHealing,
-    // Throw outside the process, which would otherwise treat it as its own failure.
-    broken: (rule, sentence) =>
-      void world.queue.after(0, () => {
-        throw new RuleBroken(violationOf(rule, `At ${member().lane}, ${sentence}`));
-      }),
+    broken: (rule, sentence) => violate(world, rule, `At ${member().lane}, ${sentence}`),
   };
 }
 
@@ -24,10 +20,6 @@ export function checkUsage(core: readonly SimMember[], { faults }: Plan): Violat
   const hasAlteredRows = faults.some(({ kind }) => kind === "diverge");
   return core.flatMap(({ lane, running }) => {
     const miscount = running?.server.limiter?.findMiscount(hasAlteredRows);
-    return miscount === undefined ? [] : violationOf("limits usage", `${lane} ${miscount}.`);
+    return miscount === undefined ? [] : newViolation("limits usage", `${lane} ${miscount}.`);
   });
-}
-
-function violationOf(rule: string, sentence: string): Violation {
-  return { rule, sentence, at: undefined, operations: [] };
 }

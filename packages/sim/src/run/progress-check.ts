@@ -111,6 +111,6 @@ export class ProgressCheck {
 
   #violate(what: string, sentence: string): never {
     const at = this.#deps.clients.history.now();
-    throw new RuleBroken({ rule: `C30 progress: ${what}`, sentence, at, operations: [] });
+    throw new RuleBroken(`C30 progress: ${what}`, sentence, at);
   }
 }

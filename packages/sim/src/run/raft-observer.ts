@@ -57,12 +57,11 @@ export function observeRaft(deps: RaftObserverDeps): { readonly check: RaftCheck
     },
     failed(member, error) {
       if (error instanceof RuleBroken) throw error;
-      throw new RuleBroken({
-        rule: "C13 process failed",
-        sentence: `${member.lane} failed, and no injected fault explains it: ${messageOf(error)}`,
-        at: now(),
-        operations: [],
-      });
+      throw new RuleBroken(
+        "C13 process failed",
+        `${member.lane} failed, and no injected fault explains it: ${messageOf(error)}`,
+        now(),
+      );
     },
   };
   return { check, observer };

@@ -1,6 +1,6 @@
 /** The commands' interface to the simulator: a function from a plan to a result. They take it as a parameter. */
 import { messageOf } from "@quorate/base";
-import type { Violation } from "../history/history.ts";
+import { newViolation, type Violation } from "../history/history.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
 import type { Plan } from "./plan.ts";
 import type { RunResult } from "./run-result.ts";
@@ -31,10 +31,8 @@ function violationOf(error: unknown): Violation {
   const message = error instanceof Error ? String(error) : messageOf(error);
   const [first = ""] = message.split("\n");
   const place = error instanceof Error ? /\n\s+(at [^\n]*)/.exec(error.stack ?? "")?.[1] : undefined;
-  return {
-    rule: `threw: ${first.replaceAll(/\d+/g, "#").slice(0, 80)}`,
-    sentence: place === undefined ? message : `${message} (${place})`,
-    at: undefined,
-    operations: [],
-  };
+  return newViolation(
+    `threw: ${first.replaceAll(/\d+/g, "#").slice(0, 80)}`,
+    place === undefined ? message : `${message} (${place})`,
+  );
 }

@@ -1,5 +1,5 @@
 /** Runs one seed of a campaign. Every tenth seed runs twice, and the traces are compared. */
-import type { Violation } from "../history/history.ts";
+import { newViolation, type Violation } from "../history/history.ts";
 import { silentTraceSink, type TraceSink } from "../trace/trace-event.ts";
 import { drawPlan } from "./draw-plan.ts";
 import type { Plan } from "./plan.ts";
@@ -69,5 +69,5 @@ function runTwice(plan: Plan, { runPlan, newHash }: SeedDeps): Attempt {
     second.violations[0] === undefined
       ? `two runs of one plan have different traces: ${digest} and ${other}`
       : `the second run of a plan failed where the first did not: ${second.violations[0].sentence}`;
-  return { ...first, violations: [{ rule: UNEQUAL_TRACES, sentence, at: undefined, operations: [] }] };
+  return { ...first, violations: [newViolation(UNEQUAL_TRACES, sentence)] };
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Prng } from "@quorate/base";
-import type { Violation } from "../history/history.ts";
+import { newViolation, type Violation } from "../history/history.ts";
 import { ddmin } from "./ddmin.ts";
 import { drawPlan } from "./draw-plan.ts";
 import { type Fault, type Plan, slotsOf } from "./plan.ts";
@@ -31,12 +31,8 @@ function large(seed: number): Plan {
   return { ...plan, faults: faults.sort((a, b) => a.atMs - b.atMs) };
 }
 
-const broken = (rule: string, ms?: number): Violation => ({
-  rule,
-  sentence: "",
-  at: ms === undefined ? undefined : { ms, order: 1 },
-  operations: [],
-});
+const broken = (rule: string, ms?: number): Violation =>
+  newViolation(rule, "", ms === undefined ? undefined : { ms, order: 1 });
 
 /** Fails if and only if m2 crashes and a member is paused later in the fault phase. */
 function crashThenPause({ faults, options }: Plan): Violation | undefined {

@@ -86,7 +86,7 @@ class Simulation {
     let healing: Healing | undefined;
     try {
       this.#begin();
-      while (this.#queue.step(this.#plan.options.durationMs));
+      this.#queue.runTo(this.#plan.options.durationMs);
       healing = this.#heal();
     } catch (error) {
       if (!(error instanceof RuleBroken)) throw error;
@@ -147,15 +147,13 @@ class Simulation {
       const waitsFor = healing.waitsFor();
       if (waitsFor === undefined) return healing;
       if (this.#queue.nowMs >= untilMs) {
-        throw new RuleBroken({
-          rule: "C11 liveness",
-          sentence: `${MAX_HEAL_MS / 1_000} s after a core healed: ${waitsFor}`,
-          at: this.#recorder.now(),
-          operations: [],
-        });
+        throw new RuleBroken(
+          "C11 liveness",
+          `${MAX_HEAL_MS / 1_000} s after a core healed: ${waitsFor}`,
+          this.#recorder.now(),
+        );
       }
-      const pollMs = this.#queue.nowMs + POLL_MS;
-      while (this.#queue.step(pollMs));
+      this.#queue.runFor(POLL_MS);
     }
   }
 
@@ -163,8 +161,7 @@ class Simulation {
   #settle(): void {
     const { fullDisk, corruption, repairs } = this.#cluster;
     while (!(fullDisk.settle() && repairs.settle() && corruption.settle())) {
-      const untilMs = this.#queue.nowMs + SETTLE_STEP_MS;
-      while (this.#queue.step(untilMs));
+      this.#queue.runFor(SETTLE_STEP_MS);
     }
   }
 

@@ -29,7 +29,11 @@ export function branchOf(
 }
 
 /** Returns false if the condition does not hold in time. */
-export function runUntil({ queue }: Cluster, isDone: () => boolean, maxMs: number = MAX_WAIT_MS): boolean {
+export function runUntil(
+  { queue }: Pick<Cluster, "queue">,
+  isDone: () => boolean,
+  maxMs: number = MAX_WAIT_MS,
+): boolean {
   const untilMs = queue.nowMs + maxMs;
   while (!isDone()) if (!queue.step(untilMs)) return false;
   return true;

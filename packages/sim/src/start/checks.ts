@@ -14,8 +14,8 @@ export function responder({ roster, network }: ClusterOps, from: SimMember, to: 
 }
 
 /** Ends the run. It throws from an event of its own, so that the error is not taken for the failure of a member. */
-export function violate({ queue }: ClusterOps, rule: string, sentence: string): void {
+export function violate({ queue }: Pick<ClusterOps, "queue">, rule: string, sentence: string): void {
   queue.after(0, () => {
-    throw new RuleBroken({ rule, sentence, at: undefined, operations: [] });
+    throw new RuleBroken(rule, sentence);
   });
 }

@@ -65,14 +65,14 @@ function startEmpty(branch: Cluster, hasIds: boolean): void {
 function putBack(branch: Cluster, member: SimMember, copy: DiskCopy): void {
   const random = branch.randomOf("return");
   if (member.isUp) branch.crash(member, "kill");
-  runUntil(branch, () => false, DOWN_MS);
+  branch.queue.runFor(DOWN_MS);
   member.replaceDisk(copy);
   const isFirst = branch.histories.returned.size === 0;
   branch.histories.returned.add(member);
   // Its repair must wait for the other old disks.
   if (isFirst && branch.current.length >= 3 && random.chance(0.3)) branch.repairs.damage(member, { found: "start" });
   for (const returned of branch.histories.returned) branch.start(returned);
-  runUntil(branch, () => false, random.below(MAX_GAP_MS));
+  branch.queue.runFor(random.below(MAX_GAP_MS));
   awaitNewHistoryExit(branch);
 }
 
@@ -105,5 +105,5 @@ function awaitOldHistory(branch: Cluster, revision: number): void {
 }
 
 function throwViolation(sentence: string): never {
-  throw new RuleBroken({ rule: "C26 old history", sentence, at: undefined, operations: [] });
+  throw new RuleBroken("C26 old history", sentence);
 }

@@ -181,5 +181,5 @@ function expect(forced: Cluster, problem: string, isDone: () => boolean): void {
 }
 
 function throwViolation(sentence: string): never {
-  throw new RuleBroken({ rule: "C23 forced cluster", sentence, at: undefined, operations: [] });
+  throw new RuleBroken("C23 forced cluster", sentence);
 }

@@ -9,6 +9,7 @@ import { RuleBroken } from "../check/raft-rule-broken.ts";
 import type { Cluster } from "../run/cluster.ts";
 import { between, shuffled } from "../run/draw.ts";
 import { EventQueue } from "../world/event-queue.ts";
+import { runUntil } from "./branch.ts";
 import { BackupLocation } from "./restore-from-backup.ts";
 import { ModelCluster } from "./restore-from-cluster.ts";
 import { memberIdOf, RestoringMember, type Site } from "./restore-from-member.ts";
@@ -72,8 +73,12 @@ class DisasterSite implements Site {
     this.cluster ??= this.#createCluster(plan);
     const { members, plan: running } = this.cluster;
     if (running?.id !== plan?.id)
-      throwViolation("second cluster", `m${slot} starts ${describePlan(plan)}, beside ${describePlan(running)}`);
-    if (members[slot]!.name !== "") throwViolation("second cluster", `m${slot} starts under an id that has served`);
+      throw new RuleBroken(
+        "C32 second cluster",
+        `m${slot} starts ${describePlan(plan)}, beside ${describePlan(running)}`,
+      );
+    if (members[slot]!.name !== "")
+      throw new RuleBroken("C32 second cluster", `m${slot} starts under an id that has served`);
     return this.cluster;
   };
 
@@ -88,9 +93,12 @@ class DisasterSite implements Site {
       member.flag = "same";
     }
     const isUp = ({ data, slot, isHeldDown }: RestoringMember): boolean => isHeldDown || !!data?.running.has(slot);
-    if (!this.#run(MAX_RECOVERY_MS, () => members.every(isUp) && this.cluster?.hasLed === true))
-      throwViolation("restore stalls", `the members do not serve after ${MAX_RECOVERY_MS / 1_000} s without faults`);
-    this.#run(between(random, MIN_LIFE_MS, MAX_LIFE_MS));
+    if (!runUntil(this, () => members.every(isUp) && this.cluster?.hasLed === true, MAX_RECOVERY_MS))
+      throw new RuleBroken(
+        "C32 restore stalls",
+        `the members do not serve after ${MAX_RECOVERY_MS / 1_000} s without faults`,
+      );
+    this.queue.runFor(between(random, MIN_LIFE_MS, MAX_LIFE_MS));
     return this.cluster!.plan;
   }
 
@@ -100,7 +108,7 @@ class DisasterSite implements Site {
     const hasData = (): RestoringMember[] => members.filter(({ data }) => data !== undefined);
     for (const member of shuffled(random, hasData()).slice(1)) {
       member.loseVolume();
-      if (random.chance(0.5)) this.#run(random.below(MAX_GAP_MS));
+      if (random.chance(0.5)) this.queue.runFor(random.below(MAX_GAP_MS));
     }
     for (const member of hasData()) member.loseVolume();
     this.cluster = undefined;
@@ -113,15 +121,15 @@ class DisasterSite implements Site {
   #createCluster(plan: RestorePlan | undefined): ModelCluster {
     const promised = this.#promised;
     if (promised !== undefined && plan === undefined)
-      throwViolation("empty cluster", `the backup has ${promised.revision}`);
+      throw new RuleBroken("C32 empty cluster", `the backup has ${promised.revision}`);
     if (plan !== undefined && plan.revision < (promised?.revision ?? 0))
-      throwViolation(
-        "older data",
+      throw new RuleBroken(
+        "C32 older data",
         `${describePlan(plan)} starts, although the backup had revision ${promised?.revision}`,
       );
     if (plan !== undefined && plan.startRevision <= this.#highestServed)
-      throwViolation(
-        "revision repeats",
+      throw new RuleBroken(
+        "C32 revision repeats",
         `${describePlan(plan)} starts at ${plan.startRevision}, after ${this.#highestServed}`,
       );
     const hasBackup = this.backup.latest !== undefined;
@@ -151,7 +159,7 @@ class DisasterSite implements Site {
     for (const member of members) member.start();
     const untilMs = this.queue.nowMs + random.below(MAX_FAULTS_MS);
     while (this.queue.nowMs < untilMs) {
-      this.#run(TICK_MS);
+      this.queue.runFor(TICK_MS);
       if (random.chance(0.03)) backup.isReachable = !backup.isReachable;
       if (this.drawsFault() && this.drawsFault()) random.pick(members).crash();
     }
@@ -179,18 +187,8 @@ class DisasterSite implements Site {
     }
     cluster.write(1 + random.below(MAX_WRITES_PER_TICK));
   }
-
-  #run(ms: number, isDone: () => boolean = () => false): boolean {
-    const untilMs = this.queue.nowMs + ms;
-    while (!isDone()) if (!this.queue.step(untilMs)) return false;
-    return true;
-  }
 }
 
 function describePlan(plan: RestorePlan | undefined): string {
   return plan === undefined ? "an empty cluster" : `plan ${plan.id} for revision ${plan.revision}`;
-}
-
-function throwViolation(rule: string, sentence: string): never {
-  throw new RuleBroken({ rule: `C32 ${rule}`, sentence, at: undefined, operations: [] });
 }

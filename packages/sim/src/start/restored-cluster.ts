@@ -229,5 +229,5 @@ class Restore {
 }
 
 function throwViolation(sentence: string): never {
-  throw new RuleBroken({ rule: "C27 restore", sentence, at: undefined, operations: [] });
+  throw new RuleBroken("C27 restore", sentence);
 }

@@ -60,8 +60,7 @@ class Lab {
   }
 
   run(ms: number): void {
-    const until = this.world.nowMs + ms;
-    while (this.world.step(until));
+    this.world.runFor(ms);
   }
 
   /** Replaces the process with a new one. */

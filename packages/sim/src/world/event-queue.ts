@@ -68,6 +68,15 @@ export class EventQueue implements Timeline {
     return true;
   }
 
+  /** Runs all events that are due by `untilMs`, and advances to that time. */
+  runTo(untilMs: number): void {
+    while (this.step(untilMs));
+  }
+
+  runFor(ms: number): void {
+    this.runTo(this.#nowMs + ms);
+  }
+
   #push(scheduled: Scheduled): void {
     const heap = this.#heap;
     let at = heap.length;

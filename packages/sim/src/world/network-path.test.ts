@@ -7,10 +7,6 @@ import { OrderedPath, Path } from "./network-path.ts";
 
 const DELAYS = { minDelayMs: 0.1, meanDelayMs: 7 };
 
-function runUntil(world: EventQueue, ms: number): void {
-  while (world.step(ms));
-}
-
 describe("sim/world/network-path", () => {
   it("delivers everything on an ordered path in order, through blocks and clogs", () => {
     withSeed("sim/dist/world/network-path", ({ prng }) => {
@@ -25,11 +21,11 @@ describe("sim/world/network-path", () => {
         if (prng.chance(0.02)) path.clog(prng.below(30));
         if (prng.chance(0.02)) undos.push(path.block());
         if (prng.chance(0.05)) undos.shift()?.();
-        runUntil(world, world.nowMs + prng.below(100) / 97);
+        world.runFor(prng.below(100) / 97);
       }
       assert.ok(arrived.length < count, "blocks hold some of it back");
       path.heal();
-      runUntil(world, world.nowMs + 10_000);
+      world.runFor(10_000);
       assert.deepEqual(
         arrived,
         Array.from({ length: count }, (_, i) => i),
@@ -45,15 +41,15 @@ describe("sim/world/network-path", () => {
     const second = path.block();
     path.carry(10, () => arrived.push("a"));
     path.carry(5, () => arrived.push("b"));
-    runUntil(world, 50);
+    world.runTo(50);
     first();
     first();
-    runUntil(world, 60);
+    world.runTo(60);
     assert.equal(arrived.length, 0);
     path.carry(0, () => arrived.push("c"));
     second();
     assert.equal(arrived.length, 0);
-    runUntil(world, 60);
+    world.runTo(60);
     assert.deepEqual(arrived, ["b", "a", "c"]);
   });
 
@@ -63,14 +59,14 @@ describe("sim/world/network-path", () => {
     const arrived: string[] = [];
     const first = path.block();
     path.carry(1, () => arrived.push("a"));
-    runUntil(world, 10);
+    world.runTo(10);
     first();
     const second = path.block();
     path.carry(1, () => arrived.push("b"));
-    runUntil(world, 20);
+    world.runTo(20);
     assert.equal(arrived.length, 0);
     second();
-    runUntil(world, 20);
+    world.runTo(20);
     assert.deepEqual(arrived, ["a", "b"]);
   });
 
@@ -83,7 +79,7 @@ describe("sim/world/network-path", () => {
     path.carry(1, () => {
       at = world.nowMs;
     });
-    runUntil(world, 500);
+    world.runTo(500);
     assert.equal(at, 100);
   });
 });

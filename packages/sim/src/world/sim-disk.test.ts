@@ -68,10 +68,7 @@ describe("sim/world/sim-disk", () => {
     const storage = open(disk);
     disk.armError("EIO", 1);
     const batch = encodeBatch(sampleState(1, 0, VOTE), sampleEntries(1, 3), true);
-    assert.equal(
-      codeThrown(() => storage.append(batch)),
-      "Poisoned",
-    );
+    assert.throws(() => storage.append(batch), { code: "Poisoned" });
     assert.equal(disk.injected, 1);
     const left = disk.copy();
     assert.equal(entryIds(open(left).restored.entries), "1/1 2/1 3/1");
@@ -98,10 +95,7 @@ describe("sim/world/sim-disk", () => {
       disk.armError(what, 1);
       file.write(new Uint8Array(10).fill(1), 0);
       file.sync();
-      assert.equal(
-        codeThrown(() => file.write(new Uint8Array(2_000).fill(2), 10)),
-        "IoFailed",
-      );
+      assert.throws(() => file.write(new Uint8Array(2_000).fill(2), 10), { code: "IoFailed" });
       assert.equal(file.size(), 512, "whole sectors of what came through");
       file.write(new Uint8Array(10).fill(2), 10);
       assert.equal(disk.injected, 1);
@@ -152,11 +146,7 @@ describe("sim/world/sim-disk", () => {
       assert.match(did ?? "", /^sector \d+ of .* cannot be read$/);
       disk.lose("kill", random);
       if (did?.includes(".snap ") !== true) {
-        assert.equal(
-          codeThrown(() => open(disk)),
-          "IoFailed",
-          did,
-        );
+        assert.throws(() => open(disk), { code: "IoFailed" }, did);
         continue;
       }
       const { entries, snapshot, hardState } = open(disk).restored;
@@ -175,11 +165,7 @@ describe("sim/world/sim-disk", () => {
       const disk = filledDisk(random);
       const did = disk.damage("misdirected", random);
       assert.match(did ?? "", /^sector \d+ of .* was written over sector \d+$/);
-      assert.equal(
-        codeThrown(() => open(disk)),
-        "Corrupt",
-        did,
-      );
+      assert.throws(() => open(disk), { code: "Corrupt" }, did);
     }
   });
 
@@ -215,10 +201,7 @@ describe("sim/world/sim-disk", () => {
     const disk = new SimDisk(DIR);
     const storage = open(disk);
     disk.wipe();
-    assert.equal(
-      codeThrown(() => storage.sync()),
-      "Poisoned",
-    );
+    assert.throws(() => storage.sync(), { code: "Poisoned" });
     assert.ok(open(disk).restored.isNew);
   });
 });

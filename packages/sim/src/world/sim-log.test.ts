@@ -16,16 +16,15 @@ const OPTIONS: DiskOptions = { meanSyncMs: 2, maxSyncMs: 20, segmentBytes: 8_192
 
 /** One process on a disk, with a record of its callbacks. */
 class Process {
-  readonly timeline: EventQueue;
+  readonly timeline: EventQueue = new EventQueue();
   readonly disk: SimDisk;
   readonly log: SimLog;
   readonly appends: AppendTo;
   readonly calledBack: string[] = [];
   readonly #random: Prng;
 
-  constructor(seed: number | string, options: { disk?: SimDisk; timeline?: EventQueue; disks?: DiskOptions } = {}) {
+  constructor(seed: number | string, options: { disk?: SimDisk; disks?: DiskOptions } = {}) {
     this.#random = new Prng(seed);
-    this.timeline = options.timeline ?? new EventQueue();
     this.disk = options.disk ?? new SimDisk(DIR);
     this.log = new SimLog({
       timeline: this.timeline,
@@ -46,7 +45,7 @@ class Process {
 
   /** Runs the timeline, by default until all work is done. */
   run(untilMs: number = this.timeline.nowMs + 10_000): void {
-    while (this.timeline.step(untilMs));
+    this.timeline.runTo(untilMs);
   }
 
   /** Cuts the power, and returns the next process. */

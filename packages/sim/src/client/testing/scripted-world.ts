@@ -45,7 +45,7 @@ export class ScriptedWorld implements ClientWorld {
 
   pass(ms: number): void {
     const untilMs = this.nowMs + ms;
-    while (this.queue.step(untilMs));
+    this.queue.runTo(untilMs);
   }
 
   connect(member: bigint): Connection {

@@ -1,5 +1,5 @@
 /** Shared by the network tests: a host that records its callbacks, and realistic messages. */
-import { Prng } from "@quorate/base";
+import { Prng, toHex } from "@quorate/base";
 import {
   encodeMessage,
   type Message,
@@ -55,8 +55,7 @@ export class NetworkLab implements NetworkHost<string> {
   }
 
   run(ms: number): void {
-    const until = this.world.nowMs + ms;
-    while (this.world.step(until));
+    this.world.runFor(ms);
   }
 
   end(id: bigint): void {
@@ -187,7 +186,7 @@ export class MessageSource {
 
 /** Encodes each message as hex, for comparison. */
 export function textsOf(messages: readonly Message[]): string[] {
-  return messages.map((m) => Array.from(encodeMessage(m), (byte) => byte.toString(16).padStart(2, "0")).join(""));
+  return messages.map((m) => toHex(encodeMessage(m)));
 }
 
 function drawBytes(prng: Prng, length: number): Uint8Array {
