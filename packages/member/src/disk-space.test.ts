@@ -46,7 +46,7 @@ describe("member/disk-space", () => {
   });
 });
 
-/** What a member sends in a step, and after its disk has completed the writes. */
+/** What a member sends in a step. */
 function spoken(lone: LoneMember, event: MemberEvent<Answers>): Message[] {
   lone.nowMs += TICK_MS;
   return [...lone.step(event).messages];

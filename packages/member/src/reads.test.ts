@@ -110,7 +110,7 @@ describe("member/reads", () => {
       const { reads, asked, confirmed, failed } = lab;
       /** How many rounds had been asked for when a read came. */
       const askedBefore: number[] = [];
-      let answered = 0;
+      let newestAnswered = 0;
       let nowMs = 0;
       for (let i = 0; i < 5_000; i++) {
         nowMs += prng.below(50);
@@ -120,13 +120,13 @@ describe("member/reads", () => {
           reads.add(askedBefore.length - 1, nowMs);
         } else if (dice === 1) lab.startRound(nowMs);
         else if (dice === 2 && asked.length > 0) {
-          answered = asked.length - prng.below(Math.min(3, asked.length));
+          const answered = asked.length - prng.below(Math.min(3, asked.length));
+          newestAnswered = Math.max(newestAnswered, answered);
           reads.answered(BigInt(answered), i);
         } else if (dice === 3) {
           const before = confirmed.length;
           lab.applied(i);
-          for (const read of confirmed.slice(before))
-            assert.ok(askedBefore[read]! < answered || asked.length > askedBefore[read]!);
+          for (const read of confirmed.slice(before)) assert.ok(askedBefore[read]! < newestAnswered);
         } else if (dice === 4) lab.tick(nowMs);
         else if (prng.chance(0.1)) reads.askAgain();
       }
