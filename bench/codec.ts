@@ -30,7 +30,7 @@ import {
 } from "@quorate/proto";
 import { createMsgAppV2Decoder, createMsgAppV2Encoder, OutputBuffer } from "@quorate/rafthttp";
 import { encodeBatch, WalEncoder } from "@quorate/storage";
-import { atLeast, atMost, medianSeconds, nanoseconds, type Result } from "./measure.ts";
+import { atLeast, medianSeconds, type Result, timed } from "./measure.ts";
 
 const ENTRIES = 64;
 const VALUE_BYTES = 256;
@@ -89,37 +89,17 @@ function benchRequests(): Result[] {
   const room = new Uint8Array(sizeRangeResponse(range));
   const requestRoom = new Uint8Array(sizeInternalRaftRequest(request));
   return [
-    atMost(
-      "codec/put-decode",
-      nanoseconds(REPEAT_SHORT, () => decodePutRequest(putBytes)),
-      "ns",
-      300,
-    ),
-    atMost(
-      "codec/raft-put-round-trip",
-      nanoseconds(REPEAT_SHORT, () => {
-        sizeInternalRaftRequest(request);
-        writeInternalRaftRequest(new Writer(requestRoom), request);
-        decodeInternalRaftRequest(requestRoom);
-      }),
-      "ns",
-      1_000,
-    ),
-    atMost(
-      "codec/range-100-encode",
-      nanoseconds(REPEAT, () => {
-        sizeRangeResponse(range);
-        writeRangeResponse(new Writer(room), range);
-      }),
-      "ns",
-      30_000,
-    ),
-    atMost(
-      "codec/range-100-decode",
-      nanoseconds(REPEAT, () => decodeRangeResponse(rangeBytes)),
-      "ns",
-      40_000,
-    ),
+    timed("codec/put-decode", REPEAT_SHORT, 300, () => decodePutRequest(putBytes)),
+    timed("codec/raft-put-round-trip", REPEAT_SHORT, 1_000, () => {
+      sizeInternalRaftRequest(request);
+      writeInternalRaftRequest(new Writer(requestRoom), request);
+      decodeInternalRaftRequest(requestRoom);
+    }),
+    timed("codec/range-100-encode", REPEAT, 30_000, () => {
+      sizeRangeResponse(range);
+      writeRangeResponse(new Writer(room), range);
+    }),
+    timed("codec/range-100-decode", REPEAT, 40_000, () => decodeRangeResponse(rangeBytes)),
   ];
 }
 

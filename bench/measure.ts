@@ -46,3 +46,8 @@ export function atMost(name: string, value: number, unit: string, limit: number)
 export function atLeast(name: string, value: number, unit: string, limit: number): Result {
   return { name, value, unit, goal: `>= ${limit}`, met: value >= limit };
 }
+
+/** A result for `run`, one call of which may take `limit` nanoseconds. */
+export function timed(name: string, repeat: number, limit: number, run: () => unknown): Result {
+  return atMost(name, nanoseconds(repeat, run), "ns", limit);
+}

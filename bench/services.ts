@@ -3,7 +3,7 @@
 import { type HeaderSource, KvEncoder } from "@quorate/api";
 import { type PutOutcome, type RangeOutcome, toPutResponse, toRangeResponse } from "@quorate/machine";
 import { encodeKeyValue, encodePutResponse, encodeRangeResponse, newKeyValue, newResponseHeader } from "@quorate/proto";
-import { atLeast, atMost, medianSeconds, nanoseconds, type Result } from "./measure.ts";
+import { atLeast, medianSeconds, type Result, timed } from "./measure.ts";
 
 const VALUE_BYTES = 256;
 const KEY_BYTES = 32;
@@ -30,18 +30,8 @@ export function benchServices(): Result[] {
   });
   const megabytes = (encoder.range(many).length * REPEAT_MANY) / MEGA;
   return [
-    atMost(
-      "services/put-answer",
-      nanoseconds(REPEAT, () => encoder.put(put)),
-      "ns",
-      LIMIT_PUT_NS,
-    ),
-    atMost(
-      "services/range-answer-1-key",
-      nanoseconds(REPEAT, () => encoder.range(get)),
-      "ns",
-      LIMIT_RANGE_NS,
-    ),
+    timed("services/put-answer", REPEAT, LIMIT_PUT_NS, () => encoder.put(put)),
+    timed("services/range-answer-1-key", REPEAT, LIMIT_RANGE_NS, () => encoder.range(get)),
     atLeast("services/range-answer-10k-keys", megabytes / manySeconds, "MB/s", LEAST_MEGABYTES_PER_SECOND),
     // What the same costs through objects, to compare.
     informative("services/put-answer-by-codec", () => encodePutResponse(toPutResponse(put, header))),
@@ -50,7 +40,7 @@ export function benchServices(): Result[] {
 }
 
 function informative(name: string, run: () => unknown): Result {
-  return atMost(name, nanoseconds(REPEAT, run), "ns", Number.POSITIVE_INFINITY);
+  return timed(name, REPEAT, Number.POSITIVE_INFINITY, run);
 }
 
 function rowOf(i: number): Uint8Array {

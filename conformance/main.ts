@@ -36,20 +36,22 @@ async function prepareAll(entries: readonly Entry[]): Promise<void> {
     if (prepare === undefined) continue;
     const start = performance.now();
     const missing = await prepare();
-    say(`${name.padEnd(14)} ${missing === undefined ? "prepared" : `NOT PREPARED: ${missing}`}, ${since(start)}`);
+    console.log(
+      `${name.padEnd(14)} ${missing === undefined ? "prepared" : `NOT PREPARED: ${missing}`}, ${since(start)}`,
+    );
   }
 }
 
 async function testAll(entries: readonly Entry[]): Promise<boolean> {
   const reference = findReference(values.reference);
   if (typeof reference === "string") {
-    say(`SKIPPED: ${reference}`);
+    console.log(`SKIPPED: ${reference}`);
     return true;
   }
   const subject = values.subject ?? SUBJECT;
   if (!existsSync(subject)) throw new Error(`there is no ${subject}`);
   const seed = values.seed === undefined ? drawSeed() : Number(values.seed);
-  say(`reference: etcd ${reference.version} (${reference.etcd}); subject: ${subject}; seed ${seed}`);
+  console.log(`reference: etcd ${reference.version} (${reference.etcd}); subject: ${subject}; seed ${seed}`);
   let isRight = true;
   await runParts(entries, async (entry) => {
     const falsifier = values.bite ? new Falsifier(seed, FALSIFY_CHANCE) : undefined;
@@ -60,24 +62,24 @@ async function testAll(entries: readonly Entry[]): Promise<boolean> {
     const part = { recipes, reference, seed, isPatient: values.slow, isQuick: values.quick, falsifier };
     if (!(await testPart(entry, part))) isRight = false;
   });
-  say(isRight ? "all equal" : "NOT EQUAL");
+  console.log(isRight ? "all equal" : "NOT EQUAL");
   return isRight;
 }
 
 async function testPart({ name, test }: Entry, part: Part): Promise<boolean> {
   const start = performance.now();
   const { count, unit, failures, note = "", skipped } = await test(part);
-  if (skipped !== undefined) say(`${name.padEnd(14)} SKIPPED: ${skipped}`);
+  if (skipped !== undefined) console.log(`${name.padEnd(14)} SKIPPED: ${skipped}`);
   if (skipped !== undefined) return true;
-  for (const [i, { short, whole }] of failures.entries()) say(i < MAX_SHOWN_WHOLE ? `\n${whole}` : short);
+  for (const [i, { short, whole }] of failures.entries()) console.log(i < MAX_SHOWN_WHOLE ? `\n${whole}` : short);
   const again = `npm run test:clients -- ${name} --seed ${part.seed}${part.isQuick ? " --quick" : ""}`;
-  if (failures.length > 0) say(`\nrun again: ${again}`);
+  if (failures.length > 0) console.log(`\nrun again: ${again}`);
   const evaluation = failures.length === 0 ? "equal" : `${failures.length} differ`;
   const { count: falsified = 0, missed = [] } = part.falsifier ?? {};
-  for (const miss of missed) say(`missed: ${miss}`);
+  for (const miss of missed) console.log(`missed: ${miss}`);
   const falsifications =
     part.falsifier === undefined ? "" : `; ${falsified} falsified, ${missed.length} of them missed`;
-  say(
+  console.log(
     `${name.padEnd(14)} ${String(count).padStart(7)} ${unit}, ${evaluation}, ${since(start)}${note}${falsifications}`,
   );
   return failures.length === 0;
@@ -85,10 +87,6 @@ async function testPart({ name, test }: Entry, part: Part): Promise<boolean> {
 
 function since(start: number): string {
   return `${((performance.now() - start) / 1_000).toFixed(1)} s`;
-}
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
 }
 
 // The tools' environment variables must not affect the comparison.
@@ -101,6 +99,6 @@ try {
   if (values.prepare) await prepareAll(entries);
   else process.exitCode = (await testAll(entries)) ? 0 : 1;
 } catch (error) {
-  say(`the comparison failed: ${messageOf(error)}`);
+  console.log(`the comparison failed: ${messageOf(error)}`);
   process.exitCode = 1;
 }

@@ -9,7 +9,7 @@ import { connect } from "@quorate/client";
 import type { LabCluster, LabMember } from "@quorate/harness";
 import { type Attempt, type Change, type Observations, problemsOf, summaryOf } from "./package/counter-check.ts";
 import type { WorkerReport } from "./package/counter-worker-main.ts";
-import { conclude, InstalledCluster, say } from "./package/installed-cluster.ts";
+import { conclude, InstalledCluster } from "./package/installed-cluster.ts";
 
 /** Each worker must succeed this often before and after each kill. */
 const INCREMENTS = 5;
@@ -81,7 +81,7 @@ async function run(trial: InstalledCluster, cluster: LabCluster): Promise<Observ
     await leader.kill();
     await progress();
     const seconds = ((performance.now() - killedMs) / 1_000).toFixed(1);
-    say(`kill ${kill}: ${leader.place.name}; all workers continued after ${seconds} s`);
+    console.log(`kill ${kill}: ${leader.place.name}; all workers continued after ${seconds} s`);
     await cluster.boot(leader);
     await leader.ready();
   }
@@ -95,7 +95,7 @@ async function run(trial: InstalledCluster, cluster: LabCluster): Promise<Observ
 const trial = new InstalledCluster();
 try {
   const observations = await run(trial, await trial.start());
-  say(summaryOf(observations));
+  console.log(summaryOf(observations));
   conclude(problemsOf(observations), "no lost update, gap or duplicate");
 } finally {
   await trial.stop();

@@ -165,9 +165,9 @@ async function checkRestore(dir: string, { revision, keys }: Sample, size: numbe
 
 async function trial(source: string): Promise<void> {
   const etcd = etcdBinary();
-  if (source === "etcd" && etcd === undefined) return say("etcd: skipped; set QUORATE_ETCD to its binary");
+  if (source === "etcd" && etcd === undefined) return console.log("etcd: skipped; set QUORATE_ETCD to its binary");
   const noS3 = source === "s3" && skipWithoutS3();
-  if (noS3) return say(`s3: skipped; ${noS3}`);
+  if (noS3) return console.log(`s3: skipped; ${noS3}`);
   const s3 = source === "s3" ? await startS3() : undefined;
   Object.assign(process.env, s3?.env);
   const program = source === "etcd" ? { program: [etcd!] } : {};
@@ -178,21 +178,21 @@ async function trial(source: string): Promise<void> {
     const samples = await run.sample();
     for (const member of cluster.members) await member.kill();
     const { snapshots, segments, ranges } = await readCatalog(run.dir);
-    say(`${source}: ${ranges.at(-1)?.last} revisions, ${snapshots.length} snapshots, ${segments.length} segments`);
+    console.log(
+      `${source}: ${ranges.at(-1)?.last} revisions, ${snapshots.length} snapshots, ${segments.length} segments`,
+    );
     const queue = samples.entries();
     const worker = async (): Promise<void> => {
       for (const [i, sample] of queue) await checkRestore(run.dir, sample, i % CLUSTER_EVERY === 0 ? 3 : 1);
     };
     await Promise.all([worker(), worker()]);
-    say(`${source}: ${samples.length} restores equal the reads at their revisions, after ${kills} leader kills`);
+    console.log(
+      `${source}: ${samples.length} restores equal the reads at their revisions, after ${kills} leader kills`,
+    );
   } finally {
     await Promise.all([cluster.stop(), s3?.stop()]);
   }
 }
 
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
-}
-
-say(`seed=${seed}`);
+console.log(`seed=${seed}`);
 for (const source of values.sources.split(",")) await trial(source);

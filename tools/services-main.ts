@@ -11,7 +11,7 @@ import { parseArgs } from "node:util";
 import { messageOf, Prng } from "@quorate/base";
 import type { LabCluster } from "@quorate/harness";
 import { drawSeed } from "@quorate/testkit";
-import { conclude, InstalledCluster, say } from "./package/installed-cluster.ts";
+import { conclude, InstalledCluster } from "./package/installed-cluster.ts";
 import { nowMs, TOKEN_SECONDS, VALUE_TTL } from "./services/protocol.ts";
 import { Supervisor, WORKERS } from "./services/supervisor.ts";
 import { findingsOf, type Observations, reportedProblems } from "./services/verdict.ts";
@@ -116,7 +116,7 @@ class Faults {
     await this.#supervisor.recovered(fault);
     const took = this.#elapsed - began;
     this.slowestSeconds = Math.max(this.slowestSeconds, took);
-    say(`${began.toFixed(0)} s: ${fault}; all was current and had continued after ${took.toFixed(1)} s`);
+    console.log(`${began.toFixed(0)} s: ${fault}; all was current and had continued after ${took.toFixed(1)} s`);
   }
 }
 
@@ -144,14 +144,16 @@ async function run(cluster: LabCluster, supervisor: Supervisor): Promise<string[
   const { kills, restarts, rotations, slowestSeconds } = faults;
   const store = await supervisor.readStore();
   const findings = findingsOf({ reports, workers, abandoned, rotations, maxLeases, store, goals });
-  say(`faults: ${kills} leader kills, ${restarts} full restart, ${rotations.length} new passwords`);
-  say(`registrations, views, watches and the leader: current after each, within ${slowestSeconds.toFixed(1)} s`);
-  for (const { figures } of findings) say(figures);
+  console.log(`faults: ${kills} leader kills, ${restarts} full restart, ${rotations.length} new passwords`);
+  console.log(
+    `registrations, views, watches and the leader: current after each, within ${slowestSeconds.toFixed(1)} s`,
+  );
+  for (const { figures } of findings) console.log(figures);
   const problems = findings.flatMap((finding) => finding.problems);
   return (await supervisor.isCompacted()) ? problems : [...problems, "the cluster was never compacted"];
 }
 
-say(`seed=${seed}`);
+console.log(`seed=${seed}`);
 const trial = new InstalledCluster();
 let supervisor: Supervisor | undefined;
 try {

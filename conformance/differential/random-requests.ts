@@ -26,6 +26,7 @@ import {
   type RequestOp,
   type TxnRequest,
 } from "@quorate/proto";
+import { opsOf } from "../mixed/harmful.ts";
 import { ODDITIES, type Operation, operation } from "./wire.ts";
 
 const EMPTY = new Uint8Array();
@@ -226,12 +227,5 @@ function tame(txn: TxnRequest): void {
     if (request?.kind !== "requestDeleteRange") continue;
     const { rangeEnd } = request.value;
     if (rangeEnd?.length === 1 && rangeEnd[0] === 0) request.value.rangeEnd = undefined;
-  }
-}
-
-function* opsOf({ success, failure }: TxnRequest): Generator<RequestOp> {
-  for (const op of [...success, ...failure]) {
-    yield op;
-    if (op.request?.kind === "requestTxn") yield* opsOf(op.request.value);
   }
 }

@@ -37,7 +37,8 @@ function harmInTxn(txn: TxnRequest): string | undefined {
   return undefined;
 }
 
-function* opsOf({ success, failure }: TxnRequest): Generator<RequestOp> {
+/** All operations of both branches, including nested ones. */
+export function* opsOf({ success, failure }: TxnRequest): Generator<RequestOp> {
   for (const op of [...success, ...failure]) {
     yield op;
     if (op.request?.kind === "requestTxn") yield* opsOf(op.request.value);

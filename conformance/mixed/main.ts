@@ -43,16 +43,16 @@ async function main(): Promise<boolean> {
       else tallies.set(job.line, add(tallies.get(job.line) ?? NOTHING, tally));
     }
   };
-  say(`seed ${seed}`);
+  console.log(`seed ${seed}`);
   await Promise.all(Array.from({ length: Number(values.lanes) }, runLane));
-  if (tallies.size > 0) say(`\n${toTable(tallies)}`);
+  if (tallies.size > 0) console.log(`\n${toTable(tallies)}`);
   return isRight;
 }
 
 function planLine(line: string, seed: number): Job[] {
   const sides = findSides(line);
   if (typeof sides === "string") {
-    say(`${line} SKIPPED: ${sides}`);
+    console.log(`${line} SKIPPED: ${sides}`);
     return [];
   }
   return Array.from({ length: Number(values.rounds) }, (_, round) => {
@@ -78,20 +78,16 @@ async function runJob({ line, sides, plan }: Job): Promise<Tally | undefined> {
   const head = `${line} seed ${seed}, ${way}, ${profile}, ${incidents.join(", ")}`;
   if (problems.length === 0) {
     const gap = (tally.gapMs / 1_000).toFixed(1);
-    say(`${head}: ${tally.writes} writes, none lost, at most ${gap} s without one; ${seconds} s`);
-    if (folder !== undefined) say(`  logs and history: ${folder}`);
+    console.log(`${head}: ${tally.writes} writes, none lost, at most ${gap} s without one; ${seconds} s`);
+    if (folder !== undefined) console.log(`  logs and history: ${folder}`);
     return tally;
   }
-  say(`${head}: FAILED after ${seconds} s`);
-  for (const problem of problems.slice(0, MAX_PROBLEMS)) say(`  ${problem}`);
-  if (problems.length > MAX_PROBLEMS) say(`  and ${problems.length - MAX_PROBLEMS} more`);
-  if (folder !== undefined) say(`  logs and history: ${folder}`);
-  say(`  run again: npm run test:mixed -- --versions ${line} --rounds 1 --seed ${seed}`);
+  console.log(`${head}: FAILED after ${seconds} s`);
+  for (const problem of problems.slice(0, MAX_PROBLEMS)) console.log(`  ${problem}`);
+  if (problems.length > MAX_PROBLEMS) console.log(`  and ${problems.length - MAX_PROBLEMS} more`);
+  if (folder !== undefined) console.log(`  logs and history: ${folder}`);
+  console.log(`  run again: npm run test:mixed -- --versions ${line} --rounds 1 --seed ${seed}`);
   return undefined;
-}
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
 }
 
 // Exiting kills the child processes and removes the temporary folders.
@@ -99,6 +95,6 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.e
 try {
   process.exitCode = (await main()) ? 0 : 1;
 } catch (error) {
-  say(`the comparison failed: ${messageOf(error)}`);
+  console.log(`the comparison failed: ${messageOf(error)}`);
   process.exitCode = 1;
 }

@@ -31,7 +31,7 @@ async function runAll(suite: Suite, names: readonly string[]): Promise<ReadonlyM
     for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
       const hasPassed = await suite.run(name);
       results.set(name, hasPassed);
-      if (!hasPassed) say(`FAIL ${name}  ${suite.logOf(name)}`);
+      if (!hasPassed) console.log(`FAIL ${name}  ${suite.logOf(name)}`);
     }
   };
   const lanes = suite.hasOwnNetworks ? Number(values.lanes ?? availableParallelism()) : 1;
@@ -44,11 +44,11 @@ async function runAll(suite: Suite, names: readonly string[]): Promise<ReadonlyM
 async function main(): Promise<boolean> {
   const missing = [BUILDER, BASELINE].find((path) => !existsSync(path));
   if (missing !== undefined) {
-    say(`SKIPPED: there is no ${missing}`);
+    console.log(`SKIPPED: there is no ${missing}`);
     return true;
   }
   mkdirSync(FOLDER, { recursive: true });
-  say("building etcd's end-to-end suite, which takes minutes the first time ...");
+  console.log("building etcd's end-to-end suite, which takes minutes the first time ...");
   if (spawnSync(BUILDER, ["e2e", FOLDER], { stdio: "inherit" }).status !== 0) return false;
   const suite = new Suite(FOLDER, values.subject ?? join(ROOT, "bin/quorate"));
   try {
@@ -56,15 +56,11 @@ async function main(): Promise<boolean> {
     const names = suite.list(positionals[0] ?? ".").filter((name) => wanted.has(name));
     const page = readFileSync(join(ROOT, "docs/divergence.md"), "utf8");
     const { hasPassed, lines } = evaluate(await runAll(suite, names), readExplained(page));
-    for (const line of lines) say(line);
+    for (const line of lines) console.log(line);
     return hasPassed;
   } finally {
     suite.close();
   }
-}
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
 }
 
 process.exitCode = (await main()) ? 0 : 1;

@@ -50,12 +50,8 @@ export class InstalledCluster {
   }
 }
 
-export function say(line: string): void {
-  process.stdout.write(`${line}\n`);
-}
-
 /** Prints the verdict, and sets the exit code. */
 export function conclude(problems: readonly string[], success: string): void {
-  say(problems.length === 0 ? success : `FAILED:\n${problems.slice(0, MAX_PROBLEMS_SHOWN).join("\n")}`);
+  console.log(problems.length === 0 ? success : `FAILED:\n${problems.slice(0, MAX_PROBLEMS_SHOWN).join("\n")}`);
   process.exitCode = problems.length === 0 ? 0 : 1;
 }

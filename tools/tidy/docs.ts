@@ -1,4 +1,6 @@
 /** Rules for Markdown pages: links resolve, and named files exist. `raft/src/x.ts` means packages/raft/src/x.ts. */
+
+import { join } from "node:path/posix";
 import type { Finding } from "./rules.ts";
 import { lineAt } from "./source-file.ts";
 
@@ -29,13 +31,4 @@ export function checkLinks(path: string, text: string, exists: (path: string) =>
   return [...outsideCode.matchAll(/\]\((?!https?:|#|mailto:)([^)#\s]+)(?:#[^)]*)?\)/g)]
     .filter((match) => !exists(join(folder, match[1] as string)))
     .map((match) => ({ path, line: lineAt(text, match.index), message: `broken link: ${match[1]}` }));
-}
-
-function join(folder: string, target: string): string {
-  const parts = folder === "" ? [] : folder.split("/");
-  for (const part of target.split("/")) {
-    if (part === "..") parts.pop();
-    else if (part !== "." && part !== "") parts.push(part);
-  }
-  return parts.join("/");
 }

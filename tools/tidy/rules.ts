@@ -2,6 +2,8 @@
  * The rules that no general linter knows: layers, the `node-` prefix, file and comment length, banned words, seeds,
  * file headers, dead files. Each rule takes files and returns findings; nothing here reads the disk.
  */
+
+import { dirname, join } from "node:path/posix";
 import { MAY_IMPORT, PURE_FOLDER, PURE_PACKAGES, TESTS_MAY_IMPORT } from "./layers.ts";
 import { importsOf, lineAt, type SourceFile } from "./source-file.ts";
 
@@ -186,10 +188,5 @@ function checkDeadFiles(files: readonly SourceFile[]): Finding[] {
 }
 
 function resolve(from: string, specifier: string): string {
-  const parts = from.split("/").slice(0, -1);
-  for (const part of specifier.split("/")) {
-    if (part === "..") parts.pop();
-    else if (part !== ".") parts.push(part);
-  }
-  return parts.join("/");
+  return join(dirname(from), specifier);
 }

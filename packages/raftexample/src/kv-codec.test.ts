@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Slab } from "@quorate/base";
-import { drawSeed, rerun, withSeed } from "@quorate/testkit";
+import { withSeed } from "@quorate/testkit";
 import fc from "fast-check";
 import { DumpWriter, decodeDump, decodePut, encodePut, ORIGIN_BYTES, pairSize } from "./kv-codec.ts";
 
 const slab = new Slab(1_024);
-const SEED = drawSeed();
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
 const utf8Length = (text: string): number => new TextEncoder().encode(text).length;
 
@@ -21,11 +20,7 @@ const put = fc.record({
 const pairs = fc.uniqueArray(fc.tuple(key, value), { selector: ([text]) => text, maxLength: 12 });
 
 function check<T>(arbitrary: fc.Arbitrary<T>, property: (input: T) => void): void {
-  try {
-    fc.assert(fc.property(arbitrary, property), { seed: SEED });
-  } catch (error) {
-    throw new Error(rerun("kv-codec", SEED), { cause: error });
-  }
+  withSeed("kv-codec", ({ seed }) => fc.assert(fc.property(arbitrary, property), { seed }));
 }
 
 function dumpOf(list: readonly (readonly [string, Uint8Array])[], headroom = 0): Uint8Array {

@@ -2,25 +2,11 @@
 
 export { rowsOf } from "./backend-rows.ts";
 export { type SampleBucket, sampleBuckets, samplePairs, sizesOf, textBytes } from "./bbolt-samples.ts";
-export {
-  type Arg,
-  argValue,
-  DataDrivenError,
-  type Difference,
-  type Directive,
-  idArgs,
-  parseDataDriven,
-  parseDirectiveLine,
-  rewriteDataDriven,
-  runDataDriven,
-  scanBoolean,
-  scanId,
-  scanNumber,
-} from "./datadriven.ts";
+export { parseDataDriven, rewriteDataDriven, runDataDriven } from "./datadriven.ts";
 export { forwardConfChange } from "./forward-conf-change.ts";
-export { Interaction, InteractionError } from "./interaction.ts";
+export { Interaction } from "./interaction.ts";
 export { handleInteraction } from "./interaction-commands.ts";
-export { type DiskOperation, MemoryDisk, type MemoryDiskOptions, PowerLoss } from "./memory-disk.ts";
+export { type DiskOperation, MemoryDisk, PowerLoss } from "./memory-disk.ts";
 export { type PowerLossOptions, SECTOR_BYTES } from "./memory-file.ts";
 export { repeated } from "./mutations.ts";
 export { type Certificate, type CertificateAuthority, createCertificateAuthority } from "./node-certificates.ts";
@@ -33,7 +19,6 @@ export {
   runCommand,
   startCommand,
 } from "./node-command.ts";
-export { type CorpusResult, corpusFolder, replayCorpus } from "./node-corpus.ts";
 export { DnsServer } from "./node-dns-server.ts";
 export {
   ETCD_RELEASES,
@@ -61,12 +46,7 @@ export {
   type RawStream,
   responseStatus,
 } from "./node-peer-lab.ts";
-export {
-  type ClusterOptions,
-  MEMBER_MAIN,
-  type MemberStatus,
-  ProcessCluster,
-} from "./node-process-cluster.ts";
+export { MEMBER_MAIN, ProcessCluster } from "./node-process-cluster.ts";
 export { rounds } from "./node-rounds.ts";
 export { type S3Server, skipWithoutS3, startS3 } from "./node-s3-server.ts";
 export { fixturePath, readFixture, releasedProgram, releasedVersions, unpackReleased } from "./node-samples.ts";
@@ -74,7 +54,7 @@ export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./
 export { removeFolder, tempFolder } from "./node-temp-folder.ts";
 export { collectWarnings, promiseState, until } from "./node-wait.ts";
 export { WriteLoad, type Writer } from "./node-write-load.ts";
-export { RaftCluster, runSchedule, type ScheduleReport } from "./raft-cluster.ts";
+export { RaftCluster } from "./raft-cluster.ts";
 export { termIn as raftTermIn } from "./raft-cluster-disk.ts";
 export { Member as RaftMember } from "./raft-cluster-member.ts";
 export { drawOptions, type ScheduleOptions } from "./raft-cluster-options.ts";
@@ -83,7 +63,7 @@ export { changeV2, raftError, snapshotAt } from "./raft-fixtures.ts";
 export { RaftNetwork } from "./raft-network.ts";
 export { describeMessages, electedLeader, newCandidate, type PeerOptions, RaftPeer, raftConfig } from "./raft-peer.ts";
 export { RawMember, type RawMemberInit, storageWith } from "./raw-member.ts";
-export { drawSeed, rerun, type Seed, withSeed } from "./seed.ts";
+export { drawSeed, rerun, withSeed, withSeedAsync } from "./seed.ts";
 export { entryIds, sampleEntries, sampleEntry, sampleSnapshot, sampleState } from "./storage-samples.ts";
-export { TurnHost, type TurnHostInit } from "./turn-host.ts";
+export { TurnHost } from "./turn-host.ts";
 export { WatchedAnswers } from "./watched-answers.ts";

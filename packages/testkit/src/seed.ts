@@ -25,6 +25,14 @@ export function withSeed(file: string, body: (seed: Seed) => void): void {
   }
 }
 
+/** `withSeed` for a body that awaits. */
+export function withSeedAsync(file: string, body: (seed: Seed) => Promise<void>): Promise<void> {
+  const seed = drawSeed();
+  return body({ seed, prng: new Prng(seed) }).catch((cause: unknown) => {
+    throw new Error(rerun(file, seed), { cause });
+  });
+}
+
 /** The failure message: the seed and the command to rerun. */
 export function rerun(file: string, seed: number): string {
   return `seed=${seed}; run again: npm test -- ${file} --seed=${seed}`;

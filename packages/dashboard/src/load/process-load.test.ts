@@ -1,12 +1,8 @@
 import assert from "node:assert/strict";
 import { it } from "node:test";
 import { urlOf } from "@quorate/harness";
-import type { Locator, Page } from "playwright-core";
+import { rowsOf } from "../testing/locators.ts";
 import { describeInBrowser, STEADY_LEADER } from "../testing/node-browser-lab.ts";
-
-function rowsOf(page: Page, table: string): Locator {
-  return page.getByRole("table", { name: table }).locator("tbody tr");
-}
 
 describeInBrowser("dashboard/load", { flags: [STEADY_LEADER] }, (lab) => {
   it("ranks the load of other members, and shows any key as text", async (t) => {

@@ -2,14 +2,11 @@ import assert from "node:assert/strict";
 import { it } from "node:test";
 import type { LabMember } from "@quorate/harness";
 import type { Locator, Page } from "playwright-core";
+import { rowsOf } from "../testing/locators.ts";
 import { describeInBrowser } from "../testing/node-browser-lab.ts";
 
 function logOf(page: Page, { place }: LabMember): Locator {
   return page.getByRole("listitem").filter({ has: page.getByRole("heading", { name: place.name }) });
-}
-
-function rowsOf(page: Page, table: string): Locator {
-  return page.getByRole("table", { name: table }).locator("tbody tr");
 }
 
 /** Presses the button with the keyboard, and returns the steps without their times. */

@@ -11,3 +11,5 @@ export const field = (scope: Scope, name: string): Locator => scope.getByLabel(n
 export const shows = (where: Locator, text: string | RegExp): Promise<void> =>
   where.filter({ hasText: text }).waitFor();
 export const go = (page: Page, hash: string): Promise<void> => page.evaluate((to) => location.assign(to), hash);
+export const rowsOf = (page: Page, table: string): Locator =>
+  page.getByRole("table", { name: table }).locator("tbody tr");

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { type BackendReader, BUCKETS, MemoryBackend, Prng } from "@quorate/base";
-import { drawSeed, rerun, rowsOf, samplePairs, tempFolder } from "@quorate/testkit";
+import { type BackendReader, BUCKETS, MemoryBackend } from "@quorate/base";
+import { rowsOf, samplePairs, tempFolder, withSeedAsync } from "@quorate/testkit";
 import { ChangeLog } from "./change-log.ts";
 import { BackendFiller } from "./node-backend-filler.ts";
 import { LmdbReader } from "./node-lmdb-reader.ts";
@@ -61,11 +61,9 @@ async function rowsOfLibrary(file: string): Promise<string[]> {
 describe("storage/node-backend-filler", () => {
   const dir = tempFolder();
 
-  it("makes trees that the library reads, changes and empties like its own", async () => {
-    const seed = drawSeed();
-    const prng = new Prng(seed);
-    const file = join(dir, "db");
-    try {
+  it("makes trees that the library reads, changes and empties like its own", () =>
+    withSeedAsync("node-backend-filler", async ({ prng }) => {
+      const file = join(dir, "db");
       for (const { keyBytes, valueBytes, count } of SHAPES) {
         const memory = new MemoryBackend();
         const filler = await BackendFiller.create(file, MAP_BYTES);
@@ -103,8 +101,5 @@ describe("storage/node-backend-filler", () => {
         }
         await writer.close();
       }
-    } catch (error) {
-      throw new Error(rerun("node-backend-filler", seed), { cause: error });
-    }
-  });
+    }));
 });

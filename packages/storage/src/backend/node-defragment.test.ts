@@ -8,7 +8,7 @@ import { describe, it, type TestContext } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { bytesFromLatin1, MemoryBackend, Prng } from "@quorate/base";
-import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
+import { drawSeed, rerun, rowsOf, tempFolder, withSeedAsync } from "@quorate/testkit";
 import { mountSmallDisk } from "../testing/node-small-disk.ts";
 import { type Opened, openAt } from "../testing/node-test-backend.ts";
 import { hashBackend } from "./node-image-export.ts";
@@ -107,10 +107,8 @@ function describeDefragment(): void {
       await never;
     });
 
-    it("loses no change and tears no read, whatever is read and committed meanwhile", async () => {
-      const seed = drawSeed();
-      const prng = new Prng(seed);
-      try {
+    it("loses no change and tears no read, whatever is read and committed meanwhile", () =>
+      withSeedAsync("node-defragment", async ({ prng }) => {
         const file = join(tempFolder(), "db");
         const { backend, commit } = await openFragmented(file);
         const model = new MemoryBackend();
@@ -148,10 +146,7 @@ function describeDefragment(): void {
         const again = (await openAt(file)).backend;
         assert.deepEqual(rowsOf(again), rowsOf(model));
         await again.close();
-      } catch (error) {
-        throw new Error(rerun("node-defragment", seed), { cause: error });
-      }
-    });
+      }));
 
     it("keeps changes behind and ahead of a scan of many steps", async () => {
       const { backend, commit } = await openAt(join(tempFolder(), "db"));

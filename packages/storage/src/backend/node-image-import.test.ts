@@ -24,6 +24,7 @@ import {
   samplePairs,
   sizesOf,
   tempFolder,
+  withSeedAsync,
 } from "@quorate/testkit";
 import { planImage } from "../bbolt/plan.ts";
 import { encodeImage } from "../bbolt/writer.ts";
@@ -99,10 +100,8 @@ function describeImport(): void {
       }
     };
 
-    it("makes a backend with the rows of any image, and tells how far it is applied", async () => {
-      const seed = drawSeed();
-      const prng = new Prng(seed);
-      try {
+    it("makes a backend with the rows of any image, and tells how far it is applied", () =>
+      withSeedAsync("node-image-import", async ({ prng }) => {
         for (let round = 0; round < 3; round++) {
           const memory = new MemoryBackend();
           for (const bucket of BUCKETS) {
@@ -126,10 +125,7 @@ function describeImport(): void {
             assert.deepEqual(backend.committed, imported.applied);
           });
         }
-      } catch (error) {
-        throw new Error(rerun("node-image-import", seed), { cause: error });
-      }
-    });
+      }));
 
     it("sets and removes rows that the snapshot's metadata knows better", async () => {
       const dir = tempFolder();

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { type BackendReader, type BucketName, MemoryBackend, Prng, toHex } from "@quorate/base";
-import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
+import { type BackendReader, type BucketName, MemoryBackend, toHex } from "@quorate/base";
+import { rowsOf, tempFolder, withSeedAsync } from "@quorate/testkit";
 import { type Opened, openAt } from "../testing/node-test-backend.ts";
 import { mapSizeForQuota } from "./map-size.ts";
 
@@ -38,21 +38,19 @@ describe("storage/node-lmdb-backend", () => {
     await backend.close();
   });
 
-  it("does what the backend in memory does, with commits and restarts at any moment", async () => {
-    const seed = drawSeed();
-    const prng = new Prng(seed);
-    const file = newFile();
-    let lab = await openAt(file);
-    let model = new MemoryBackend();
-    let pending: Promise<void> | undefined;
-    const buckets: readonly BucketName[] = ["key", "lease", "meta"];
-    const someKey = (): Uint8Array => bytes(...Array.from({ length: 1 + prng.below(3) }, () => prng.below(6)));
-    const settle = async (): Promise<void> => {
-      await pending;
-      if (pending !== undefined) model.finishCommit();
-      pending = undefined;
-    };
-    try {
+  it("does what the backend in memory does, with commits and restarts at any moment", () =>
+    withSeedAsync("node-lmdb-backend", async ({ prng }) => {
+      const file = newFile();
+      let lab = await openAt(file);
+      let model = new MemoryBackend();
+      let pending: Promise<void> | undefined;
+      const buckets: readonly BucketName[] = ["key", "lease", "meta"];
+      const someKey = (): Uint8Array => bytes(...Array.from({ length: 1 + prng.below(3) }, () => prng.below(6)));
+      const settle = async (): Promise<void> => {
+        await pending;
+        if (pending !== undefined) model.finishCommit();
+        pending = undefined;
+      };
       for (let i = 1; i <= 4_000; i++) {
         const bucket = buckets[prng.below(buckets.length)] as BucketName;
         const what = prng.below(1_000);
@@ -97,10 +95,7 @@ describe("storage/node-lmdb-backend", () => {
       }
       await settle();
       await lab.backend.close();
-    } catch (error) {
-      throw new Error(rerun("node-lmdb-backend", seed), { cause: error });
-    }
-  });
+    }));
 
   it("shows deletes and overwrites of either buffer over the file, in order", async () => {
     const { backend, commit } = await openWithRows();

@@ -3,7 +3,7 @@ import { closeSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } f
 import { dirname, join } from "node:path";
 import { describe, it } from "node:test";
 import { BUCKETS, MemoryBackend, Prng } from "@quorate/base";
-import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
+import { drawSeed, rerun, rowsOf, tempFolder, withSeedAsync } from "@quorate/testkit";
 import { bytesSource } from "../bbolt/source.ts";
 import { LOCK_NAME } from "../data-dir.ts";
 import { commit } from "../testing/node-test-backend.ts";
@@ -249,25 +249,23 @@ describe("storage/node-verification", () => {
     await assert.rejects(open(file), /bucket "key" has 1499 of its 1503 rows/);
   });
 
-  it("calls nothing damaged while rows change on both sides of the scan, and pages are freed and reused", async () => {
-    const seed = drawSeed();
-    const prng = new Prng(seed);
-    const file = await written(LARGE);
-    let end = LARGE;
-    const churn = () => {
-      const log = new ChangeLog();
-      const from = prng.below(end);
-      for (let n = from, step = prng.pick([1, 1, 3]); n < from + prng.pick([5, 400]); n += step)
-        log.remove(KEY_BUCKET, keyOf(n));
-      for (let i = prng.below(60); i > 0; i--) {
-        const bucket = prng.chance(0.7) ? KEY_BUCKET : prng.below(BUCKETS.length);
-        const key = keyOf(bucket !== KEY_BUCKET ? prng.below(30) : prng.chance(0.7) ? end++ : prng.below(end));
-        if (prng.chance(0.1)) log.remove(bucket, key);
-        else log.put(bucket, key, new Uint8Array(prng.below(prng.pick([400, 400, 3_000, 20_000]))));
-      }
-      return log.take();
-    };
-    try {
+  it("calls nothing damaged while rows change on both sides of the scan, and pages are freed and reused", () =>
+    withSeedAsync("node-verification", async ({ prng }) => {
+      const file = await written(LARGE);
+      let end = LARGE;
+      const churn = () => {
+        const log = new ChangeLog();
+        const from = prng.below(end);
+        for (let n = from, step = prng.pick([1, 1, 3]); n < from + prng.pick([5, 400]); n += step)
+          log.remove(KEY_BUCKET, keyOf(n));
+        for (let i = prng.below(60); i > 0; i--) {
+          const bucket = prng.chance(0.7) ? KEY_BUCKET : prng.below(BUCKETS.length);
+          const key = keyOf(bucket !== KEY_BUCKET ? prng.below(30) : prng.chance(0.7) ? end++ : prng.below(end));
+          if (prng.chance(0.1)) log.remove(bucket, key);
+          else log.put(bucket, key, new Uint8Array(prng.below(prng.pick([400, 400, 3_000, 20_000]))));
+        }
+        return log.take();
+      };
       for (let round = 0; round < 2; round++) {
         const writer = await BackendWriter.open(file, MAP_BYTES);
         assert.equal(writer.isVerified, false);
@@ -278,10 +276,7 @@ describe("storage/node-verification", () => {
         }
         await writer.close();
       }
-    } catch (error) {
-      throw new Error(rerun("node-verification", seed), { cause: error });
-    }
-  });
+    }));
 
   it("reads the same rows without LMDB, also from a snapshot and through a defragmentation", async () => {
     const { backend, failures } = await open(await written(LARGE));
