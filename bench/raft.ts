@@ -1,7 +1,8 @@
 /** RawNode and quorum: what one proposal costs in the state machine alone, without disk and network. */
 import { Prng } from "@quorate/base";
-import { type Message, newConfState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
+import type { Message } from "@quorate/proto";
 import { MajorityConfig, MemoryStorage, RawNode } from "@quorate/raft";
+import { DEFAULT_CONFIG, snapshotAt } from "@quorate/testkit";
 import { atMost, medianSeconds, type Result } from "./measure.ts";
 
 const PROPOSALS = 20_000;
@@ -15,17 +16,8 @@ class Member {
   readonly raw: RawNode;
 
   constructor(id: bigint, voters: readonly bigint[]) {
-    const metadata = newSnapshotMetadata({ index: 1, term: 1, confState: newConfState({ voters: [...voters] }) });
-    this.storage.applySnapshot(newSnapshot({ metadata }));
-    this.raw = new RawNode({
-      id,
-      electionTick: 10,
-      heartbeatTick: 1,
-      storage: this.storage,
-      applied: 1,
-      maxSizePerMsg: Number.POSITIVE_INFINITY,
-      maxInflightMsgs: 256,
-    });
+    this.storage.applySnapshot(snapshotAt(1, 1, { voters: [...voters] }));
+    this.raw = new RawNode({ ...DEFAULT_CONFIG, id, storage: this.storage, applied: 1 });
   }
 
   /** Does one Ready and returns what it sends. */

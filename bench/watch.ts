@@ -2,8 +2,9 @@
  * The server's cost of an event for 1,000 watchers of one prefix, 10 on each of 100 streams, from the store to the
  * socket. The client runs in a separate process and counts events without decoding them.
  */
-import { fork } from "node:child_process";
+import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { type EtcdServer, WatchPump, WatchService } from "@quorate/api";
 import { bytesFromLatin1, MemoryBackend } from "@quorate/base";
 import { ServiceRouter } from "@quorate/fronts";
@@ -75,18 +76,11 @@ function serverOf(watchable: WatchableStore): EtcdServer {
 }
 
 /** Puts at the pace of the client: the next few once it has seen most of those before. */
-async function putAll(
-  watchable: WatchableStore,
-  pump: WatchPump,
-  client: ReturnType<typeof fork>,
-  puts: number,
-): Promise<void> {
+async function putAll(watchable: WatchableStore, pump: WatchPump, client: ChildProcess, puts: number): Promise<void> {
   const value = new Uint8Array(VALUE_BYTES).fill(7);
   let seen = 0;
-  let look: () => void = () => {};
   const onMessage = (events: unknown): void => {
     seen += Number(events);
-    look();
   };
   client.on("message", onMessage);
   for (let i = 0; i < puts; i += PUTS_PER_TURN) {
@@ -97,19 +91,10 @@ async function putAll(
     }
     pump.flush();
     const due = (i + PUTS_PER_TURN - MAX_AHEAD_PUTS) * WATCHERS;
-    await new Promise<void>((resolve) => {
-      look = () => {
-        if (seen >= due) resolve();
-      };
-      setImmediate(look);
-    });
+    await nextTurn();
+    while (seen < due) await once(client, "message");
   }
-  await new Promise<void>((resolve) => {
-    look = () => {
-      if (seen >= puts * WATCHERS) resolve();
-    };
-    look();
-  });
+  while (seen < puts * WATCHERS) await once(client, "message");
   client.off("message", onMessage);
 }
 

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { type ClientDuplexStream, type ClientReadableStream, Metadata, type ServiceError, status } from "@grpc/grpc-js";
+import { until } from "@quorate/testkit";
 import type { Checks } from "../checks.ts";
 import { bytes, withoutIdentities } from "./calls.ts";
 import type { Ending, GrpcJs, Message } from "./client.ts";
@@ -119,19 +120,14 @@ export class Reader {
   readonly all: Message[] = [];
   #read = 0;
   #ending: Ending | undefined;
-  #wake: () => void = () => {};
 
   constructor(stream: ClientDuplexStream<object, Message> | ClientReadableStream<Message>) {
     this.#stream = stream;
-    stream.on("data", (message: Message) => {
-      this.all.push(message);
-      this.#wake();
-    });
+    stream.on("data", (message: Message) => this.all.push(message));
     // The status reports the same error.
     stream.on("error", (_: ServiceError) => {});
     stream.on("status", ({ code, details }: Ending) => {
       this.#ending = { code, details };
-      this.#wake();
     });
   }
 
@@ -148,32 +144,23 @@ export class Reader {
   }
 
   async next(): Promise<Message> {
-    while (this.all.length === this.#read) {
-      if (this.#ending !== undefined) throw new Error(`the stream ended: ${this.#ending.code} ${this.#ending.details}`);
-      await this.#change();
-    }
+    await until(() => this.#hasNext() || this.#ending !== undefined, "a message");
+    if (!this.#hasNext()) throw new Error(`the stream ended: ${this.#ending?.code} ${this.#ending?.details}`);
     return this.all[this.#read++]!;
   }
 
   /** The next message, if it comes soon. */
   async nextWithin(ms: number): Promise<Message | undefined> {
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, ms);
-    });
-    if (this.all.length === this.#read) await Promise.race([this.#change(), late]);
-    clearTimeout(timer);
-    return this.all.length === this.#read ? undefined : this.all[this.#read++];
+    await until(() => this.#hasNext(), "a message", ms).catch(() => {});
+    return this.#hasNext() ? this.next() : undefined;
   }
 
   async ended(): Promise<Ending> {
-    while (this.#ending === undefined) await this.#change();
-    return this.#ending;
+    await until(() => this.#ending !== undefined, "the end of the stream");
+    return this.#ending!;
   }
 
-  #change(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#wake = resolve;
-    });
+  #hasNext(): boolean {
+    return this.#read < this.all.length;
   }
 }
