@@ -5,9 +5,10 @@
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { TestContext } from "node:test";
+import { after, before, type TestContext } from "node:test";
+import { type Client, type ClientOptions, connect } from "@quorate/client";
 import { MaintenanceService } from "@quorate/proto";
-import { removeFolder } from "@quorate/testkit";
+import { removeFolder, tempFolder } from "@quorate/testkit";
 import {
   initialCluster,
   LabMember,
@@ -40,6 +41,7 @@ export class LabCluster {
   readonly root: string;
   readonly members: LabMember[] = [];
   readonly #options: LabClusterOptions;
+  readonly #clients: Client[] = [];
 
   /** Has no members yet; most tests call `start` instead. */
   constructor(options: LabClusterOptions) {
@@ -51,9 +53,7 @@ export class LabCluster {
   static async start(options: LabClusterOptions): Promise<LabCluster> {
     const cluster = new LabCluster(options);
     try {
-      const first = (await cluster.placeAll()).slice(0, options.size - (options.later ?? 0));
-      await Promise.all(first.map((member) => cluster.boot(member)));
-      await cluster.leader();
+      await cluster.bootAll();
       return cluster;
     } catch (error) {
       await cluster.stop();
@@ -65,6 +65,14 @@ export class LabCluster {
   static async startFor(t: TestContext, options: LabClusterOptions): Promise<LabCluster> {
     const cluster = await LabCluster.start(options);
     t.after(() => cluster.stop());
+    return cluster;
+  }
+
+  /** Creates the initial members without starting them, and stops the cluster after the test `t`. */
+  static async placeFor(t: TestContext, options: LabClusterOptions): Promise<LabCluster> {
+    const cluster = new LabCluster(options);
+    t.after(() => cluster.stop());
+    await cluster.placeAll();
     return cluster;
   }
 
@@ -84,6 +92,14 @@ export class LabCluster {
     return this.members;
   }
 
+  /** Starts the initial members, except the `later` ones, and waits until they know the leader. */
+  async bootAll(): Promise<void> {
+    const { size, later = 0 } = this.#options;
+    const first = (await this.placeAll()).slice(0, size - later);
+    await Promise.all(first.map((member) => this.boot(member)));
+    await this.leader();
+  }
+
   /** Starts or restarts an initial member. */
   boot(member: LabMember, flags: readonly string[] = []): Promise<void> {
     return this.#start(member, this.members.slice(0, this.#options.size), flags);
@@ -92,6 +108,18 @@ export class LabCluster {
   /** Starts a member that was added to the running members `others`. */
   join(member: LabMember, others: readonly LabMember[], flags: readonly string[] = []): Promise<void> {
     return this.#start(member, [...others, member], ["--initial-cluster-state=existing", ...flags]);
+  }
+
+  get clientUrls(): string[] {
+    return this.members.map(({ clientUrl }) => clientUrl);
+  }
+
+  /** A client of all members, with timeouts that suit a busy machine. It is closed when the cluster stops. */
+  async connect(options: ClientOptions = {}): Promise<Client> {
+    const patient = { timeoutMs: WITHIN_MS, connectTimeoutMs: WITHIN_MS };
+    const client = await connect({ endpoints: this.clientUrls, ...patient, ...options });
+    this.#clients.push(client);
+    return client;
   }
 
   get running(): LabMember[] {
@@ -132,6 +160,7 @@ export class LabCluster {
 
   /** Stops all members the fastest way, and keeps their data and logs. */
   async dispose(): Promise<void> {
+    await Promise.all(this.#clients.splice(0).map((client) => client.close({ force: true })));
     await Promise.all(this.members.map((member) => member.dispose()));
   }
 
@@ -144,6 +173,15 @@ export class LabCluster {
   #start(member: LabMember, cluster: readonly LabMember[], flags: readonly string[]): Promise<void> {
     return member.start([initialCluster(cluster.map(({ place }) => place)), ...(this.#options.flags ?? []), ...flags]);
   }
+}
+
+/** A cluster that the tests of a `describe` share. It runs from before the first test until after the last. */
+export function suiteCluster(options: LabClusterOptions): LabCluster {
+  // The hooks do not run if no test is selected, so the folder must not depend on them for its removal.
+  const cluster = new LabCluster({ root: tempFolder(), ...options });
+  before(() => cluster.bootAll());
+  after(() => cluster.stop());
+  return cluster;
 }
 
 /** Transfers the leadership until all `members` follow `target`. */

@@ -1,16 +1,16 @@
 /** The guarantees for clients, on clusters of one and of three, in-process and spawned. */
 import assert from "node:assert/strict";
-import { after, before, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import {
   deleteOp,
   get,
   getPrefix,
-  LabCluster,
   type LabMember,
   type LabMode,
   pairs,
   put,
   putOp,
+  suiteCluster,
   swap,
   watchPrefix,
 } from "@quorate/harness";
@@ -48,12 +48,7 @@ describe("server/node-server", () => {
 });
 
 function checkCluster(mode: LabMode, size: number): void {
-  let cluster: LabCluster;
-
-  before(async () => {
-    cluster = await LabCluster.start({ mode, size });
-  });
-  after(() => cluster.stop());
+  const cluster = suiteCluster({ mode, size });
 
   /** The members in turn, so that writers and readers are at different ones where there are several. */
   const at = (n: number): LabMember => cluster.members[n % cluster.members.length]!;

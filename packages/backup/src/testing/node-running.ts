@@ -1,7 +1,7 @@
 /** Starts the backups of tests, and names the servers that they run against. */
 import type { TestContext } from "node:test";
-import { type Client, type ClientOptions, connect } from "@quorate/client";
-import { ETCD_RELEASES, type LabCluster, urlOf } from "@quorate/harness";
+import type { Client } from "@quorate/client";
+import { ETCD_RELEASES } from "@quorate/harness";
 import { tempFolder, until } from "@quorate/testkit";
 import { type BackupOptions, type RunningBackup, startBackup } from "../run/node-backup.ts";
 
@@ -29,11 +29,6 @@ export type TestBackup = {
   /** Resolves when it has reported such a line. */
   readonly reports: (pattern: RegExp) => Promise<void>;
 };
-
-export function clientOf(cluster: LabCluster, options: Partial<ClientOptions> = {}): Promise<Client> {
-  const endpoints = [urlOf(cluster.members[0]!.place.clientPort)];
-  return connect({ endpoints, timeoutMs: 60_000, connectTimeoutMs: 60_000, ...options });
-}
 
 /** In a new folder, unless `options` name one. It is stopped after the test. */
 export async function runBackup(

@@ -9,7 +9,7 @@ import { until, waitUntil } from "@quorate/testkit";
 import { authOfSnapshot } from "../folder/node-snapshot-image.ts";
 import { readCatalog } from "../index.ts";
 import { type Fault, relayedClient } from "../testing/node-method-relay.ts";
-import { clientOf, FLAGS, runBackup, SERVERS } from "../testing/node-running.ts";
+import { FLAGS, runBackup, SERVERS } from "../testing/node-running.ts";
 
 /** Waits until a restore of the newest revision gives the cluster's auth state. */
 async function hasAuthOf(admin: Client, dir: string): Promise<void> {
@@ -38,8 +38,7 @@ describe("backup/process-backup-auth", { concurrency: true }, () => {
     const start = async (t: TestContext): Promise<{ admin: Client; anonymous: Client }> => {
       const flags = [...FLAGS, "--bcrypt-cost=4"];
       const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags, ...lab });
-      const [admin, anonymous] = [await clientOf(cluster, { user: "root", password: "a" }), await clientOf(cluster)];
-      t.after(() => Promise.all([admin, anonymous].map((client) => client.close({ force: true }))));
+      const [admin, anonymous] = [await cluster.connect({ user: "root", password: "a" }), await cluster.connect()];
       await admin.auth.users.add("root", "a");
       await admin.auth.users.grantRole("root", "root");
       return { admin, anonymous };

@@ -2,14 +2,14 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it, type TestContext } from "node:test";
+import { before, describe, it, type TestContext } from "node:test";
 import type { Client } from "@quorate/client";
-import { LabCluster } from "@quorate/harness";
+import { suiteCluster } from "@quorate/harness";
 import { tempFolder, until } from "@quorate/testkit";
 import { authOfSnapshot } from "../folder/node-snapshot-image.ts";
 import { type RunningBackup, readCatalog, renderBackupMetrics } from "../index.ts";
 import { relayedClient } from "../testing/node-method-relay.ts";
-import { clientOf, FLAGS, runBackup } from "../testing/node-running.ts";
+import { FLAGS, runBackup } from "../testing/node-running.ts";
 
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 365 * 24 * HOUR_MS;
@@ -34,15 +34,10 @@ async function observed(backup: RunningBackup, count: number): Promise<void> {
 }
 
 describe("backup/process-backup-clock", () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "spawned", size: 1, flags: FLAGS });
   let db: Client;
   before(async () => {
-    cluster = await LabCluster.start({ mode: "spawned", size: 1, flags: FLAGS });
-    db = await clientOf(cluster);
-  });
-  after(async () => {
-    await db?.close({ force: true });
-    await cluster?.stop();
+    db = await cluster.connect();
   });
 
   it("takes one snapshot when the clock is set back, and restores users that change afterwards", async (t) => {

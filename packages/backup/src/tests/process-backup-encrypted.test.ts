@@ -3,16 +3,16 @@ import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
 import { constants, inflateRawSync } from "node:zlib";
 import type { Client } from "@quorate/client";
-import { LabCluster } from "@quorate/harness";
+import { suiteCluster } from "@quorate/harness";
 import { tempFolder, until } from "@quorate/testkit";
 import { revisionOfSnapshot } from "../folder/node-snapshot-image.ts";
 import { openBackups, planRestore, readCatalog, readChanges, verifyBackup } from "../index.ts";
 import { newAgeKey } from "../testing/node-age-key.ts";
 import { clusterKeys, restoredKeys } from "../testing/node-restored.ts";
-import { clientOf, FLAGS, runBackup } from "../testing/node-running.ts";
+import { FLAGS, runBackup } from "../testing/node-running.ts";
 
 /** Never rewrite it: every later version must read it. */
 const SAMPLE = join(import.meta.dirname, "../../testdata/format-2");
@@ -65,15 +65,10 @@ describe("backup/encrypted: the sample", () => {
 });
 
 describe("backup/encrypted: running", () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "inside", size: 1, flags: FLAGS });
   let db: Client;
   before(async () => {
-    cluster = await LabCluster.start({ mode: "inside", size: 1, flags: FLAGS });
-    db = await clientOf(cluster);
-  });
-  after(async () => {
-    await db?.close({ force: true });
-    await cluster?.stop();
+    db = await cluster.connect();
   });
   const put = async (): Promise<number> => (await db.put("/registry/secrets/x", "hunter2-hunter2")).revision;
 

@@ -11,7 +11,7 @@ import { type BackupOptions, openBackups, planRestore, readCatalog, readChanges,
 import { openStore } from "../store/node-open-store.ts";
 import { newAgeKey } from "../testing/node-age-key.ts";
 import { clusterKeys, restoredKeys } from "../testing/node-restored.ts";
-import { clientOf, FLAGS, runBackup, type TestBackup } from "../testing/node-running.ts";
+import { FLAGS, runBackup, type TestBackup } from "../testing/node-running.ts";
 import { type Fault, type S3Relay, startS3Relay } from "../testing/node-s3-relay.ts";
 
 const MB = 1024 * 1024;
@@ -25,7 +25,7 @@ describe("backup/s3", { skip: skipWithoutS3() }, () => {
     // These sort first.
     for (let i = 0; i < 1_001; i++) writeFileSync(join(copy, `a${i}`), "");
     cpSync(join(import.meta.dirname, "../../testdata/format-1"), copy, { recursive: true });
-    [relay, db] = [await startS3Relay(s3.port), await clientOf(cluster)];
+    [relay, db] = [await startS3Relay(s3.port), await cluster.connect()];
     Object.assign(process.env, s3.env, { AWS_ENDPOINT_URL_S3: relay.url, AWS_MAX_ATTEMPTS: "2" });
   });
   afterEach(() => {
@@ -33,7 +33,6 @@ describe("backup/s3", { skip: skipWithoutS3() }, () => {
   });
   after(async () => {
     relay?.close();
-    await db?.close({ force: true });
     await Promise.all([cluster?.stop(), s3?.stop()]);
   });
 

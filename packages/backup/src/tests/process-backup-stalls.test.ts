@@ -1,14 +1,14 @@
 /** A running backup whose watch, snapshot or lease lookups are refused, cut, slow or silent. */
 import assert from "node:assert/strict";
-import { after, before, describe, it, type TestContext } from "node:test";
+import { before, describe, it, type TestContext } from "node:test";
 import type { Client } from "@quorate/client";
-import { KEYS_PER_BATCH, LabCluster, SERVER_MAIN, scatteredPuts } from "@quorate/harness";
+import { KEYS_PER_BATCH, LabCluster, SERVER_MAIN, scatteredPuts, suiteCluster } from "@quorate/harness";
 import { KVService, LeaseService } from "@quorate/proto";
 import { until } from "@quorate/testkit";
 import { type BackupOptions, planRestore, readCatalog, readChanges, verifyBackup } from "../index.ts";
 import { type Fault, relayedClient } from "../testing/node-method-relay.ts";
 import { clusterKeys, restoredKeys } from "../testing/node-restored.ts";
-import { clientOf, FLAGS, runBackup, type TestBackup } from "../testing/node-running.ts";
+import { FLAGS, runBackup, type TestBackup } from "../testing/node-running.ts";
 
 /** The TTL that the log has for the put of a revision. */
 async function ttlAt(dir: string, revision: number): Promise<number | undefined> {
@@ -19,15 +19,10 @@ async function ttlAt(dir: string, revision: number): Promise<number | undefined>
 }
 
 describe("backup/process-backup-stalls", { concurrency: true }, () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "spawned", size: 1, flags: FLAGS });
   let db: Client;
   before(async () => {
-    cluster = await LabCluster.start({ mode: "spawned", size: 1, flags: FLAGS });
-    db = await clientOf(cluster);
-  });
-  after(async () => {
-    await db?.close({ force: true });
-    await cluster?.stop();
+    db = await cluster.connect();
   });
 
   const put = async (key: string, lease?: bigint): Promise<number> => (await db.put(key, "v", { lease })).revision;
@@ -45,8 +40,7 @@ describe("backup/process-backup-stalls", { concurrency: true }, () => {
   it("records a gap for a deletion that a member cannot send, and none for comparing that revision", async (t) => {
     const program = [process.execPath, "--max-old-space-size=64", SERVER_MAIN];
     const small = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: FLAGS, program });
-    const client = await clientOf(small);
-    t.after(() => client.close({ force: true }));
+    const client = await small.connect();
     for (let batch = 0; batch < 50_000 / KEYS_PER_BATCH; batch += 20)
       await Promise.all(
         Array.from({ length: 20 }, (_, i) => client.call(KVService.txn, scatteredPuts(batch + i, 8, 1))),

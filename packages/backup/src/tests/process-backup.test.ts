@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it, type TestContext } from "node:test";
+import { before, describe, it, type TestContext } from "node:test";
 import { type Client, op } from "@quorate/client";
-import { LabCluster } from "@quorate/harness";
+import { LabCluster, suiteCluster } from "@quorate/harness";
 import { tempFolder, until } from "@quorate/testkit";
 import {
   type BackupOptions,
@@ -17,19 +17,14 @@ import {
   verifyBackup,
 } from "../index.ts";
 import { clusterKeys, restoredKeys } from "../testing/node-restored.ts";
-import { clientOf, FLAGS, runBackup, SERVERS } from "../testing/node-running.ts";
+import { FLAGS, runBackup, SERVERS } from "../testing/node-running.ts";
 
 for (const { name, lab, skip } of SERVERS)
   describe(`backup/process-backup: ${name}`, { skip }, () => {
-    let cluster: LabCluster;
+    const cluster = suiteCluster({ mode: "spawned", size: 1, flags: FLAGS, ...lab });
     let db: Client;
     before(async () => {
-      cluster = await LabCluster.start({ mode: "spawned", size: 1, flags: FLAGS, ...lab });
-      db = await clientOf(cluster);
-    });
-    after(async () => {
-      await db?.close({ force: true });
-      await cluster?.stop();
+      db = await cluster.connect();
     });
 
     const put = async (key: string, value = "v"): Promise<number> => (await db.put(key, value)).revision;
@@ -244,8 +239,7 @@ for (const { name, lab, skip } of SERVERS)
 
     it("refuses its cluster if that has started again without data", async (t) => {
       const single = await LabCluster.startFor(t, { mode: "inside", size: 1, flags: FLAGS });
-      const [member, client] = [single.members[0]!, await clientOf(single)];
-      t.after(() => client.close({ force: true }));
+      const [member, client] = [single.members[0]!, await single.connect()];
       const { backup, dir } = await runBackup(t, client);
       await backup.saved((await client.put("k", "v")).revision);
       await member.stop();

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
-import { ETCD_RELEASES, LabCluster, LabMember, newPlace, put, SERVER_MAIN, urlOf } from "@quorate/harness";
+import { describe, it } from "node:test";
+import { ETCD_RELEASES, LabMember, newPlace, put, SERVER_MAIN, suiteCluster, urlOf } from "@quorate/harness";
 import { AlarmAction, AlarmType, KVService, MaintenanceService } from "@quorate/proto";
 import { createCertificateAuthority, tempFolder } from "@quorate/testkit";
 import { Ctl, type Ended } from "../testing/node-ctl.ts";
@@ -36,7 +36,8 @@ async function follow(advice: string): Promise<string[]> {
 
 for (const { title, program, skip } of SERVERS) {
   describe(`cli/process-admin with ${title}`, { skip }, () => {
-    let cluster: LabCluster;
+    const flags = [`--quota-backend-bytes=${QUOTA}`, "--bcrypt-cost=4", "--strict-reconfig-check=false"];
+    const cluster = suiteCluster({ mode: "spawned", size: 3, program, flags });
     const endpoint = ({ place }: LabMember): string => urlOf(place.clientPort);
     const at = (member: LabMember, line: string, input?: string): Promise<Ended> =>
       run([...line.split(" "), `--endpoints=${endpoint(member)}`], input);
@@ -44,12 +45,6 @@ for (const { title, program, skip } of SERVERS) {
     const root = (line: string): Promise<Ended> => quorate(`${line} --user=root:se:cret`);
     const healthy = (): Promise<Ended> =>
       cluster.wait("status succeeds", () => quorate("status").then((ran) => (ran.code === 0 ? ran : undefined)));
-
-    before(async () => {
-      const flags = [`--quota-backend-bytes=${QUOTA}`, "--bcrypt-cost=4", "--strict-reconfig-check=false"];
-      cluster = await LabCluster.start({ mode: "spawned", size: 3, program, flags });
-    });
-    after(() => cluster.stop());
 
     it("shows every member of a healthy cluster from one endpoint", async () => {
       expect(await healthy(), 0, /^m3\t\w+\thttp:\S+\t(leader|follower)\t3\.\S+\t\d+\t.* of 8.0 MB$/m, /No problems/);

@@ -4,7 +4,6 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { connect } from "@quorate/client";
 import { LabCluster, urlOf } from "@quorate/harness";
 import { freePort, listenOnLoopback, skipWithoutS3, startS3, tempFolder } from "@quorate/testkit";
 import { Ctl } from "../testing/node-ctl.ts";
@@ -17,8 +16,7 @@ describe("cli/process-backup-bucket", { skip: skipWithoutS3() }, () => {
     const [s3, cluster] = await Promise.all([startS3(), LabCluster.startFor(t, { mode: "inside", size: 1 })]);
     t.after(() => s3.stop());
     const [endpoint, port, url] = [urlOf(cluster.members[0]!.place.clientPort), await freePort(), `${s3.url}/prod`];
-    const db = await connect({ endpoints: [endpoint], timeoutMs: 60_000, connectTimeoutMs: 60_000 });
-    t.after(() => db.close({ force: true }));
+    const db = await cluster.connect();
     for (const key of ["a", "b", "a"]) await db.put(key, "v", { ttl: 900 });
     const ctl = new Ctl({ ...s3.env, ETCDCTL_ENDPOINTS: endpoint, TMPDIR: tempFolder() });
     const flags = ["--write-interval=100ms", "--verify-interval=1s", `--listen-metrics=127.0.0.1:${port}`];

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { readCatalog, startBackup } from "@quorate/backup";
 import { concatBytes, latin1FromBytes, MemoryBackend } from "@quorate/base";
-import { connect, op, saveSnapshot } from "@quorate/client";
-import { detachedKeys, ETCD_RELEASES, initialCluster, keysAt, LabCluster, urlOf } from "@quorate/harness";
+import { op, saveSnapshot } from "@quorate/client";
+import { detachedKeys, ETCD_RELEASES, initialCluster, keysAt, LabCluster } from "@quorate/harness";
 import { leaseKey } from "@quorate/machine";
 import { encodeRevision, META_SCHEDULED_COMPACT } from "@quorate/mvcc";
 import { AlarmType, encodeAlarmMember, encodeLease } from "@quorate/proto";
@@ -23,7 +23,6 @@ const FLAGS = [
 ];
 const [ETCD] = ETCD_RELEASES;
 const DAY = 86_400;
-const endpointsOf = ({ members }) => members.map(({ place }) => urlOf(place.clientPort));
 const revisionOf = async (db) => (await db.range({ key: "none" })).revision;
 
 /** One member, and its backup. */
@@ -32,13 +31,8 @@ class Lab {
 
   async start() {
     this.cluster = await LabCluster.start({ mode: "inside", size: 1, flags: FLAGS });
-    this.db = await connect({ endpoints: endpointsOf(this.cluster), timeoutMs: 60_000 });
-    this.ctl = new Ctl({ ETCDCTL_ENDPOINTS: endpointsOf(this.cluster).join(), ETCDCTL_COMMAND_TIMEOUT: "60s" });
-  }
-
-  async stop() {
-    await this.db?.close();
-    await this.cluster?.stop();
+    this.db = await this.cluster.connect();
+    this.ctl = new Ctl({ ETCDCTL_ENDPOINTS: this.cluster.clientUrls.join(), ETCDCTL_COMMAND_TIMEOUT: "60s" });
   }
 
   /** Runs the backup during `work`, and until it has all revisions. `work` can wait for that too. */
@@ -77,18 +71,14 @@ class Lab {
 
   /** Restores a member, and starts it. */
   async restored(t, ...flags) {
-    const target = new LabCluster({ mode: "inside", size: 1, flags: FLAGS });
-    t.after(() => target.stop());
-    const member = await target.place();
+    const target = await LabCluster.placeFor(t, { mode: "inside", size: 1, flags: FLAGS });
+    const [member] = target.members;
     const { name, dataDir } = member.place;
     const own = [`--name=${name}`, `--data-dir=${dataDir}`, `--initial-advertise-peer-urls=${member.peerUrl}`];
     const { code, err } = await this.run(initialCluster([member.place]), ...own, ...flags);
     assert.equal(code, 0, err);
-    await target.boot(member);
-    await target.leader();
-    const db = await connect({ endpoints: endpointsOf(target), timeoutMs: 60_000 });
-    t.after(() => db.close());
-    return { db, err };
+    await target.bootAll();
+    return { db: await target.connect(), err };
   }
 
   /** The same backup in another folder, with other rows in its last snapshot. */
@@ -115,7 +105,7 @@ function labFor(prepare) {
     await lab.start();
     await prepare(lab);
   });
-  after(() => lab.stop());
+  after(() => lab.cluster?.stop());
   return lab;
 }
 
@@ -133,17 +123,7 @@ describe("cli/process-backup-exact: auth", () => {
     await db.auth.users.add("late", "secret");
     await db.leases.grant(DAY);
     await db.auth.enable();
-    const root = await connect({
-      endpoints: endpointsOf(cluster),
-      user: "root",
-      password: "secret",
-      timeoutMs: 60_000,
-    });
-    try {
-      last = await lab.snapshot(root);
-    } finally {
-      await root.close();
-    }
+    last = await lab.snapshot(await cluster.connect({ user: "root", password: "secret" }));
   });
 
   it("restores no users or leases from after --time, and says that auth is disabled", async (t) => {
@@ -188,7 +168,7 @@ describe("cli/process-backup-exact: size", () => {
         for (let i = 0; i < 10; i++) await db.put(`big/${i % 3}`, `${round}`.repeat(200_000));
         await saved();
         await db.compact(await revisionOf(db), { physical: true });
-        await db.maintenance.defragment(endpointsOf(lab.cluster)[0]);
+        await db.maintenance.defragment(lab.cluster.clientUrls[0]);
       }
       await db.txn({ success: [op.put("new", "1"), op.delete("deleted/last")] });
     });
@@ -224,8 +204,7 @@ describe("cli/process-backup-exact: size", () => {
 
   it("warns if the data takes more space than it did in etcd", { skip: ETCD.skip }, async (t) => {
     const etcd = await LabCluster.startFor(t, { mode: "spawned", size: 1, program: ETCD.program });
-    const db = await connect({ endpoints: endpointsOf(etcd), timeoutMs: 60_000 });
-    t.after(() => db.close());
+    const db = await etcd.connect();
     for (let i = 0; i < 10; i++)
       await db.txn({ success: Array.from({ length: 100 }, (_, j) => op.put(`${i}/${j}`, "v".repeat(4_200))) });
     const file = join(etcd.root, "saved.db");

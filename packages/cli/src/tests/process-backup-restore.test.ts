@@ -2,11 +2,19 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
 import { planRestore, readCatalog, startBackup } from "@quorate/backup";
 import { Prng } from "@quorate/base";
-import { type Client, connect, op } from "@quorate/client";
-import { detachedKeys, ETCD_RELEASES, initialCluster, keysAt, LabCluster, RandomWrites, urlOf } from "@quorate/harness";
+import { type Client, op } from "@quorate/client";
+import {
+  detachedKeys,
+  ETCD_RELEASES,
+  initialCluster,
+  keysAt,
+  LabCluster,
+  RandomWrites,
+  suiteCluster,
+} from "@quorate/harness";
 import { drawSeed, tempFolder } from "@quorate/testkit";
 import { Ctl, skipWithoutTerminal } from "../testing/node-ctl.ts";
 
@@ -16,7 +24,6 @@ const LIMITS = ["--max-txn-ops=50", "--max-request-bytes=200000", "--bcrypt-cost
 const HOSTILE = "ask/\x1b[2J";
 const MANY = 300;
 
-const urlsOf = ({ members }) => members.map(({ place }) => urlOf(place.clientPort));
 const revisionOf = async (db) => (await db.range({ key: "none" })).revision;
 const jsonLines = ({ out }) => out.trimEnd().split("\n").map(JSON.parse);
 
@@ -32,7 +39,8 @@ for (const source of ["Quorate", "etcd"]) {
 
   describe(`cli/process-backup-restore, from ${source}, seed=${seed}`, { skip: isEtcd && ETCD.skip }, () => {
     const dir = join(tempFolder(), "backup");
-    let cluster: LabCluster;
+    const program = isEtcd ? ETCD.program : undefined;
+    const cluster = suiteCluster({ mode: isEtcd ? "spawned" : "inside", size: 1, flags: LIMITS, program });
     let db: Client;
     let ctl: Ctl;
     /** Revisions: of the snapshot, before the last changes, and the newest. */
@@ -41,10 +49,8 @@ for (const source of ["Quorate", "etcd"]) {
     let goodTime = "";
 
     before(async () => {
-      const program = isEtcd ? ETCD.program : undefined;
-      cluster = await LabCluster.start({ mode: isEtcd ? "spawned" : "inside", size: 1, flags: LIMITS, program });
-      db = await connect({ endpoints: urlsOf(cluster), timeoutMs: 60_000 });
-      ctl = new Ctl({ ETCDCTL_ENDPOINTS: urlsOf(cluster).join(), ETCDCTL_COMMAND_TIMEOUT: "60s" });
+      db = await cluster.connect();
+      ctl = new Ctl({ ETCDCTL_ENDPOINTS: cluster.clientUrls.join(), ETCDCTL_COMMAND_TIMEOUT: "60s" });
       const writes = new RandomWrites(db, new Prng(seed));
       for (let i = 0; i < 60; i++) await writes.write();
       await db.put("app/old", "in the snapshot", { ttl: 3_000 });
@@ -74,30 +80,21 @@ for (const source of ["Quorate", "etcd"]) {
       await backup.saved(last);
       await backup.stop();
     });
-    after(async () => {
-      await db?.close();
-      await cluster?.stop();
-    });
 
     const restore = (...flags) => ctl.run("backup", "restore", dir, ...flags);
     const prefixWords = (prefix) => ["backup", "restore", dir, `--revision=${good}`, `--prefix=${prefix}`];
 
     /** Restores a member for each list of flags, and starts them. */
     async function restored(t, ...flagsOfMembers) {
-      const target = new LabCluster({ mode: "inside", size: flagsOfMembers.length });
-      t.after(() => target.stop());
-      for (const _ of flagsOfMembers) await target.place();
+      const target = await LabCluster.placeFor(t, { mode: "inside", size: flagsOfMembers.length });
       const all = initialCluster(target.members.map(({ place }) => place));
       for (const [i, { place, peerUrl }] of target.members.entries()) {
         const own = [`--name=${place.name}`, `--data-dir=${place.dataDir}`, `--initial-advertise-peer-urls=${peerUrl}`];
         const { code, err } = await restore(all, ...own, ...flagsOfMembers[i]);
         assert.equal(code, 0, err);
       }
-      await Promise.all(target.members.map((member) => target.boot(member)));
-      await target.leader();
-      const client = await connect({ endpoints: urlsOf(target), timeoutMs: 60_000 });
-      t.after(() => client.close());
-      return { target, client };
+      await target.bootAll();
+      return { target, client: await target.connect() };
     }
 
     it("restores keys, revisions, history and leases as they were", async (t) => {
@@ -105,7 +102,8 @@ for (const source of ["Quorate", "etcd"]) {
       assert.equal(await revisionOf(client), good);
       for (const at of [good, first + 10]) assert.deepEqual(await keysAt(client, at), await keysAt(db, at));
       const { hash } = await db.maintenance.hashKV({ revision: good });
-      for (const endpoint of urlsOf(target)) assert.equal((await client.maintenance.hashKV({ endpoint })).hash, hash);
+      for (const endpoint of target.clientUrls)
+        assert.equal((await client.maintenance.hashKV({ endpoint })).hash, hash);
       assert.deepEqual(await detachedKeys(client), []);
       assert.equal((await client.leases.get(endedLease)).grantedTtl, 1_000);
       assert.deepEqual(await client.auth.users.list(), ["late", "root"]);
@@ -155,7 +153,7 @@ for (const source of ["Quorate", "etcd"]) {
       for (const [flags, expected] of [
         [["--revision=5", `--time=${goodTime}`], /only one of --revision and --time/],
         [["--dry-run"], /--dry-run needs --prefix/],
-        [[`--endpoints=${urlsOf(cluster)}`], /--endpoints needs --prefix/],
+        [[`--endpoints=${cluster.clientUrls}`], /--endpoints needs --prefix/],
         [["--prefix=a", "--data-dir=d"], /--data-dir does not go with --prefix/],
         [["--bump-revision=5"], /--mark-compacted required/],
         [["--time=10m ago", two], /relative --time is ambiguous/],
@@ -225,8 +223,7 @@ for (const source of ["Quorate", "etcd"]) {
       await users.grantRole("late", "some");
       await users.grantRole("root", "root");
       await db.auth.enable();
-      const root = await connect({ endpoints: urlsOf(cluster), user: "root", password: "secret", timeoutMs: 60_000 });
-      t.after(() => root.close());
+      const root = await cluster.connect({ user: "root", password: "secret" });
       const denied = await ctl.run(...prefixWords("many/"), "--yes", "--user=late:secret");
       const written = await root.count({ prefix: "many/" });
       assert.ok(written > 0);

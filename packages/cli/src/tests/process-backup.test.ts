@@ -4,14 +4,13 @@ import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
 import { readCatalog } from "@quorate/backup";
-import { type Client, connect } from "@quorate/client";
-import { LabCluster, urlOf } from "@quorate/harness";
+import type { Client } from "@quorate/client";
+import { LabCluster, suiteCluster, urlOf } from "@quorate/harness";
 import { createCertificateAuthority, freePort, tempFolder, waitUntil } from "@quorate/testkit";
 import { Ctl, type Running } from "../testing/node-ctl.ts";
 
-const PATIENT = { timeoutMs: 60_000, connectTimeoutMs: 60_000 };
 const local = new Ctl({});
 
 function saved(dir: string, revision: number): Promise<true> {
@@ -27,18 +26,12 @@ async function metric(port: number, name: string): Promise<number> {
 }
 
 describe("cli/process-backup", () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "spawned", size: 3 });
   let db: Client;
   let ctl: Ctl;
   before(async () => {
-    cluster = await LabCluster.start({ mode: "spawned", size: 3 });
-    const endpoints = cluster.members.map(({ place }) => urlOf(place.clientPort));
-    db = await connect({ endpoints, ...PATIENT });
-    ctl = new Ctl({ ETCDCTL_ENDPOINTS: endpoints.join() });
-  });
-  after(async () => {
-    await db?.close({ force: true });
-    await cluster?.stop();
+    db = await cluster.connect();
+    ctl = new Ctl({ ETCDCTL_ENDPOINTS: cluster.clientUrls.join() });
   });
   const put = async (value: string | Uint8Array = "v"): Promise<number> => (await db.put("k", value)).revision;
 
@@ -100,9 +93,8 @@ describe("cli/process-backup", () => {
   });
 
   it("waits for a cluster with a renewed CA and auth, and refuses another cluster for its folder", async (t) => {
-    const secure = new LabCluster({ mode: "spawned", size: 1 });
-    t.after(() => secure.stop());
-    const member = await secure.place();
+    const secure = await LabCluster.placeFor(t, { mode: "spawned", size: 1 });
+    const [member] = secure.members;
     const { ca, issue } = createCertificateAuthority("ca");
     const file = (name: string, text: string): string => {
       writeFileSync(join(secure.root, name), text);
@@ -122,8 +114,7 @@ describe("cli/process-backup", () => {
     const { cert, key } = issue("member");
     const tls = [`--cert-file=${file("cert.pem", cert)}`, `--key-file=${file("key.pem", key)}`, "--bcrypt-cost=4"];
     await secure.boot(member, [...tls, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`]);
-    const admin = await connect({ endpoints: [url], tls: { ca }, user: "root", password: "secret", ...PATIENT });
-    t.after(() => admin.close({ force: true }));
+    const admin = await secure.connect({ endpoints: [url], tls: { ca }, user: "root", password: "secret" });
     await saved(dir, 1);
     await admin.auth.users.add("root", "secret");
     await admin.auth.users.grantRole("root", "root");

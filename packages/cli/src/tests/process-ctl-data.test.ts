@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
-import { type Client, connect } from "@quorate/client";
+import type { Client } from "@quorate/client";
 import { LabCluster, urlOf } from "@quorate/harness";
 import { createCertificateAuthority, freePort, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { Ctl, skipWithoutTerminal } from "../testing/node-ctl.ts";
@@ -38,13 +38,10 @@ describe("cli/process-ctl-data", () => {
     tlsEndpoint = `127.0.0.1:${await freePort()}`;
     await cluster.boot(member, [`--listen-client-urls=${url},https://${tlsEndpoint}`]);
     await cluster.leader();
-    db = await connect({ endpoints: url });
+    db = await cluster.connect();
     ctl = new Ctl({ ETCDCTL_ENDPOINTS: url });
   });
-  after(async () => {
-    await db?.close();
-    await cluster.stop();
-  });
+  after(() => cluster.stop());
 
   it("loads none of Node's large modules for a plain call", async () => {
     const report = 'process.on("exit", () => require("fs").writeSync(2, process.moduleLoadList.join("\\n")));';

@@ -5,9 +5,9 @@
 import assert from "node:assert/strict";
 import { symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { after, before, describe, it } from "node:test";
-import { type Client, connect } from "@quorate/client";
-import { LabCluster, SERVER_MAIN, urlOf } from "@quorate/harness";
+import { before, describe, it } from "node:test";
+import type { Client } from "@quorate/client";
+import { suiteCluster, urlOf } from "@quorate/harness";
 import { AlarmAction, AlarmType, MaintenanceService } from "@quorate/proto";
 import { etcdBinary, freePort, skipWithoutEtcd, tempFolder } from "@quorate/testkit";
 import { Ctl, type Ended, INSTALLED, Running } from "../testing/node-ctl.ts";
@@ -26,7 +26,7 @@ const TOOK = /[\d.]+[\u00b5m]?s\b/g;
 const REVISIONS = /(?<=[rR]evision"(:| : )|"version":|"Version" : )\d+/g;
 
 describe("cli/process-ctl-etcdctl", () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "spawned", size: 1, flags: ["--bcrypt-cost=4"] });
   let db: Client;
   let url = "";
   let dead = "";
@@ -50,17 +50,11 @@ describe("cli/process-ctl-etcdctl", () => {
     db.call(MaintenanceService.alarm, { action: AlarmAction.ACTIVATE, memberID: memberId, alarm: AlarmType.NOSPACE });
 
   before(async () => {
-    const flags = ["--bcrypt-cost=4"];
-    cluster = await LabCluster.start({ mode: "spawned", size: 1, program: [process.execPath, SERVER_MAIN], flags });
     url = urlOf(cluster.members[0]!.place.clientPort);
     dead = `127.0.0.1:${await freePort()}`;
-    db = await connect({ endpoints: url, sync: false });
+    db = await cluster.connect({ sync: false });
     await db.put("k", "v");
     ({ memberId } = await db.maintenance.status());
-  });
-  after(async () => {
-    await db.close();
-    await cluster.stop();
   });
 
   it("prints as etcdctl through the link and with -w fields, and keeps quorate's other formats", async () => {

@@ -1,8 +1,8 @@
 /** Arguments, variables and standard input are used as they were given, or refused (issue 41). */
 import assert from "node:assert/strict";
-import { after, before, describe, it } from "node:test";
-import { type Client, connect } from "@quorate/client";
-import { LabCluster, urlOf } from "@quorate/harness";
+import { before, describe, it } from "node:test";
+import type { Client } from "@quorate/client";
+import { suiteCluster } from "@quorate/harness";
 import { skipWithoutLinux } from "@quorate/testkit";
 import { type Ended, INSTALLED, Running } from "../testing/node-ctl.ts";
 
@@ -10,25 +10,15 @@ import { type Ended, INSTALLED, Running } from "../testing/node-ctl.ts";
 const PRELUDE = String.raw`quorate() { "$NODE" "$INSTALLED" "$@"; }; bad=$(printf 'k\377'); `;
 
 describe("cli/process-exact-input", { skip: skipWithoutLinux("/proc") }, () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "spawned", size: 1 });
   let db: Client;
-  let url: string;
 
   before(async () => {
-    cluster = new LabCluster({ mode: "spawned", size: 1 });
-    const member = await cluster.place();
-    await cluster.boot(member, []);
-    await cluster.leader();
-    url = urlOf(member.place.clientPort);
-    db = await connect({ endpoints: url });
-  });
-  after(async () => {
-    await db?.close();
-    await cluster.stop();
+    db = await cluster.connect();
   });
 
   function shell(script: string): Promise<Ended> {
-    const env = { NODE: process.execPath, INSTALLED, ETCDCTL_ENDPOINTS: url };
+    const env = { NODE: process.execPath, INSTALLED, ETCDCTL_ENDPOINTS: cluster.clientUrls.join() };
     return new Running(["sh", "-c", `exec </dev/null; ${PRELUDE}${script}`], env).ended;
   }
 

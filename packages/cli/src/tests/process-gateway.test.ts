@@ -1,21 +1,15 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
-import { get, LabClient, LabCluster, pairs, put, SERVER_MAIN, spawnMember } from "@quorate/harness";
+import { describe, it } from "node:test";
+import { get, LabClient, pairs, put, SERVER_MAIN, spawnMember, suiteCluster } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { freePort, waitUntil } from "@quorate/testkit";
 
 const WITHIN_MS = 60_000;
 
 describe("cli/process-gateway", () => {
-  let cluster: LabCluster;
-
-  before(async () => {
-    cluster = await LabCluster.start({ mode: "inside", size: 3 });
-  });
-
-  after(() => cluster.stop());
+  const cluster = suiteCluster({ mode: "inside", size: 3 });
 
   it("serves clients while any member does, and exits on a signal", async () => {
     const port = await freePort();

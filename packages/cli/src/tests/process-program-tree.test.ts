@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
-import { type Client, connect } from "@quorate/client";
-import { LabCluster, urlOf } from "@quorate/harness";
+import { before, describe, it } from "node:test";
+import type { Client } from "@quorate/client";
+import { suiteCluster } from "@quorate/harness";
 import { skipWithoutLinux, tempFolder, until } from "@quorate/testkit";
 import { Ctl, type Running, skipWithoutTerminal } from "../testing/node-ctl.ts";
 
@@ -20,24 +20,15 @@ echo finished`;
 describe("cli/process-program-tree", { skip: skipWithoutLinux("/proc"), concurrency: 2, timeout: 120_000 }, () => {
   const folder = tempFolder();
   const onTerminal = { skip: skipWithoutTerminal() };
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "spawned", size: 1 });
   let db: Client;
   let ctl: Ctl;
 
   before(async () => {
     writeFileSync(join(folder, "worker"), WORKER);
     writeFileSync(join(folder, "no-addons.cjs"), 'process.dlopen = () => { throw new Error("no addons"); };');
-    cluster = new LabCluster({ mode: "spawned", size: 1 });
-    const member = await cluster.place();
-    await cluster.boot(member, []);
-    await cluster.leader();
-    const url = urlOf(member.place.clientPort);
-    db = await connect({ endpoints: url });
-    ctl = new Ctl({ ETCDCTL_ENDPOINTS: url });
-  });
-  after(async () => {
-    await db?.close();
-    await cluster.stop();
+    db = await cluster.connect();
+    ctl = new Ctl({ ETCDCTL_ENDPOINTS: cluster.clientUrls.join() });
   });
 
   const wordsFor = (name: string, script: string): string[] => {

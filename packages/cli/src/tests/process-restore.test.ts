@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it, type TestContext } from "node:test";
+import { before, describe, it, type TestContext } from "node:test";
 import { type BucketName, concatBytes, messageOf } from "@quorate/base";
-import { get, getPrefix, LabCluster, LabMember, newPlace, put } from "@quorate/harness";
+import { get, getPrefix, LabCluster, LabMember, newPlace, put, suiteCluster } from "@quorate/harness";
 import {
   AlarmAction,
   AlarmType,
@@ -26,11 +26,10 @@ import { type Restored, restoreSnapshot } from "../snapshot/node-restore.ts";
 const KEYS = 50;
 
 describe("cli/process-restore", () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "inside", size: 3 });
   /** What the cluster saved before it was lost. */
   let backup: string;
   before(async () => {
-    cluster = await LabCluster.start({ mode: "inside", size: 3 });
     const { client } = await cluster.leader();
     for (let i = 0; i < KEYS; i++) await client.ok(KVService.put, put(`/k/${i}`, `${i}`));
     const memberID = (await client.ok(MaintenanceService.status, newStatusRequest())).header?.memberId ?? 0n;
@@ -47,7 +46,6 @@ describe("cli/process-restore", () => {
     await client.ok(KVService.put, put("/late", "lost"));
     await loseAll(cluster);
   });
-  after(() => cluster.stop());
 
   async function loseAll({ members }: LabCluster): Promise<void> {
     for (const member of members) {

@@ -2,10 +2,19 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
 import { idToHex } from "@quorate/base";
-import { type Client, createClient } from "@quorate/client";
-import { ETCD_RELEASES, get, LabCluster, type LabMember, MixedCluster, putOp, urlOf } from "@quorate/harness";
+import type { Client } from "@quorate/client";
+import {
+  ETCD_RELEASES,
+  get,
+  LabCluster,
+  type LabMember,
+  MixedCluster,
+  putOp,
+  suiteCluster,
+  urlOf,
+} from "@quorate/harness";
 import { KVService, LoadService, newPutRequest, newRangeRequest, newTxnRequest } from "@quorate/proto";
 import { createCertificateAuthority, rounds, tempFolder } from "@quorate/testkit";
 import { Ctl, type Ended, skipWithoutTerminal } from "../testing/node-ctl.ts";
@@ -49,23 +58,16 @@ async function askPeerPort({ place }: LabMember, clusterId: bigint): Promise<str
 }
 
 describe("cli/process-top", () => {
-  let cluster: LabCluster;
+  const flags = ["--dashboard=off", "--bcrypt-cost=4", "--election-timeout=3000"];
+  const cluster = suiteCluster({ mode: "spawned", size: 3, flags });
   let top: Ctl;
   let clients: Client[];
   const json = async (...flags: string[]): Promise<Top> =>
     JSON.parse(outputOf(await top.run("top", "--json", ...flags)));
 
   before(async () => {
-    const flags = ["--dashboard=off", "--bcrypt-cost=4", "--election-timeout=3000"];
-    cluster = await LabCluster.start({ mode: "spawned", size: 3, flags });
-    clients = cluster.members.map((member) =>
-      createClient({ endpoints: endpointOf(member), sync: false, timeoutMs: 60_000 }),
-    );
+    clients = await Promise.all(cluster.clientUrls.map((endpoints) => cluster.connect({ endpoints, sync: false })));
     top = ctl.with({ ETCDCTL_ENDPOINTS: endpointOf(cluster.members[0]!) });
-  });
-  after(async () => {
-    await Promise.all(clients.map((client) => client.close({ force: true })));
-    await cluster.stop();
   });
 
   it("keeps any key text, in a pipe and in JSON, and counts a write only where it was received", async () => {
@@ -160,21 +162,15 @@ it("cli/process-top asks each member itself for a user with a certificate", asyn
     `--key-file=${dir}/key`,
     "--client-cert-auth",
   ];
-  const cluster = new LabCluster({ mode: "inside", size: 2, flags });
-  t.after(() => cluster.stop());
-  const members = [await cluster.place(), await cluster.place()];
+  const cluster = await LabCluster.placeFor(t, { mode: "inside", size: 2, flags });
+  const { members } = cluster;
   const urls = members.map(({ place }) => `https://127.0.0.1:${place.clientPort}`);
   await Promise.all(
     members.map((member, i) =>
       cluster.boot(member, [`--listen-client-urls=${urls[i]}`, `--advertise-client-urls=${urls[i]}`]),
     ),
   );
-  const db = createClient({
-    endpoints: urls[0]!,
-    tls: { ca: pems.ca, cert: pems.cert, key: pems.key },
-    timeoutMs: 60_000,
-  });
-  t.after(() => db.close({ force: true }));
+  const db = await cluster.connect({ endpoints: urls[0]!, tls: pems });
   await db.auth.users.add("root", "secret");
   assert.match(
     await askPeerPort(members[1]!, (await db.maintenance.status()).clusterId),

@@ -5,29 +5,25 @@ import { type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
 import { after, before, describe, it } from "node:test";
 import { gzipSync } from "node:zlib";
-import { type Client, connect, connectWithFetch } from "@quorate/client";
+import { type Client, connectWithFetch } from "@quorate/client";
 import { KUBERNETES_VALUES, SECRET_TEXTS } from "@quorate/decode/testing";
-import { LabCluster, type LabUi, startUi, urlOf } from "@quorate/harness";
+import { type LabUi, startUi, suiteCluster, urlOf } from "@quorate/harness";
 import { Ctl } from "../testing/node-ctl.ts";
 
 const PUT = JSON.stringify({ key: btoa("guarded"), value: btoa("x") });
 const timeoutMs = 60_000;
 
 describe("cli/process-ui", () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "inside", size: 1, flags: ["--bcrypt-cost=4"] });
   let endpoints: string;
   let db: Client;
   let ui: LabUi;
   before(async () => {
-    cluster = await LabCluster.start({ mode: "inside", size: 1, flags: ["--bcrypt-cost=4"] });
     endpoints = urlOf(cluster.members[0]!.place.clientPort);
-    db = await connect({ endpoints, timeoutMs });
+    db = await cluster.connect();
     ui = await startUi(["--endpoints", endpoints]);
   });
-  after(async () => {
-    await Promise.all([ui.stop(), db.close()]);
-    await cluster.stop();
-  });
+  after(() => ui.stop());
 
   const ask = async (path: string, headers: Record<string, string>, method = "POST") => {
     const sent = request(new URL(path, ui.url), { method, headers, agent: false }).end(method === "POST" ? PUT : "");

@@ -3,8 +3,8 @@
  * selects servers, and `CLIENT_SUITE=quorate` only ours.
  */
 import assert from "node:assert/strict";
-import { after, before, describe, it, type TestContext } from "node:test";
-import { ETCD_RELEASES, LabCluster, type LabMember, urlOf } from "@quorate/harness";
+import { before, describe, it, type TestContext } from "node:test";
+import { ETCD_RELEASES, type LabMember, suiteCluster, urlOf } from "@quorate/harness";
 import { type Client, ClientError, type ClientErrorCode, type ClientOptions } from "../api.ts";
 import { connect as connectWithFetch } from "../fetch-connect.ts";
 import { connect } from "../node-connect.ts";
@@ -73,14 +73,10 @@ function targetOf({ name, program }: Server, transport: Transport): Target {
 }
 
 export function sharedServer(target: Target, flags: readonly string[] = []): SharedServer {
-  let cluster: LabCluster | undefined;
-  before(async () => {
-    cluster = await LabCluster.start({ ...target.lab, size: 1, flags: [...SINGLE_FLAGS, ...flags] });
-    // etcd knows its leader before it has published its client URLs.
-    await member().loggedReady();
-  });
-  after(() => cluster?.stop());
-  const member = (): LabMember => cluster?.members[0] ?? assert.fail("the server has not started");
+  const cluster = suiteCluster({ ...target.lab, size: 1, flags: [...SINGLE_FLAGS, ...flags] });
+  // etcd knows its leader before it has published its client URLs.
+  before(() => member().loggedReady());
+  const member = (): LabMember => cluster.members[0] ?? assert.fail("the server has not started");
   const endpoint = (): string => endpointOf(member());
   const connect: SharedServer["connect"] = (t, options) => target.connect(t, { endpoints: [endpoint()], ...options });
   const empty: SharedServer["empty"] = async (t) => {

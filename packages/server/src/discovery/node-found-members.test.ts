@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
 import { textsOf } from "@quorate/flags";
-import { enableAuth, LabClient, LabCluster, put, startEtcd } from "@quorate/harness";
+import { enableAuth, LabClient, LabCluster, put, startEtcd, suiteCluster } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
 import { createCertificateAuthority, freePort, skipWithoutEtcd } from "@quorate/testkit";
@@ -46,15 +46,12 @@ async function findsEachOther(port) {
 }
 
 describe("server/discovery/node-found-members", () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "inside", size: 1 });
   let port: number;
 
   before(async () => {
-    cluster = await LabCluster.start({ mode: "inside", size: 1 });
     port = cluster.members[0].place.clientPort;
   });
-
-  after(() => cluster.stop());
 
   it("finds the members that register with one token, and refuses one more", () => findsEachOther(port));
 
@@ -74,9 +71,8 @@ describe("server/discovery/node-found-members", () => {
   });
 
   it("as a process, logs why a service is unreachable, and joins through one that responds", async (t) => {
-    const own = new LabCluster({ mode: "spawned", size: 1 });
-    t.after(() => own.stop());
-    const member = await own.place();
+    const own = await LabCluster.placeFor(t, { mode: "spawned", size: 1 });
+    const [member] = own.members;
     await member.start(service("bundle", await freePort()));
     await member.logged("retry connecting to discovery service");
     assert.match(member.log, /ECONNREFUSED/);

@@ -1,7 +1,7 @@
 /** Each kind of work shows up in /metrics of a running cluster. */
 import assert from "node:assert/strict";
-import { after, before, describe, it } from "node:test";
-import { get, LabCluster, type LabMember, put, putOp, watchPrefix } from "@quorate/harness";
+import { before, describe, it } from "node:test";
+import { get, type LabMember, put, putOp, suiteCluster, watchPrefix } from "@quorate/harness";
 import {
   ClusterService,
   encodeUtf8,
@@ -46,18 +46,16 @@ async function rise(member: LabMember, work: () => Promise<unknown>): Promise<(n
 }
 
 describe("server/node-member-handlers", () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({
+    mode: "inside",
+    size: 2,
+    flags: ["--metrics=extensive", "--strict-reconfig-check=false"],
+  });
   let member: LabMember;
 
   before(async () => {
-    cluster = await LabCluster.start({
-      mode: "inside",
-      size: 2,
-      flags: ["--metrics=extensive", "--strict-reconfig-check=false"],
-    });
     member = await cluster.leader();
   });
-  after(() => cluster.stop());
 
   it("counts puts with their bytes, ranges, deletions and transactions as etcd does", async () => {
     const { client } = member;

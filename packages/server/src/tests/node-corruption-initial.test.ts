@@ -1,7 +1,7 @@
 /** The initial corruption check on real members: one whose data differs is refused, and all others start. */
 import assert from "node:assert/strict";
-import { after, before, describe, it } from "node:test";
-import { LabCluster, type LabMember, put } from "@quorate/harness";
+import { before, describe, it } from "node:test";
+import { type LabMember, put, suiteCluster } from "@quorate/harness";
 import { KVService, newCompactionRequest } from "@quorate/proto";
 import { alterNewestRow } from "../testing/node-altered-row.ts";
 import { storedIndex } from "../testing/node-stored.ts";
@@ -9,9 +9,8 @@ import { storedIndex } from "../testing/node-stored.ts";
 const PASSED = "initial corruption checking passed; no corruption";
 
 describe("server/corruption-initial", () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "inside", size: 3 });
   before(async () => {
-    cluster = await LabCluster.start({ mode: "inside", size: 3 });
     const leader = await cluster.leader();
     for (let i = 0; i < 20; i++) await leader.client.ok(KVService.put, put(`k${i % 5}`, `${i}`));
     await leader.client.ok(KVService.compact, newCompactionRequest({ revision: 9, physical: true }));
@@ -23,7 +22,6 @@ describe("server/corruption-initial", () => {
         : undefined,
     );
   });
-  after(() => cluster.stop());
 
   const passes = ({ log }: LabMember): number => log.split(PASSED).length - 1;
 

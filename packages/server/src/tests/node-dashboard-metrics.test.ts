@@ -1,7 +1,7 @@
 /** The metrics that etcd's dashboards and alerts use: each exists with its type and labels, and tracks events. */
 import assert from "node:assert/strict";
-import { after, before, describe, it } from "node:test";
-import { LabCluster, put, watchPrefix } from "@quorate/harness";
+import { describe, it } from "node:test";
+import { put, suiteCluster, watchPrefix } from "@quorate/harness";
 import { KVService, LeaseService, newLeaseGrantRequest, newLeaseKeepAliveRequest, WatchService } from "@quorate/proto";
 import { request } from "@quorate/testkit";
 
@@ -54,11 +54,7 @@ async function sum(member, name, labels = {}) {
 }
 
 describe("server, metrics of etcd's dashboards and alerts", () => {
-  let cluster: LabCluster;
-  before(async () => {
-    cluster = await LabCluster.start({ mode: "inside", size: 3, flags: ["--metrics=extensive"] });
-  });
-  after(() => cluster.stop());
+  const cluster = suiteCluster({ mode: "inside", size: 3, flags: ["--metrics=extensive"] });
 
   const until = (what, member, name, labels, isEnough) =>
     cluster.wait(what, async () => (isEnough(await sum(member, name, labels)) ? true : undefined));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { after, before, describe, it } from "node:test";
-import { type Answered, get, LabClient, LabCluster, startEtcd } from "@quorate/harness";
+import { describe, it } from "node:test";
+import { type Answered, get, LabClient, LabCluster, startEtcd, suiteCluster } from "@quorate/harness";
 import {
   decodeUtf8,
   ElectionService,
@@ -33,13 +33,7 @@ async function grant(client: LabClient, ID: bigint, TTL: number = LONG_SECONDS):
 }
 
 describe("server/node-locks", () => {
-  let cluster: LabCluster;
-
-  before(async () => {
-    cluster = await LabCluster.start({ mode: "inside", size: 3, flags: PATIENT });
-  });
-
-  after(() => cluster.stop());
+  const cluster = suiteCluster({ mode: "inside", size: 3, flags: PATIENT });
 
   it("keeps the order of waiters across a leader change", async () => {
     const leader = await cluster.leader();

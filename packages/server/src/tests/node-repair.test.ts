@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
 import { idToHex } from "@quorate/base";
-import { compactAll, get, haveEqualHashes, LabCluster, put, startSteadyLoad, swap, urlOf } from "@quorate/harness";
+import { compactAll, get, haveEqualHashes, put, startSteadyLoad, suiteCluster, swap, urlOf } from "@quorate/harness";
 import { KVService, MaintenanceService, newAlarmRequest, newHashRequest } from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
 import { alterNewestRow } from "../testing/node-altered-row.ts";
@@ -30,16 +30,14 @@ function damageRow(member) {
 }
 
 describe("server/repair", () => {
-  let cluster: LabCluster;
+  const flags = ["--snapshot-count=20", "--compact-hash-check-time=1s"];
+  const cluster = suiteCluster({ mode: "inside", size: 3, flags });
   before(async () => {
-    const flags = ["--snapshot-count=20", "--compact-hash-check-time=1s"];
-    cluster = await LabCluster.start({ mode: "inside", size: 3, flags });
     const { client } = await cluster.leader();
     await client.ok(KVService.put, put("marked", MARK.padEnd(20_000, ".")));
     for (let i = 0; i < 50; i++) await client.ok(KVService.put, put(`k${i}`, `${i}`));
     await stored();
   });
-  after(() => cluster.stop());
 
   async function stored() {
     const applied = await cluster.settled();

@@ -31,11 +31,8 @@ async function knownPeers({ place }: LabMember): Promise<Record<string, string |
 
 describe("server/start-reports", () => {
   it("is no learner to /readyz before it has applied the first members", async (t) => {
-    const cluster = new LabCluster({ mode: "inside", size: 3 });
-    t.after(() => cluster.stop());
-    const first = await cluster.place();
-    await cluster.place();
-    await cluster.place();
+    const cluster = await LabCluster.placeFor(t, { mode: "inside", size: 3 });
+    const [first] = cluster.members;
     await cluster.boot(first);
     // Its first entries are not on disk yet. A request would race with that write.
     assert.ok(first.running.kind === "inside");

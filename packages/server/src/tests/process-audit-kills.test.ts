@@ -41,10 +41,9 @@ describe("server/process-audit-kills", () => {
     t.diagnostic(rerun("process-audit-kills", seed));
     const prng = new Prng(seed);
     const folder = tempFolder();
-    const cluster = new LabCluster({ mode: "spawned", size: 3, flags: ['--audit-rotation-config-json={"maxsize":1}'] });
-    t.after(() => cluster.stop());
+    const flags = ['--audit-rotation-config-json={"maxsize":1}'];
+    const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 3, flags });
     const boot = (member: LabMember) => cluster.boot(member, [`--audit-log=${join(folder, member.place.name)}.log`]);
-    for (let i = 0; i < 3; i++) await cluster.place();
     await Promise.all(cluster.members.map(boot));
     const acknowledged = new Map<string, string>();
     let isOver = false;

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it, type TestContext } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { idToHex } from "@quorate/base";
-import { type Client, connect, connectWithFetch, diagnose, observationsOf } from "@quorate/client";
-import { LabCluster, type LabMember, MixedCluster, urlOf } from "@quorate/harness";
+import { type Client, connectWithFetch, diagnose, observationsOf } from "@quorate/client";
+import { LabCluster, type LabMember, MixedCluster, suiteCluster, urlOf } from "@quorate/harness";
 import {
   type ClusterReport,
   Contact,
@@ -19,18 +19,12 @@ import {
 } from "@quorate/proto";
 import { createCertificateAuthority, skipWithoutEtcd, tempFolder } from "@quorate/testkit";
 
-const PATIENT = { timeoutMs: 60_000 };
+const PATIENT = { timeoutMs: 60_000, connectTimeoutMs: 60_000 };
 const ROOT = { user: "root", password: "the password of root" };
 type Login = { readonly user?: string; readonly password?: string };
 
-async function pageOf(t: TestContext, { place }: LabMember, login: Login = {}): Promise<Client> {
-  const db = await connectWithFetch({
-    endpoints: urlOf(place.clientPort),
-    sync: false,
-    ...PATIENT,
-    connectTimeoutMs: 60_000,
-    ...login,
-  });
+async function pageOf(t: TestContext, { clientUrl }: LabMember, login: Login = {}): Promise<Client> {
+  const db = await connectWithFetch({ endpoints: clientUrl, sync: false, ...PATIENT, ...login });
   t.after(() => db.close({ force: true }));
   return db;
 }
@@ -56,12 +50,8 @@ function assertRising(times: readonly number[], trace: WriteTrace): void {
 const ALL = [Contact.REPORTING, Contact.REPORTING, Contact.REPORTING];
 
 describe("server/dashboard-service: three members", () => {
-  let lab: LabCluster;
-  before(async () => {
-    // With this timeout no election happens unless a test causes it.
-    lab = await LabCluster.start({ mode: "spawned", size: 3, flags: ["--election-timeout=3000", "--bcrypt-cost=4"] });
-  });
-  after(() => lab.stop());
+  // With this timeout no election happens unless a test causes it.
+  const lab = suiteCluster({ mode: "spawned", size: 3, flags: ["--election-timeout=3000", "--bcrypt-cost=4"] });
 
   it("reports every member through a follower", async (t) => {
     const db = await pageOf(t, (await lab.followers())[0]!);
@@ -227,9 +217,8 @@ describe("server/dashboard-service", () => {
     };
     install("first");
     writeFileSync(ca, `${other.ca}\n${authority.ca}`);
-    const lab = new LabCluster({ mode: "inside", size: 1 });
-    t.after(() => lab.stop());
-    const member = await lab.place();
+    const lab = await LabCluster.placeFor(t, { mode: "inside", size: 1 });
+    const [member] = lab.members;
     const url = `https://127.0.0.1:${member.place.clientPort}`;
     await lab.boot(member, [
       `--listen-client-urls=${url}`,
@@ -238,8 +227,7 @@ describe("server/dashboard-service", () => {
       `--trusted-ca-file=${ca}`,
     ]);
     const tls = { ca: authority.ca, ...authority.issue("client") };
-    const db = await connect({ endpoints: url, sync: false, tls, ...PATIENT, connectTimeoutMs: 60_000 });
-    t.after(() => db.close({ force: true }));
+    const db = await lab.connect({ endpoints: url, sync: false, tls });
     const subjects = async (): Promise<string[]> => {
       const { members } = await reportWith(lab, db, [Contact.REPORTING]);
       return members[0]!.report!.certificates.map(({ use, subject }) => `${use} ${subject}`);
@@ -250,9 +238,8 @@ describe("server/dashboard-service", () => {
   });
 
   it("obeys --dashboard, and still reports to its peers with off", async (t) => {
-    const lab = new LabCluster({ mode: "inside", size: 2 });
-    t.after(() => lab.stop());
-    const [first, second] = [await lab.place(), await lab.place()];
+    const lab = await LabCluster.placeFor(t, { mode: "inside", size: 2 });
+    const [first, second] = lab.members;
     await Promise.all([lab.boot(first, ["--dashboard=read-only"]), lab.boot(second, ["--dashboard=off"])]);
     const [readOnly, off] = [await pageOf(t, first), await pageOf(t, second)];
     const { ID } = (await reportWith(lab, readOnly, [Contact.REPORTING, Contact.REPORTING])).members[0]!;

@@ -4,8 +4,8 @@
  */
 import assert from "node:assert/strict";
 import { cpSync, existsSync, rmSync } from "node:fs";
-import { after, before, describe, it } from "node:test";
-import { get, LabCluster, type LabMember, pairs, put } from "@quorate/harness";
+import { before, describe, it } from "node:test";
+import { get, type LabMember, pairs, put, suiteCluster } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import type { Exit } from "@quorate/testkit";
 
@@ -13,15 +13,13 @@ const FAILED = 1;
 const BOOTSTRAPPED = /member [0-9a-f]+ has already been bootstrapped/;
 
 describe("server/process-forgetful", () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "spawned", size: 3, later: 1 });
   let others: LabMember[];
   let member: LabMember;
   before(async () => {
-    cluster = await LabCluster.start({ mode: "spawned", size: 3, later: 1 });
     others = cluster.members.slice(0, 2);
     member = cluster.members[2]!;
   });
-  after(() => cluster.stop());
 
   const write = async (value: string): Promise<void> => {
     await (await cluster.leader()).client.ok(KVService.put, put("a", value));

@@ -1,6 +1,6 @@
 /** Under a load that does a little of everything, every histogram counts, with the series of etcd 3.7. */
 import assert from "node:assert/strict";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
 import {
   ETCD_RELEASES,
   get,
@@ -9,6 +9,7 @@ import {
   LabCluster,
   type LabMember,
   put,
+  suiteCluster,
   swap,
   watchPrefix,
 } from "@quorate/harness";
@@ -81,14 +82,12 @@ const EXPECTED: ReadonlyMap<string, number> = new Map([
 ]);
 
 describe("server, histograms", () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "inside", size: 1, flags: FLAGS });
   let member: LabMember;
   before(async () => {
-    cluster = await LabCluster.start({ mode: "inside", size: 1, flags: FLAGS });
     member = cluster.members[0]!;
     await load(member);
   });
-  after(() => cluster.stop());
 
   it("counts each request, range and applied entry once, with its time", async () => {
     assert.deepEqual(requestSeries(await scrape(member)), EXPECTED);

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, afterEach, before, describe, it } from "node:test";
+import { afterEach, before, describe, it } from "node:test";
 import { promisify } from "node:util";
-import { getPrefix, initialCluster, LabCluster, type LabMember, put, SERVER_MAIN, urlOf } from "@quorate/harness";
+import { getPrefix, initialCluster, type LabMember, put, SERVER_MAIN, suiteCluster, urlOf } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 
 const TIME = String.raw`\d{4}-\d\d-\d\dT[\d:.]+Z`;
@@ -32,7 +32,11 @@ async function refusalOf(member, from = 0) {
 }
 
 describe("server/process-history", () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({
+    mode: "spawned",
+    size: 3,
+    flags: ["--heartbeat-interval=50", "--election-timeout=500"],
+  });
   let m1: LabMember;
   let m2: LabMember;
   let m3: LabMember;
@@ -93,11 +97,6 @@ describe("server/process-history", () => {
   }
 
   before(async () => {
-    cluster = await LabCluster.start({
-      mode: "spawned",
-      size: 3,
-      flags: ["--heartbeat-interval=50", "--election-timeout=500"],
-    });
     [m1, m2, m3] = cluster.members;
     for (const [prefix, count, copy] of [
       ["real/", 50, "real"],
@@ -110,7 +109,6 @@ describe("server/process-history", () => {
     }
   });
   afterEach(() => Promise.all(cluster.members.map((member) => member.dispose())));
-  after(() => cluster.stop());
 
   it("refuses a real volume among members that started empty, and names the history of each directory", async () => {
     await run([m2, m3], "new");

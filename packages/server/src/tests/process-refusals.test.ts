@@ -17,7 +17,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
-import { get, LabCluster, LabMember, pairs, put, SERVER_MAIN, spawnMember, urlOf } from "@quorate/harness";
+import { get, LabMember, pairs, put, SERVER_MAIN, spawnMember, suiteCluster, urlOf } from "@quorate/harness";
 import { ClusterService, KVService, newMemberAddRequest } from "@quorate/proto";
 import { type Exit, etcdBinary, freePort, skipWithoutEtcd, skipWithoutLinux, waitUntil } from "@quorate/testkit";
 import { UNFINISHED_RESTORE } from "../bootstrap/node-data-checks.ts";
@@ -323,11 +323,7 @@ describe("server/process-refusals", () => {
   });
 
   describe("joining a cluster", () => {
-    let cluster: LabCluster;
-    before(async () => {
-      cluster = await LabCluster.start({ mode: "spawned", size: 1, flags: ["--strict-reconfig-check=false"] });
-    });
-    after(() => cluster.stop());
+    const cluster = suiteCluster({ mode: "spawned", size: 1, flags: ["--strict-reconfig-check=false"] });
 
     const refusesJoin = async (member: LabMember, flags: readonly string[], pattern: RegExp): Promise<void> => {
       await cluster.join(member, cluster.members.slice(0, 1), flags);
