@@ -13,6 +13,8 @@ export {
   type LabMode,
   type LabPlace,
   newPlace,
+  restoreFlags,
+  runQuorate,
   SERVER_MAIN,
   spawnMember,
   urlOf,
@@ -24,6 +26,7 @@ export { automaticTransfers, metricSum } from "./node-metrics.ts";
 export { MixedCluster } from "./node-mixed-cluster.ts";
 export { buildSlowSync, type Wrapper } from "./node-slow-sync.ts";
 export { starve } from "./node-starve.ts";
+export { tlsFlags, writeIn } from "./node-tls-files.ts";
 export { detachedKeys, keysAt, RandomWrites } from "./random-writes.ts";
 export * from "./requests.ts";
 export { stateOf, writeSome } from "./some-state.ts";

@@ -2,9 +2,10 @@
  * One member under test: Quorate in this process, or any program that takes etcd's flags in a child process. Every
  * test, conformance suite and benchmark starts its members here. It knows other members only from its flags.
  */
-import type { SpawnOptions } from "node:child_process";
+import { type SpawnOptions, type SpawnSyncReturns, spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { TestContext } from "node:test";
 import { messageOf } from "@quorate/base";
 import { MaintenanceService, newStatusRequest, type StatusResponse } from "@quorate/proto";
 import type { RunningServer, ServerEnd } from "@quorate/server";
@@ -131,6 +132,14 @@ export class LabMember {
         : { kind: "inside", server: await startInside(all, this.#lines) };
   }
 
+  /** Starts it, waits until it is `ready`, and disposes of it after the test `t`. */
+  async serveFor(t: TestContext, flags: readonly string[] = []): Promise<this> {
+    t.after(() => this.dispose());
+    await this.start(flags);
+    await this.ready();
+    return this;
+  }
+
   /** Stops it gracefully. */
   async stop(): Promise<Exit | ServerEnd> {
     const running = this.#detach();
@@ -230,6 +239,18 @@ export async function newPlace(root: string, name: string): Promise<LabPlace> {
 
 export function initialCluster(places: readonly LabPlace[]): string {
   return `--initial-cluster=${places.map(({ name, peerPort }) => `${name}=${urlOf(peerPort)}`).join(",")}`;
+}
+
+/** The flags with which a restore creates the directory of `member`, as one of `members`. */
+export function restoreFlags(member: LabMember, members: readonly LabMember[] = [member]): string[] {
+  const { name, dataDir } = member.place;
+  const cluster = initialCluster(members.map(({ place }) => place));
+  return [`--name=${name}`, `--data-dir=${dataDir}`, `--initial-advertise-peer-urls=${member.peerUrl}`, cluster];
+}
+
+/** Runs a subcommand until it exits. This blocks the members in this process. */
+export function runQuorate(...args: readonly string[]): SpawnSyncReturns<string> {
+  return spawnSync(process.execPath, [SERVER_MAIN, ...args], { encoding: "utf8" });
 }
 
 /** Runs Quorate, or `program`, with exactly these flags: for subcommands, and for starts that must fail. */

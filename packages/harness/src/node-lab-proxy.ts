@@ -8,6 +8,7 @@ const STARTED = /"msg":"started gRPC proxy","address":"[^"]*:(\d+)"/;
 export class LabProxy {
   readonly port: number;
   readonly #process: Spawned;
+  readonly #clients: LabClient[] = [];
 
   private constructor(port: number, process: Spawned) {
     this.port = port;
@@ -27,11 +28,15 @@ export class LabProxy {
     return this.#process.output();
   }
 
+  /** A new client. It is closed when the proxy stops. */
   client(): LabClient {
-    return new LabClient(this.port);
+    const client = new LabClient(this.port);
+    this.#clients.push(client);
+    return client;
   }
 
   stop(): Promise<Exit> {
+    for (const client of this.#clients.splice(0)) client.close();
     return this.#process.stop("SIGTERM");
   }
 }

@@ -1,9 +1,9 @@
 /** The administration commands and `status`, against Quorate and etcd. The tests of a cluster build on each other. */
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { ETCD_RELEASES, LabMember, newPlace, put, SERVER_MAIN, suiteCluster, urlOf } from "@quorate/harness";
+import { ETCD_RELEASES, LabMember, newPlace, put, SERVER_MAIN, suiteCluster, writeIn } from "@quorate/harness";
 import { AlarmAction, AlarmType, KVService, MaintenanceService } from "@quorate/proto";
 import { createCertificateAuthority, tempFolder } from "@quorate/testkit";
 import { Ctl, type Ended } from "../testing/node-ctl.ts";
@@ -38,9 +38,8 @@ for (const { title, program, skip } of SERVERS) {
   describe(`cli/process-admin with ${title}`, { skip }, () => {
     const flags = [`--quota-backend-bytes=${QUOTA}`, "--bcrypt-cost=4", "--strict-reconfig-check=false"];
     const cluster = suiteCluster({ mode: "spawned", size: 3, program, flags });
-    const endpoint = ({ place }: LabMember): string => urlOf(place.clientPort);
     const at = (member: LabMember, line: string, input?: string): Promise<Ended> =>
-      run([...line.split(" "), `--endpoints=${endpoint(member)}`], input);
+      run([...line.split(" "), `--endpoints=${member.clientUrl}`], input);
     const quorate = (line: string, input?: string): Promise<Ended> => at(cluster.members[0]!, line, input);
     const root = (line: string): Promise<Ended> => quorate(`${line} --user=root:se:cret`);
     const healthy = (): Promise<Ended> =>
@@ -194,15 +193,11 @@ for (const { title, program, skip } of SERVERS) {
   it(`cli/process-admin reports the certificates of ${title}`, { skip }, async (t) => {
     const dir = tempFolder();
     const authority = createCertificateAuthority("test CA");
-    const write = (name: string, text: string): string => {
-      writeFileSync(join(dir, name), text);
-      return join(dir, name);
-    };
     const issue = (name: string, leftMs: number): [string, string] => {
       const { cert, key } = authority.issue(name, undefined, { untilMs: Date.now() + leftMs });
-      return [write(`${name}.crt`, cert), write(`${name}.key`, key)];
+      return [writeIn(dir, `${name}.crt`, cert), writeIn(dir, `${name}.key`, key)];
     };
-    const [ca, server, peer] = [write("ca.crt", authority.ca), issue("server", 864e5), issue("peer", -60_000)];
+    const [ca, server, peer] = [writeIn(dir, "ca.crt", authority.ca), issue("server", 864e5), issue("peer", -60_000)];
     const place = await newPlace(dir, "one");
     const [clientUrl, peerUrl] = [place.clientPort, place.peerPort].map((port) => `https://127.0.0.1:${port}`);
     const member = new LabMember(place, "spawned", program);

@@ -1,6 +1,5 @@
 /** `quorate audit` on the log of a real member, and on files as operators collect them. */
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
@@ -8,7 +7,7 @@ import { gzipSync } from "node:zlib";
 import type { AuditRecord } from "@quorate/api";
 import { bytesFromLatin1 as bytes } from "@quorate/base";
 import { Metadata } from "@quorate/grpc";
-import { deleteOp, get, LabMember, newPlace, put, SERVER_MAIN, swap } from "@quorate/harness";
+import { deleteOp, enableAuth, get, LabMember, newPlace, put, runQuorate, SERVER_MAIN, swap } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { tempFolder } from "@quorate/testkit";
 
@@ -16,9 +15,7 @@ const { AuthService, ElectionService, KVService, LeaseService, LockService } = p
 const ODD_KEY = '/odd/"\n\x1b[2J\\\xff\xc3\xa9';
 const ODD_TEXT = `${String.raw`/odd/\x22\x0a\x1b[2J\\\xff`}\u00e9`;
 
-function audit(...argv: string[]): { status: number | null; stdout: string; stderr: string } {
-  return spawnSync(process.execPath, [SERVER_MAIN, "audit", ...argv], { encoding: "utf8" });
-}
+const audit = (...argv: string[]) => runQuorate("audit", ...argv);
 
 function records(...argv: string[]): AuditRecord[] {
   return audit(...argv, "--json")
@@ -69,9 +66,7 @@ describe("cli/process-audit", () => {
     await deleteInAllWays(member);
     const { client } = member;
     const root = { name: "root", password: "the password" };
-    await client.ok(AuthService.userAdd, proto.newAuthUserAddRequest(root));
-    await client.ok(AuthService.userGrantRole, { user: "root", role: "root" });
-    await client.ok(AuthService.authEnable, {});
+    await enableAuth(client, root.password);
     await client.failure(AuthService.authenticate, { name: "mal\x1blory", password: "the password" });
     await client.failure(KVService.range, get("/kept"));
     ({ token } = await client.ok(AuthService.authenticate, root));

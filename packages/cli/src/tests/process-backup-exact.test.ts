@@ -6,7 +6,7 @@ import { after, before, describe, it } from "node:test";
 import { readCatalog, startBackup } from "@quorate/backup";
 import { concatBytes, latin1FromBytes, MemoryBackend } from "@quorate/base";
 import { op, saveSnapshot } from "@quorate/client";
-import { detachedKeys, ETCD_RELEASES, initialCluster, keysAt, LabCluster } from "@quorate/harness";
+import { detachedKeys, ETCD_RELEASES, keysAt, LabCluster, restoreFlags } from "@quorate/harness";
 import { leaseKey } from "@quorate/machine";
 import { encodeRevision, META_SCHEDULED_COMPACT } from "@quorate/mvcc";
 import { AlarmType, encodeAlarmMember, encodeLease } from "@quorate/proto";
@@ -73,9 +73,7 @@ class Lab {
   async restored(t, ...flags) {
     const target = await LabCluster.placeFor(t, { mode: "inside", size: 1, flags: FLAGS });
     const [member] = target.members;
-    const { name, dataDir } = member.place;
-    const own = [`--name=${name}`, `--data-dir=${dataDir}`, `--initial-advertise-peer-urls=${member.peerUrl}`];
-    const { code, err } = await this.run(initialCluster([member.place]), ...own, ...flags);
+    const { code, err } = await this.run(...restoreFlags(member), ...flags);
     assert.equal(code, 0, err);
     await target.bootAll();
     return { db: await target.connect(), err };

@@ -9,10 +9,10 @@ import { type Client, op } from "@quorate/client";
 import {
   detachedKeys,
   ETCD_RELEASES,
-  initialCluster,
   keysAt,
   LabCluster,
   RandomWrites,
+  restoreFlags,
   suiteCluster,
 } from "@quorate/harness";
 import { drawSeed, tempFolder } from "@quorate/testkit";
@@ -87,10 +87,8 @@ for (const source of ["Quorate", "etcd"]) {
     /** Restores a member for each list of flags, and starts them. */
     async function restored(t, ...flagsOfMembers) {
       const target = await LabCluster.placeFor(t, { mode: "inside", size: flagsOfMembers.length });
-      const all = initialCluster(target.members.map(({ place }) => place));
-      for (const [i, { place, peerUrl }] of target.members.entries()) {
-        const own = [`--name=${place.name}`, `--data-dir=${place.dataDir}`, `--initial-advertise-peer-urls=${peerUrl}`];
-        const { code, err } = await restore(all, ...own, ...flagsOfMembers[i]);
+      for (const [i, member] of target.members.entries()) {
+        const { code, err } = await restore(...restoreFlags(member, target.members), ...flagsOfMembers[i]);
         assert.equal(code, 0, err);
       }
       await target.bootAll();
@@ -215,7 +213,7 @@ for (const source of ["Quorate", "etcd"]) {
       assert.deepEqual(await contentAt(undefined), await contentAt(first + 5));
     });
 
-    it("stays within the limits of transactions, and continues where permissions stopped it", async (t) => {
+    it("stays within the limits of transactions, and continues where permissions stopped it", async () => {
       const { users, roles } = db.auth;
       await roles.add("some");
       await roles.grant("some", "read", { prefix: "many/" });

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { before, describe, it } from "node:test";
 import { readCatalog } from "@quorate/backup";
 import type { Client } from "@quorate/client";
-import { LabCluster, suiteCluster, urlOf } from "@quorate/harness";
+import { LabCluster, restoreFlags, suiteCluster, tlsFlags, urlOf, writeIn } from "@quorate/harness";
 import { createCertificateAuthority, freePort, tempFolder, waitUntil } from "@quorate/testkit";
 import { Ctl, type Running } from "../testing/node-ctl.ts";
 
@@ -96,23 +96,18 @@ describe("cli/process-backup", () => {
     const secure = await LabCluster.placeFor(t, { mode: "spawned", size: 1 });
     const [member] = secure.members;
     const { ca, issue } = createCertificateAuthority("ca");
-    const file = (name: string, text: string): string => {
-      writeFileSync(join(secure.root, name), text);
-      return join(secure.root, name);
-    };
     const url = `https://127.0.0.1:${member.place.clientPort}`;
     const anonymous = new Ctl({
       ETCDCTL_ENDPOINTS: url,
-      ETCDCTL_CACERT: file("ca.pem", createCertificateAuthority("old").ca),
+      ETCDCTL_CACERT: writeIn(secure.root, "ca.pem", createCertificateAuthority("old").ca),
     });
     const root = anonymous.with({ ETCDCTL_USER: "root:secret" });
     const dir = tempFolder();
     const running = root.start("backup", "run", "--to", dir, "--command-timeout", "2s");
     await running.shows(/cannot save changes, and will keep trying: .*127\.0\.0\.1/);
 
-    file("ca.pem", ca);
-    const { cert, key } = issue("member");
-    const tls = [`--cert-file=${file("cert.pem", cert)}`, `--key-file=${file("key.pem", key)}`, "--bcrypt-cost=4"];
+    writeIn(secure.root, "ca.pem", ca);
+    const tls = [...tlsFlags(issue("member")), "--bcrypt-cost=4"];
     await secure.boot(member, [...tls, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`]);
     const admin = await secure.connect({ endpoints: [url], tls: { ca }, user: "root", password: "secret" });
     await saved(dir, 1);
@@ -133,7 +128,7 @@ describe("cli/process-backup", () => {
   it("does not take a restore with --bump-revision for a gap, although the cluster's id is the same", async (t) => {
     const single = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
     const member = single.members[0]!;
-    const { name, dataDir, clientPort } = member.place;
+    const { dataDir, clientPort } = member.place;
     const dir = tempFolder();
     const run = (to = dir): Running => local.start("backup", "run", "--to", to, "--endpoints", urlOf(clientPort));
     const first = run();
@@ -141,17 +136,9 @@ describe("cli/process-backup", () => {
     await first.stop("SIGTERM");
     await member.kill();
     rmSync(dataDir, { recursive: true });
-    const restored = await local.run(
-      ...["snapshot", "restore", join(dir, (await readCatalog(dir)).snapshots[0]!.name), "--data-dir", dataDir],
-      ...[
-        "--name",
-        name,
-        `--initial-cluster=${name}=${member.peerUrl}`,
-        "--initial-advertise-peer-urls",
-        member.peerUrl,
-      ],
-      ...["--bump-revision=1000000", "--mark-compacted"],
-    );
+    const snapshot = join(dir, (await readCatalog(dir)).snapshots[0]!.name);
+    const bump = ["--bump-revision=1000000", "--mark-compacted"];
+    const restored = await local.run("snapshot", "restore", snapshot, ...restoreFlags(member), ...bump);
     assert.equal(restored.code, 0, restored.err);
     await single.boot(member);
     const copy = tempFolder();

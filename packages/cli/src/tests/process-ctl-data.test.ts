@@ -1,10 +1,10 @@
 /** The data commands as processes, against a member. */
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import type { Client } from "@quorate/client";
-import { LabCluster, urlOf } from "@quorate/harness";
+import { LabCluster, tlsFlags, urlOf, writeIn } from "@quorate/harness";
 import { createCertificateAuthority, freePort, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { Ctl, skipWithoutTerminal } from "../testing/node-ctl.ts";
 
@@ -18,10 +18,6 @@ const lineOf = (key, value = "") => `${JSON.stringify({ key, value })}\n`;
 describe("cli/process-ctl-data", () => {
   const folder = tempFolder();
   const authority = createCertificateAuthority("ca");
-  const fileWith = (name, text) => {
-    writeFileSync(join(folder, name), text);
-    return join(folder, name);
-  };
   const onTerminal = { skip: skipWithoutTerminal() };
   let cluster: LabCluster;
   let db: Client;
@@ -29,8 +25,7 @@ describe("cli/process-ctl-data", () => {
   let tlsEndpoint: string;
 
   before(async () => {
-    const { cert, key } = authority.issue("member");
-    const tls = [`--cert-file=${fileWith("cert", cert)}`, `--key-file=${fileWith("key", key)}`];
+    const tls = tlsFlags(authority.issue("member"));
     const flags = ["--max-txn-ops=50", "--max-request-bytes=200000", "--bcrypt-cost=4", ...tls];
     cluster = new LabCluster({ mode: "spawned", size: 1, flags });
     const member = await cluster.place();
@@ -45,7 +40,7 @@ describe("cli/process-ctl-data", () => {
 
   it("loads none of Node's large modules for a plain call", async () => {
     const report = 'process.on("exit", () => require("fs").writeSync(2, process.moduleLoadList.join("\\n")));';
-    const NODE_OPTIONS = `--require ${fileWith("modules.cjs", report)}`;
+    const NODE_OPTIONS = `--require ${writeIn(folder, "modules.cjs", report)}`;
     const { out, err } = await ctl.with({ NODE_OPTIONS }).run("put", "modules", "v");
     await db.delete("modules");
     assert.equal(out, "OK\n");
@@ -149,7 +144,7 @@ describe("cli/process-ctl-data", () => {
 
   it("moves a prefix with binary keys and TTLs, within small transaction limits", async () => {
     const rows = Array.from({ length: 300 }, (_, i) => lineOf(`d/${i % 290}`, `${i}`.repeat(i < 20 ? 20_000 : 1)));
-    assert.deepEqual(await ctl.run("load", fileWith("rows", rows.join(""))), ok("Loaded 300 keys.\n"));
+    assert.deepEqual(await ctl.run("load", writeIn(folder, "rows", rows.join(""))), ok("Loaded 300 keys.\n"));
     assert.equal((await db.get("d/0")).text(), "290");
     await db.put(Uint8Array.of(0x64, 0x2f, 0xff), ALL_BYTES, { ttl: 600 });
     const dumped = await ctl.run("dump", "d/", "--strip-prefix");
@@ -241,7 +236,7 @@ describe("cli/process-ctl-data", () => {
   });
 
   it("connects with TLS, and says what is missing without", async () => {
-    const secure = ctl.with({ ETCDCTL_CACERT: fileWith("ca", authority.ca) });
+    const secure = ctl.with({ ETCDCTL_CACERT: writeIn(folder, "ca", authority.ca) });
     assert.deepEqual(await secure.run("--endpoints", tlsEndpoint, "put", "tls", "v"), ok("OK\n"));
     const untrusted = await ctl.run("--endpoints", `https://${tlsEndpoint}`, "get", "tls");
     assert.equal(untrusted.code, 3);

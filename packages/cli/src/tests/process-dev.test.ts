@@ -20,10 +20,7 @@ async function freeRun(count: number): Promise<number> {
 
 function dev(t: TestContext, dir: string, ...flags: string[]): Spawned {
   const spawned = spawnNode([SERVER_MAIN, "dev", dir, ...flags], join(tempFolder(), "dev.log"));
-  t.after(async () => {
-    spawned.child.kill("SIGTERM");
-    await spawned.exited;
-  });
+  t.after(() => spawned.stop("SIGTERM"));
   return spawned;
 }
 

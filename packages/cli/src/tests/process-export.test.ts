@@ -1,12 +1,22 @@
 /** `quorate export` as an operator types it: etcd starts from the result, and the source is unchanged. */
 import assert from "node:assert/strict";
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { ETCD_RELEASES, filesIn, LabMember, put, SERVER_MAIN, stateOf, writeSome } from "@quorate/harness";
+import {
+  ETCD_RELEASES,
+  filesIn,
+  LabMember,
+  newPlace,
+  put,
+  runQuorate,
+  SERVER_MAIN,
+  stateOf,
+  writeSome,
+} from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { freePort, request, tempFolder } from "@quorate/testkit";
+import { request, tempFolder } from "@quorate/testkit";
 
 const FAILED = 1;
 const BAD_ARGUMENTS = 128;
@@ -14,25 +24,18 @@ const BAD_ARGUMENTS = 128;
 describe("cli/process-export", () => {
   async function lone(t, claim = "3.5.30") {
     const root = tempFolder();
-    const place = { name: "one", clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, "one") };
+    const place = await newPlace(root, "one");
     const member = new LabMember(place, "spawned");
-    t.after(() => (member.isRunning ? member.kill() : undefined));
     const flags = [`--initial-cluster=one=${member.peerUrl}`];
-    await member.start([...flags, `--advertise-version=${claim}`]);
-    await member.ready();
+    await member.serveFor(t, [...flags, `--advertise-version=${claim}`]);
     return { root, place, member, flags, to: join(root, "new/etcd") };
   }
 
-  function run(...argv) {
-    const { status, stdout, stderr } = spawnSync(process.execPath, [SERVER_MAIN, "export", ...argv], {
-      encoding: "utf8",
-    });
-    return { status, stdout, stderr };
-  }
+  const run = (...argv) => runQuorate("export", ...argv);
 
   function refuses(argv, status, why) {
-    const { stderr, ...rest } = run(...argv);
-    assert.deepEqual(rest, { status, stdout: "" }, stderr);
+    const { status: actual, stdout, stderr } = run(...argv);
+    assert.deepEqual([actual, stdout], [status, ""], stderr);
     assert.match(stderr, why);
     assert.equal(stderr.trimEnd().split("\n").length <= 2, true, stderr);
   }
@@ -61,18 +64,14 @@ describe("cli/process-export", () => {
         // As the summary has it, typed into a shell.
         const command = stdout.slice(stdout.indexOf("\netcd ")).replace("\netcd ", `exec '${program[0]}' `);
         const etcd = new LabMember({ ...place, dataDir: to }, "spawned", ["sh", "-c", command]);
-        t.after(() => (etcd.isRunning ? etcd.kill() : undefined));
-        await etcd.start([]);
-        await etcd.ready();
+        await etcd.serveFor(t);
         assert.deepEqual(await stateOf(etcd.client), before);
         await writeSome(etcd.client, 2);
         const theirs = await stateOf(etcd.client);
         await etcd.kill();
 
         const back = new LabMember({ ...place, dataDir: to }, "spawned");
-        t.after(() => (back.isRunning ? back.kill() : undefined));
-        await back.start([...flags, `--advertise-version=${claim}`]);
-        await back.ready();
+        await back.serveFor(t, [...flags, `--advertise-version=${claim}`]);
         assert.deepEqual(await stateOf(back.client), theirs);
       });
     }
@@ -91,9 +90,7 @@ describe("cli/process-export", () => {
     );
     assert.match(stdout, new RegExp(`\n  revision  ${before.revision}\n  keys      ${before.kvs.length}\n`));
     const copy = new LabMember({ ...place, dataDir: to }, "spawned");
-    await copy.start(flags);
-    t.after(() => (copy.isRunning ? copy.kill() : undefined));
-    await copy.ready();
+    await copy.serveFor(t, flags);
     assert.deepEqual(await stateOf(copy.client), before);
   });
 

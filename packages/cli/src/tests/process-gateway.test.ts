@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { get, LabClient, pairs, put, SERVER_MAIN, spawnMember, suiteCluster } from "@quorate/harness";
@@ -19,7 +18,7 @@ describe("cli/process-gateway", () => {
     const flags = [`--endpoints=${endpoints}`, `--listen-addr=127.0.0.1:${port}`, "--retry-delay=1h"];
     const gateway = spawnMember(flags, log, program);
     await waitUntil("the gateway serves", WITHIN_MS, () => {
-      const text = existsSync(log) ? readFileSync(log, "utf8") : "";
+      const text = gateway.output();
       if (gateway.child.exitCode !== null) throw new Error(text);
       return text.includes("ready to proxy client requests") || undefined;
     });
@@ -43,9 +42,6 @@ describe("cli/process-gateway", () => {
     const flags = [`--endpoints=localhost:${port}`, `--listen-addr=127.0.0.1:${port}`];
     const gateway = spawnMember(flags, log, [process.execPath, SERVER_MAIN, "gateway", "start"]);
     assert.deepEqual(await gateway.exited, { code: 1, signal: null });
-    assert.match(
-      readFileSync(log, "utf8"),
-      /Error: the endpoint localhost:\d+ is the address that the gateway listens on/,
-    );
+    assert.match(gateway.output(), /Error: the endpoint localhost:\d+ is the address that the gateway listens on/);
   });
 });

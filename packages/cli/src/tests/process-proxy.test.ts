@@ -1,21 +1,22 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
-import { GrpcClient, Metadata, StatusCode } from "@quorate/grpc";
+import { after, before, describe, it, type TestContext } from "node:test";
+import { Metadata, StatusCode } from "@quorate/grpc";
 import {
   authenticate,
   enableAuth,
   get,
   getPrefix,
-  type LabClient,
+  LabClient,
   LabCluster,
   LabProxy,
   pairs,
   put,
   startFailoverLoad,
   swap,
+  tlsFlags,
   watchPrefix,
+  writeIn,
 } from "@quorate/harness";
 import {
   ClusterService,
@@ -46,6 +47,13 @@ function endpointsOf({ members }: LabCluster): string {
   return `--endpoints=${members.map(({ place }) => `127.0.0.1:${place.clientPort}`).join(",")}`;
 }
 
+/** A client of a new proxy, which is stopped after the test. */
+async function proxiedClient(t: TestContext, cluster: LabCluster): Promise<LabClient> {
+  const proxy = await LabProxy.start([endpointsOf(cluster)], join(cluster.root, "proxy.log"));
+  t.after(() => proxy.stop());
+  return proxy.client();
+}
+
 describe("cli/process-proxy", () => {
   let cluster: LabCluster;
   let proxy: LabProxy;
@@ -63,7 +71,6 @@ describe("cli/process-proxy", () => {
   });
 
   after(async () => {
-    client?.close();
     const end = await proxy?.stop();
     await cluster.stop();
     assert.deepEqual(end, { code: null, signal: "SIGTERM" });
@@ -109,10 +116,7 @@ describe("cli/process-proxy", () => {
   it("keeps the keys of a namespace apart", async (t) => {
     const other = await start("--namespace=ns/");
     const inside = other.client();
-    t.after(async () => {
-      inside.close();
-      await other.stop();
-    });
+    t.after(() => other.stop());
     const watcher = inside.stream(WatchService.watch);
     watcher.call.write(watchPrefix("k"));
     await watcher.until(1);
@@ -161,25 +165,14 @@ describe("cli/process-proxy", () => {
     });
     assert.deepEqual(left, ["a:1"]);
     assert.equal((await urls(fromCluster)).length, 3);
-    fromA.close();
-    fromCluster.close();
   });
 
   it("speaks TLS to clients and to members", async (t) => {
     const authority = createCertificateAuthority("authority");
-    const file = (name: string, text: string): string => {
-      const path = join(cluster.root, name);
-      writeFileSync(path, text);
-      return path;
-    };
-    const pair = (name: string, { cert, key }: { cert: string; key: string }, flags: readonly [string, string]) => [
-      `--${flags[0]}=${file(`${name}.crt`, cert)}`,
-      `--${flags[1]}=${file(`${name}.key`, key)}`,
-    ];
-    const ca = file("ca.crt", authority.ca);
-    const server = pair("server", authority.issue("server"), ["cert-file", "key-file"]);
-    const secure = await start(...server, `--trusted-ca-file=${ca}`);
-    const towards = pair("towards", authority.issue(""), ["cert", "key"]);
+    const ca = writeIn(cluster.root, "ca.crt", authority.ca);
+    const secure = await start(...tlsFlags(authority.issue("server"), authority.ca));
+    const { cert, key } = authority.issue("");
+    const towards = [`--cert=${writeIn(cluster.root, "cert", cert)}`, `--key=${writeIn(cluster.root, "key", key)}`];
     // A proxy of a proxy.
     const outer = await startWith(...towards, `--cacert=${ca}`, `--endpoints=127.0.0.1:${secure.port}`);
     const refused = await startWith(`--cacert=${ca}`, `--endpoints=127.0.0.1:${secure.port}`);
@@ -187,15 +180,11 @@ describe("cli/process-proxy", () => {
     const [good, bad] = [outer.client(), refused.client()];
     await good.ok(KVService.put, put("tls", "1"));
     assert.equal(await bad.failure(KVService.range, get("tls")), "14 there is no connection available");
-    good.close();
-    bad.close();
     const tls = { ca: authority.ca, ...authority.issue("client") };
-    const direct = new GrpcClient({ host: "127.0.0.1", port: secure.port, tls });
-    const code = await new Promise((done) =>
-      direct.unary(KVService.range, get("tls"), {}, (status) => done(status.code)),
-    );
+    const direct = new LabClient(secure.port, { tls });
+    const { status } = await direct.call(KVService.range, get("tls"));
     direct.close();
-    assert.equal(code, StatusCode.OK);
+    assert.equal(status.code, StatusCode.OK);
   });
 
   it("serves only the metrics, health and profile endpoints", async (t) => {
@@ -246,7 +235,6 @@ describe("cli/process-proxy with failures", () => {
     const load = startFailoverLoad([proxy.port], 8, () => time.now());
     t.after(async () => {
       await load.stop();
-      client.close();
       time.stop();
     });
     for (const member of cluster.members) {
@@ -264,12 +252,7 @@ describe("cli/process-proxy with failures", () => {
   it("returns a retryable error while no member is available", async (t) => {
     const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1 });
     const [member] = cluster.members;
-    const proxy = await LabProxy.start([endpointsOf(cluster)], join(cluster.root, "proxy.log"));
-    const client = proxy.client();
-    t.after(async () => {
-      client.close();
-      await proxy.stop();
-    });
+    const client = await proxiedClient(t, cluster);
     await client.ok(KVService.put, put("a", "1"));
     const watcher = client.stream(WatchService.watch, Metadata.of([["hasleader", "true"]]));
     watcher.call.write(watchPrefix("a"));
@@ -282,12 +265,7 @@ describe("cli/process-proxy with failures", () => {
 
   it("serves more watches and lock waiters than a member allows streams, and frees their watchers", async (t) => {
     const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1, flags: ["--max-concurrent-streams=2"] });
-    const proxy = await LabProxy.start([endpointsOf(cluster)], join(cluster.root, "proxy.log"));
-    const client = proxy.client();
-    t.after(async () => {
-      client.close();
-      await proxy.stop();
-    });
+    const client = await proxiedClient(t, cluster);
     const hasWatchers = (count: number): Promise<true> =>
       waitUntil(`the member has ${count} watchers`, WITHIN_MS, async () => {
         const { body } = await request(cluster.members[0]!.place.clientPort, "GET", "/metrics");
@@ -314,12 +292,7 @@ describe("cli/process-proxy with failures", () => {
 
   it("forwards the caller's credentials", async (t) => {
     const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1, flags: ["--bcrypt-cost=4"] });
-    const proxy = await LabProxy.start([endpointsOf(cluster)], join(cluster.root, "proxy.log"));
-    const client = proxy.client();
-    t.after(async () => {
-      client.close();
-      await proxy.stop();
-    });
+    const client = await proxiedClient(t, cluster);
     await enableAuth(client, "r");
     const metadata = await authenticate(client, "root", "r");
     assert.equal(await client.failure(KVService.put, put("a", "1")), "3 etcdserver: user name is empty");

@@ -4,11 +4,21 @@ import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSyn
 import { join } from "node:path";
 import { before, describe, it, type TestContext } from "node:test";
 import { type BucketName, concatBytes, messageOf } from "@quorate/base";
-import { get, getPrefix, LabCluster, LabMember, newPlace, put, suiteCluster } from "@quorate/harness";
+import {
+  assertSameHash,
+  get,
+  getPrefix,
+  LabCluster,
+  LabMember,
+  newPlace,
+  pairs,
+  put,
+  restoreFlags,
+  suiteCluster,
+} from "@quorate/harness";
 import {
   AlarmAction,
   AlarmType,
-  decodeUtf8,
   encodeUtf8,
   KVService,
   MaintenanceService,
@@ -62,42 +72,32 @@ describe("cli/process-restore", () => {
 
   /** A member that is a cluster of its own, not started, and the flags that restore it. */
   async function loneMember(name: string): Promise<{ readonly member: LabMember; readonly flags: string[] }> {
-    const place = await newPlace(cluster.root, name);
-    const member = new LabMember(place, "inside");
-    const flags = [`--initial-cluster=${name}=${member.peerUrl}`, `--initial-advertise-peer-urls=${member.peerUrl}`];
-    return { member, flags: [`--name=${name}`, `--data-dir=${place.dataDir}`, ...flags] };
+    const member = new LabMember(await newPlace(cluster.root, name), "inside");
+    return { member, flags: restoreFlags(member) };
   }
 
   /** Starts it until the test ends. */
   async function serve(t: TestContext, member: LabMember, flags: readonly string[] = []): Promise<void> {
-    await member.start([`--initial-cluster=${member.place.name}=${member.peerUrl}`, ...flags]);
-    t.after(() => (member.isRunning ? member.stop() : undefined));
-    await member.ready();
+    await member.serveFor(t, [`--initial-cluster=${member.place.name}=${member.peerUrl}`, ...flags]);
   }
 
   async function holdsBackup({ client }: LabMember): Promise<void> {
     const { kvs } = await client.ok(KVService.range, getPrefix("/"));
-    const found = kvs.map(({ key, value }) => `${decodeUtf8(key)}=${decodeUtf8(value)}`);
-    assert.deepEqual(found.sort(), Array.from({ length: KEYS }, (_, i) => `/k/${i}=${i}`).sort());
+    assert.deepEqual(pairs(kvs).sort(), Array.from({ length: KEYS }, (_, i) => `/k/${i}=${i}`).sort());
   }
 
   it("makes a new cluster of members that restore the same file", async () => {
-    const all = cluster.members.map(({ place, peerUrl }) => `${place.name}=${peerUrl}`).join(",");
-    for (const { place, peerUrl } of cluster.members) {
-      const own = [`--name=${place.name}`, `--data-dir=${place.dataDir}`, `--initial-advertise-peer-urls=${peerUrl}`];
-      const { plan } = await restore(backup, ...own, `--initial-cluster=${all}`, "--initial-cluster-token=again");
+    for (const member of cluster.members) {
+      const flags = restoreFlags(member, cluster.members);
+      const { plan } = await restore(backup, ...flags, "--initial-cluster-token=again");
       assert.equal(plan.members.length, 3);
-      assert.deepEqual(readdirSync(place.dataDir), ["member"]);
+      assert.deepEqual(readdirSync(member.place.dataDir), ["member"]);
     }
     await Promise.all(cluster.members.map((member) => cluster.boot(member)));
     const leader = await cluster.leader();
     for (const member of cluster.members) await holdsBackup(member);
     await leader.client.ok(KVService.put, put("/after", "1"));
-    await cluster.settled();
-    const hashes = await Promise.all(
-      cluster.members.map(({ client }) => client.ok(MaintenanceService.hashKV, newHashKVRequest())),
-    );
-    assert.equal(new Set(hashes.map(({ hash }) => hash)).size, 1);
+    await assertSameHash(cluster);
     await Promise.all(cluster.members.map((member) => member.stop()));
   });
 
@@ -105,13 +105,9 @@ describe("cli/process-restore", () => {
     it(`refuses a member that was not restored and starts ${isAlone ? "after" : "with"} the others`, async (t) => {
       const others = await LabCluster.startFor(t, { mode: "inside", size: 3 });
       await loseAll(others);
-      const all = others.members.map(({ place, peerUrl }) => `${place.name}=${peerUrl}`).join(",");
       const [forgotten, ...restored] = others.members;
       assert.ok(forgotten !== undefined);
-      for (const { place, peerUrl } of restored) {
-        const own = [`--name=${place.name}`, `--data-dir=${place.dataDir}`, `--initial-advertise-peer-urls=${peerUrl}`];
-        await restore(backup, ...own, `--initial-cluster=${all}`);
-      }
+      for (const member of restored) await restore(backup, ...restoreFlags(member, others.members));
       const why = /the other members were restored from a snapshot/;
       if (isAlone) {
         await Promise.all(restored.map((member) => others.boot(member)));
@@ -204,22 +200,18 @@ describe("cli/process-restore", () => {
     await holdsBackup(member);
   });
 
-  const CANNOT = [
-    { row: { cluster: ["clusterVersion", "3.8.0"] }, why: /which speaks 3\.8\.0: this release knows 3\.4 to 3\.7/ },
-  ] as const;
-  for (const [i, { row, why }] of CANNOT.entries()) {
-    it(`leaves a directory that it cannot start from to etcd: ${Object.keys(row)}`, async () => {
-      const { member, flags } = await loneMember(`foreign${i}`);
-      await restore(backup, ...flags);
-      const { root, snap } = dataDir(member.place.dataDir);
-      await exportBackend(member, `${snap}/db`, row);
-      rmSync(join(root, "member/backend"), { recursive: true });
-      const before = readFileSync(`${snap}/db`);
-      await assert.rejects(member.start([`--initial-cluster=foreign${i}=${member.peerUrl}`]), why);
-      assert.deepEqual(readFileSync(`${snap}/db`), before);
-      assert.equal(existsSync(join(root, "member/backend")), false);
-    });
-  }
+  it("leaves a directory that it cannot start from to etcd", async () => {
+    const { member, flags } = await loneMember("foreign");
+    await restore(backup, ...flags);
+    const { root, snap } = dataDir(member.place.dataDir);
+    await exportBackend(member, `${snap}/db`, { cluster: ["clusterVersion", "3.8.0"] });
+    rmSync(join(root, "member/backend"), { recursive: true });
+    const before = readFileSync(`${snap}/db`);
+    const why = /which speaks 3\.8\.0: this release knows 3\.4 to 3\.7/;
+    await assert.rejects(member.start([`--initial-cluster=foreign=${member.peerUrl}`]), why);
+    assert.deepEqual(readFileSync(`${snap}/db`), before);
+    assert.equal(existsSync(join(root, "member/backend")), false);
+  });
 });
 
 type Row = readonly [key: string, value: string];

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { LabMember } from "@quorate/harness";
-import { freePort, skipWithoutLinux, tempFolder } from "@quorate/testkit";
+import { LabMember, newPlace } from "@quorate/harness";
+import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 
 const BIN = join(import.meta.dirname, "../../../../bin");
 
@@ -13,16 +13,9 @@ describe("cli/process-title", { skip: skipWithoutLinux("/proc") }, () => {
       const root = tempFolder();
       const link = join(root, "etcd");
       symlinkSync(join(BIN, program), link);
-      const ports = { clientPort: await freePort(), peerPort: await freePort() };
-      const place = { name: "m1", ...ports, dataDir: join(root, "data") };
-      const member = new LabMember(place, "spawned", [process.execPath, link]);
-      await member.start([`--initial-cluster=m1=${member.peerUrl}`]);
-      t.after(async () => {
-        await member.kill();
-      });
-      await member.ready();
-      assert.ok(member.running.kind === "spawned");
-      const { pid, spawnargs } = member.running.child;
+      const member = new LabMember(await newPlace(root, "m1"), "spawned", [process.execPath, link]);
+      await member.serveFor(t, [`--initial-cluster=m1=${member.peerUrl}`]);
+      const { pid, spawnargs } = member.process.child;
       assert.equal(readFileSync(`/proc/${pid}/comm`, "utf8"), "etcd\n");
       const shown = readFileSync(`/proc/${pid}/cmdline`, "utf8").replaceAll("\0", " ").trim();
       assert.equal(shown, spawnargs.slice(1).join(" "));

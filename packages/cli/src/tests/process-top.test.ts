@@ -13,6 +13,7 @@ import {
   MixedCluster,
   putOp,
   suiteCluster,
+  tlsFlags,
   urlOf,
 } from "@quorate/harness";
 import { KVService, LoadService, newPutRequest, newRangeRequest, newTxnRequest } from "@quorate/proto";
@@ -33,7 +34,6 @@ type Top = Readonly<Record<"users" | "addresses" | "prefixes" | "keys", readonly
 };
 
 const ctl = new Ctl({ ETCDCTL_COMMAND_TIMEOUT: "60s" });
-const endpointOf = ({ place }: LabMember): string => urlOf(place.clientPort);
 const keyOf = (i: number): string => `/app/items/k${i}`;
 
 function outputOf({ code, out, err }: Ended): string {
@@ -67,7 +67,7 @@ describe("cli/process-top", () => {
 
   before(async () => {
     clients = await Promise.all(cluster.clientUrls.map((endpoints) => cluster.connect({ endpoints, sync: false })));
-    top = ctl.with({ ETCDCTL_ENDPOINTS: endpointOf(cluster.members[0]!) });
+    top = ctl.with({ ETCDCTL_ENDPOINTS: cluster.members[0]!.clientUrl });
   });
 
   it("keeps any key text, in a pipe and in JSON, and counts a write only where it was received", async () => {
@@ -156,12 +156,7 @@ it("cli/process-top asks each member itself for a user with a certificate", asyn
   const [dir, authority] = [tempFolder(), createCertificateAuthority("test CA")];
   const pems = { ca: authority.ca, ...authority.issue("root") };
   for (const name of ["ca", "cert", "key"] as const) writeFileSync(join(dir, name), pems[name]);
-  const flags = [
-    `--trusted-ca-file=${dir}/ca`,
-    `--cert-file=${dir}/cert`,
-    `--key-file=${dir}/key`,
-    "--client-cert-auth",
-  ];
+  const flags = [...tlsFlags(pems, pems.ca), "--client-cert-auth"];
   const cluster = await LabCluster.placeFor(t, { mode: "inside", size: 2, flags });
   const { members } = cluster;
   const urls = members.map(({ place }) => `https://127.0.0.1:${place.clientPort}`);
@@ -188,7 +183,7 @@ it("cli/process-top names a member of etcd, whichever member it connects to", {
   const cluster = await MixedCluster.start(["quorate", "etcd"]);
   t.after(() => cluster.stop());
   for (const { ours } of cluster.members) {
-    const text = outputOf(await ctl.run("top", `--endpoints=${endpointOf(ours)}`));
+    const text = outputOf(await ctl.run("top", `--endpoints=${ours.clientUrl}`));
     assert.match(text, /^Load on 1 of 2 .*\nm2 is not reporting: it runs etcd/);
   }
 });

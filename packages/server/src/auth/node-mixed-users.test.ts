@@ -1,10 +1,8 @@
 /** Auth in a mixed cluster: a token from one member works at the other, and both end with the same data. */
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii } from "@quorate/base";
-import { Metadata } from "@quorate/grpc";
-import { LabClient, LabMember, put, startEtcd } from "@quorate/harness";
+import { authenticate, LabClient, LabMember, newPlace, put, startEtcd } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { freePort, skipWithoutEtcd, tempFolder } from "@quorate/testkit";
 
@@ -13,9 +11,7 @@ const DENIED = "etcdserver: permission denied";
 
 describe("server/auth, in one cluster with an etcd", { skip: skipWithoutEtcd() }, () => {
   it("accepts the other's tokens, and keeps the same data", async (t) => {
-    const root = tempFolder();
-    const ports = { clientPort: await freePort(), peerPort: await freePort() };
-    const ours = new LabMember({ name: "ours", ...ports, dataDir: join(root, "ours") }, "inside");
+    const ours = new LabMember(await newPlace(tempFolder(), "ours"), "inside");
     const theirs = `http://127.0.0.1:${await freePort()}`;
     const cluster = `--initial-cluster=ours=${ours.peerUrl},theirs=${theirs}`;
     // Neither serves without the other.
@@ -48,18 +44,14 @@ describe("server/auth, in one cluster with an etcd", { skip: skipWithoutEtcd() }
     await ours.client.ok(AuthService.userGrantRole, proto.newAuthUserGrantRoleRequest({ user: "alice", role: "r" }));
     await other.ok(AuthService.authEnable, proto.newAuthEnableRequest());
 
-    const logIn = async (client, name, password) => {
-      const { token } = await client.ok(AuthService.authenticate, proto.newAuthenticateRequest({ name, password }));
-      return Metadata.of([["token", token]]);
-    };
     for (const from of clients) {
-      const metadata = await logIn(from, "alice", "a");
+      const metadata = await authenticate(from, "alice", "a");
       for (const to of clients) {
         const messageOf = async (key) => (await to.call(KVService.put, put(key, "1"), { metadata })).status.message;
         assert.deepEqual([await messageOf("k1"), await messageOf("m1")], ["", DENIED]);
       }
     }
-    const metadata = await logIn(ours.client, "root", "r");
+    const metadata = await authenticate(ours.client, "root", "r");
     const hashes = [];
     for (const client of clients) {
       // After a linearizable read, both have applied everything.

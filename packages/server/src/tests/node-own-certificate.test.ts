@@ -99,9 +99,7 @@ describe("server/node-own-certificate", () => {
 
   it("keeps given certificates, and generates none for http", async (t) => {
     const member = await place("plain");
-    t.after(() => member.stop());
-    await member.start([`--initial-cluster=plain=${member.peerUrl}`, "--auto-tls", "--peer-auto-tls"]);
-    await member.ready();
+    await member.serveFor(t, [`--initial-cluster=plain=${member.peerUrl}`, "--auto-tls", "--peer-auto-tls"]);
     assert.equal(existsSync(join(member.place.dataDir, "fixtures")), false);
   });
 

@@ -4,9 +4,9 @@ import { mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { connect } from "node:tls";
-import { get, LabClient, LabMember, put } from "@quorate/harness";
+import { get, LabClient, LabMember, newPlace, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { type Certificate, createCertificateAuthority, freePort, tempFolder } from "@quorate/testkit";
+import { type Certificate, createCertificateAuthority, tempFolder } from "@quorate/testkit";
 
 const HOST = "127.0.0.1";
 const [ours, next] = [createCertificateAuthority("ours"), createCertificateAuthority("next")];
@@ -32,23 +32,17 @@ describe("server/node-renewed-tls", () => {
     symlinkSync(version, join(folder, "..tmp"));
     renameSync(join(folder, "..tmp"), join(folder, "..data"));
   };
-  const place = async (name: string): Promise<LabMember> =>
-    new LabMember(
-      { name, clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, `${name}.data`) },
-      "inside",
-    );
+  const place = async (name: string): Promise<LabMember> => new LabMember(await newPlace(root, name), "inside");
 
   it("presents a new certificate from the next handshake on, and keeps open connections", async (t) => {
     const member = await place("one");
     const { clientPort: port } = member.place;
     const first = { ...ours.issue("first"), ca: ours.ca };
-    await member.start([
+    await member.serveFor(t, [
       `--initial-cluster=one=${member.peerUrl}`,
       `--listen-client-urls=http://${HOST}:${port},https://${HOST}:${port}`,
       ...mount("clients", first),
     ]);
-    t.after(() => member.stop());
-    await member.ready();
     const folder = join(root, "clients");
     const client = ours.issue("client");
     const old = new LabClient(port, { tls: { ca: ours.ca, ...client } });
@@ -105,15 +99,9 @@ describe("server/node-renewed-tls", () => {
     t.after(() => Promise.all(members.filter(({ isRunning }) => isRunning).map((member) => member.stop())));
     for (const member of members) await member.ready();
     const renewAll = async (files: (i: number) => Files): Promise<void> => {
-      for (const [
-        i,
-        {
-          place: { name },
-          client,
-        },
-      ] of members.entries()) {
-        exchange(join(root, `peer-${name}`), files(i));
-        await client.ok(KVService.put, put("a", name));
+      for (const [i, { place, client }] of members.entries()) {
+        exchange(join(root, `peer-${place.name}`), files(i));
+        await client.ok(KVService.put, put("a", place.name));
       }
     };
     const both = ours.ca + next.ca;

@@ -6,7 +6,7 @@ import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { connect, type TLSSocket } from "node:tls";
-import { get, LabMember, newPlace, put } from "@quorate/harness";
+import { get, LabMember, newPlace, put, tlsFlags } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { type Certificate, createCertificateAuthority, freePort, tempFolder } from "@quorate/testkit";
 
@@ -23,11 +23,6 @@ describe("server/node-revocation", () => {
     renameSync(`${path}.tmp`, path);
     return path;
   };
-  const files = (prefix: string, name: string, { cert, key }: Certificate): string[] => [
-    `--${prefix}cert-file=${write(`${name}.crt`, cert)}`,
-    `--${prefix}key-file=${write(`${name}.key`, key)}`,
-    `--${prefix}trusted-ca-file=${write("ca.crt", authority.ca)}`,
-  ];
   const place = async (name: string): Promise<LabMember> => new LabMember(await newPlace(root, name), "inside");
   /** A connection that stays open after a request. */
   const dial = (t: TestContext, port: number, pair: Certificate): TLSSocket => {
@@ -49,15 +44,13 @@ describe("server/node-revocation", () => {
     const { clientPort: port } = member.place;
     const metricsPort = await freePort();
     const crl = write("clients.crl", authority.revoke());
-    await member.start([
+    await member.serveFor(t, [
       `--initial-cluster=one=${member.peerUrl}`,
       `--listen-client-urls=http://${HOST}:${port},https://${HOST}:${port}`,
       `--listen-metrics-urls=https://${HOST}:${metricsPort}`,
-      ...files("", "server", authority.issue("server")),
+      ...tlsFlags(authority.issue("server"), authority.ca),
       `--client-crl-file=${crl}`,
     ]);
-    t.after(() => member.stop());
-    await member.ready();
     const [good, bad] = [authority.issue("good"), authority.issue("bad")];
     for (const pair of [good, bad]) assert.equal(await ask(t, port, pair), "HTTP/1.1 200 OK");
     const [staying, leaving] = [dial(t, port, good), dial(t, port, bad)];
@@ -85,7 +78,7 @@ describe("server/node-revocation", () => {
         `--initial-cluster=m1=${urls[0]},m2=${urls[1]}`,
         `--listen-peer-urls=${urls[i]}`,
         `--initial-advertise-peer-urls=${urls[i]}`,
-        ...files("peer-", `peer-${i}`, pairs[i]!),
+        ...tlsFlags(pairs[i]!, authority.ca, "peer-"),
         // The second member has no CRL; it is the revoked one.
         ...(i === 0 ? [`--peer-crl-file=${crl}`, "--peer-cert-allowed-cn=m1,m2"] : []),
       ]);

@@ -1,21 +1,17 @@
 /** Which connections a running member accepts, on each port and in both directions. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import * as http2 from "node:http2";
 import * as https from "node:https";
-import { join } from "node:path";
-import { before, describe, it, type TestContext } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { connect } from "node:tls";
 import { Metadata } from "@quorate/grpc";
-import { get, LabClient, LabMember, newPlace, put } from "@quorate/harness";
+import { enableAuth, get, LabClient, LabMember, newPlace, put, tlsFlags } from "@quorate/harness";
 import {
   AuthService,
   encodeUtf8,
   KVService,
-  newAuthEnableRequest,
-  newAuthenticateRequest,
   newAuthRoleAddRequest,
   newAuthRoleGrantPermissionRequest,
   newAuthUserAddRequest,
@@ -49,27 +45,12 @@ async function askHttp2({ host, port, ...tls }: Owner, method: string, path: str
 
 describe("server/node-tls", () => {
   const root = tempFolder();
-  before(() => {
-    writeFileSync(join(root, "ca.pem"), authority.ca);
-  });
-
-  let made = 0;
-  /** The flags for a key pair and a trusted CA. */
-  const files = (prefix: string, { cert, key }: Certificate): string[] => {
-    const name = join(root, `pair-${++made}`);
-    writeFileSync(`${name}.pem`, cert);
-    writeFileSync(`${name}.key`, key);
-    const flags = [`cert-file=${name}.pem`, `key-file=${name}.key`, `trusted-ca-file=${join(root, "ca.pem")}`];
-    return flags.map((flag) => `--${prefix}${flag}`);
-  };
+  const serverFlags = (): string[] => tlsFlags(authority.issue("server"), authority.ca);
   const place = async (name: string): Promise<LabMember> => new LabMember(await newPlace(root, name), "inside");
 
   const start = async (t: TestContext, name: string, flags: readonly string[]): Promise<LabMember> => {
     const member = await place(name);
-    await member.start([`--initial-cluster=${name}=${member.peerUrl}`, ...flags]);
-    t.after(() => member.stop());
-    await member.ready();
-    return member;
+    return member.serveFor(t, [`--initial-cluster=${name}=${member.peerUrl}`, ...flags]);
   };
 
   it("uses the common name of a client's certificate as its user, unless the client has logged in", async (t) => {
@@ -77,23 +58,16 @@ describe("server/node-tls", () => {
     const { clientPort: port } = member.place;
     const urls = `--listen-client-urls=http://${HOST}:${port},https://${HOST}:${port}`;
     const flags = [`--initial-cluster=users=${member.peerUrl}`, urls, "--bcrypt-cost=4"];
-    flags.push(...files("", authority.issue("server")));
-    await member.start([...flags, "--client-cert-auth"]);
-    t.after(() => member.stop());
-    await member.ready();
+    flags.push(...serverFlags());
+    await member.serveFor(t, [...flags, "--client-cert-auth"]);
     const { client } = member;
     const perm = newPermission({ permType: PermissionType.READ, key: encodeUtf8("a") });
-    await client.ok(AuthService.userAdd, newAuthUserAddRequest({ name: "root", password: "r" }));
-    await client.ok(AuthService.userGrantRole, newAuthUserGrantRoleRequest({ user: "root", role: "root" }));
     await client.ok(AuthService.roleAdd, newAuthRoleAddRequest({ name: "readers" }));
     await client.ok(AuthService.roleGrantPermission, newAuthRoleGrantPermissionRequest({ name: "readers", perm }));
     await client.ok(AuthService.userAdd, newAuthUserAddRequest({ name: "alice", options: { noPassword: true } }));
     await client.ok(AuthService.userGrantRole, newAuthUserGrantRoleRequest({ user: "alice", role: "readers" }));
-    await client.ok(AuthService.authEnable, newAuthEnableRequest());
-    const { token } = await client.ok(
-      AuthService.authenticate,
-      newAuthenticateRequest({ name: "root", password: "r" }),
-    );
+    await enableAuth(client, "r");
+    const { token } = await client.ok(AuthService.authenticate, { name: "root", password: "r" });
     const read = async (name: string, key: string, fields: readonly (readonly [string, string])[] = []) => {
       const tls = { ca: authority.ca, ...authority.issue(name) };
       const caller = new LabClient(port, { tls });
@@ -131,13 +105,11 @@ describe("server/node-tls", () => {
   it("serves http and https on one port, and requires certificates for https", async (t) => {
     const member = await place("both");
     const { clientPort: port } = member.place;
-    await member.start([
+    await member.serveFor(t, [
       `--initial-cluster=both=${member.peerUrl}`,
       `--listen-client-urls=http://${HOST}:${port},https://${HOST}:${port}`,
-      ...files("", authority.issue("server")),
+      ...serverFlags(),
     ]);
-    t.after(() => member.stop());
-    await member.ready();
     await member.client.ok(KVService.put, put("a", "1"));
     const read = async (pair: Partial<Certificate>): Promise<number> => {
       const client = new LabClient(port, { tls: { ca: authority.ca, ...pair } });
@@ -159,7 +131,7 @@ describe("server/node-tls", () => {
   it("serves HTTP endpoints over http and https on a separate port", async (t) => {
     const port = await freePort();
     const urls = `--listen-client-http-urls=http://${HOST}:${port},https://${HOST}:${port}`;
-    await start(t, "pages", [urls, ...files("", authority.issue("server"))]);
+    await start(t, "pages", [urls, ...serverFlags()]);
     assert.equal((await request(port, "GET", "/version")).status, 200);
     assert.equal(await page(port, authority.issue("client")), 200);
     assert.equal(await page(port, stranger.issue("client")), "refused");
@@ -167,7 +139,7 @@ describe("server/node-tls", () => {
 
   it("serves metrics over https only to clients whose certificate matches their address", async (t) => {
     const port = await freePort();
-    const pair = files("", authority.issue("server"));
+    const pair = serverFlags();
     await start(t, "metrics", [`--listen-metrics-urls=https://${HOST}:${port}`, ...pair]);
     assert.equal(await page(port, authority.issue("client"), "/metrics"), 200);
     const elsewhere = authority.issue("client", { hosts: [], ipv4: ["10.1.2.3"] });
@@ -177,7 +149,7 @@ describe("server/node-tls", () => {
   it("speaks TLS 1.3 whatever suites are listed", async (t) => {
     const port = await freePort();
     const suites = "--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
-    const pair = files("", authority.issue("server"));
+    const pair = serverFlags();
     await start(t, "suites", [suites, `--listen-metrics-urls=https://${HOST}:${port}`, ...pair]);
     const talk = (options: object): Promise<string | null> =>
       new Promise((resolve, reject) => {
@@ -201,7 +173,7 @@ describe("server/node-tls", () => {
         `--initial-cluster=a=${urls[0]},b=${urls[1]}`,
         `--listen-peer-urls=${urls[i]}`,
         `--initial-advertise-peer-urls=${urls[i]}`,
-        ...files("peer-", pairs[i]!),
+        ...tlsFlags(pairs[i]!, authority.ca, "peer-"),
       ]);
       t.after(() => member.stop());
     }

@@ -1,23 +1,21 @@
 /** Unix sockets for clients and peers, plain and with TLS. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import * as http from "node:http";
 import * as https from "node:https";
 import { join } from "node:path";
-import { before, describe, it } from "node:test";
-import { get, LabMember, put } from "@quorate/harness";
+import { describe, it } from "node:test";
+import { get, LabMember, newPlace, put, tlsFlags } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { createCertificateAuthority, freePort, tempFolder } from "@quorate/testkit";
+import { createCertificateAuthority, tempFolder } from "@quorate/testkit";
 
 const authority = createCertificateAuthority("ca");
 
 describe("server, unix sockets", () => {
   const root = tempFolder();
-  before(() => {
-    const { cert, key } = authority.issue("member");
-    for (const [name, text] of Object.entries({ cert, key, ca: authority.ca })) writeFileSync(join(root, name), text);
-  });
+  const pair = authority.issue("member");
+  const files = [...tlsFlags(pair, authority.ca), ...tlsFlags(pair, authority.ca, "peer-")];
 
   const status = async (request: http.ClientRequest): Promise<number | undefined> => {
     const [response] = (await once(request.end(), "response")) as [http.IncomingMessage];
@@ -28,18 +26,10 @@ describe("server, unix sockets", () => {
   for (const scheme of ["unix", "unixs"] as const) {
     it(`serves clients and peers at ${scheme}://`, async (t) => {
       const place = async (name: string): Promise<LabMember> =>
-        new LabMember(
-          { name, clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, scheme, name) },
-          "inside",
-        );
+        new LabMember(await newPlace(join(root, scheme), name), "inside");
       const members = [await place("m1"), await place("m2")];
       const socketOf = (name: string, side: string): string => join(root, `${scheme}-${name}-${side}`);
       const cluster = members.map(({ place: { name } }) => `${name}=${scheme}://${socketOf(name, "peer")}`).join(",");
-      const files = ["", "peer-"].flatMap((prefix) => [
-        `--${prefix}cert-file=${join(root, "cert")}`,
-        `--${prefix}key-file=${join(root, "key")}`,
-        `--${prefix}trusted-ca-file=${join(root, "ca")}`,
-      ]);
       for (const member of members) {
         const { name, clientPort } = member.place;
         await member.start([
@@ -49,7 +39,7 @@ describe("server, unix sockets", () => {
           `--listen-client-urls=http://127.0.0.1:${clientPort},${scheme}://${socketOf(name, "client")}`,
           ...(scheme === "unixs" ? files : []),
         ]);
-        t.after(() => member.isRunning && member.stop());
+        t.after(() => member.dispose());
       }
       for (const member of members) await member.ready();
       const [first, second] = members as [LabMember, LabMember];

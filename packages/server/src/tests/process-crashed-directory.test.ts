@@ -3,7 +3,6 @@
  * get all of it, and etcd gets all of it or does not start.
  */
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname, join } from "node:path";
@@ -14,7 +13,7 @@ import {
   LabMember,
   newPlace,
   put,
-  SERVER_MAIN,
+  runQuorate,
   stateOf,
   writeSome,
 } from "@quorate/harness";
@@ -26,12 +25,8 @@ import { skipWithoutEtcd, tempFolder } from "@quorate/testkit";
 const NO_COMMITS = "--backend-batch-interval=1h";
 const WITH_SNAPSHOT = "--snapshot-count=10";
 
-function quorate(...argv) {
-  return spawnSync(process.execPath, [SERVER_MAIN, ...argv], { encoding: "utf8" });
-}
-
 function succeeds(...argv) {
-  const result = quorate(...argv);
+  const result = runQuorate(...argv);
   assert.equal(result.status, 0, result.stderr);
   return result;
 }

@@ -22,13 +22,10 @@ const limitedTo = (kib) => ["sh", "-c", `ulimit -v ${kib} && exec "$@"`, "sh"];
 
 /** A stopped member with one key, which starts under `wrapper` from now on. */
 async function stoppedMember(t, wrapper) {
-  const cluster = await LabCluster.start({ mode: "spawned", size: 1 });
+  const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
   const [first] = cluster.members;
   const member = new LabMember(first.place, "spawned", [...wrapper, process.execPath, SERVER_MAIN]);
-  t.after(async () => {
-    if (member.isRunning) await member.kill();
-    await cluster.stop();
-  });
+  cluster.members.push(member);
   await first.client.ok(KVService.put, put("a", "1"));
   await first.stop();
   return { member, root: cluster.root, backend: findBackend(dataDir(member.place.dataDir)) };

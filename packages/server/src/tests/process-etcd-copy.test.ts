@@ -3,15 +3,14 @@
  * is missing.
  */
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
 import { cpSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, describe, it } from "node:test";
 import { silentLogger } from "@quorate/base";
-import { getPrefix, LabMember, type LabPlace, pairs, put, SERVER_MAIN } from "@quorate/harness";
+import { getPrefix, LabMember, type LabPlace, newPlace, pairs, put, restoreFlags, SERVER_MAIN } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { dataDir, findBackend, readStoredLog } from "@quorate/storage";
-import { etcdBinary, freePort, skipWithoutEtcd, tempFolder, waitUntil } from "@quorate/testkit";
+import { etcdBinary, runCommand, skipWithoutEtcd, tempFolder, waitUntil } from "@quorate/testkit";
 import { findEtcdBackend, importEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
 
 const LAST = "the last value";
@@ -19,17 +18,9 @@ const LAST = "the last value";
 const BEFORE_BUSY_COPY_MS = 45_000;
 const IMPORTED = /imported the backend of an etcd/;
 
-async function newPlace() {
-  const ports = { clientPort: await freePort(), peerPort: await freePort() };
-  return { name: "one", ...ports, dataDir: join(tempFolder(), "one") };
-}
-
 async function serve(t, place, { mode = "inside", program, flags = [] } = {}) {
   const member = new LabMember(place, mode, program);
-  await member.start([`--initial-cluster=one=${member.peerUrl}`, ...flags]);
-  t.after(() => (member.isRunning ? member.stop() : undefined));
-  await member.ready();
-  return member;
+  return member.serveFor(t, [`--initial-cluster=one=${member.peerUrl}`, ...flags]);
 }
 
 function copyIn(place) {
@@ -42,26 +33,15 @@ async function contentOf({ client }) {
 }
 
 function snapshot(...argv) {
-  return new Promise((done) => {
-    execFile(process.execPath, [SERVER_MAIN, "snapshot", ...argv], (error, _, stderr) =>
-      done({ code: error?.code ?? 0, stderr }),
-    );
-  });
+  return runCommand(process.execPath, [SERVER_MAIN, "snapshot", ...argv], { timeoutMs: 0 });
 }
 
 /** What the command said, and what a member then serves. */
 async function restore(t, file) {
-  const place = await newPlace();
-  const url = `http://127.0.0.1:${place.peerPort}`;
-  const cluster = ["--name=one", `--initial-cluster=one=${url}`, `--initial-advertise-peer-urls=${url}`];
-  const { code, stderr } = await snapshot(
-    "restore",
-    file,
-    "--skip-hash-check",
-    `--data-dir=${place.dataDir}`,
-    ...cluster,
-  );
-  if (code !== 0) return { stderr };
+  const place = await newPlace(tempFolder(), "one");
+  const flags = restoreFlags(new LabMember(place, "inside"));
+  const { exitCode, stderr } = await snapshot("restore", file, "--skip-hash-check", ...flags);
+  if (exitCode !== 0) return { stderr };
   return { stderr, content: await contentOf(await serve(t, place)) };
 }
 
@@ -81,7 +61,7 @@ describe("server/the copy for etcd", () => {
   let content: object;
 
   before(async () => {
-    original = await newPlace();
+    original = await newPlace(tempFolder(), "one");
     const member = new LabMember(original, "inside");
     const start = async () => {
       // So that only the stop commits the last writes.
@@ -100,7 +80,7 @@ describe("server/the copy for etcd", () => {
   });
 
   async function clone(...outdatedParts) {
-    const place = { ...original, dataDir: (await newPlace()).dataDir };
+    const place = { ...original, dataDir: (await newPlace(tempFolder(), "one")).dataDir };
     cpSync(original.dataDir, place.dataDir, { recursive: true });
     for (const part of outdatedParts)
       cpSync(join(early.dataDir, "member", part), join(place.dataDir, "member", part), { recursive: true });
@@ -131,7 +111,7 @@ describe("server/the copy for etcd", () => {
     assert.deepEqual(restored, content);
     assert.match(stderr, /is only a copy: restoring from .*db\.lmdb and its WAL/);
     const status = await snapshot("status", copyIn(place));
-    assert.equal(status.code, 0);
+    assert.equal(status.exitCode, 0);
     assert.match(status.stderr, /the member's data is in .*db\.lmdb.*\n.*written at/);
   });
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { closeSync, openSync, readdirSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { get, haveEqualHashes, LabCluster, type LabMember, put, urlOf } from "@quorate/harness";
+import { get, haveEqualHashes, LabCluster, type LabMember, metricSum, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 
 const MIB = 1024 * 1024;
@@ -10,11 +10,6 @@ const VALUE = "v".repeat(50_000);
 const hasGlibc = "glibcVersionRuntime" in (process.report.getReport() as { header: object }).header;
 /** On Node 20, which cannot free a buffer at once, a member stays larger than this test allows. */
 const cannotReturnMemory = !(hasGlibc && "transfer" in ArrayBuffer.prototype) && "needs glibc, and Node 22 or later";
-
-async function metric({ place }: LabMember, name: string) {
-  const text = await (await fetch(`${urlOf(place.clientPort)}/metrics`)).text();
-  return Number(new RegExp(`^${name} (\\S+)$`, "m").exec(text)?.[1]);
-}
 
 async function write({ client }: LabMember, count: number, width: number) {
   const writer = async (key: number) => {
@@ -29,7 +24,7 @@ async function withStoppedFollower(cluster: LabCluster) {
   const follower = (await cluster.followers())[0]!;
   await follower.stop();
   await write(leader, 200, 10);
-  const isShort = async () => (await metric(leader, "quorate_memory_raft_log_bytes")) < MIB / 2 || undefined;
+  const isShort = async () => (await metricSum(leader, "quorate_memory_raft_log_bytes ")) < MIB / 2 || undefined;
   await leader.wait("the log has left memory", isShort);
   return { leader, follower };
 }
@@ -42,7 +37,7 @@ describe("server/process: cost follows the work", () => {
     await Promise.all(others.map((member) => member.kill()));
     await Promise.all(others.map((member) => cluster.boot(member)));
     const leader = await cluster.leader();
-    const isShort = async () => (await metric(leader, "quorate_memory_raft_log_bytes")) < MIB / 2 || undefined;
+    const isShort = async () => (await metricSum(leader, "quorate_memory_raft_log_bytes ")) < MIB / 2 || undefined;
     await leader.wait("the restored log has left memory", isShort);
     await cluster.boot(follower);
     assert.ok(await cluster.wait("all members have hashed", () => haveEqualHashes(cluster.members)));

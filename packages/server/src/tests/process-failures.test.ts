@@ -40,9 +40,7 @@ describe("server/process-failures", () => {
     await killed.ready();
     await load.stop();
     assert.deepEqual(load.problems, []);
-    await cluster.settled();
-    for (const { client } of cluster.members) assert.deepEqual(await load.lostWrites(client), []);
-    await assertSameHash(cluster);
+    await assertNothingLost(cluster, load);
   });
 
   it("loses no acknowledged write when all members are killed at once", async (t) => {
@@ -53,9 +51,7 @@ describe("server/process-failures", () => {
     await load.stop();
     await Promise.all(cluster.members.map((member) => cluster.boot(member)));
     await cluster.leader();
-    await cluster.settled();
-    for (const { client } of cluster.members) assert.deepEqual(await load.lostWrites(client), []);
-    await assertSameHash(cluster);
+    await assertNothingLost(cluster, load);
   });
 
   it("transfers leadership before it stops, and exits by the signal that it received", async (t) => {
@@ -135,9 +131,7 @@ describe("server/process-failures", () => {
     }
     await load.stop();
     assert.deepEqual(load.problems, []);
-    await cluster.settled();
-    for (const { client } of cluster.members) assert.deepEqual(await load.lostWrites(client), []);
-    await assertSameHash(cluster);
+    await assertNothingLost(cluster, load);
   });
 });
 
@@ -152,4 +146,10 @@ function startLoad(t: TestContext, cluster: LabCluster): LabLoad {
   const load = startFailoverLoad(ports, 8, () => time.now());
   t.after(() => load.stop());
   return load;
+}
+
+async function assertNothingLost(cluster: LabCluster, load: LabLoad): Promise<void> {
+  await cluster.settled();
+  for (const { client } of cluster.members) assert.deepEqual(await load.lostWrites(client), []);
+  await assertSameHash(cluster);
 }

@@ -5,7 +5,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writ
 import { join } from "node:path";
 import { afterEach, before, describe, it } from "node:test";
 import { promisify } from "node:util";
-import { getPrefix, initialCluster, type LabMember, put, SERVER_MAIN, suiteCluster, urlOf } from "@quorate/harness";
+import { getPrefix, type LabMember, put, restoreFlags, SERVER_MAIN, suiteCluster, urlOf } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 
 const TIME = String.raw`\d{4}-\d\d-\d\dT[\d:.]+Z`;
@@ -90,10 +90,7 @@ describe("server/process-history", () => {
 
   function restore(member, file) {
     mount(member, undefined);
-    const { name, dataDir } = member.place;
-    const flags = [`--name=${name}`, `--data-dir=${dataDir}`, `--initial-advertise-peer-urls=${member.peerUrl}`];
-    const cluster = initialCluster([m1, m2, m3].map(({ place }) => place));
-    return quorate("snapshot", "restore", join(dataDir, "..", file), ...flags, cluster);
+    return quorate("snapshot", "restore", join(cluster.root, file), ...restoreFlags(member, cluster.members));
   }
 
   before(async () => {

@@ -3,17 +3,16 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { ETCD_RELEASES, filesIn, LabMember, put, stateOf, writeSome } from "@quorate/harness";
+import { ETCD_RELEASES, filesIn, LabMember, newPlace, put, stateOf, writeSome } from "@quorate/harness";
 import { decodeKeyValue, decodeUtf8, encodeUtf8, KVService } from "@quorate/proto";
 import { BboltImage, openFileSource } from "@quorate/storage";
-import { freePort, tempFolder } from "@quorate/testkit";
+import { tempFolder } from "@quorate/testkit";
 import { STAMP_BYTES } from "../etcd-backend/copy-stamp.ts";
 
 describe("server, in place of etcd", () => {
   async function lone() {
     const root = tempFolder();
-    const ports = { clientPort: await freePort(), peerPort: await freePort() };
-    const place = { name: "one", ...ports, dataDir: join(root, "one") };
+    const place = await newPlace(root, "one");
     const member = new LabMember(place, "spawned");
     const flags = [`--initial-cluster=one=${member.peerUrl}`, "--snapshot-count=10"];
     return { member, place, flags, copy: join(root, "one/member/snap/db") };
@@ -76,9 +75,7 @@ describe("server, in place of etcd", () => {
         const both = [flags[0], `--snapshot-count=${count}`];
         let before = {};
         for (const [turn, member] of [theirs, ours, theirs, ours, theirs].entries()) {
-          await member.start(member === ours ? [...both, `--advertise-version=${claim}`] : both);
-          t.after(() => (member.isRunning ? member.kill() : undefined));
-          await member.ready();
+          await member.serveFor(t, member === ours ? [...both, `--advertise-version=${claim}`] : both);
           if (turn > 0) assert.deepEqual(await stateOf(member.client), before);
           await writeSome(member.client, turn);
           before = await stateOf(member.client);
@@ -96,10 +93,8 @@ describe("server, in place of etcd", () => {
     async function etcds(t, snapshotCount = 10_000) {
       const { place, flags } = await lone();
       const member = new LabMember(place, "inside");
-      t.after(() => (member.isRunning ? member.stop() : undefined));
       const own = [flags[0], `--snapshot-count=${snapshotCount}`];
-      await member.start(own);
-      await member.ready();
+      await member.serveFor(t, own);
       await writeSome(member.client, 0);
       const state = await stateOf(member.client);
       await member.stop();

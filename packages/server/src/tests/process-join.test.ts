@@ -1,23 +1,18 @@
 /** --join and --replace on real processes. conformance/contrib also runs them together with --initial-cluster. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
-import { join } from "node:path";
 import { describe, it } from "node:test";
 import { type Client, createClient } from "@quorate/client";
-import { ETCD_RELEASES, get, LabCluster, LabMember, newPlace, pairs } from "@quorate/harness";
+import { ETCD_RELEASES, get, LabCluster, LabMember, newPlace, pairs, tlsFlags, writeIn } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { createCertificateAuthority, request } from "@quorate/testkit";
+import { createCertificateAuthority, request, tempFolder } from "@quorate/testkit";
 
 const JOINED = "joined the cluster as a voter";
 
 function joinFlag(members: readonly LabMember[]): string {
   return `--join=${members.map(({ place }) => `127.0.0.1:${place.clientPort}`).join(",")}`;
-}
-
-function clientOf({ place }: LabMember): Client {
-  return createClient({ endpoints: [`127.0.0.1:${place.clientPort}`], sync: false, timeoutMs: 60_000 });
 }
 
 /** Waits for a line of the current process. */
@@ -42,8 +37,7 @@ describe("server/process-join", { concurrency: true }, () => {
     it(`replaces a dead member of ${program ? `etcd ${minor}` : "Quorate"}, and no other`, { skip }, async (t) => {
       const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, ...(program && { program }) });
       const [first, , lost] = cluster.members as [LabMember, LabMember, LabMember];
-      const db = clientOf(first);
-      t.after(() => db.close());
+      const db = await cluster.connect({ endpoints: first.clientUrl, sync: false });
       await db.put("a", "1");
       await Promise.all(cluster.members.map((member) => member.loggedReady()));
       const flags = [joinFlag(cluster.members), "--replace"];
@@ -68,8 +62,7 @@ describe("server/process-join", { concurrency: true }, () => {
   it("waits for a free learner slot, finishes its own interrupted join, and promotes no other learner", async (t) => {
     const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
     const [first, standing, joiner] = [cluster.members[0]!, await cluster.place(), await cluster.place()];
-    const db = clientOf(first);
-    t.after(() => db.close());
+    const db = await cluster.connect({ endpoints: first.clientUrl, sync: false });
     const flags = [joinFlag([first])];
     const { member: added } = await db.cluster.add([standing.peerUrl], { learner: true });
     await cluster.join(standing, [first]);
@@ -116,24 +109,11 @@ describe("server/process-join", { concurrency: true }, () => {
     const cluster = new LabCluster({ mode: "spawned", size: 1 });
     t.after(() => cluster.stop());
     const { ca, issue } = createCertificateAuthority("ca");
-    const file = (name: string, text: string): string => {
-      writeFileSync(join(cluster.root, name), text);
-      return join(cluster.root, name);
-    };
-    const pairOf = (name: string, certFlag: string, keyFlag: string): string[] => {
-      const { cert, key } = issue(name);
-      return [`${certFlag}=${file(`${name}.crt`, cert)}`, `${keyFlag}=${file(`${name}.key`, key)}`];
-    };
-    const caFile = file("ca.crt", ca);
+    const caFile = writeIn(cluster.root, "ca.crt", ca);
     const first = await cluster.place();
     const url = `https://127.0.0.1:${first.place.clientPort}`;
-    const serving = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`, `--trusted-ca-file=${caFile}`];
-    await cluster.boot(first, [
-      ...serving,
-      ...pairOf("server", "--cert-file", "--key-file"),
-      "--client-cert-auth",
-      "--bcrypt-cost=4",
-    ]);
+    const serving = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
+    await cluster.boot(first, [...serving, ...tlsFlags(issue("server"), ca), "--client-cert-auth", "--bcrypt-cost=4"]);
     const db = createClient({ endpoints: [url], tls: { ca, ...issue("root") }, sync: false, timeoutMs: 60_000 });
     t.after(() => db.close());
     await db.auth.users.add("root", "open sesame");
@@ -147,7 +127,7 @@ describe("server/process-join", { concurrency: true }, () => {
     const as = (name: string): string[] => [
       joinFlag([first]),
       `--join-cacert=${caFile}`,
-      ...pairOf(name, "--join-cert", "--join-key"),
+      ...Object.entries(issue(name)).map(([part, pem]) => `--join-${part}=${writeIn(tempFolder(), part, pem)}`),
     ];
     // As if it had been killed after it was added, before it had any data.
     await db.cluster.add([byCertificate.peerUrl], { learner: true });

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii } from "@quorate/base";
-import { ETCD_RELEASES, get, LabCluster, put, swap } from "@quorate/harness";
+import { ETCD_RELEASES, get, haveEqualHashes, LabCluster, put, swap } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { request } from "@quorate/testkit";
 
@@ -55,34 +55,23 @@ describe("server/process-mixed-versions", () => {
         const { kvs } = await from.client.ok(KVService.range, get("a"));
         assert.deepEqual(kvs[0].value, ascii(to.place.name));
       };
-      const haveSameData = async () => {
-        const revision = (await ours.client.ok(KVService.range, get("a"))).header.revision;
-        const hashes = await Promise.all(
-          cluster.members.map(async ({ client }) => {
-            // After a linearizable read, the member has applied everything.
-            await client.ok(KVService.range, get("a"));
-            return (await client.ok(MaintenanceService.hashKV, proto.newHashKVRequest({ revision }))).hash;
-          }),
-        );
-        assert.equal(new Set(hashes).size, 1, hashes.join());
-      };
       await write(ours, first);
       await write(second, ours);
-      await haveSameData();
+      assert.equal(await haveEqualHashes(cluster.members), true);
 
       const leader = await cluster.leader();
       await leader.client.ok(MaintenanceService.moveLeader, { targetID: added.member.ID });
       assert.equal(await cluster.leader(), ours);
       await write(first, second);
       await write(ours, first);
-      await haveSameData();
+      assert.equal(await haveEqualHashes(cluster.members), true);
 
       await ours.stop();
       await ours.start(["--initial-cluster-state=existing", ...flags]);
       await ours.ready();
       assert.deepEqual(await versions(), same);
       await write(ours, second);
-      await haveSameData();
+      assert.equal(await haveEqualHashes(cluster.members), true);
       for (const { log } of theirs) assert.doesNotMatch(log, /"level":"(?:panic|fatal)"|^panic:/m);
     });
   }

@@ -18,8 +18,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { get, LabMember, pairs, put, SERVER_MAIN, spawnMember, suiteCluster, urlOf } from "@quorate/harness";
-import { ClusterService, KVService, newMemberAddRequest } from "@quorate/proto";
-import { type Exit, etcdBinary, freePort, skipWithoutEtcd, skipWithoutLinux, waitUntil } from "@quorate/testkit";
+import { ClusterService, KVService } from "@quorate/proto";
+import { type Exit, etcdBinary, freePort, skipWithoutEtcd, skipWithoutLinux } from "@quorate/testkit";
 import { UNFINISHED_RESTORE } from "../bootstrap/node-data-checks.ts";
 
 const FAILED = 1;
@@ -47,14 +47,14 @@ describe("server/process-refusals", () => {
   });
   after(() => rmSync(root, { recursive: true, force: true }));
 
-  const flagsFor = (dataDir: string): string[] => [
+  const flagsFor = (dataDir: string, { clientPort, peerPort } = ports): string[] => [
     "--name=m1",
     `--data-dir=${dataDir}`,
-    `--listen-client-urls=${urlOf(ports.clientPort)}`,
-    `--advertise-client-urls=${urlOf(ports.clientPort)}`,
-    `--listen-peer-urls=${urlOf(ports.peerPort)}`,
-    `--initial-advertise-peer-urls=${urlOf(ports.peerPort)}`,
-    `--initial-cluster=m1=${urlOf(ports.peerPort)}`,
+    `--listen-client-urls=${urlOf(clientPort)}`,
+    `--advertise-client-urls=${urlOf(clientPort)}`,
+    `--listen-peer-urls=${urlOf(peerPort)}`,
+    `--initial-advertise-peer-urls=${urlOf(peerPort)}`,
+    `--initial-cluster=m1=${urlOf(peerPort)}`,
   ];
   let runs = 0;
   /** Runs the member until it exits. Returns its log lines at level error and above. */
@@ -78,6 +78,12 @@ describe("server/process-refusals", () => {
     assert.match(said[0] ?? "", pattern);
     assert.doesNotMatch(text, /^ {4}at /m, "a stack trace is no clear line");
   };
+  const refusesUnchanged = async (dataDir: string, pattern: RegExp): Promise<void> => {
+    const before = contentOf(dataDir);
+    await refuses(flagsFor(dataDir), pattern);
+    assert.deepEqual(contentOf(dataDir), before);
+  };
+
   /** A copy of what the stopped member left. */
   const copyOfUsed = (name: string): string => {
     const dir = join(root, name);
@@ -141,17 +147,13 @@ describe("server/process-refusals", () => {
     mkdirSync(join(dataDir, "member/snap"), { recursive: true });
     mkdirSync(join(dataDir, "member/wal"));
     writeFileSync(join(dataDir, "member/snap/db"), new Uint8Array(8_192));
-    const before = contentOf(dataDir);
-    await refuses(flagsFor(dataDir), /member\/snap\/db cannot be imported/);
-    assert.deepEqual(contentOf(dataDir), before);
+    await refusesUnchanged(dataDir, /member\/snap\/db cannot be imported/);
   });
 
   it("refuses the remains of a killed restore instead of starting empty", async () => {
     const dataDir = join(root, "half-restored");
     mkdirSync(join(dataDir, UNFINISHED_RESTORE, "member/wal"), { recursive: true });
-    const before = contentOf(dataDir);
-    await refuses(flagsFor(dataDir), /holds a restore that was not finished/);
-    assert.deepEqual(contentOf(dataDir), before);
+    await refusesUnchanged(dataDir, /holds a restore that was not finished/);
   });
 
   it("refuses a data directory with an invalid log", async () => {
@@ -159,9 +161,7 @@ describe("server/process-refusals", () => {
     mkdirSync(join(dataDir, "member/wal"), { recursive: true });
     mkdirSync(join(dataDir, "member/snap"));
     writeFileSync(join(dataDir, "member/wal/0000000000000000-0000000000000000.wal"), "this is not a log".repeat(100));
-    const before = contentOf(dataDir);
-    await refuses(flagsFor(dataDir), /no-log/);
-    assert.deepEqual(contentOf(dataDir), before);
+    await refusesUnchanged(dataDir, /no-log/);
   });
 
   it("refuses a log with a flipped bit, and reports where", async () => {
@@ -171,9 +171,7 @@ describe("server/process-refusals", () => {
     // Within the first records, and not at the end, where a torn write would be repaired.
     bytes[200]! ^= 0x10;
     writeFileSync(wal, bytes);
-    const before = contentOf(dataDir);
-    await refuses(flagsFor(dataDir), /damaged-log/);
-    assert.deepEqual(contentOf(dataDir), before);
+    await refusesUnchanged(dataDir, /damaged-log/);
   });
 
   it("rebuilds a missing backend from a complete log", async () => {
@@ -189,9 +187,7 @@ describe("server/process-refusals", () => {
   it("refuses a backend without a log, and does not bootstrap next to it", async () => {
     const dataDir = copyOfUsed("lost-log");
     for (const path of segmentsOf(dataDir)) rmSync(path);
-    const before = contentOf(dataDir);
-    await refuses(flagsFor(dataDir), /lost-log/);
-    assert.deepEqual(contentOf(dataDir), before);
+    await refusesUnchanged(dataDir, /lost-log/);
   });
 
   it("refuses a backend that is cut short", async () => {
@@ -206,9 +202,7 @@ describe("server/process-refusals", () => {
   it("refuses a directory that another process uses, and leaves that one alone", async (t) => {
     const dataDir = copyOfUsed("twice");
     const member = new LabMember({ name: "m1", ...ports, dataDir }, "spawned");
-    await member.start([]);
-    t.after(() => member.stop());
-    await member.ready();
+    await member.serveFor(t);
     const [clientPort, peerPort] = [await freePort(), await freePort()];
     await refuses(
       [
@@ -228,9 +222,7 @@ describe("server/process-refusals", () => {
     async (t) => {
       const dataDir = copyOfUsed("networks");
       const member = new LabMember({ name: "m1", ...ports, dataDir }, "spawned");
-      await member.start([]);
-      t.after(() => member.kill());
-      await member.ready();
+      await member.serveFor(t);
       await refuses(flagsFor(dataDir), /networks is in use by another process/, [
         ...ELSEWHERE,
         process.execPath,
@@ -246,30 +238,16 @@ describe("server/process-refusals", () => {
     const etcd = etcdBinary() ?? "";
     const [clientPort, peerPort] = [await freePort(), await freePort()];
     const etcdDir = join(root, "of-etcd");
-    const logFile = join(root, "etcd.log");
-    const elsewhere = (dataDir: string): string[] => [
-      "--name=m1",
-      `--data-dir=${dataDir}`,
-      `--listen-client-urls=${urlOf(clientPort)}`,
-      `--advertise-client-urls=${urlOf(clientPort)}`,
-      `--listen-peer-urls=${urlOf(peerPort)}`,
-      `--initial-advertise-peer-urls=${urlOf(peerPort)}`,
-      `--initial-cluster=m1=${urlOf(peerPort)}`,
-    ];
-    const { child, exited } = spawnMember(elsewhere(etcdDir), logFile, [etcd]);
-    t.after(() => child.kill("SIGKILL"));
-    const served = (): true | undefined =>
-      readFileSync(logFile, "utf8").includes("ready to serve") ? true : undefined;
-    await waitUntil("etcd serves", 60_000, served);
+    const elsewhere = (dataDir: string): string[] => flagsFor(dataDir, { clientPort, peerPort });
+    const theirs = new LabMember({ name: "m1", clientPort, peerPort, dataDir: etcdDir }, "spawned", [etcd]);
+    await theirs.serveFor(t, [`--initial-cluster=m1=${theirs.peerUrl}`]);
+    await theirs.loggedReady();
     await refuses(flagsFor(etcdDir), /of-etcd is in use by another process/);
-    child.kill("SIGTERM");
-    await exited;
+    await theirs.stop();
 
     const dataDir = copyOfUsed("etcd-comes");
     const member = new LabMember({ name: "m1", ...ports, dataDir }, "spawned");
-    await member.start([]);
-    t.after(() => (member.isRunning ? member.kill() : undefined));
-    await member.ready();
+    await member.serveFor(t);
     const { code, text } = await run(elsewhere(dataDir), [etcd]);
     assert.equal(code, FAILED);
     assert.match(text, /file already locked/);
@@ -353,11 +331,8 @@ describe("server/process-refusals", () => {
 
     it("refuses to join a cluster that expects another member", async () => {
       const [other, member] = [await cluster.place(), await cluster.place()];
-      const [first] = cluster.members;
-      const { member: added } = (await first?.client.ok(
-        ClusterService.memberAdd,
-        newMemberAddRequest({ peerURLs: [other.peerUrl], isLearner: true }),
-      )) ?? { member: undefined };
+      const learner = { peerURLs: [other.peerUrl], isLearner: true };
+      const { member: added } = await cluster.members[0]!.client.ok(ClusterService.memberAdd, learner);
       assert.ok(added !== undefined);
       await refusesJoin(member, [], /unmatched member while checking PeerURLs/);
       await refusesJoin(other, ["--advertise-version=3.0.0"], /incompatible with current running cluster/);

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { get, getPrefix, LabMember, put } from "@quorate/harness";
+import { get, getPrefix, LabMember, newPlace, put } from "@quorate/harness";
 import {
   type KeyValue,
   KVService,
@@ -20,22 +20,15 @@ import { canListen, freePort, releasedVersions, tempFolder, unpackReleased } fro
 describe("server/released data", () => {
   for (const version of releasedVersions("data")) {
     it(`opens a member of ${version}`, async (t) => {
-      const folder = unpack(version);
-      const place = {
-        name: "one",
-        dataDir: join(folder, "one"),
-        clientPort: await freePort(),
-        peerPort: await freePort(),
-      };
+      const folder = unpackReleased("data", version, tempFolder());
+      const place = await newPlace(folder, "one");
       const member = new LabMember(place, "spawned");
-      t.after(() => member.kill());
-      await member.start([`--initial-cluster=one=http://127.0.0.1:${place.peerPort}`]);
-      await member.ready();
+      await member.serveFor(t, [`--initial-cluster=one=http://127.0.0.1:${place.peerPort}`]);
       await holdsAll(member, folder, "one");
     });
 
     it(`opens a cluster of three of ${version}, which continues writing`, async (t) => {
-      const folder = unpack(version);
+      const folder = unpackReleased("data", version, tempFolder());
       // Members find each other where they were: under the addresses that the cluster has stored.
       const cluster = readFileSync(join(folder, "three.cluster"), "utf8").trim();
       const ports = cluster.split(",").map((one) => Number(new URL(one.slice(one.indexOf("=") + 1)).port));
@@ -66,11 +59,6 @@ describe("server/released data", () => {
     });
   }
 });
-
-function unpack(version: string): string {
-  const root = tempFolder();
-  return unpackReleased("data", version, root);
-}
 
 /**
  * What etcdctl printed of the member before it was stopped: NAME.keys.json, NAME.rev100.json, NAME.hash.json and
