@@ -30,4 +30,4 @@ export { tlsFlags, writeIn } from "./node-tls-files.ts";
 export { detachedKeys, keysAt, RandomWrites } from "./random-writes.ts";
 export * from "./requests.ts";
 export { stateOf, writeSome } from "./some-state.ts";
-export { type LabLoad, startFailoverLoad, startSteadyLoad } from "./write-loads.ts";
+export { type LabLoad, readerOf, startFailoverLoad, startSteadyLoad } from "./write-loads.ts";

@@ -56,7 +56,8 @@ export function startSteadyLoad(clients: readonly LabClient[], prefix: string, p
   return new WriteLoad({ writers, pauseMs, readAll: readerOf(prefix) });
 }
 
-function readerOf(prefix: string): (client: LabClient) => Promise<Map<string, number>> {
+/** The `readAll` of a load whose keys have this prefix. */
+export function readerOf(prefix: string): (client: LabClient) => Promise<Map<string, number>> {
   return async (client) => {
     const { kvs } = await client.ok(KVService.range, getPrefix(prefix));
     return new Map(kvs.map(({ key, value }) => [decodeUtf8(key) ?? "", Number(decodeUtf8(value))]));

@@ -1,15 +1,21 @@
 /** The command as an operator runs it, against real members, and against what only looks like one. */
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
-import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { createServer as createHttp } from "node:http";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { LabCluster, LabMember, SERVER_MAIN, startEtcd } from "@quorate/harness";
+import { LabCluster, LabMember, newPlace, SERVER_MAIN, startEtcd, tlsFlags } from "@quorate/harness";
 import { ClusterService, newMemberAddRequest } from "@quorate/proto";
-import { createCertificateAuthority, freePort, skipWithoutEtcd, tempFolder, waitUntil } from "@quorate/testkit";
+import {
+  createCertificateAuthority,
+  freePort,
+  listenOnLoopback,
+  runCommand,
+  skipWithoutEtcd,
+  tempFolder,
+  waitUntil,
+} from "@quorate/testkit";
 
 const WITHIN_MS = 60_000;
 
@@ -18,29 +24,23 @@ function check(endpoints, ...flags) {
   // A busy machine needs time.
   const patience = ["--dial-timeout=30s", "--command-timeout=30s"];
   const argv = [SERVER_MAIN, "migrate", "check", `--endpoints=${endpoints}`, ...patience, ...flags];
-  return new Promise((done) => {
-    execFile(process.execPath, argv, { env: {} }, (error, stdout, stderr) => {
-      done({ code: error?.code ?? 0, stdout, stderr });
-    });
-  });
+  return runCommand(process.execPath, argv, { env: {}, timeoutMs: 0 });
 }
 
 /** The first report without errors: new members need a while to agree on a version. */
 function passingReport(endpoints, ...flags) {
   return waitUntil("the cluster can migrate", WITHIN_MS, async () => {
-    const { code, stdout } = await check(endpoints, "--write-out=json", ...flags);
-    return code === 0 ? JSON.parse(stdout) : undefined;
+    const { exitCode, stdout } = await check(endpoints, "--write-out=json", ...flags);
+    return exitCode === 0 ? JSON.parse(stdout) : undefined;
   });
 }
 
 async function listen(t, server) {
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
   t.after(() => {
     server.closeAllConnections?.();
     server.close();
   });
-  return `127.0.0.1:${server.address().port}`;
+  return `127.0.0.1:${await listenOnLoopback(server)}`;
 }
 
 const textOf = ({ findings }, about) => findings.find((finding) => finding.about === about)?.text;
@@ -68,8 +68,8 @@ describe("cli/migrate", () => {
     const starts = report.steps.flatMap((step) => step.commands).filter((line) => line.startsWith("etcd "));
     assert.deepEqual(starts.map((line) => /--name=(\S+)/.exec(line)[1]).sort(), ["m1", "m2", "m3"]);
     await cluster.members[2].kill();
-    const { code, stdout } = await check(`127.0.0.1:${cluster.members[0].place.clientPort}`);
-    assert.equal(code, 1);
+    const { exitCode, stdout } = await check(`127.0.0.1:${cluster.members[0].place.clientPort}`);
+    assert.equal(exitCode, 1);
     assert.match(stdout, /^ {2}health: m3 is unreachable: .*ECONNREFUSED/m);
   });
 
@@ -92,8 +92,8 @@ describe("cli/migrate", () => {
       createHttp((_, response) => response.end("hello")),
     );
     const gone = `127.0.0.1:${await freePort()}`;
-    const { code, stdout, stderr } = await check([silent, web, gone].join(), "--command-timeout=500ms");
-    assert.equal(code, 2);
+    const { exitCode, stdout, stderr } = await check([silent, web, gone].join(), "--command-timeout=500ms");
+    assert.equal(exitCode, 2);
     assert.equal(stdout, "");
     const [first, ...lines] = stderr.trimEnd().split("\n");
     assert.equal(first, "Error: no endpoint responds");
@@ -110,16 +110,13 @@ describe("cli/migrate", () => {
       writeFileSync(join(folder, name), text);
     }
     const fileOf = (name) => join(folder, name);
-    const ports = { clientPort: await freePort(), peerPort: await freePort() };
-    const member = new LabMember({ name: "m1", ...ports, dataDir: fileOf("m1") }, "spawned");
-    const url = `https://127.0.0.1:${ports.clientPort}`;
+    const member = new LabMember(await newPlace(folder, "m1"), "spawned");
+    const url = `https://127.0.0.1:${member.place.clientPort}`;
     await member.start([
       `--initial-cluster=m1=${member.peerUrl}`,
       `--listen-client-urls=${url}`,
       `--advertise-client-urls=${url}`,
-      `--cert-file=${fileOf("cert")}`,
-      `--key-file=${fileOf("key")}`,
-      `--trusted-ca-file=${fileOf("ours")}`,
+      ...tlsFlags({ cert, key }, ours.ca),
     ]);
     t.after(() => member.stop());
     const pair = [`--cert=${fileOf("cert")}`, `--key=${fileOf("key")}`];

@@ -39,8 +39,7 @@ export async function backUp(cluster: LabCluster, location: string, key: string)
     await saves("early");
     return await saves("saved");
   } finally {
-    backup.child.kill("SIGTERM");
-    await backup.exited;
+    await backup.stop("SIGTERM");
   }
 }
 

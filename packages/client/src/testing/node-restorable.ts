@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { initialCluster, LabCluster, type LabMember, spawnMember, urlOf } from "@quorate/harness";
+import { LabCluster, type LabMember, restoreFlags, spawnMember, urlOf } from "@quorate/harness";
 import { freePort } from "@quorate/testkit";
 import type { Client, ClientOptions } from "../api.ts";
 import { connect } from "../node-connect.ts";
 import { saveSnapshot } from "../node-save-snapshot.ts";
-import { endpointOf, PATIENT_MS, SINGLE_FLAGS, type Target } from "./node-suite.ts";
+import { PATIENT_MS, SINGLE_FLAGS, type Target } from "./node-suite.ts";
 
 export const PATIENT: ClientOptions = { timeoutMs: PATIENT_MS, connectTimeoutMs: PATIENT_MS };
 /** Ignored while auth is disabled. */
@@ -25,7 +25,7 @@ export class Restorable {
     this.#program = program;
     this.#backup = join(cluster.root, "backup");
     this.member = cluster.members[0]!;
-    this.endpoint = endpointOf(this.member);
+    this.endpoint = this.member.clientUrl;
   }
 
   static async start(lab: Target["lab"]): Promise<Restorable> {
@@ -49,11 +49,9 @@ export class Restorable {
 
   /** @param unseen writes to the restored cluster before its clients can reach it. */
   async restore(unseen?: (db: Client) => Promise<unknown>): Promise<void> {
-    const { place, peerUrl } = this.member;
     await this.#erase();
-    const flags = [`--name=${place.name}`, `--data-dir=${place.dataDir}`, `--initial-advertise-peer-urls=${peerUrl}`];
     const tool = this.#program?.map((word) => word.replace(/etcd$/, "etcdutl"));
-    const command = ["snapshot", "restore", this.#backup, initialCluster([place]), ...flags];
+    const command = ["snapshot", "restore", this.#backup, ...restoreFlags(this.member)];
     const restore = spawnMember(command, `${this.#backup}.log`, tool);
     assert.equal((await restore.exited).code, 0, restore.output());
     if (unseen !== undefined) {

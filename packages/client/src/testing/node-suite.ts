@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { before, describe, it, type TestContext } from "node:test";
-import { ETCD_RELEASES, type LabMember, suiteCluster, urlOf } from "@quorate/harness";
+import { ETCD_RELEASES, type LabMember, suiteCluster } from "@quorate/harness";
 import { type Client, ClientError, type ClientErrorCode, type ClientOptions } from "../api.ts";
 import { connect as connectWithFetch } from "../fetch-connect.ts";
 import { connect } from "../node-connect.ts";
@@ -77,7 +77,7 @@ export function sharedServer(target: Target, flags: readonly string[] = []): Sha
   // etcd knows its leader before it has published its client URLs.
   before(() => member().loggedReady());
   const member = (): LabMember => cluster.members[0] ?? assert.fail("the server has not started");
-  const endpoint = (): string => endpointOf(member());
+  const endpoint = (): string => member().clientUrl;
   const connect: SharedServer["connect"] = (t, options) => target.connect(t, { endpoints: [endpoint()], ...options });
   const empty: SharedServer["empty"] = async (t) => {
     const db = await connect(t);
@@ -85,10 +85,6 @@ export function sharedServer(target: Target, flags: readonly string[] = []): Sha
     return db;
   };
   return { member, endpoint, connect, empty };
-}
-
-export function endpointOf({ place }: LabMember): string {
-  return urlOf(place.clientPort);
 }
 
 /** Asserts that `work` fails with a `ClientError` of this code, and returns it. */

@@ -4,7 +4,7 @@ import { LabCluster, type LabMember } from "@quorate/harness";
 import { freePort, skipWithoutLinux, until } from "@quorate/testkit";
 import { type Client, ClientError, type ClientOptions, type EndpointStatus, type Watch } from "../api.ts";
 import { Relay } from "../testing/node-relay.ts";
-import { collect, endpointOf, failsWith, forEachTarget, LONG, times } from "../testing/node-suite.ts";
+import { collect, failsWith, forEachTarget, LONG, times } from "../testing/node-suite.ts";
 
 /** Without the strict check, a change of members need not wait until all have been connected for five seconds. */
 const FLAGS = ["--strict-reconfig-check=false"];
@@ -34,7 +34,7 @@ async function assertComplete(watch: Watch, revision: number): Promise<void> {
 }
 
 function statusOf(db: Client, member: LabMember): EndpointStatus | undefined {
-  return db.endpoints.find(({ url }) => url === endpointOf(member));
+  return db.endpoints.find(({ url }) => url === member.clientUrl);
 }
 
 forEachTarget("client/failures", (target) => {
@@ -60,7 +60,7 @@ forEachTarget("client/failures", (target) => {
 
   /** Resolves when the client is connected to all three voters. */
   async function connect(t: TestContext, options: ClientOptions = {}): Promise<Client> {
-    const db = await target.connect(t, { endpoints: cluster.running.map(endpointOf), ...options });
+    const db = await target.connect(t, { endpoints: cluster.running.map(({ clientUrl }) => clientUrl), ...options });
     await until(() => db.endpoints.filter(({ state }) => state === "ready").length >= 3, "three ready endpoints");
     return db;
   }
@@ -68,7 +68,7 @@ forEachTarget("client/failures", (target) => {
 
   it("learns the other members from the leader, and continues when that is killed", async (t) => {
     const leader = await cluster.leader();
-    const db = await target.connect(t, { endpoints: [endpointOf(leader)] });
+    const db = await target.connect(t, { endpoints: [leader.clientUrl] });
     const watch = db.watch({ key: "killed" });
     const [lock] = await Promise.all([db.lock("lock", LONG), watch.ready]);
     await until(() => db.endpoints.length === 3, "the member list");
@@ -108,7 +108,7 @@ forEachTarget("client/failures", (target) => {
   it("moves watches and reads away from a member that is cut off from its peers", async (t) => {
     const lonely = (await cluster.followers())[0]!;
     const [db, id] = [await connect(t), await idOf(lonely)];
-    const direct = await target.connect(t, { endpoints: [endpointOf(lonely)], sync: false });
+    const direct = await target.connect(t, { endpoints: [lonely.clientUrl], sync: false });
     let interruption: ClientError | undefined;
     const stuck = direct.watch({ key: "cut", onStatus: (error) => (interruption = error ?? interruption) });
     const watches = times(3, () => db.watch({ key: "cut" }));
@@ -131,7 +131,7 @@ forEachTarget("client/failures", (target) => {
     const db = await connect(t);
     const follower = (await cluster.followers())[0]!;
     const id = await idOf(follower);
-    const direct = await target.connect(t, { endpoints: [endpointOf(follower)], sync: false });
+    const direct = await target.connect(t, { endpoints: [follower.clientUrl], sync: false });
     await failsWith("NotLeader", direct.maintenance.moveLeader(id));
     await db.maintenance.moveLeader(id);
     assert.equal((await direct.maintenance.status()).leader, id);
@@ -152,7 +152,7 @@ forEachTarget("client/failures", (target) => {
     for (let i = 0; i < 8; i++) await db.put("learner", "");
     assert.equal((await collect(watch, 8)).at(-1)?.version, 8);
     await until(() => statusOf(db, learner)?.isLearner === true, "the learner is recognized");
-    assert.equal((await db.maintenance.status({ endpoint: endpointOf(learner) })).isLearner, true);
+    assert.equal((await db.maintenance.status({ endpoint: learner.clientUrl })).isLearner, true);
     assert.equal(statusOf(following, learner), undefined);
     await cluster.wait("the promotion", () =>
       admin.cluster.promote(id).then(

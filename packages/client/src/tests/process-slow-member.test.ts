@@ -3,8 +3,7 @@ import { describe, it } from "node:test";
 import { LabCluster, starve } from "@quorate/harness";
 import { encodeUtf8, KVService, newPutRequest } from "@quorate/proto";
 import { skipWithoutLinux, until } from "@quorate/testkit";
-import { connect } from "../node-connect.ts";
-import { collect, endpointOf, LONG, PATIENT_MS, times } from "../testing/node-suite.ts";
+import { collect, LONG, times } from "../testing/node-suite.ts";
 
 const CALLS = 12;
 
@@ -15,9 +14,7 @@ describe("client/slow-member", () => {
     await Promise.all(cluster.members.map((one) => one.logged("this member holds history")));
     const member = (await cluster.followers())[0]!;
     const id = (await member.ready()).header!.memberId;
-    const endpoints = cluster.members.map(endpointOf);
-    const db = await connect({ endpoints, timeoutMs: PATIENT_MS, connectTimeoutMs: PATIENT_MS });
-    t.after(() => db.close({ force: true }));
+    const db = await cluster.connect();
     await until(() => db.endpoints.every(({ state }) => state === "ready"), "three ready endpoints");
     // Members take turns, so each has one.
     const watches = times(3, () => db.watch({ key: "key" }));
@@ -34,7 +31,7 @@ describe("client/slow-member", () => {
       for (let i = 0; i < CALLS; i++) ids.push(await put());
       return ids.includes(id);
     };
-    const isSlow = (): boolean => db.endpoints.some(({ url, isSlow }) => isSlow && url === endpointOf(member));
+    const isSlow = (): boolean => db.endpoints.some(({ url, isSlow }) => isSlow && url === member.clientUrl);
 
     const recover = starve(member.process.child);
     try {

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { it, type TestContext } from "node:test";
 import { initialCluster, LabMember, newPlace, spawnMember } from "@quorate/harness";
-import { waitUntil } from "@quorate/testkit";
+import { tempFolder, waitUntil } from "@quorate/testkit";
 import { Restorable, ROOT } from "../testing/node-restorable.ts";
-import { endpointOf, failsWith, forEachTarget, PATIENT_MS, SINGLE_FLAGS, type Target } from "../testing/node-suite.ts";
+import { failsWith, forEachTarget, PATIENT_MS, SINGLE_FLAGS, type Target } from "../testing/node-suite.ts";
 
 async function start(t: TestContext, { lab }: Target): Promise<Restorable> {
   const cluster = await Restorable.start(lab);
@@ -41,14 +41,7 @@ forEachTarget("client, two clusters", (target) => {
   it("refuses two histories of one cluster ID, and `status` names the other endpoint", async (t) => {
     const { member, endpoint } = await start(t, target);
     // The IDs come from the advertised peer URL, on which a single member need not listen.
-    const twin = new LabMember(
-      await newPlace(`${member.place.dataDir}-twin`, member.place.name),
-      "spawned",
-      undefined,
-      {
-        logFile: `${member.place.dataDir}-twin.log`,
-      },
-    );
+    const twin = new LabMember(await newPlace(tempFolder(), member.place.name), "spawned");
     t.after(() => twin.dispose());
     await twin.start([
       ...SINGLE_FLAGS,
@@ -57,8 +50,8 @@ forEachTarget("client, two clusters", (target) => {
     ]);
     assert.equal((await twin.ready()).header?.clusterId, (await member.ready()).header?.clusterId);
     await Promise.all([member, twin].map((one) => one.logged("this member holds")));
-    await expectRefusal(t, target, [endpoint, endpointOf(twin)]);
-    const flags = ["status", "--json", `--endpoints=${endpoint},${endpointOf(twin)}`];
+    await expectRefusal(t, target, [endpoint, twin.clientUrl]);
+    const flags = ["status", "--json", `--endpoints=${endpoint},${twin.clientUrl}`];
     const status = spawnMember(flags, `${member.place.dataDir}-status.log`);
     await status.exited;
     const { historyId, problems } = JSON.parse(status.output());

@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { dataDir } from "@quorate/storage";
 import { createLogger } from "@quorate/telemetry";
-import { DnsServer, freePort } from "@quorate/testkit";
+import { DnsServer, freePort, tempFolder } from "@quorate/testkit";
 import { newSrvLookup } from "@quorate/tls";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
@@ -21,7 +19,7 @@ describe("server/bootstrap/node-start-plan", () => {
       "_etcd-server._tcp.example.com": ports.map((port) => ({ name: "localhost", port, priority: 0, weight: 0 })),
     });
     const client = new PeerClient(undefined, logger);
-    const root = mkdtempSync(join(tmpdir(), "quorate-start-plan-"));
+    const root = tempFolder();
     const planOf = async (name: string, port: number | undefined): Promise<StartPlan> => {
       const url = `http://127.0.0.1:${port}`;
       const flags = [`--name=${name}`, `--initial-advertise-peer-urls=${url}`, `--listen-peer-urls=${url}`];
@@ -43,7 +41,6 @@ describe("server/bootstrap/node-start-plan", () => {
     } finally {
       client.close();
       dns.close();
-      rmSync(root, { recursive: true });
     }
   });
 });

@@ -28,9 +28,7 @@ function service(token, port) {
 }
 
 async function declare(port, token, size) {
-  const client = new LabClient(port);
-  await client.ok(KVService.put, put(`/_etcd/registry/${token}/_config/size`, size));
-  client.close();
+  await LabClient.with(port, (client) => client.ok(KVService.put, put(`/_etcd/registry/${token}/_config/size`, size)));
 }
 
 async function findsEachOther(port) {
@@ -49,19 +47,16 @@ describe("server/discovery/node-found-members", () => {
   const cluster = suiteCluster({ mode: "inside", size: 1 });
   let port: number;
 
-  before(async () => {
+  before(() => {
     port = cluster.members[0].place.clientPort;
   });
 
   it("finds the members that register with one token, and refuses one more", () => findsEachOther(port));
 
-  it("finds them through an etcd", { skip: skipWithoutEtcd() }, async () => {
+  it("finds them through an etcd", { skip: skipWithoutEtcd() }, async (t) => {
     const etcd = await startEtcd();
-    try {
-      await findsEachOther(etcd.clientPort);
-    } finally {
-      await etcd.stop();
-    }
+    t.after(() => etcd.stop());
+    await findsEachOther(etcd.clientPort);
   });
 
   it("fails over to the next endpoint", async () => {
@@ -125,9 +120,7 @@ describe("server/discovery/node-found-members", () => {
   // Must come last: it enables auth on the service.
   it("logs in, and fails at once if permission is denied", async () => {
     await declare(port, "users", "1");
-    const client = new LabClient(port);
-    await enableAuth(client, "secret");
-    client.close();
+    await LabClient.with(port, (client) => enableAuth(client, "secret"));
     const flags = service("users", port);
     await assert.rejects(find("a", ...flags), /\(etcdserver: user name is empty\)$/);
     const wrong = find("a", "--discovery-user=root:wrong", ...flags);

@@ -2,9 +2,8 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
-import { tmpdir } from "node:os";
+import { existsSync } from "node:fs";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { get, LabClient, pairs, put } from "@quorate/harness";
@@ -16,16 +15,12 @@ import {
   newLeaseLeasesRequest,
   newMemberListRequest,
 } from "@quorate/proto";
+import { listenOnLoopback, tempFolder } from "@quorate/testkit";
 import { startCluster, startMember } from "../embed.ts";
 
 /** Runs `work` with a client of the endpoint. */
-async function asClient<T>(endpoint: string, work: (client: LabClient) => Promise<T>): Promise<T> {
-  const client = new LabClient(Number(endpoint.split(":").at(-1)));
-  try {
-    return await work(client);
-  } finally {
-    client.close();
-  }
+function asClient<T>(endpoint: string, work: (client: LabClient) => Promise<T>): Promise<T> {
+  return LabClient.with(Number(endpoint.split(":").at(-1)), work);
 }
 
 async function write(endpoint: string, key: string, value: string): Promise<void> {
@@ -57,45 +52,38 @@ describe("server/embed", () => {
   });
 
   it("keeps its data across a restart, and in a given directory", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "quorate-embed-"));
-    try {
-      const first = await startMember({ dataDir: join(folder, "data") });
-      await write(first.endpoint, "a", "1");
-      await first.stop();
-      await first.start();
-      assert.deepEqual(await read(first.endpoint, "a"), ["a=1"]);
-      await first.close();
-      const second = await startMember({ dataDir: join(folder, "data") });
-      assert.deepEqual(await read(second.endpoint, "a"), ["a=1"]);
-      const { members } = await asClient(second.endpoint, (client) =>
-        client.ok(ClusterService.memberList, newMemberListRequest()),
-      );
-      assert.deepEqual(
-        members.map(({ peerURLs }) => peerURLs),
-        [[second.peerUrl]],
-      );
-      await second.close();
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+    const folder = tempFolder();
+    const first = await startMember({ dataDir: join(folder, "data") });
+    await write(first.endpoint, "a", "1");
+    await first.stop();
+    await first.start();
+    assert.deepEqual(await read(first.endpoint, "a"), ["a=1"]);
+    await first.close();
+    const second = await startMember({ dataDir: join(folder, "data") });
+    assert.deepEqual(await read(second.endpoint, "a"), ["a=1"]);
+    const { members } = await asClient(second.endpoint, (client) =>
+      client.ok(ClusterService.memberList, newMemberListRequest()),
+    );
+    assert.deepEqual(
+      members.map(({ peerURLs }) => peerURLs),
+      [[second.peerUrl]],
+    );
+    await second.close();
   });
 
-  it("is emptied between two tests", async () => {
+  it("is emptied between two tests", async (t) => {
     const member = await startMember();
-    try {
-      await asClient(member.endpoint, async (client) => {
-        const { ID } = await client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL: 100 }));
-        for (let i = 0; i < 20; i++) await client.ok(KVService.put, put(`k/${i}`, "x", { lease: ID }));
-        await client.ok(KVService.put, put("other", "x"));
-        await member.clear();
-        const { kvs, header } = await client.ok(KVService.range, get("\0", { rangeEnd: new Uint8Array(1) }));
-        assert.deepEqual(pairs(kvs), []);
-        assert.ok(Number(header?.revision) > 22, "revisions go on");
-        assert.deepEqual((await client.ok(LeaseService.leaseLeases, newLeaseLeasesRequest())).leases, []);
-      });
-    } finally {
-      await member.close();
-    }
+    t.after(() => member.close());
+    await asClient(member.endpoint, async (client) => {
+      const { ID } = await client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL: 100 }));
+      for (let i = 0; i < 20; i++) await client.ok(KVService.put, put(`k/${i}`, "x", { lease: ID }));
+      await client.ok(KVService.put, put("other", "x"));
+      await member.clear();
+      const { kvs, header } = await client.ok(KVService.range, get("\0", { rangeEnd: new Uint8Array(1) }));
+      assert.deepEqual(pairs(kvs), []);
+      assert.ok(Number(header?.revision) > 22, "revisions go on");
+      assert.deepEqual((await client.ok(LeaseService.leaseLeases, newLeaseLeasesRequest())).leases, []);
+    });
   });
 
   it("makes a cluster of three, whose members stop and come back", async () => {
@@ -114,7 +102,7 @@ describe("server/embed", () => {
     for (const { dataDir } of cluster.members) assert.equal(existsSync(dataDir), false);
   });
 
-  it("accepts flags, and reports invalid options", async () => {
+  it("accepts flags, and reports invalid options", async (t) => {
     await assert.rejects(
       startMember({ flags: { "data-dir": "x" } }),
       /the flag data-dir is given by the option dataDir/,
@@ -122,11 +110,8 @@ describe("server/embed", () => {
     await assert.rejects(startMember({ flags: { nope: 1 } }), /there is no flag "nope"/);
     await assert.rejects(startMember({ flags: { "heartbeat-interval": 0 } }), /--heartbeat-interval must be >0/);
     const member = await startMember({ flags: { "max-request-bytes": 1000 } });
-    try {
-      await assert.rejects(write(member.endpoint, "a", "x".repeat(2000)), /request is too large/);
-    } finally {
-      await member.close();
-    }
+    t.after(() => member.close());
+    await assert.rejects(write(member.endpoint, "a", "x".repeat(2000)), /request is too large/);
   });
 
   it("takes undefined for the default, refuses a bad value, and warns of an unknown option", async () => {
@@ -155,9 +140,8 @@ describe("server/embed", () => {
   });
 
   it("fails if a given port is in use", async () => {
-    const other = createServer().listen(0, "127.0.0.1");
-    await once(other, "listening");
-    const { port } = other.address() as AddressInfo;
+    const other = createServer();
+    const port = await listenOnLoopback(other);
     await assert.rejects(startMember({ clientPort: port, peerPort: port }), { code: "ListenFailed" });
     await new Promise((done) => other.close(done));
   });

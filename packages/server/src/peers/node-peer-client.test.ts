@@ -1,13 +1,11 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import * as https from "node:https";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import type { TLSSocket } from "node:tls";
 import { createLogger } from "@quorate/telemetry";
-import { createCertificateAuthority, tempFolder } from "@quorate/testkit";
+import { createCertificateAuthority, listenOnLoopback, tempFolder } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
 import { peerTlsOf } from "../node-server-options.ts";
@@ -20,8 +18,7 @@ describe("server/peers/node-peer-client", () => {
     const authority = createCertificateAuthority("ca");
     const pair = authority.issue("peer", { hosts: ["example.com"], ipv4: ["127.0.0.1"] });
     const server = https.createServer(pair, (_request, response) => response.end("fine"));
-    server.listen(0, "127.0.0.1");
-    await once(server, "listening");
+    const url = `https://127.0.0.1:${await listenOnLoopback(server)}`;
     const dir = tempFolder();
     const { SSL_CERT_FILE: before } = process.env;
     t.after(() => {
@@ -31,7 +28,6 @@ describe("server/peers/node-peer-client", () => {
     });
     const file = join(dir, "ca.pem");
     writeFileSync(file, authority.ca);
-    const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
     const ask = async (...flags: string[]): Promise<number | undefined> => {
       const reading = readConfig(flags, {}, createConfigHost("0"));
       assert.equal(reading.kind, "run");
@@ -61,8 +57,7 @@ describe("server/peers/node-peer-client", () => {
     const server = https.createServer(options, ({ socket }, response) => {
       response.end((socket as TLSSocket).getPeerX509Certificate()?.subject);
     });
-    server.listen(0, "127.0.0.1");
-    await once(server, "listening");
+    const url = `https://127.0.0.1:${await listenOnLoopback(server)}`;
     const dir = tempFolder();
     t.after(() => server.close());
     writeFileSync(join(dir, "ca"), authority.ca);
@@ -79,7 +74,6 @@ describe("server/peers/node-peer-client", () => {
       const reading = readConfig(flags, {}, createConfigHost("0"));
       assert.ok(reading.kind === "run");
       const client = new PeerClient(peerTlsOf(reading.config, SILENT));
-      const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
       const reply = await client.ask({ method: "GET", url, path: "/", timeoutMs: 60_000 });
       client.close();
       assert.equal(new TextDecoder().decode(reply?.body), shown);

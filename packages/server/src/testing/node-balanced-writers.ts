@@ -3,57 +3,36 @@
  * accepts them. Every failed write is recorded.
  */
 import type { TestContext } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
-import { type LabCluster, put } from "@quorate/harness";
+import { type LabCluster, type LabLoad, put, readerOf } from "@quorate/harness";
 import { KVService, type PutRequest, type PutResponse } from "@quorate/proto";
+import { WriteLoad, type Writer } from "@quorate/testkit";
 
 const WRITERS = 8;
 /** The pause between writes, which leaves the CPU to the cluster. */
 const REST_MS = 2;
 
-/** Each writes to its own key, one value at a time. */
-export class BalancedWriters {
-  static readonly prefix = "balanced/";
-  acknowledged = 0;
-  readonly failures: string[] = [];
-  readonly #client: Client;
-  readonly #values: number[] = [];
-  readonly #running: Promise<void>[];
-  #isRunning = true;
+export const BALANCED_PREFIX = "balanced/";
 
-  constructor(t: TestContext, cluster: LabCluster) {
-    const addresses = cluster.members.map(({ place }) => `127.0.0.1:${place.clientPort}`).join(",");
-    const balancing = JSON.stringify({ loadBalancingConfig: [{ round_robin: {} }] });
-    this.#client = new Client(`ipv4:${addresses}`, credentials.createInsecure(), { "grpc.service_config": balancing });
-    t.after(() => this.#client.close());
-    this.#running = Array.from({ length: WRITERS }, (_, writer) => this.#run(writer));
-  }
+/** Each writes to its own key, one value at a time. They stop after the test at the latest. */
+export function startBalancedWriters(t: TestContext, cluster: LabCluster): LabLoad {
+  const addresses = cluster.members.map(({ place }) => `127.0.0.1:${place.clientPort}`).join(",");
+  const balancing = JSON.stringify({ loadBalancingConfig: [{ round_robin: {} }] });
+  const client = new Client(`ipv4:${addresses}`, credentials.createInsecure(), { "grpc.service_config": balancing });
+  const write: Writer["put"] = async (key, value) => {
+    const error = await send(client, put(key, `${value}`));
+    return error === null ? undefined : { outcome: "unknown", reason: `${error.code} ${error.details}` };
+  };
+  const writers = Array.from({ length: WRITERS }, (_, i) => ({ keyOf: () => `${BALANCED_PREFIX}${i}`, put: write }));
+  const load = new WriteLoad({ writers, pauseMs: REST_MS, readAll: readerOf(BALANCED_PREFIX) });
+  t.after(() => load.stop().then(() => client.close()));
+  return load;
+}
 
-  get written(): string[] {
-    return this.#values.map((value, writer) => `${BalancedWriters.prefix}${writer}=${value}`);
-  }
-
-  async stop(): Promise<void> {
-    this.#isRunning = false;
-    await Promise.all(this.#running);
-  }
-
-  async #run(writer: number): Promise<void> {
-    for (let value = 1; this.#isRunning; value++) {
-      const error = await this.#put(put(`${BalancedWriters.prefix}${writer}`, `${value}`));
-      this.#values[writer] = value;
-      if (error === null) this.acknowledged++;
-      else this.failures.push(`${error.code} ${error.details}`);
-      await sleep(REST_MS);
-    }
-  }
-
-  #put(request: PutRequest): Promise<ServiceError | null> {
-    const { path, encodeRequest, decodeResponse } = KVService.put;
-    const encode = (message: PutRequest): Buffer => Buffer.from(encodeRequest(message));
-    return new Promise((resolve) => {
-      this.#client.makeUnaryRequest<PutRequest, PutResponse>(path, encode, decodeResponse, request, resolve);
-    });
-  }
+function send(client: Client, request: PutRequest): Promise<ServiceError | null> {
+  const { path, encodeRequest, decodeResponse } = KVService.put;
+  const encode = (message: PutRequest): Buffer => Buffer.from(encodeRequest(message));
+  return new Promise((resolve) => {
+    client.makeUnaryRequest<PutRequest, PutResponse>(path, encode, decodeResponse, request, resolve);
+  });
 }

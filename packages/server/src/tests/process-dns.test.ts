@@ -3,12 +3,8 @@
  * and /etc files of its own.
  */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
 import { after, before, describe, it, type TestContext } from "node:test";
 import {
   get,
@@ -17,18 +13,21 @@ import {
   LabMember,
   type LabMode,
   LabProxy,
+  newPlace,
   pairs,
   put,
   SERVER_MAIN,
   spawnMember,
+  tlsFlags,
 } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import {
   createCertificateAuthority,
   DnsServer,
-  endWithTest,
   freePort,
+  runCommand,
   skipWithoutLinux,
+  tempFolder,
   until,
 } from "@quorate/testkit";
 
@@ -50,18 +49,14 @@ else {
   });
 }
 
-async function runInside(t: TestContext): Promise<void> {
-  const cwd = temporaryDirectory(t);
+async function runInside(): Promise<void> {
+  const cwd = tempFolder();
   for (const [name, content] of Object.entries(ETC)) writeFileSync(join(cwd, name), content);
   const script = 'ip link set lo up; for f in *; do [ ! -e "/etc/$f" ] || mount --bind "$f" "/etc/$f"; done; exec "$@"';
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-  const child = spawn(UNSHARE, [...NAMESPACES, script, "sh", process.execPath, import.meta.filename, INSIDE], {
-    cwd,
-    env,
-  });
-  endWithTest(child);
-  const [out, err, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, "exit")]);
-  assert.equal(code, 0, out + err);
+  const args = [...NAMESPACES, script, "sh", process.execPath, import.meta.filename, INSIDE];
+  const { exitCode, stdout, stderr } = await runCommand(UNSHARE, args, { cwd, env, timeoutMs: 0 });
+  assert.equal(exitCode, 0, stdout + stderr);
 }
 
 function testByName(): void {
@@ -95,8 +90,7 @@ function testByName(): void {
   }
 
   it("serves through gateway and proxy while the names of other endpoints get no answer", async (t) => {
-    const cluster = await LabCluster.start({ mode: "inside", size: 1 });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1 });
     dns.silent.add("gone");
     const hosts = ["m2.etcd", "gone.a", "gone.b", "gone.c"];
     const endpoints = `--endpoints=${hosts.map((host) => `${host}:${cluster.members[0]?.place.clientPort}`).join()}`;
@@ -117,15 +111,11 @@ function testByName(): void {
 /** A cluster with these hosts in its peer URLs, whose members share one peer certificate. */
 async function startByName(t: TestContext, mode: LabMode, hosts: readonly string[], certified = hosts) {
   const members: LabMember[] = [];
-  t.after(() => Promise.all(members.filter((m) => m.isRunning).map((m) => (mode === "inside" ? m.stop() : m.kill()))));
-  const root = temporaryDirectory(t);
+  t.after(() => Promise.all(members.map((member) => member.dispose())));
+  const root = tempFolder();
   const authority = createCertificateAuthority("ca");
-  const files = { ...authority.issue("peer", { hosts: certified, ipv4: [] }), "trusted-ca": authority.ca };
-  for (const [name, content] of Object.entries(files)) writeFileSync(join(root, name), content);
-  for (const name of hosts) {
-    const ports = { clientPort: await freePort(), peerPort: await freePort() };
-    members.push(new LabMember({ name, ...ports, dataDir: join(root, name) }, mode));
-  }
+  const tls = tlsFlags(authority.issue("peer", { hosts: certified, ipv4: [] }), authority.ca, "peer-");
+  for (const name of hosts) members.push(new LabMember(await newPlace(root, name), mode));
   const urlOf = ({ place }: LabMember): string => `https://${place.name}:${place.peerPort}`;
   const start = (member: LabMember): Promise<void> =>
     member.start([
@@ -133,15 +123,9 @@ async function startByName(t: TestContext, mode: LabMode, hosts: readonly string
       `--initial-advertise-peer-urls=${urlOf(member)}`,
       `--initial-cluster=${members.map((one) => `${one.place.name}=${urlOf(one)}`).join()}`,
       "--peer-client-cert-auth",
-      ...Object.keys(files).map((name) => `--peer-${name}-file=${join(root, name)}`),
+      ...tls,
     ]);
   await Promise.all(members.map(start));
   await Promise.all(members.map((member) => member.ready()));
   return { members, start };
-}
-
-function temporaryDirectory(t: TestContext): string {
-  const path = mkdtempSync(join(tmpdir(), "quorate-names-"));
-  t.after(() => rmSync(path, { recursive: true }));
-  return path;
 }

@@ -80,7 +80,7 @@ describe("server/the copy for etcd", () => {
   });
 
   async function clone(...outdatedParts) {
-    const place = { ...original, dataDir: (await newPlace(tempFolder(), "one")).dataDir };
+    const place = { ...original, dataDir: join(tempFolder(), "one") };
     cpSync(original.dataDir, place.dataDir, { recursive: true });
     for (const part of outdatedParts)
       cpSync(join(early.dataDir, "member", part), join(place.dataDir, "member", part), { recursive: true });

@@ -16,7 +16,7 @@ describe("server/process-forgetful", () => {
   const cluster = suiteCluster({ mode: "spawned", size: 3, later: 1 });
   let others: LabMember[];
   let member: LabMember;
-  before(async () => {
+  before(() => {
     others = cluster.members.slice(0, 2);
     member = cluster.members[2]!;
   });

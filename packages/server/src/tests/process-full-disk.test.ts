@@ -7,7 +7,7 @@ import { describe, it, type TestContext } from "node:test";
 import { hasCode } from "@quorate/base";
 import { get, LabCluster, type LabMember, pairs, put } from "@quorate/harness";
 import { KVService, MaintenanceService, newMoveLeaderRequest } from "@quorate/proto";
-import { BalancedWriters } from "../testing/node-balanced-writers.ts";
+import { startBalancedWriters } from "../testing/node-balanced-writers.ts";
 
 const DISK_MIB = 200;
 const MIB = 1024 * 1024;
@@ -45,7 +45,7 @@ describe("server/process-full-disk", {
     const leader = await cluster.leader();
     const targetID = (await small.ready()).header?.memberId ?? 0n;
     await leader.client.ok(MaintenanceService.moveLeader, newMoveLeaderRequest({ targetID }));
-    const writers = new BalancedWriters(t, cluster);
+    const writers = startBalancedWriters(t, cluster);
     const more = async (): Promise<void> => {
       const wanted = writers.acknowledged + 100;
       await cluster.wait("writes go on", () => (writers.acknowledged >= wanted ? true : undefined));

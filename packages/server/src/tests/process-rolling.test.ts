@@ -1,7 +1,7 @@
 /** Rolling restarts, as in an upgrade, under load from a client that knows all members. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { getPrefix, LabClient, LabCluster, pairs } from "@quorate/harness";
+import { getPrefix, LabClient, LabCluster } from "@quorate/harness";
 import {
   HealthService,
   KVService,
@@ -10,7 +10,7 @@ import {
   newLeaseKeepAliveRequest,
 } from "@quorate/proto";
 import { request, rounds } from "@quorate/testkit";
-import { BalancedWriters } from "../testing/node-balanced-writers.ts";
+import { BALANCED_PREFIX, startBalancedWriters } from "../testing/node-balanced-writers.ts";
 
 const RESTARTS = rounds(4, 10);
 /** Acknowledged between two restarts. */
@@ -19,7 +19,7 @@ const WRITES = 20;
 describe("server/process-rolling", () => {
   it(`fails no write in ${RESTARTS} restarts, most of them the leader's`, async (t) => {
     const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3 });
-    const writers = new BalancedWriters(t, cluster);
+    const writers = startBalancedWriters(t, cluster);
     for (let restart = 0; restart < RESTARTS; restart++) {
       const wanted = writers.acknowledged + WRITES;
       await cluster.wait("writes go on", () => (writers.acknowledged >= wanted ? true : undefined));
@@ -37,10 +37,8 @@ describe("server/process-rolling", () => {
     assert.deepEqual(writers.failures, []);
     await cluster.settled();
     for (const { client, log } of cluster.members) {
-      assert.deepEqual(
-        pairs((await client.ok(KVService.range, getPrefix(BalancedWriters.prefix))).kvs),
-        writers.written,
-      );
+      assert.deepEqual(await writers.lostWrites(client), []);
+      assert.equal((await client.ok(KVService.range, getPrefix(BALANCED_PREFIX))).count, writers.keys.length);
       assert.ok(!log.includes("missing from unstable log"), "raft has nothing to say of ordinary work");
     }
   });
