@@ -1,8 +1,8 @@
 /** Checks of streams: watches, keep-alives, snapshots, and the ways in which a stream ends. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type ClientDuplexStream, type ClientReadableStream, Metadata, type ServiceError, status } from "@grpc/grpc-js";
-import { until } from "@quorate/testkit";
 import type { Checks } from "../checks.ts";
 import { bytes, withoutIdentities } from "./calls.ts";
 import type { Ending, GrpcJs, Message } from "./client.ts";
@@ -120,14 +120,19 @@ export class Reader {
   readonly all: Message[] = [];
   #read = 0;
   #ending: Ending | undefined;
+  #wake: () => void = () => {};
 
   constructor(stream: ClientDuplexStream<object, Message> | ClientReadableStream<Message>) {
     this.#stream = stream;
-    stream.on("data", (message: Message) => this.all.push(message));
+    stream.on("data", (message: Message) => {
+      this.all.push(message);
+      this.#wake();
+    });
     // The status reports the same error.
     stream.on("error", (_: ServiceError) => {});
     stream.on("status", ({ code, details }: Ending) => {
       this.#ending = { code, details };
+      this.#wake();
     });
   }
 
@@ -144,23 +149,27 @@ export class Reader {
   }
 
   async next(): Promise<Message> {
-    await until(() => this.#hasNext() || this.#ending !== undefined, "a message");
-    if (!this.#hasNext()) throw new Error(`the stream ended: ${this.#ending?.code} ${this.#ending?.details}`);
+    while (this.all.length === this.#read) {
+      if (this.#ending !== undefined) throw new Error(`the stream ended: ${this.#ending.code} ${this.#ending.details}`);
+      await this.#change();
+    }
     return this.all[this.#read++]!;
   }
 
   /** The next message, if it comes soon. */
   async nextWithin(ms: number): Promise<Message | undefined> {
-    await until(() => this.#hasNext(), "a message", ms).catch(() => {});
-    return this.#hasNext() ? this.next() : undefined;
+    if (this.all.length === this.#read) await Promise.race([this.#change(), sleep(ms)]);
+    return this.all.length === this.#read ? undefined : this.all[this.#read++];
   }
 
   async ended(): Promise<Ending> {
-    await until(() => this.#ending !== undefined, "the end of the stream");
-    return this.#ending!;
+    while (this.#ending === undefined) await this.#change();
+    return this.#ending;
   }
 
-  #hasNext(): boolean {
-    return this.#read < this.all.length;
+  #change(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+    });
   }
 }

@@ -31,7 +31,7 @@ class Lab {
 
   async start() {
     this.cluster = await LabCluster.start({ mode: "inside", size: 1, flags: FLAGS });
-    this.db = await this.cluster.connect();
+    this.db = await this.cluster.connect({ connectTimeoutMs: 5_000 });
     this.ctl = new Ctl({ ETCDCTL_ENDPOINTS: this.cluster.clientUrls.join(), ETCDCTL_COMMAND_TIMEOUT: "60s" });
   }
 
@@ -76,7 +76,7 @@ class Lab {
     const { code, err } = await this.run(...restoreFlags(member), ...flags);
     assert.equal(code, 0, err);
     await target.bootAll();
-    return { db: await target.connect(), err };
+    return { db: await target.connect({ connectTimeoutMs: 5_000 }), err };
   }
 
   /** The same backup in another folder, with other rows in its last snapshot. */
@@ -121,7 +121,7 @@ describe("cli/process-backup-exact: auth", () => {
     await db.auth.users.add("late", "secret");
     await db.leases.grant(DAY);
     await db.auth.enable();
-    last = await lab.snapshot(await cluster.connect({ user: "root", password: "secret" }));
+    last = await lab.snapshot(await cluster.connect({ connectTimeoutMs: 5_000, user: "root", password: "secret" }));
   });
 
   it("restores no users or leases from after --time, and says that auth is disabled", async (t) => {
@@ -202,7 +202,7 @@ describe("cli/process-backup-exact: size", () => {
 
   it("warns if the data takes more space than it did in etcd", { skip: ETCD.skip }, async (t) => {
     const etcd = await LabCluster.startFor(t, { mode: "spawned", size: 1, program: ETCD.program });
-    const db = await etcd.connect();
+    const db = await etcd.connect({ connectTimeoutMs: 5_000 });
     for (let i = 0; i < 10; i++)
       await db.txn({ success: Array.from({ length: 100 }, (_, j) => op.put(`${i}/${j}`, "v".repeat(4_200))) });
     const file = join(etcd.root, "saved.db");

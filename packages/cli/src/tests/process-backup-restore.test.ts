@@ -49,7 +49,7 @@ for (const source of ["Quorate", "etcd"]) {
     let goodTime = "";
 
     before(async () => {
-      db = await cluster.connect();
+      db = await cluster.connect({ connectTimeoutMs: 5_000 });
       ctl = new Ctl({ ETCDCTL_ENDPOINTS: cluster.clientUrls.join(), ETCDCTL_COMMAND_TIMEOUT: "60s" });
       const writes = new RandomWrites(db, new Prng(seed));
       for (let i = 0; i < 60; i++) await writes.write();
@@ -92,7 +92,7 @@ for (const source of ["Quorate", "etcd"]) {
         assert.equal(code, 0, err);
       }
       await target.bootAll();
-      return { target, client: await target.connect() };
+      return { target, client: await target.connect({ connectTimeoutMs: 5_000 }) };
     }
 
     it("restores keys, revisions, history and leases as they were", async (t) => {
@@ -221,7 +221,7 @@ for (const source of ["Quorate", "etcd"]) {
       await users.grantRole("late", "some");
       await users.grantRole("root", "root");
       await db.auth.enable();
-      const root = await cluster.connect({ user: "root", password: "secret" });
+      const root = await cluster.connect({ connectTimeoutMs: 5_000, user: "root", password: "secret" });
       const denied = await ctl.run(...prefixWords("many/"), "--yes", "--user=late:secret");
       const written = await root.count({ prefix: "many/" });
       assert.ok(written > 0);

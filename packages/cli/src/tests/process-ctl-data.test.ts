@@ -33,7 +33,7 @@ describe("cli/process-ctl-data", () => {
     tlsEndpoint = `127.0.0.1:${await freePort()}`;
     await cluster.boot(member, [`--listen-client-urls=${url},https://${tlsEndpoint}`]);
     await cluster.leader();
-    db = await cluster.connect();
+    db = await cluster.connect({ timeoutMs: 10_000, connectTimeoutMs: 5_000 });
     ctl = new Ctl({ ETCDCTL_ENDPOINTS: url });
   });
   after(() => cluster.stop());

@@ -52,7 +52,7 @@ describe("cli/process-ctl-etcdctl", () => {
   before(async () => {
     url = urlOf(cluster.members[0]!.place.clientPort);
     dead = `127.0.0.1:${await freePort()}`;
-    db = await cluster.connect({ sync: false });
+    db = await cluster.connect({ timeoutMs: 10_000, connectTimeoutMs: 5_000, sync: false });
     await db.put("k", "v");
     ({ memberId } = await db.maintenance.status());
   });

@@ -14,7 +14,7 @@ describe("cli/process-exact-input", { skip: skipWithoutLinux("/proc") }, () => {
   let db: Client;
 
   before(async () => {
-    db = await cluster.connect();
+    db = await cluster.connect({ timeoutMs: 10_000, connectTimeoutMs: 5_000 });
   });
 
   function shell(script: string): Promise<Ended> {

@@ -27,7 +27,7 @@ describe("cli/process-program-tree", { skip: skipWithoutLinux("/proc"), concurre
   before(async () => {
     writeFileSync(join(folder, "worker"), WORKER);
     writeFileSync(join(folder, "no-addons.cjs"), 'process.dlopen = () => { throw new Error("no addons"); };');
-    db = await cluster.connect();
+    db = await cluster.connect({ timeoutMs: 10_000, connectTimeoutMs: 5_000 });
     ctl = new Ctl({ ETCDCTL_ENDPOINTS: cluster.clientUrls.join() });
   });
 

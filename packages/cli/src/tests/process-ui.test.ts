@@ -20,7 +20,7 @@ describe("cli/process-ui", () => {
   let ui: LabUi;
   before(async () => {
     endpoints = urlOf(cluster.members[0]!.place.clientPort);
-    db = await cluster.connect();
+    db = await cluster.connect({ timeoutMs, connectTimeoutMs: 5_000 });
     ui = await startUi(["--endpoints", endpoints]);
   });
   after(() => ui.stop());
