@@ -5,12 +5,12 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { type EtcdServer, WatchPump, WatchService } from "@quorate/api";
-import { bytesFromLatin1, MemoryBackend } from "@quorate/base";
+import { WatchPump, WatchService } from "@quorate/api";
+import { SingleMember } from "@quorate/api/testing";
+import { bytesFromLatin1 } from "@quorate/base";
 import { ServiceRouter } from "@quorate/fronts";
 import { bytesMethod, GrpcClient, GrpcServer, Router, Turn } from "@quorate/grpc";
-import { nodeTimers } from "@quorate/http";
-import { openStore, WatchableStore } from "@quorate/mvcc";
+import type { WatchableStore } from "@quorate/mvcc";
 import { encodeWatchRequest, newWatchCreateRequest } from "@quorate/proto";
 import { WatchTally } from "./etcd/watch-tally.ts";
 import { atLeast, atMost, type Result } from "./measure.ts";
@@ -33,8 +33,8 @@ const WATCH = bytesMethod("/etcdserverpb.Watch/Watch", { isClientStreaming: true
 
 /** Server CPU of one event that is delivered, and events per second with the client on the same machine. */
 export async function benchWatch(): Promise<Result[]> {
-  const watchable = new WatchableStore(openStore(new MemoryBackend()));
-  const server = serverOf(watchable);
+  const server = new SingleMember();
+  const { watchable } = server;
   const pump = new WatchPump(server);
   const router = new Router();
   new WatchService(server, pump, () => 0).register(new ServiceRouter(router, server));
@@ -58,21 +58,6 @@ export async function benchWatch(): Promise<Result[]> {
     atMost("watch/server-user-cpu-per-event", user / events, "us", LIMIT_MICROS),
     atLeast("watch/events-delivered", events / seconds, "events/s", LEAST_EVENTS_PER_SECOND),
   ];
-}
-
-/** The part of a member that the service uses. */
-function serverOf(watchable: WatchableStore): EtcdServer {
-  const limits = { maxRequestBytes: 1_572_864, watchProgressNotifyMs: 600_000 };
-  const machine = { parts: { cluster: { members: new Map() } } };
-  return {
-    clusterId: 7n << 60n,
-    memberId: 9n << 60n,
-    raft: { term: 2, lead: 1n },
-    timers: nodeTimers,
-    limits,
-    machine,
-    watchable,
-  } as never;
 }
 
 /** Puts at the pace of the client: the next few once it has seen most of those before. */

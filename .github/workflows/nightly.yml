@@ -30,6 +30,7 @@ jobs:
           - test:overload
           - test:restores
           - fuzz
+          - bench
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
