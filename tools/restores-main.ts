@@ -13,11 +13,10 @@ import { Prng } from "@quorate/base";
 import { type Client, connect } from "@quorate/client";
 import {
   detachedKeys,
-  initialCluster,
   keysAt,
   LabCluster,
-  type LabMember,
   RandomWrites,
+  restoreFlags,
   SERVER_MAIN,
   spawnMember,
 } from "@quorate/harness";
@@ -121,34 +120,28 @@ class Run {
     const flags = [`--to=${this.dir}`, "--snapshot-interval=5s", "--segment-interval=1s"];
     if (this.dir.startsWith("s3:"))
       flags.push("--write-interval=300ms", `--encrypt-to=${/age1\w+/.exec(readFileSync(KEY_FILE, "utf8"))?.[0]}`);
-    const endpoints = `--endpoints=${endpointsOf(this.#cluster.members).join()}`;
+    const endpoints = `--endpoints=${this.#cluster.clientUrls.join()}`;
     return spawnMember(["backup", "run", endpoints, ...flags], join(this.#cluster.root, "backup.log"));
   }
 }
 
-function endpointsOf(members: readonly LabMember[]): string[] {
-  return members.map(({ clientUrl }) => clientUrl);
-}
-
-function connectTo(members: readonly LabMember[]): Promise<Client> {
-  return connect({ endpoints: endpointsOf(members), sync: false, connectTimeoutMs: 60_000, timeoutMs: 20_000 });
+function connectTo(endpoints: string[]): Promise<Client> {
+  return connect({ endpoints, sync: false, connectTimeoutMs: 60_000, timeoutMs: 20_000 });
 }
 
 async function checkRestore(dir: string, { revision, keys }: Sample, size: number): Promise<void> {
   const cluster = new LabCluster({ mode: "inside", size });
   try {
     const members = await cluster.placeAll();
-    for (const { place, peerUrl } of members) {
-      const own = [`--name=${place.name}`, `--data-dir=${place.dataDir}`, `--initial-advertise-peer-urls=${peerUrl}`];
-      const places = members.map((member) => member.place);
-      const flags = [`--identity=${KEY_FILE}`, `--revision=${revision}`, initialCluster(places), ...own];
+    for (const member of members) {
+      const flags = [`--identity=${KEY_FILE}`, `--revision=${revision}`, ...restoreFlags(member, members)];
       await commandOutput(process.execPath, [SERVER_MAIN, "backup", "restore", dir, ...flags], { timeoutMs: 0 });
     }
     await Promise.all(members.map((member) => cluster.boot(member)));
     const hashes = new Set<number>();
     for (const member of members) {
       await member.ready();
-      const db = await connectTo([member]);
+      const db = await connectTo([member.clientUrl]);
       assert.deepEqual(await keysAt(db), keys);
       assert.equal((await db.range({ key: "none" })).revision, revision);
       assert.deepEqual(await detachedKeys(db), []);
@@ -173,7 +166,7 @@ async function trial(source: string): Promise<void> {
   const program = source === "etcd" ? { program: [etcd!] } : {};
   const cluster = await LabCluster.start({ mode: "spawned", size: 3, ...program });
   try {
-    const db = await connectTo(cluster.members);
+    const db = await connectTo(cluster.clientUrls);
     const run = new Run(cluster, db, new Prng(seed).fork(source), s3?.url ?? join(cluster.root, "backup"));
     const samples = await run.sample();
     for (const member of cluster.members) await member.kill();

@@ -4,12 +4,11 @@
  */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { after, before, describe, it } from "node:test";
-import { LabCluster } from "@quorate/harness";
-import { type CodeBlock, manualBlocks, spawnNode } from "@quorate/testkit";
+import { before, describe, it } from "node:test";
+import { suiteCluster } from "@quorate/harness";
+import { type CodeBlock, manualBlocks, spawnNode, tempFolder } from "@quorate/testkit";
 import { isForShell, PAGES, ROOT, runPage } from "./run-page.ts";
 
 const SHELL_PAGES = ["README.md", "docs/migrate.md", ...PAGES.map((path) => relative(ROOT, path))];
@@ -29,14 +28,13 @@ const hasOwnTest = ({ runBy }: CodeBlock): boolean =>
   runBy !== undefined && readFileSync(join(ROOT, runBy), "utf8").includes(`examplesRunBy("${runBy}")`);
 
 describe("conformance/manual/examples", () => {
-  const folder = mkdtempSync(join(tmpdir(), "quorate-examples-"));
+  const folder = tempFolder();
   const examples = manualBlocks()
     .filter(isTypeScriptExample)
     .map(({ page, line, text }) => ({ title: `${page}:${line}`, file: `${page.replace(/\W/g, "-")}-${line}`, text }));
-  let cluster: LabCluster | undefined;
+  const cluster = suiteCluster({ mode: "spawned", size: 1 });
   let compiled: { readonly status: number | null; readonly stdout: string };
-  before(async () => {
-    cluster = await LabCluster.start({ mode: "spawned", size: 1 });
+  before(() => {
     mkdirSync(join(folder, "node_modules"));
     symlinkSync(ROOT, join(folder, "node_modules/quorate"), "junction");
     for (const { file, text } of examples) {
@@ -52,10 +50,6 @@ describe("conformance/manual/examples", () => {
     const args = [join(ROOT, "node_modules/typescript/bin/tsc"), ...flags, ...types];
     const files = examples.map(({ file }) => `${file}.mts`);
     compiled = spawnSync(process.execPath, [...args, ...files], { cwd: folder, encoding: "utf8" });
-  });
-  after(async () => {
-    await cluster?.stop();
-    rmSync(folder, { recursive: true, force: true });
   });
 
   it("runs every code block, or finds `<!-- run by FILE -->` or `<!-- output -->` above it", () => {

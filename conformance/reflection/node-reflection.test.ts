@@ -1,10 +1,10 @@
 /** gRPC reflection of a member and of the proxy. protobufjs decodes the descriptors, and parses the .proto files. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
 import { loadFileDescriptorSetFromBuffer, loadSync, type PackageDefinition } from "@grpc/proto-loader";
 import { StatusCode } from "@quorate/base";
-import { type LabClient, LabCluster, LabProxy } from "@quorate/harness";
+import { type LabClient, LabProxy, suiteCluster } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 
 type Asked = proto.ServerReflectionRequest["messageRequest"];
@@ -78,13 +78,11 @@ function summaryOf(definition: PackageDefinition): object {
 }
 
 describe("conformance/reflection", () => {
-  let cluster: LabCluster;
+  const cluster = suiteCluster({ mode: "inside", size: 1 });
   let client: LabClient;
   before(async () => {
-    cluster = await LabCluster.start({ mode: "inside", size: 1 });
     client = (await cluster.leader()).client;
   });
-  after(() => cluster.stop());
 
   it("lists the services in both versions", async () => {
     assert.deepEqual(await servicesOf(client), SERVICES);
