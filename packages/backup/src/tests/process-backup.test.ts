@@ -52,14 +52,14 @@ for (const { name, lab, skip } of SERVERS)
       for (const letter of "wxyz") await db.put(`long/${letter.repeat(700_000)}`, letter, { lease });
       await backup.saved(7);
       const timeMs = Date.now() + 1;
-      await until(() => Date.now() > timeMs, "the next millisecond");
+      await until(() => Date.now() - backup.status().ageMs > timeMs + 1, "the backup to see the cluster after that");
       await db.leases.revoke(lease);
       await backup.saved(await put("a"));
       await backup.stop();
 
       for (let revision = 1; revision <= 9; revision++) await assertRestores(dir, revision);
       const catalog = await readCatalog(dir);
-      assert.equal((await revisionAt(catalog, timeMs)).revision, 7);
+      assert.deepEqual(await revisionAt(catalog, timeMs), { revision: 7, isExact: true });
       assert.ok(catalog.segments.reduce((sum, { bytes }) => sum + bytes, 0) < 100_000, "the log is compressed");
       const modes = readdirSync(dir).map((file) => statSync(join(dir, file)).mode & 0o777);
       if (process.platform !== "win32")
