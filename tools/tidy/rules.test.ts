@@ -28,6 +28,12 @@ describe("tools/tidy", () => {
     assert.deepEqual(one(RAFT, 'import { assert } from "@quorate/base";\nassert(true, "fine");\n'), []);
   });
 
+  it("refuses a rerun command that would not select its test", () => {
+    const body = 'withSeed("rules", () => {});\n';
+    assert.deepEqual(one("packages/raft/src/rules.test.ts", body), []);
+    assert.match(one("packages/raft/src/moved.test.ts", body).join(), /:2: npm test finds this file by another name/);
+  });
+
   it("refuses the prefix node- on a file that does not need Node", () => {
     const path = "packages/storage/src/node-x.ts";
     assert.match(one(path, 'import { assert } from "@quorate/base";\n').join(), /does not need Node/);

@@ -23,6 +23,7 @@ export function checkFiles(files: readonly SourceFile[]): Finding[] {
     ...checkNodePrefix(file),
     ...checkBanned(file),
     ...checkSeeds(file),
+    ...checkRerunNames(file),
     ...checkShape(file),
     ...checkCommentWidth(file),
   ]);
@@ -128,6 +129,15 @@ function checkSeeds({ path, code }: SourceFile): Finding[] {
   return [...code.matchAll(/\bfc\.(?:assert|check|sample)\(/g)]
     .filter((match) => !/\bseed\b/.test(argumentsAt(code, match.index + match[0].length)))
     .map((match) => ({ path, line: lineAt(code, match.index), message: "give fast-check the seed of withSeed" }));
+}
+
+/** A failed random test prints a command with this name, which `npm test` looks for in the compiled file's path. */
+function checkRerunNames({ path, text, isTest }: SourceFile): Finding[] {
+  const compiled = path.replace("/src/", "/dist/");
+  const constant = /^const FILE = "([^" ]+)/m.exec(text)?.[1] ?? "";
+  return [...text.matchAll(/\b(?:withSeed|withSeedAsync|rerun|fuzz)\(\s*(?:"([^" ]+)|FILE)/g)]
+    .filter((match) => isTest && !compiled.includes(match[1] ?? constant))
+    .map((match) => ({ path, line: lineAt(text, match.index), message: "npm test finds this file by another name" }));
 }
 
 /** The code from `start`, which follows an opening parenthesis, to the one that closes it. */

@@ -7,7 +7,7 @@ import { bytesFromLatin1, flatLatin1, latin1FromBytes } from "./latin1.ts";
 
 describe("base/latin1", () => {
   it("gives back the bytes it was made of, and orders as they do", () => {
-    withSeed("base/latin1", ({ seed }) => {
+    withSeed("latin1", ({ seed }) => {
       const bytes = fc.uint8Array({ maxLength: 40 });
       fc.assert(
         fc.property(bytes, bytes, (a, b) => {

@@ -59,7 +59,7 @@ describe("base/memory-backend", () => {
   });
 
   it("keeps exactly the committed state over a crash, and in snapshots, at any point", () => {
-    withSeed("base/memory-backend", ({ prng }) => {
+    withSeed("memory-backend", ({ prng }) => {
       for (let round = 0; round < 30; round++) {
         let b = new MemoryBackend();
         let committed = dump(b);

@@ -21,7 +21,7 @@ function scanned(map: OrderedMap<number>, from: string, to: string | undefined):
 
 describe("base/ordered-map", () => {
   it("agrees with a plain map under random changes, growing and shrinking", () => {
-    withSeed("base/ordered-map", ({ prng }) => {
+    withSeed("ordered-map", ({ prng }) => {
       const map = new OrderedMap<number>();
       const model = new Map<string, number>();
       const drawKey = (): string => `${"k".repeat(prng.below(3))}${prng.below(4000)}`;
@@ -51,7 +51,7 @@ describe("base/ordered-map", () => {
   });
 
   it("weighs intervals like the sum of their entries, whatever becomes of them", () => {
-    withSeed("base/ordered-map-weight", ({ prng }) => {
+    withSeed("ordered-map", ({ prng }) => {
       const map = new OrderedMap<{ weight: number }>(({ weight }) => weight);
       const model = new Map<string, { weight: number }>();
       const drawKey = (): string => `${"k".repeat(prng.below(3))}${prng.below(3000)}`;

@@ -70,7 +70,7 @@ function drawRequest(prng: Prng): InternalRaftRequestBody {
 
 describe("machine/apply in slices", () => {
   it("does to the backend and answers what it does in one go, and shows nothing of an entry before its end", () => {
-    withSeed("machine/apply-slices", ({ prng }) => {
+    withSeed("apply-slices", ({ prng }) => {
       const whole = newMachine();
       const sliced = newMachine();
       const { store } = sliced.machine.parts;

@@ -64,7 +64,7 @@ describe("member/auto-compaction", () => {
   });
 
   it("keeps what is younger than the retention, whatever the rhythm in which it is called", () => {
-    withSeed("member/auto-compaction", ({ prng }) => {
+    withSeed("auto-compaction", ({ prng }) => {
       const retentionMs = prng.pick([10 * MINUTE_MS, HOUR_MS, 5 * HOUR_MS]);
       const auto = new AutoCompaction({ mode: "periodic", retentionMs });
       const history: { readonly nowMs: number; readonly rev: number }[] = [];

@@ -6,7 +6,7 @@ import { contains, type KeyRange, OPEN_END } from "./key-range.ts";
 
 describe("mvcc/interval-tree", () => {
   it("finds exactly the intervals that hold a key, while they come and go", () => {
-    withSeed("mvcc/interval-tree", ({ prng }) => {
+    withSeed("interval-tree", ({ prng }) => {
       const tree = new IntervalTree<KeyRange>();
       const model = new Map<string, KeyRange>();
       const key = (): string => String.fromCharCode(97 + prng.below(20)) + (prng.chance(0.5) ? "\xff" : "");

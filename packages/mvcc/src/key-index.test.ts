@@ -120,7 +120,7 @@ describe("mvcc/key-index", () => {
   });
 
   it("answers as a list of all changes does, however often it is compacted", () => {
-    withSeed("mvcc/key-index", ({ prng }) => {
+    withSeed("key-index", ({ prng }) => {
       for (let round = 0; round < 200; round++) {
         const all: { main: number; sub: number; dead: boolean }[] = [
           { main: prng.pick([2 ** 31, 2 ** 32, 2 ** 52]) - 20, sub: 0, dead: false },

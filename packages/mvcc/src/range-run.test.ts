@@ -86,7 +86,7 @@ function begin(store: Store, query: RangeQuery): UnderWay {
 
 describe("mvcc/range-run", () => {
   it("answers in slices what one turn would have answered, whatever is written and compacted between them", () => {
-    withSeed("mvcc/range-run", ({ prng }) => {
+    withSeed("range-run", ({ prng }) => {
       const store = openStore(new MemoryBackend());
       for (let i = 0; i < 3 * KEYS; i++) writeSomething(store, prng);
       let underWay: UnderWay[] = [];

@@ -7,7 +7,7 @@ import { RowReader } from "./row-reader.ts";
 
 describe("mvcc/row-reader", () => {
   it("gives each revision its own row, kept or not, also when more are read than have room", () => {
-    withSeed("mvcc/row-reader", ({ prng }) => {
+    withSeed("row-reader", ({ prng }) => {
       const backend = new MemoryBackend();
       const revisions = Array.from({ length: 20_000 }, (_, i) => ({ main: 1 + Math.floor(i / 150), sub: i % 150 }));
       // Some rows are too long to be kept.

@@ -7,7 +7,7 @@ const RUN = 8;
 
 describe("mvcc/selection", () => {
   it("gives what a stable sort gives, cut at the limit, whether few are wanted or many", () => {
-    withSeed("mvcc/selection", ({ prng }) => {
+    withSeed("selection", ({ prng }) => {
       for (let round = 0; round < 200; round++) {
         const rows = Array.from({ length: prng.below(100) }, (_, main) => ({ order: prng.below(20), main, sub: 3 }));
         const sign = prng.chance(0.5) ? 1 : -1;

@@ -46,7 +46,7 @@ function assertFinds(index: TreeIndex, history: readonly Happened[], ask: { rang
 
 describe("mvcc/tree-index", () => {
   it("finds and counts at every revision what an array of changes says, with puts, deletions and compactions", () => {
-    withSeed("mvcc/tree-index", ({ prng }) => {
+    withSeed("tree-index", ({ prng }) => {
       const index = new TreeIndex();
       const restored = new TreeIndex();
       const history: Happened[] = [];

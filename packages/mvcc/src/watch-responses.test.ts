@@ -56,7 +56,7 @@ function sizesOf(replies: readonly WatchReply[]): { readonly revisions: readonly
 
 describe("mvcc/watch-responses", () => {
   it("joins revisions while they are short, and lets a long one go alone, live and from the past, previous rows counted", () => {
-    withSeed("mvcc/watch-responses", ({ prng }) => {
+    withSeed("watch-responses", ({ prng }) => {
       const watchable = newWatchable();
       const live = watchable.openStream();
       for (const prevKv of [false, true]) live.create({ ...EVERYTHING, prevKv });

@@ -211,7 +211,7 @@ class World {
 
 describe("mvcc/watchable-store", () => {
   it("tells every watcher each change of its keys once, in order, whole, however slow it is, or that it is compacted", () => {
-    withSeed("mvcc/watchable-store", ({ prng }) => {
+    withSeed("watchable-store", ({ prng }) => {
       let heard = 0;
       let compactions = 0;
       for (let round = 0; round < 60; round++) {
@@ -239,7 +239,7 @@ describe("mvcc/watchable-store", () => {
   });
 
   it("gives the row before where it was asked for, but for creations and compacted revisions", () => {
-    withSeed("mvcc/watchable-store", ({ prng }) => {
+    withSeed("watchable-store", ({ prng }) => {
       const world = new World(prng);
       for (let i = 0; i < 60; i++) world.write();
       const { store } = world.watchable;

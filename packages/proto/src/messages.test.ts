@@ -237,7 +237,7 @@ describe("proto/messages", () => {
     const arbitrary = messageOf(name, 3);
 
     it(`writes a ${name} as the second encoder does, and reads it as it was`, () => {
-      withSeed("proto/messages", ({ seed }) => {
+      withSeed("proto/dist/messages", ({ seed }) => {
         fc.assert(
           fc.property(arbitrary, (x) => {
             const encoded = encodeWith(name, x);
@@ -253,7 +253,7 @@ describe("proto/messages", () => {
     });
 
     it(`reads a ${name} whose fields come in another order, among fields that it does not have`, () => {
-      withSeed("proto/messages", ({ seed }) => {
+      withSeed("proto/dist/messages", ({ seed }) => {
         // A number, eight bytes, four bytes, a text.
         const unknown = [
           [0x96, 1],
@@ -272,7 +272,7 @@ describe("proto/messages", () => {
     });
 
     it(`refuses a ${name} cut at any byte inside a field, and reads one cut between fields`, () => {
-      withSeed("proto/messages", ({ seed }) => {
+      withSeed("proto/dist/messages", ({ seed }) => {
         for (const x of fc.sample(arbitrary, { seed, numRuns: 3 })) {
           const chunks = naiveEncode(name, x);
           const all = Uint8Array.from(chunks.flat());
@@ -288,7 +288,7 @@ describe("proto/messages", () => {
     });
 
     it(`reads any bytes as a ${name}, or throws a ProtoError`, () => {
-      withSeed("proto/messages", ({ prng, seed }) => {
+      withSeed("proto/dist/messages", ({ prng, seed }) => {
         const samples = fc.sample(arbitrary, { seed, numRuns: 10 }).map((x) => encodeWith(name, x));
         for (let i = 0; i < 200; i++) {
           const from = prng.chance(0.5)

@@ -175,7 +175,7 @@ describe("protojson/from-json", () => {
         throw error;
       }
     };
-    withSeed("json-request", ({ seed }) => {
+    withSeed("from-json", ({ seed }) => {
       const agrees = fc.property(value, (text) => {
         const tokens = new JsonTokens(bytes(text));
         return (succeeds(() => tokens.skip(0)) && tokens.peek() < 0) === succeeds(() => JSON.parse(text));
@@ -211,7 +211,7 @@ describe("protojson/from-json", () => {
     const txn = `{"compare":[{"key":"Zm9v","version":"0"}],"success":[{"request_put":{"key":"Zm9v","lease":"-5"}},{"request_txn":{}}]}`;
     const piece = fc.constantFrom(...'{}[],:"\\=0-', "null", "1e9", '"key"', '"success"', "\\u", "\u00ff");
     const change = fc.tuple(fc.nat(txn.length), fc.nat(6), piece);
-    withSeed("json-request", ({ seed }) => {
+    withSeed("from-json", ({ seed }) => {
       let read = 0;
       fc.assert(
         fc.property(fc.array(change, { maxLength: 3 }), (changes) => {

@@ -124,7 +124,7 @@ describe("protojson/to-json", () => {
     const requests = new Set(Object.values(proto.METHOD_MESSAGES).map(([request]) => request));
     const codec = proto as unknown as Record<string, (of: Uint8Array) => unknown>;
     assert.ok(types.length > 80);
-    withSeed("json-response", ({ seed }) => {
+    withSeed("to-json", ({ seed }) => {
       for (const type of types) {
         fc.assert(
           fc.property(anyMessage(jsonMessage(type), 2), fc.integer({ min: 1, max: 50 }), (message, cut) => {

@@ -126,7 +126,7 @@ describe("testkit/memory-disk", () => {
   });
 
   it("saves exactly the synced contents after scattered writes", () => {
-    withSeed("testkit/memory-disk", ({ prng }) => {
+    withSeed("memory-disk", ({ prng }) => {
       const disk = diskWith("/d/f", new Uint8Array(0));
       const file = disk.open("/d/f", "readwrite");
       let synced: Uint8Array = new Uint8Array(0);

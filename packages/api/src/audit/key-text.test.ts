@@ -20,7 +20,7 @@ describe("api/audit/key-text", () => {
 
   it("recovers any bytes from their JSON", () => {
     const pieces = ["\\", "x", "4", "1", '"', "\xc3", "\xa9", "\xe2", "\x80", "\xf0", "\x9f"];
-    withSeed("api/audit/key-text", ({ prng }) => {
+    withSeed("key-text", ({ prng }) => {
       const draw = (): string => pieces[prng.below(2 * pieces.length)] ?? String.fromCharCode(prng.below(256));
       for (let i = 0; i < 5_000; i++) {
         const key = Array.from({ length: prng.below(12) }, draw).join("");

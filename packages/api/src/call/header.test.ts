@@ -20,7 +20,7 @@ describe("api/header", () => {
   });
 
   it("writes the same bytes as the codec, for any term and revision", () => {
-    withSeed("services/header", ({ prng }) => {
+    withSeed("header.test", ({ prng }) => {
       for (let round = 0; round < 50; round++) {
         const raft = { term: 0 };
         const ids = { clusterId: BigInt(prng.uint32()) << BigInt(prng.below(33)), memberId: BigInt(prng.below(3)) };

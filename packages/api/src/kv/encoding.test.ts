@@ -77,7 +77,7 @@ describe("api/kv-encoding", () => {
   const encoder = new KvEncoder(server);
 
   it("writes what the codec writes", () => {
-    withSeed("services/kv-encoding", ({ prng }) => {
+    withSeed("kv/encoding", ({ prng }) => {
       for (let i = 0; i < ROUNDS; i++) {
         const [range, put, del, txn] = [drawRange(prng), drawPut(prng), drawDelete(prng), drawTxn(prng, 3)];
         const header = (revision: number): ReturnType<typeof newHeader> => newHeader(server, revision);

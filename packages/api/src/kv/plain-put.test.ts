@@ -44,7 +44,7 @@ describe("api/plain-put", () => {
       fc.constant(NOBODY),
       fc.record({ user: fc.string({ maxLength: 200 }), authRevision: fc.nat() }),
     );
-    withSeed("server/plain-put", ({ seed }) => {
+    withSeed("plain-put", ({ seed }) => {
       fc.assert(
         fc.property(bytes(1), bytes(0), fc.bigInt(1n, 2n ** 64n - 1n), callers, (key, value, id, caller) => {
           const request = newPutRequest({ key, value });
@@ -62,7 +62,7 @@ describe("api/plain-put", () => {
 
   it("treats as plain only what the codec round-trips byte for byte", () => {
     const byte = fc.oneof(fc.constantFrom(10, 18, 0, 1, 2, 0x80, 0x81), fc.nat(255));
-    withSeed("server/plain-put", ({ seed }) => {
+    withSeed("plain-put", ({ seed }) => {
       fc.assert(
         fc.property(fc.array(byte, { maxLength: 12 }), (values) => {
           const bytes = Uint8Array.from(values);

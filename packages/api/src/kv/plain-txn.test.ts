@@ -33,7 +33,7 @@ function putOp(put: Partial<proto.PutRequest>): proto.RequestOp {
 
 describe("api/plain-txn", () => {
   it("accepts only valid transactions that write, at the cost and width of the decoded request", () => {
-    withSeed("api/plain-txn", ({ seed }) => {
+    withSeed("plain-txn", ({ seed }) => {
       let accepted = 0;
       const property = fc.property(txns, (txn) => {
         const plain = decodeTxn(proto.encodeTxnRequest(txn));

@@ -23,7 +23,7 @@ const ROOMY: ApplyOptions = { isWanted: () => true, sizeBytes: 0, quotaBytes: 1e
 describe("machine/kv/plain-apply", () => {
   for (const hasAuth of [false, true]) {
     it(`gives the results, rows, events, leases and metrics of the general path${hasAuth ? ", with auth" : ""}`, () => {
-      withSeed("machine/kv/plain-apply", ({ prng }) => comparePaths(prng, hasAuth));
+      withSeed("plain-apply", ({ prng }) => comparePaths(prng, hasAuth));
     });
   }
 
@@ -67,7 +67,7 @@ describe("machine/kv/plain-apply", () => {
   });
 
   it("reads a damaged entry as the codec does, or declines it", () => {
-    withSeed("machine/kv/plain-apply/bytes", ({ prng }) => {
+    withSeed("plain-apply", ({ prng }) => {
       const entry = new PlainEntry();
       const [fast, general] = [new Replica(false), new Replica(false)];
       for (let i = 0; i < 15_000; i++) {

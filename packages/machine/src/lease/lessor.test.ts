@@ -236,7 +236,7 @@ describe("machine/lease/lessor", () => {
   });
 
   it("agrees with a plain clock under random grants, renewals, revocations, pauses and leader changes", () => {
-    withSeed("machine/lease/lessor", ({ prng }) => {
+    withSeed("lessor", ({ prng }) => {
       const bench = new Bench();
       const { lessor } = bench;
       const model = new Map<bigint, { ttl: number; end: number; offered: number }>();
@@ -292,7 +292,7 @@ describe("machine/lease/lessor", () => {
 
 describe("machine/lease/lease-heap", () => {
   it("gives out by time and forgets revoked leases that outnumber the living", () => {
-    withSeed("machine/lease/lessor", ({ prng }) => {
+    withSeed("lessor", ({ prng }) => {
       const heap = new LeaseHeap();
       const leases = Array.from({ length: 500 }, (_, i) => newLeaseRecord(BigInt(i + 1), prng.below(1000), 0));
       for (const lease of leases) heap.push(lease, lease.ttlSeconds);

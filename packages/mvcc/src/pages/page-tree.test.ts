@@ -72,7 +72,7 @@ function assertRange(tree: PageTree, model: Model, from: string, to: string | un
 describe("mvcc/pages/page-tree", () => {
   for (const [shape, drawKey] of Object.entries(SHAPES)) {
     it(`agrees with a Map, and frees all its pages: ${shape}`, () => {
-      withSeed("mvcc/pages/page-tree", ({ prng }) => {
+      withSeed("page-tree", ({ prng }) => {
         const pool = new PagePool();
         const tree = new PageTree(pool);
         const model: Model = new Map();

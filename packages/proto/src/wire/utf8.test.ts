@@ -62,7 +62,7 @@ describe("proto/utf8", () => {
   });
 
   it("agrees with the platform on any text and any bytes", () => {
-    withSeed("proto/utf8", ({ seed }) => {
+    withSeed("utf8", ({ seed }) => {
       fc.assert(
         fc.property(fc.string({ unit: "binary" }), fc.uint8Array({ maxLength: 12 }), (text, bytes) => {
           const encoded = new TextEncoder().encode(text);

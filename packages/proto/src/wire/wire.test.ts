@@ -58,7 +58,7 @@ describe("proto/wire", () => {
   }
 
   it("agrees with the definition on any id and any number", () => {
-    withSeed("proto/wire", ({ seed }) => {
+    withSeed("wire.test", ({ seed }) => {
       fc.assert(
         fc.property(fc.bigInt(0n, UINT64_MAX), fc.maxSafeNat(), (id, number) => {
           assert.equal(toHex(writtenId(id)), toHex(naiveVarint(id)));
@@ -101,7 +101,7 @@ describe("proto/wire", () => {
   }
 
   it("agrees with the definition on any signed id and any signed number", () => {
-    withSeed("proto/wire", ({ seed }) => {
+    withSeed("wire.test", ({ seed }) => {
       fc.assert(
         fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), fc.maxSafeInteger(), (id, number) => {
           assert.equal(toHex(writtenId(id)), toHex(naiveVarint(BigInt.asUintN(64, id))));

@@ -25,7 +25,7 @@ function keysIn({ answer }: Operation): KeyValue[] {
 
 describe("sim/check/random-histories", () => {
   it("accepts correct histories", () => {
-    withSeed("sim/check/random-histories", ({ prng }) => {
+    withSeed("random-histories", ({ prng }) => {
       for (let i = 0; i < HISTORIES; i++) {
         const builder = draw(prng);
         assert.deepEqual(checkKeyspace(builder.history, replayLog(builder.log)), []);
@@ -34,7 +34,7 @@ describe("sim/check/random-histories", () => {
   });
 
   it("finds one wrong byte in any answer", () => {
-    withSeed("sim/check/random-histories", ({ prng }) => {
+    withSeed("random-histories", ({ prng }) => {
       let foundWithoutLog = 0;
       for (let i = 0; i < HISTORIES; i++) {
         const builder = draw(prng);
@@ -50,7 +50,7 @@ describe("sim/check/random-histories", () => {
   });
 
   it("finds a wrong revision in the answer to any write", () => {
-    withSeed("sim/check/random-histories", ({ prng }) => {
+    withSeed("random-histories", ({ prng }) => {
       for (let i = 0; i < HISTORIES; i++) {
         const builder = draw(prng);
         const writes = builder.operations.filter(({ answer, call }) => answer?.kind === "put" && call.kind === "put");
@@ -63,7 +63,7 @@ describe("sim/check/random-histories", () => {
   });
 
   it("finds a write that is missing in the log", () => {
-    withSeed("sim/check/random-histories", ({ prng }) => {
+    withSeed("random-histories", ({ prng }) => {
       for (let i = 0; i < HISTORIES; i++) {
         const builder = draw(prng);
         const acknowledged = builder.operations.filter(({ answer }) => answer?.kind === "put");

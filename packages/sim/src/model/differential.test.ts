@@ -172,7 +172,7 @@ class Pair {
 
 describe("sim/model/differential", () => {
   it("answers as the real machine does", () => {
-    withSeed("sim/model/differential", ({ prng }) => {
+    withSeed("differential.test", ({ prng }) => {
       const pair = new Pair(new RandomRequests(prng));
       for (let i = 0; i < REQUESTS; i++) {
         const body = pair.draw.body(pair.revisions);
@@ -187,7 +187,7 @@ describe("sim/model/differential", () => {
   });
 
   it("can read every past revision, even a compacted one", () => {
-    withSeed("sim/model/differential", ({ prng }) => {
+    withSeed("differential.test", ({ prng }) => {
       const pair = new Pair(new RandomRequests(prng));
       const all = newRangeRequest({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
       const seen: { readonly revision: number; readonly kvs: RangeResponse["kvs"] }[] = [];

@@ -37,7 +37,7 @@ function drawKey(prng: Prng, newest: number): string {
 
 describe("storage/backend/overlay", () => {
   it("agrees with a map of changes, sealed ones under open ones", () => {
-    withSeed("storage/backend/overlay", ({ prng }) => {
+    withSeed("overlay", ({ prng }) => {
       const overlay = new Overlay();
       let open: Model = new Map();
       let sealed: Model = new Map();

@@ -165,7 +165,7 @@ describe("dashboard/playground/model", () => {
   });
 
   it("rewinds to exactly the states that it has been in, and continues differently from there", () => {
-    withSeed("playground/timeline", ({ seed, prng }) => {
+    withSeed("model/cluster", ({ seed, prng }) => {
       const timeline = new Timeline(() => new Cluster(seed));
       let seen = [timeline.cluster.state()];
       for (let i = 0; i < 150; i++) {
