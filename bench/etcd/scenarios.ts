@@ -175,7 +175,7 @@ export async function getLoad(turn: LoadTurn, cluster: Cluster, isSerializable: 
   client.close();
   const { perSecond, answerBytes } = await h2loadThroughput({ ...h2loadJob(turn, cluster), path: RANGE_PATH, request });
   // An error response has no body, so even a few would lower the average size.
-  if (answerBytes < right * LEAST_ANSWERED) throw new Error(`an answer has ${answerBytes} octets instead of ${right}`);
+  if (answerBytes < right * LEAST_ANSWERED) throw new Error(`an answer has ${answerBytes} bytes instead of ${right}`);
   return perSecond;
 }
 

@@ -44,12 +44,12 @@ export class WatchTally {
       const tag = bytes[at++] as number;
       let value = 0;
       let shift = 1;
-      let octet: number;
+      let byte: number;
       do {
-        octet = bytes[at++] as number;
-        value += (octet & 0x7f) * shift;
+        byte = bytes[at++] as number;
+        value += (byte & 0x7f) * shift;
         shift *= 128;
-      } while (octet >= 0x80);
+      } while (byte >= 0x80);
       if (tag === EVENTS) {
         this.events++;
         this.#check?.(new Reader(bytes, at, at + value));

@@ -108,6 +108,6 @@ export function describe(value: unknown): string {
 const MAX_SHOWN_BYTES = 64;
 
 function textOf(bytes: Uint8Array): string {
-  if (bytes.length > MAX_SHOWN_BYTES) return `${bytes.length} octets of hash ${crc32(bytes)}`;
+  if (bytes.length > MAX_SHOWN_BYTES) return `${bytes.length} bytes with CRC-32 ${crc32(bytes)}`;
   return Buffer.from(bytes).toString("latin1");
 }

@@ -28,7 +28,7 @@ describe("protojson/json-values", () => {
     { name: "values on lines", body: ' {}\n\n{"a":{}}\n', values: ["{}", '{"a":{}}'] },
     { name: "brackets and quotes in strings", body: '{"}\\"{":"\\\\"}{}', values: ['{"}\\"{":"\\\\"}', "{}"] },
     { name: "words, strings and arrays", body: '12 null"a b"[1]', values: ["12", "null", '"a b"', "[1]"] },
-    { name: "letters of several octets", body: '{"\u{1f600}":"\u00e9"}', values: ['{"\u{1f600}":"\u00e9"}'] },
+    { name: "letters of several bytes", body: '{"\u{1f600}":"\u00e9"}', values: ['{"\u{1f600}":"\u00e9"}'] },
     { name: "what is no JSON as it is", body: "},{", values: ["}", ",", "{"] },
     { name: "a value that is cut", body: '{"a":"b', values: ['{"a":"b'] },
   ]) {

@@ -56,7 +56,7 @@ describe("fronts/json/json-gateway", () => {
     let before = -1;
     for (; before !== served; await turn()) before = served;
     assert.ok(served < sent, "some wait");
-    assert.ok(queuedBytes < 1024 * 1024, `${queuedBytes} octets of answers were made`);
+    assert.ok(queuedBytes < 1024 * 1024, `${queuedBytes} bytes of answers were made`);
     body.end();
     await until(() => {
       queuedBytes = 0;

@@ -7,10 +7,10 @@ import { nodeTimers } from "@quorate/http";
 import { request, until } from "@quorate/testkit";
 import { HOST, openHttpLab } from "../testing/node-http-lab.ts";
 
-const ALL_OCTETS = Uint8Array.from({ length: 256 }, (_, i) => i);
+const ALL_BYTES = Uint8Array.from({ length: 256 }, (_, i) => i);
 /** Encodes every byte, so that nothing on the way normalizes the path. */
 const pathOf = (key) =>
-  `/kv/${Array.from(Buffer.from(key), (octet) => `%${octet.toString(16).padStart(2, "0")}`).join("")}`;
+  `/kv/${Array.from(Buffer.from(key), (byte) => `%${byte.toString(16).padStart(2, "0")}`).join("")}`;
 
 /** Segments that fetch normalizes, however they are encoded. */
 const isFolder = (key) => [".", ".."].includes(Buffer.from(key).toString());
@@ -59,7 +59,7 @@ describe("fronts/node-rest", () => {
   it("has a path for every key, and returns every value unchanged", async (t) => {
     const { lab, ask, put, list } = await open(t);
     const names = ["/registry/a", "a//b", "a/../b", "a/./b", "ü", "a+b", "a b", "a?b#c", "%41", "/", "\0", ".", ".."];
-    const keys = [ALL_OCTETS, Uint8Array.of(0xff), ...names.map((name) => Buffer.from(name))];
+    const keys = [ALL_BYTES, Uint8Array.of(0xff), ...names.map((name) => Buffer.from(name))];
     const write = (key) => (isFolder(key) ? putRaw(lab, key) : put(pathOf(key), key));
     const read = (key) => (isFolder(key) ? raw(lab, key) : ask("GET", pathOf(key)));
     await Promise.all(keys.map(write));
