@@ -2,7 +2,7 @@
 import { Prng } from "@quorate/base";
 import type { Message } from "@quorate/proto";
 import { MajorityConfig, MemoryStorage, RawNode } from "@quorate/raft";
-import { DEFAULT_CONFIG, snapshotAt } from "@quorate/testkit";
+import { DEFAULT_RAFT_CONFIG, snapshotAt } from "@quorate/testkit";
 import { atMost, medianSeconds, type Result } from "./measure.ts";
 
 const PROPOSALS = 20_000;
@@ -17,7 +17,7 @@ class Member {
 
   constructor(id: bigint, voters: readonly bigint[]) {
     this.storage.applySnapshot(snapshotAt(1, 1, { voters: [...voters] }));
-    this.raw = new RawNode({ ...DEFAULT_CONFIG, id, storage: this.storage, applied: 1 });
+    this.raw = new RawNode({ ...DEFAULT_RAFT_CONFIG, id, storage: this.storage, applied: 1 });
   }
 
   /** Does one Ready and returns what it sends. */

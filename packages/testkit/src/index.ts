@@ -59,7 +59,7 @@ export { termIn as raftTermIn } from "./raft-cluster-disk.ts";
 export { Member as RaftMember } from "./raft-cluster-member.ts";
 export { drawOptions, type ScheduleOptions } from "./raft-cluster-options.ts";
 export { Oracle as RaftOracle } from "./raft-cluster-oracle.ts";
-export { changeV2, DEFAULT_CONFIG, raftError, snapshotAt } from "./raft-fixtures.ts";
+export { changeV2, DEFAULT_RAFT_CONFIG, raftError, snapshotAt } from "./raft-fixtures.ts";
 export { RaftNetwork } from "./raft-network.ts";
 export { describeMessages, electedLeader, newCandidate, type PeerOptions, RaftPeer, raftConfig } from "./raft-peer.ts";
 export { RawMember, type RawMemberInit, storageWith } from "./raw-member.ts";

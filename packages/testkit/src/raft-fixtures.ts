@@ -11,7 +11,7 @@ import {
 } from "@quorate/proto";
 import { type ConfChangeAny, type Config, confChangesFromString, RaftError, type RaftErrorCode } from "@quorate/raft";
 
-export const DEFAULT_CONFIG: Omit<Config, "storage"> = {
+export const DEFAULT_RAFT_CONFIG: Omit<Config, "storage"> = {
   id: 1n,
   electionTick: 10,
   heartbeatTick: 1,

@@ -28,7 +28,7 @@ import {
   stateTypeName,
   type Term,
 } from "@quorate/raft";
-import { DEFAULT_CONFIG, recordingLogger, snapshotAt } from "./raft-fixtures.ts";
+import { DEFAULT_RAFT_CONFIG, recordingLogger, snapshotAt } from "./raft-fixtures.ts";
 
 /** What a member starts from; everything has a default, and the configuration is (1 2 3) with election timeout 10. */
 export type PeerOptions = Partial<Omit<Config, "storage" | "logger">> & {
@@ -175,7 +175,7 @@ export function raftConfig(options: PeerOptions = {}): {
   storage.setHardState(newHardState({ term: log[log.length - 1] ?? term, commit: index, ...hardState }));
   const logLines: string[] = [];
   const config: Config = {
-    ...DEFAULT_CONFIG,
+    ...DEFAULT_RAFT_CONFIG,
     random: { below: () => 0 },
     applied: index,
     ...rest,

@@ -18,7 +18,7 @@ import {
   StateType,
   storedHardState,
 } from "@quorate/raft";
-import { DEFAULT_CONFIG, recordingLogger, snapshotAt } from "./raft-fixtures.ts";
+import { DEFAULT_RAFT_CONFIG, recordingLogger, snapshotAt } from "./raft-fixtures.ts";
 
 export type RawMemberInit = Partial<Omit<Config, "storage" | "logger">> & {
   readonly voters?: readonly NodeId[];
@@ -50,7 +50,7 @@ export class RawMember {
     this.#isTolerant = isTolerant;
     this.#async = config.asyncStorageWrites ?? false;
     this.raw = new RawNode({
-      ...DEFAULT_CONFIG,
+      ...DEFAULT_RAFT_CONFIG,
       ...config,
       storage: this.storage,
       logger: recordingLogger(this.lines),

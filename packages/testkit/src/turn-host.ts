@@ -16,7 +16,7 @@ import {
   restartNode,
   startNode,
 } from "@quorate/raft";
-import { DEFAULT_CONFIG, recordingLogger } from "./raft-fixtures.ts";
+import { DEFAULT_RAFT_CONFIG, recordingLogger } from "./raft-fixtures.ts";
 import { storageWith } from "./raw-member.ts";
 
 export type TurnHostInit = Partial<Omit<Config, "storage" | "logger">> & {
@@ -51,7 +51,7 @@ export class TurnHost {
   constructor({ voters = [1n], storage = storageWith(voters), peers, manual = false, ...config }: TurnHostInit = {}) {
     this.storage = storage;
     const full: Config = {
-      ...DEFAULT_CONFIG,
+      ...DEFAULT_RAFT_CONFIG,
       ...config,
       storage,
       logger: recordingLogger(this.lines),
