@@ -1,6 +1,7 @@
 /**
  * Members for tests of the peer transport: a real server on loopback, a real transport, and a raft port that only
  * records. `PeerMember.stop` stops all of it, and checks that no connection is left.
+ * `PeerLab` owns the members and fake peers of a test.
  */
 import { once } from "node:events";
 import * as http from "node:http";

@@ -1,6 +1,6 @@
 /**
  * Waits for a condition with a deadline, never for a fixed time. A test is then as fast as what it waits for, and a
- * timeout says what did not happen.
+ * timeout says what did not happen. Also observes promises and the warnings of this process.
  */
 
 const POLL_MS = 2;

@@ -1,4 +1,4 @@
-/** Finds the parts of a page as its user does: by their role and their whole name. */
+/** Finds the parts of a page as its user does: by their role and their name. */
 import type { Locator, Page } from "playwright-core";
 
 type Scope = Page | Locator;
