@@ -34,7 +34,8 @@ export function startFailoverLoad(
   );
   return new WriteLoad({
     writers,
-    pauseMs: 2,
+    // Together the writers send at most 500 puts a second, however many they are.
+    pauseMs: 2 * count,
     readEvery: 10,
     now,
     readAll: readerOf("load/"),

@@ -13,6 +13,7 @@ export type RequestOptions = {
 
 const DEFAULT_TIMEOUT_MS = 15_000;
 const POLL_MS = 15;
+const MAX_POLL_MS = 100;
 
 /** One request to a loopback port. Rejects if the connection fails or times out. */
 export function request(port: number, method: string, path: string, options: RequestOptions = {}): Promise<Reply> {
@@ -49,11 +50,13 @@ export async function waitUntil<T>(
   withinMs: number,
   probe: () => T | undefined | Promise<T | undefined>,
 ): Promise<T> {
-  const deadline = performance.now() + withinMs;
+  const startMs = performance.now();
   for (;;) {
     const value = await probe();
     if (value !== undefined) return value;
-    if (performance.now() > deadline) throw new Error(`not within ${withinMs} ms: ${what}`);
-    await new Promise((next) => setTimeout(next, POLL_MS));
+    const waitedMs = performance.now() - startMs;
+    if (waitedMs > withinMs) throw new Error(`not within ${withinMs} ms: ${what}`);
+    // A probe costs the test and the members CPU time, so a long wait polls less often.
+    await new Promise((next) => setTimeout(next, Math.min(POLL_MS + waitedMs / 20, MAX_POLL_MS)));
   }
 }
