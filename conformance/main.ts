@@ -44,10 +44,7 @@ async function prepareAll(entries: readonly Entry[]): Promise<void> {
 
 async function testAll(entries: readonly Entry[]): Promise<boolean> {
   const reference = findReference(values.reference);
-  if (typeof reference === "string") {
-    console.log(`SKIPPED: ${reference}`);
-    return true;
-  }
+  if (typeof reference === "string") throw new Error(reference);
   const subject = values.subject ?? SUBJECT;
   if (!existsSync(subject)) throw new Error(`there is no ${subject}`);
   const seed = values.seed === undefined ? drawSeed() : Number(values.seed);

@@ -34,12 +34,12 @@ describe("conformance/parts", () => {
     assert.deepEqual(ended, ["patroni"]);
   });
 
-  it("leaves out the long parts and those in other languages if it is to be quick, unless they are named", () => {
+  it("leaves out the long parts, other languages and what test files repeat if it is to be quick, unless they are named", () => {
     const quick = partsNamed([], true);
     const leftOut = partsNamed([]).filter((entry) => !quick.includes(entry));
     assert.deepEqual(
       leftOut.map(({ name }) => name),
-      ["grpc-js-many", "clientv3", "python", "patroni", "kubernetes", "jetcd"],
+      ["grpc-js-many", "clientv3", "python", "patroni", "kubernetes", "jetcd", "manual", "client"],
     );
     assert.equal(partsNamed(["python"], true)[0]?.name, "python");
   });

@@ -2,7 +2,7 @@
 
 import { testKubernetes } from "./applications/kubernetes.ts";
 import { preparePatroni, testPatroni } from "./applications/patroni.ts";
-import { prepareClientSuite, testClientSuite } from "./clients/client-suite.ts";
+import { testClientSuite } from "./clients/client-suite.ts";
 import { prepareClientv3, testClientv3 } from "./clients/clientv3/clientv3.ts";
 import { testEtcd3 } from "./clients/etcd3/etcd3.ts";
 import { testGrpcJs, testGrpcJsMany } from "./clients/grpc-js/grpc-js.ts";
@@ -18,7 +18,7 @@ import { testPages } from "./manual/manual.ts";
 const STAGES = [
   // The parts of "waits" spend most of their time waiting for leases to expire.
   ["computes", "waits"],
-  // Both also run in `npm test`, beside other files.
+  // Both also run in `npm run test:all`, beside other files.
   ["pages", "suite"],
   // These need the whole machine.
   ["alone"],
@@ -46,11 +46,11 @@ const PARTS: readonly Entry[] = [
   { name: "kubernetes", lane: "alone", test: testKubernetes },
   { name: "jetcd", lane: "alone", test: testJetcd },
   { name: "manual", lane: "pages", test: testPages },
-  { name: "client", lane: "suite", test: testClientSuite, prepare: prepareClientSuite },
+  { name: "client", lane: "suite", test: testClientSuite },
 ];
 
-/** These need only Node and the reference, and fit into the time of CI. */
-const QUICK_PARTS = ["etcdctl", "differential", "etcd3", "grpc-js", "manual", "client"];
+/** The quick parts need only Node and the reference, and no test file repeats them. */
+const QUICK_PARTS = ["etcdctl", "differential", "etcd3", "grpc-js"];
 
 /** All parts, or all quick ones, for an empty list. @throws Error for an unknown name. */
 export function partsNamed(names: readonly string[], isQuick: boolean = false): readonly Entry[] {

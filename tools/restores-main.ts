@@ -20,7 +20,15 @@ import {
   SERVER_MAIN,
   spawnMember,
 } from "@quorate/harness";
-import { commandOutput, drawSeed, etcdBinary, type Spawned, skipWithoutS3, startS3 } from "@quorate/testkit";
+import {
+  commandOutput,
+  drawSeed,
+  etcdBinary,
+  type Spawned,
+  skipWithoutEtcd,
+  skipWithoutS3,
+  startS3,
+} from "@quorate/testkit";
 
 const WRITERS = 4;
 /** Written in each phase of a round: before the kills, without a backup, and after both have returned. */
@@ -158,9 +166,8 @@ async function checkRestore(dir: string, { revision, keys }: Sample, size: numbe
 
 async function trial(source: string): Promise<void> {
   const etcd = etcdBinary();
-  if (source === "etcd" && etcd === undefined) return console.log("etcd: skipped; set QUORATE_ETCD to its binary");
-  const noS3 = source === "s3" && skipWithoutS3();
-  if (noS3) return console.log(`s3: skipped; ${noS3}`);
+  const missing = (source === "etcd" && skipWithoutEtcd()) || (source === "s3" && skipWithoutS3());
+  if (missing) throw new Error(missing);
   const s3 = source === "s3" ? await startS3() : undefined;
   Object.assign(process.env, s3?.env);
   const program = source === "etcd" ? { program: [etcd!] } : {};

@@ -31,7 +31,7 @@ test("without a block device only the rows of written bytes are left out", { ski
 test("a wrapper that is missing or does not compile gives a reason", () => {
   const folder = tempFolder();
   const source = join(folder, "wrapper.c");
-  assert.match(String(buildSlowSync(folder, source)), /^there is no .*QUORATE_SLOW_SYNC/);
+  assert.match(String(buildSlowSync(folder, source)), /^cc failed: /);
   writeFileSync(source, "not C\n");
   assert.match(String(buildSlowSync(folder, source)), /^cc failed: /);
 });

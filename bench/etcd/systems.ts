@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { etcdVersion, findEtcdProgram, findOnPath, findOrBuildEtcd } from "@quorate/testkit";
+import { etcdRelease, etcdVersion, findEtcdProgram, findOnPath } from "@quorate/testkit";
 
 /** A server that takes etcd's flags. */
 export type System = {
@@ -19,20 +19,20 @@ const ROOT = resolve(import.meta.dirname, "../../..");
 /** Enough of a file to hold its shebang. */
 const SHEBANG_BYTES = 128;
 
-/** etcd out of QUORATE_ETCD_DIR, or the PATH. @throws PlainError */
+/** Finds etcd 3.5. @throws PlainError */
 export function findEtcd(): System {
   const command = findEtcdProgram("etcd");
   if (command === undefined)
-    throw new PlainError("no etcd: install Debian's etcd-server, or name the folder of one in QUORATE_ETCD_DIR");
+    throw new PlainError("no etcd: run .ci/install etcd, or name the folder of one in QUORATE_ETCD_DIR");
   return etcdAt(command, "3.5.30");
 }
 
-/** The binary in QUORATE_ETCD_37, or one that Go builds. Falls back to `findEtcd`, with a note. @throws PlainError */
+/** Finds etcd 3.7. Falls back to `findEtcd`, with a note. @throws PlainError */
 export function findEtcd37(): System {
-  const found = findOrBuildEtcd("3.7");
-  if (found.kind === "found") return etcdAt(found.binary, "3.7.1");
+  const { program, skip } = etcdRelease("3.7");
+  if (skip === false) return etcdAt(program[0], "3.7.1");
   const fallback = findEtcd();
-  process.stderr.write(`note: using ${fallback.name} instead of etcd 3.7: ${found.reason}\n`);
+  process.stderr.write(`note: using ${fallback.name} instead of etcd 3.7: ${skip}\n`);
   return fallback;
 }
 

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { join } from "node:path";
-import { findOnPath, freePort, type Spawned, spawnLogged, waitUntil } from "@quorate/testkit";
+import { findProgram, freePort, type Spawned, spawnLogged, waitUntil } from "@quorate/testkit";
 
 /** A folder for its files, and the members of its store. */
 type Store = { readonly root: string; readonly members: readonly { readonly clientUrl: string }[] };
@@ -12,11 +12,11 @@ type Store = { readonly root: string; readonly members: readonly { readonly clie
 const HOST = "127.0.0.1";
 const READY_WITHIN_MS = 300_000;
 
-/** The binary in QUORATE_KUBE_APISERVER, or on the PATH. @throws if the variable names a file that does not exist. */
+/** QUORATE_KUBE_APISERVER overrides the installed binary. @throws if the variable names a file that does not exist. */
 export function findKubeApiserver(): string | undefined {
   const named = process.env["QUORATE_KUBE_APISERVER"];
   if (named !== undefined && !existsSync(named)) throw new Error(`QUORATE_KUBE_APISERVER: there is no ${named}`);
-  return named ?? findOnPath("kube-apiserver");
+  return named ?? findProgram("kube-apiserver");
 }
 
 export class KubeApiserver {

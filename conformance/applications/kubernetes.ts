@@ -5,7 +5,7 @@
  */
 import { createInterface } from "node:readline";
 import { metricSum } from "@quorate/harness";
-import { waitUntil } from "@quorate/testkit";
+import { notInstalled, waitUntil } from "@quorate/testkit";
 import { type Difference, differenceOf, type Part, type PartResult } from "../common/part.ts";
 import { System } from "../common/system.ts";
 import { findKubeApiserver, KubeApiserver } from "./kube-apiserver.ts";
@@ -21,7 +21,7 @@ const WATCH_ERROR =
 export async function testKubernetes({ recipes }: Part): Promise<PartResult> {
   const unit = "leader changes";
   const binary = findKubeApiserver();
-  const skipped = "no kube-apiserver on the PATH or in QUORATE_KUBE_APISERVER";
+  const skipped = notInstalled("kube-apiserver", "conda");
   if (binary === undefined) return { count: 0, unit, failures: [], skipped };
   const system = new System(recipes[1], 3);
   let server: KubeApiserver | undefined;

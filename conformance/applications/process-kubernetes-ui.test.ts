@@ -11,7 +11,7 @@ import { text } from "node:stream/consumers";
 import { describe, it, type TestContext } from "node:test";
 import { type BrowserLab, describeInBrowser, openUi } from "@quorate/dashboard/testing";
 import { ETCD_RELEASES, LabMember, newPlace, SERVER_MAIN, startUi } from "@quorate/harness";
-import { tempFolder, waitUntil } from "@quorate/testkit";
+import { notInstalled, tempFolder, waitUntil } from "@quorate/testkit";
 import { findKubeApiserver, KubeApiserver } from "./kube-apiserver.ts";
 
 type Json = { readonly [name: string]: unknown };
@@ -107,7 +107,7 @@ const STORES = [
 const apiserver = findKubeApiserver();
 const kubeadm = join(dirname(apiserver ?? ""), "kubeadm");
 if (apiserver === undefined || !existsSync(kubeadm)) {
-  const skip = "no kube-apiserver, with kubeadm beside it, on the PATH or in QUORATE_KUBE_APISERVER";
+  const skip = notInstalled("kube-apiserver with kubeadm beside it", "conda");
   describe(NAME, () => void it("all tests", { skip }));
 } else
   describeInBrowser(NAME, { size: 1 }, (lab) => {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { describe, it } from "node:test";
 import { LabCluster, spawnMember } from "@quorate/harness";
-import { findOnPath, freePort, request } from "@quorate/testkit";
+import { findOnPath, freePort, notInstalled, request } from "@quorate/testkit";
 import { parse } from "yaml";
 import { findKubeApiserver, KubeApiserver } from "../applications/kube-apiserver.ts";
 import { COMPOSE_FILE, CONTRIB, kubernetesObjects, NAMESPACE } from "./testing/containers.ts";
@@ -16,8 +16,8 @@ const ALERT_TESTS = join(CONTRIB, "prometheus/alerts.test.yaml");
 
 type Rules = { readonly groups: readonly { readonly rules: readonly { alert: string; expr: string }[] }[] };
 
-function skipWithout(program: string): string | false {
-  return findOnPath(program) === undefined && `no ${program} on the PATH`;
+function skipWithout(program: string, part: string): string | false {
+  return findOnPath(program) === undefined && notInstalled(program, part);
 }
 
 function succeed(program: string, ...args: readonly string[]): { readonly stderr: string } {
@@ -28,7 +28,7 @@ function succeed(program: string, ...args: readonly string[]): { readonly stderr
 
 describe("conformance/contrib/validation", () => {
   const binary = findKubeApiserver();
-  const skip = binary === undefined && "no kube-apiserver on the PATH or in QUORATE_KUBE_APISERVER";
+  const skip = binary === undefined && notInstalled("kube-apiserver", "conda");
   it("kube-apiserver accepts every object, strictly and under the restricted pod security level", {
     skip,
   }, async (t) => {
@@ -51,11 +51,13 @@ describe("conformance/contrib/validation", () => {
     }
   });
 
-  it("docker-compose accepts the Compose file without a warning", { skip: skipWithout("docker-compose") }, () => {
+  it("docker-compose accepts the Compose file without a warning", {
+    skip: skipWithout("docker-compose", "conda"),
+  }, () => {
     assert.equal(succeed("docker-compose", "--file", COMPOSE_FILE, "config").stderr, "");
   });
 
-  it("promtool accepts the alerts, and their tests pass", { skip: skipWithout("promtool") }, () => {
+  it("promtool accepts the alerts, and their tests pass", { skip: skipWithout("promtool", "system") }, () => {
     succeed("promtool", "check", "rules", ALERTS);
     succeed("promtool", "test", "rules", ALERT_TESTS);
   });

@@ -29,7 +29,6 @@ export async function testPages({ reference, isPatient, isQuick }: Part): Promis
     leftOut.push(...run.leftOut);
     if (run.failure !== undefined) failures.push({ short: `${relative(ROOT, page)} fails`, whole: run.failure });
   }
-  // `npm test` fetches the reference for this page, but not for the others.
   const migration = isQuick ? { count: 0, failures: [], note: "" } : await testMigration({ reference });
   if (isQuick) leftOut.push("docs/migrate.md");
   const missing = leftOut.length === 0 ? "" : `; left out: ${leftOut.join(", ")}`;

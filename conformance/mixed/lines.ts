@@ -1,6 +1,6 @@
 /** The release lines of etcd that members are mixed with, and the flags that differ between them. */
 import { join } from "node:path";
-import { findOrBuildEtcd } from "@quorate/testkit";
+import { etcdRelease } from "@quorate/testkit";
 import type { Recipe } from "../common/system.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -22,10 +22,10 @@ export type Side = keyof Sides;
 const SNAPSHOT_COUNT = 100;
 const CATCH_UP_ENTRIES = 20;
 
-/** Both sides of a release line, or the reason why they are unavailable. */
-export function findSides(line: string): Sides | string {
-  const etcd = findOrBuildEtcd(line);
-  if (etcd.kind === "missing") return etcd.reason;
+/** Returns both sides of a release line. @throws Error if its etcd is not installed. */
+export function findSides(line: string): Sides {
+  const { program, skip } = etcdRelease(line);
+  if (skip !== false) throw new Error(skip);
   const args = [
     "--heartbeat-interval=50",
     "--election-timeout=500",
@@ -35,7 +35,7 @@ export function findSides(line: string): Sides | string {
     "--strict-reconfig-check=false",
   ];
   return {
-    etcd: { label: "etcd", binary: etcd.binary, args },
+    etcd: { label: "etcd", binary: program[0], args },
     quorate: { label: "quorate", binary: join(ROOT, "bin/quorate"), args },
   };
 }

@@ -51,17 +51,13 @@ async function main(): Promise<boolean> {
 
 function planLine(line: string, seed: number): Job[] {
   const sides = findSides(line);
-  if (typeof sides === "string") {
-    console.log(`${line} SKIPPED: ${sides}`);
-    return [];
-  }
   return Array.from({ length: Number(values.rounds) }, (_, round) => {
     const plan = drawPlan(seed + round, line !== WITHOUT_DOWNGRADE);
     return { line, sides, plan };
   });
 }
 
-/** Undefined where it failed. */
+/** Returns undefined if the round failed. */
 async function runJob({ line, sides, plan }: Job): Promise<Tally | undefined> {
   const start = performance.now();
   const { tally, problems, folder } = await runRound({ plan, line, sides, isKept: values.keep }).catch(

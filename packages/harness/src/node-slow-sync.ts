@@ -4,10 +4,10 @@
  * delays.
  */
 import { spawnSync } from "node:child_process";
-import { existsSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-const SOURCE = join(import.meta.dirname, "../../../../shared/tools/slow-sync.c");
+const SOURCE = join(import.meta.dirname, "../slow-sync.c");
 const DELAY_MICROS = 2_000;
 const SYNC_ONCE = "fs.fsyncSync(fs.openSync(process.argv[1]))";
 const STEP_LIMIT_MS = 60_000;
@@ -15,12 +15,8 @@ const STEP_LIMIT_MS = 60_000;
 /** The words that go before a program's own. */
 export type Wrapper = readonly [command: string, ...args: string[]];
 
-/** Builds it in `folder`, and tries it. Returns the reason if it is unavailable. */
-export function buildSlowSync(
-  folder: string,
-  source: string = process.env["QUORATE_SLOW_SYNC"] ?? SOURCE,
-): Wrapper | string {
-  if (!existsSync(source)) return `there is no ${source}; name slow-sync.c in QUORATE_SLOW_SYNC`;
+/** Builds the wrapper in `folder`, and tries it. Returns the reason if it is unavailable. */
+export function buildSlowSync(folder: string, source: string = SOURCE): Wrapper | string {
   const [program, delayFile] = [join(folder, "slow-sync"), join(folder, "sync-delay")];
   writeFileSync(delayFile, `${DELAY_MICROS}\n`);
   const failure =

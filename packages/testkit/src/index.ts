@@ -23,9 +23,9 @@ export { DnsServer } from "./node-dns-server.ts";
 export {
   ETCD_RELEASES,
   etcdBinary,
+  etcdRelease,
   etcdVersion,
   findEtcdProgram,
-  findOrBuildEtcd,
   skipWithoutEtcd,
 } from "./node-etcd-lines.ts";
 export { canListen, freePort } from "./node-free-port.ts";
@@ -47,6 +47,7 @@ export {
   responseStatus,
 } from "./node-peer-lab.ts";
 export { MEMBER_MAIN, ProcessCluster } from "./node-process-cluster.ts";
+export { findInstalled, findProgram, notInstalled, PROGRAMS_FOLDER } from "./node-programs.ts";
 export { rounds } from "./node-rounds.ts";
 export { type S3Server, skipWithoutS3, startS3 } from "./node-s3-server.ts";
 export { fixturePath, readFixture, releasedProgram, releasedVersions, unpackReleased } from "./node-samples.ts";

@@ -1,7 +1,8 @@
 /** Finds the system's Chromium for tests in a browser. Nothing is downloaded. */
 import { findOnPath } from "./node-command.ts";
+import { notInstalled } from "./node-programs.ts";
 
-export const NO_CHROMIUM = "no browser: put chromium on the PATH";
+export const NO_CHROMIUM: string = notInstalled("Chromium", "system");
 /** The headless shell builds no window around each page, which saves a third of a test's time. */
 const PROGRAMS = ["chromium-headless-shell", "chromium", "google-chrome"];
 const QUIETLY = ["--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update"];

@@ -3,13 +3,14 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { corpusFolder, replayCorpus } from "./node-corpus.ts";
+import { notInstalled } from "./node-programs.ts";
 import { tempFolder } from "./node-temp-folder.ts";
 
 const folder = corpusFolder();
 
 describe("testkit/node-corpus", () => {
   it("replays every transcript of etcd's raft byte for byte", {
-    skip: folder === undefined ? "no transcripts here (set RAFT_CORPUS to a folder of them)" : false,
+    skip: folder === undefined && notInstalled("transcripts", "transcripts"),
   }, () => {
     const results = replayCorpus(folder as string);
     assert.ok(results.length > 0, "the folder has no transcripts");

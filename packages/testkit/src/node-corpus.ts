@@ -8,6 +8,7 @@ import { createConfChangeHandler } from "./confchange-script.ts";
 import { type Difference, type Directive, parseDataDriven, runDataDriven } from "./datadriven.ts";
 import { Interaction } from "./interaction.ts";
 import { handleInteraction } from "./interaction-commands.ts";
+import { findInstalled } from "./node-programs.ts";
 import { handleQuorum } from "./quorum-script.ts";
 
 /** The result of one file. */
@@ -23,10 +24,10 @@ const KINDS: Readonly<Record<string, () => (d: Directive) => string>> = {
   quorum: () => handleQuorum,
 };
 
-/** The folder of transcripts: RAFT_CORPUS, or the one beside the checkout; undefined where there is none. */
+/** Finds the transcripts: in RAFT_CORPUS, beside the checkout, or where `.ci/install` put them. */
 export function corpusFolder(): string | undefined {
   const folder = process.env["RAFT_CORPUS"] ?? join(import.meta.dirname, "../../../../shared/raft-corpus");
-  return existsSync(folder) ? folder : undefined;
+  return existsSync(folder) ? folder : findInstalled("raft");
 }
 
 /** Replays every file of a folder, in order of name. */

@@ -6,6 +6,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { freePort } from "./node-free-port.ts";
 import { waitUntil } from "./node-http-probe.ts";
+import { findProgram, notInstalled } from "./node-programs.ts";
 import { spawnLogged } from "./node-spawn.ts";
 import { tempFolder } from "./node-temp-folder.ts";
 
@@ -20,7 +21,7 @@ export type S3Server = {
   stop(): Promise<void>;
 };
 
-const RCLONE = process.env["QUORATE_RCLONE"] ?? "rclone";
+const RCLONE = process.env["QUORATE_RCLONE"] ?? findProgram("rclone") ?? "rclone";
 const BUCKET = "backups";
 
 /** For the `skip` of a test. */
@@ -30,7 +31,7 @@ export function skipWithoutS3(): string | false {
   } catch {
     // It is not installed.
   }
-  return "no S3 server: put rclone 1.65 or later on the PATH, or name it in QUORATE_RCLONE";
+  return notInstalled("rclone 1.65 or later, for its S3 server", "conda");
 }
 
 export async function startS3(): Promise<S3Server> {

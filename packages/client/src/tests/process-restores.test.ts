@@ -189,12 +189,12 @@ for (const { name, minor = "quorate", program, skip = false, copiesFiles = false
       assert.equal(old.kept.signal.aborted, false);
     });
 
-    it("reports the history ID to a user without root", {
-      skip: program !== undefined && "etcd has none",
-    }, async () => {
-      const { historyId } = await db.maintenance.status();
-      assert.deepEqual([typeof oldId, typeof historyId, historyId !== oldId], ["bigint", "bigint", hasNewId]);
-    });
+    // etcd has no history ID.
+    if (program === undefined)
+      it("reports the history ID to a user without root", async () => {
+        const { historyId } = await db.maintenance.status();
+        assert.deepEqual([typeof oldId, typeof historyId, historyId !== oldId], ["bigint", "bigint", hasNewId]);
+      });
   });
 }
 

@@ -64,12 +64,14 @@ forEachTarget("client/watches", (target) => {
     );
   });
 
-  it("tells how far an idle watch has advanced", { skip: target.transport !== "gRPC" && "needs gRPC" }, async (t) => {
-    const db = await server.empty(t);
-    const watch = db.watch({ key: "quiet", progressIntervalMs: 20 });
-    const { revision } = await db.put("other", "");
-    assert.deepEqual(await collect(watch.batches(), 1), [{ events: [], revision }]);
-  });
+  // fetch cannot send a progress request on an open watch.
+  if (target.transport === "gRPC")
+    it("tells how far an idle watch has advanced", async (t) => {
+      const db = await server.empty(t);
+      const watch = db.watch({ key: "quiet", progressIntervalMs: 20 });
+      const { revision } = await db.put("other", "");
+      assert.deepEqual(await collect(watch.batches(), 1), [{ events: [], revision }]);
+    });
 
   it("ends without an error when its signal fires", async (t) => {
     const db = await server.empty(t);

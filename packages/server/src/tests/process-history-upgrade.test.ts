@@ -1,19 +1,21 @@
-/** A cluster of etcd or an earlier release gets its history ID in a rolling upgrade, and a member can go back. */
+/** A cluster of etcd or an earlier release is upgraded one member at a time, and gets or keeps its history ID. */
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { ETCD_RELEASES, haveEqualHashes, LabCluster, LabMember, startFailoverLoad } from "@quorate/harness";
+import { findInstalled, notInstalled } from "@quorate/testkit";
 
-const earlier = process.env["QUORATE_EARLIER"];
 const PROGRAMS = [
-  {
-    name: "an earlier release",
-    program: [process.execPath, earlier],
-    skip: earlier === undefined && "no earlier release here: set QUORATE_EARLIER to its dist/quorate.js",
-  },
-  { ...ETCD_RELEASES[0], name: "etcd" },
+  { ...release("44280a5"), name: "0.2.0", hasId: true },
+  { ...release("a8dc89d"), name: "a release without history IDs", hasId: false },
+  { ...ETCD_RELEASES[0], name: "etcd", hasId: false },
 ];
+
+function release(commit) {
+  const main = findInstalled(`quorate-${commit}/dist/quorate.js`);
+  return { program: [process.execPath, main], skip: main === undefined && notInstalled("earlier release", "releases") };
+}
 
 function idOf({ place }) {
   const path = join(place.dataDir, "member/history.json");
@@ -21,7 +23,7 @@ function idOf({ place }) {
 }
 
 describe("server/process-history-upgrade", () => {
-  for (const { name, program, skip } of PROGRAMS) {
+  for (const { name, program, skip, hasId } of PROGRAMS) {
     it(`rolls three members of ${name} forward, one back and forward again, under writes`, { skip }, async (t) => {
       const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, program });
       const { members } = cluster;
@@ -40,13 +42,15 @@ describe("server/process-history-upgrade", () => {
         await members[i].ready();
       };
 
+      if (hasId) await cluster.wait("all have an ID", () => members.every(idOf) || undefined);
+      const oldId = hasId ? idOf(members[0]) : undefined;
       await roll(0);
       await roll(1);
       await progress();
-      assert.deepEqual(members.map(idOf), [undefined, undefined, undefined]);
+      assert.deepEqual(members.map(idOf), [oldId, oldId, oldId]);
       await roll(2);
       await cluster.wait("all have an ID", () => members.every(idOf) || undefined);
-      const id = idOf(members[0]);
+      const id = oldId ?? idOf(members[0]);
       await roll(1, program);
       await roll(0);
       await roll(1);

@@ -3,7 +3,7 @@ import { after, before, beforeEach, describe, it } from "node:test";
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import { type Client, connectWithFetch, op } from "@quorate/client";
 import { LabCluster, startEtcd, urlOf } from "@quorate/harness";
-import { rounds, skipWithoutEtcd } from "@quorate/testkit";
+import { skipWithoutEtcd } from "@quorate/testkit";
 import { type DeletedSearch, searchDeleted } from "../find/deleted.ts";
 import { type KeySearch, MAX_MATCHES, searchKeys } from "../find/search.ts";
 import { type Interval, type Key, keyOf, under } from "../intervals.ts";
@@ -33,7 +33,7 @@ const fileOf = (...records: object[]): Blob => new Blob(records.map((record) => 
 
 for (const [name, start, skip] of [
   ["Quorate", startQuorate, false],
-  ["etcd", startEtcd, rounds(0, 1) === 0 ? "needs --long" : skipWithoutEtcd()],
+  ["etcd", startEtcd, skipWithoutEtcd()],
 ] as const)
   describe(`dashboard/keys/bulk, with ${name}`, { skip }, () => {
     let server: Awaited<ReturnType<typeof startQuorate>>;
