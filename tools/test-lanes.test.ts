@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { CONCURRENCY, MIN_WAITING_FOR_LOW, runInLanes } from "./test-lanes.ts";
+import { promiseState } from "@quorate/testkit";
+import { MAX_RUNNING, MIN_RUNNING, MIN_WAITING_FOR_LOW, runInLanes } from "./test-lanes.ts";
 
 const named = (name: string, length: number): string[] => Array.from({ length }, (_, i) => `${name}-${i}`);
 
@@ -9,12 +10,16 @@ async function runAll(computing: readonly string[], others: readonly string[]) {
   const started = { normal: [] as string[], low: [] as string[] };
   const running = { normal: 0, low: 0 };
   const most = { normal: 0, low: 0 };
-  await runInLanes({ computing, others }, async (file, priority) => {
-    started[priority].push(file);
-    most[priority] = Math.max(most[priority], ++running[priority]);
-    await nextTurn();
-    running[priority]--;
-  });
+  await runInLanes(
+    { computing, others },
+    async (file, priority) => {
+      started[priority].push(file);
+      most[priority] = Math.max(most[priority], ++running[priority]);
+      await nextTurn();
+      running[priority]--;
+    },
+    () => () => {},
+  );
   assert.deepEqual(running, { normal: 0, low: 0 });
   return { ...started, most };
 }
@@ -23,10 +28,28 @@ describe("tools/test-lanes", () => {
   it("runs every file once, and only computing ones at a low priority, one at a time", async () => {
     const [computing, others] = [named("computing", 20), named("other", 2 * MIN_WAITING_FOR_LOW)];
     const { normal, low, most } = await runAll(computing, others);
-    assert.deepEqual(most, { normal: CONCURRENCY, low: 1 });
+    assert.deepEqual(most, { normal: MIN_RUNNING, low: 1 });
     assert.deepEqual(low, computing.slice(0, low.length));
     assert.deepEqual(normal, [...others, ...computing.slice(low.length)]);
     assert.ok(low.length < computing.length, "some are left for the end");
+  });
+
+  it("starts more while there is spare time, up to a limit, and does not replace them when it is gone", async () => {
+    const ends = [];
+    let onSpare = () => {};
+    const watch = (listener) => {
+      onSpare = listener;
+      return () => {};
+    };
+    const run = () => new Promise((end) => ends.push(end));
+    const all = runInLanes({ computing: [], others: named("other", MAX_RUNNING + MIN_RUNNING + 1) }, run, watch);
+    for (let i = 0; i < 2 * MAX_RUNNING; i++) onSpare();
+    for (const running of [MAX_RUNNING, MIN_RUNNING, 1]) {
+      assert.equal(await promiseState(all), "pending");
+      assert.equal(ends.length, running);
+      for (const end of ends.splice(0)) end();
+    }
+    await all;
   });
 
   it("gives no file of a short run a low priority", async () => {

@@ -1,33 +1,72 @@
-/** Decides when each test file runs, and at which priority. */
+/** Decides when each test process starts, and at which priority. */
+import { availableParallelism, cpus } from "node:os";
 
-/** Files that run at once on two cores. Those that start processes wait half of the time, mostly for elections. */
-export const CONCURRENCY = 3;
-/** With fewer files to go, one at a low priority could be the last to end, by minutes on a busy machine. */
-export const MIN_WAITING_FOR_LOW = 30;
+/** So many processes run at a normal priority, however busy the machine is. */
+export const MIN_RUNNING = 2;
+/** Tests that wait side by side may all become busy at once, so their number is limited. */
+export const MAX_RUNNING: number = Math.min(2 * availableParallelism() + 1, 12);
+/** With fewer processes to go, one at a low priority could be the last to end, by minutes on a busy machine. */
+export const MIN_WAITING_FOR_LOW = 60;
+const SAMPLE_MS = 500;
+const MIN_SPARE_SHARE = 0.35;
 
 export type Priority = "normal" | "low";
 
 /** Both lists run in order. */
-export type TestFiles = {
+export type TestProcesses<T> = {
   /** These have no deadline and read no clock, so they pass however slowly they run. */
-  readonly computing: readonly string[];
-  readonly others: readonly string[];
+  readonly computing: readonly T[];
+  readonly others: readonly T[];
 };
 
 /**
- * One more lane gives the time in which the other files wait to the computing ones. It has a low priority, so that it
- * does not delay a test that depends on timing. What it leaves runs last.
+ * Tests of clusters mostly wait, so one more process starts whenever the machine has time to spare. A lane of low
+ * priority gives the remaining time to the computing tests without delaying the others. What it leaves runs last.
  */
-export async function runInLanes(
-  files: TestFiles,
-  run: (file: string, priority: Priority) => Promise<void>,
+export async function runInLanes<T>(
+  processes: TestProcesses<T>,
+  run: (process: T, priority: Priority) => Promise<void>,
+  watch: typeof watchSpareTime = watchSpareTime,
 ): Promise<void> {
-  const [computing, others] = [[...files.computing], [...files.others]];
-  const lane = async (priority: Priority, take: () => string | undefined): Promise<void> => {
-    for (let file = take(); file !== undefined; file = take()) await run(file, priority);
+  const [computing, others] = [[...processes.computing], [...processes.others]];
+  let running = 0;
+  const normalLane = async (): Promise<void> => {
+    do {
+      const next = others.shift() ?? computing.shift();
+      if (next === undefined) return;
+      running++;
+      await run(next, "normal");
+    } while (--running < MIN_RUNNING);
   };
-  await Promise.all([
-    ...Array.from({ length: CONCURRENCY }, () => lane("normal", () => others.shift() ?? computing.shift())),
-    lane("low", () => (others.length >= MIN_WAITING_FOR_LOW ? computing.shift() : undefined)),
-  ]);
+  const lowLane = async (): Promise<void> => {
+    while (others.length >= MIN_WAITING_FOR_LOW && computing.length > 0) await run(computing.shift()!, "low");
+  };
+  const lanes = [...Array.from({ length: MIN_RUNNING }, normalLane), lowLane()];
+  const stop = watch(() => {
+    if (running < MAX_RUNNING) lanes.push(normalLane());
+  });
+  // The loop also visits the lanes that are added while it waits.
+  for (const lane of lanes) await lane;
+  stop();
+}
+
+/** Calls `onSpare` after each period in which the processors had time to spare. Returns a function that stops it. */
+function watchSpareTime(onSpare: () => void): () => void {
+  let last = processorTimes();
+  const timer = setInterval(() => {
+    const now = processorTimes();
+    if (now.spare - last.spare > MIN_SPARE_SHARE * (now.all - last.all)) onSpare();
+    last = now;
+  }, SAMPLE_MS);
+  return () => clearInterval(timer);
+}
+
+/** The time of processes with a low priority counts as spare. */
+function processorTimes(): { spare: number; all: number } {
+  const sum = { spare: 0, all: 0 };
+  for (const { times } of cpus()) {
+    sum.spare += times.idle + times.nice;
+    sum.all += times.idle + times.nice + times.user + times.sys;
+  }
+  return sum;
 }

@@ -1,50 +1,51 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { type TestEvent, TestReport } from "./test-report.ts";
+import { TestReport } from "./test-report.ts";
 
-function reportOf(events: readonly TestEvent[]): string[] {
-  const lines: string[] = [];
-  const report = new TestReport(String, (line) => lines.push(line.trim()));
-  for (const event of events) report.passed(event);
-  report.finish();
-  return lines;
+const event = (name, more = {}) => ({ name, nesting: 0, details: {}, ...more });
+
+function newReport(expectedSkips = undefined) {
+  const lines = [];
+  return { lines, report: new TestReport({ processes: 12, expectedSkips, print: (line) => lines.push(line.trim()) }) };
 }
 
 describe("tools/test-report", () => {
-  it("names the ten slowest files, adding up the tests of each", () => {
-    const test = (file: string, ms: number): TestEvent => ({
-      name: "t",
-      nesting: 0,
-      file,
-      details: { duration_ms: ms },
-    });
-    const lines = reportOf([...Array.from({ length: 12 }, (_, i) => test(`f${i}`, i * 1_000)), test("f1", 20_000)]);
-    const others = [11, 10, 9, 8, 7, 6, 5, 4, 3].map((i) => `${i}.0 s  f${i}`);
-    assert.deepEqual(lines.slice(lines.indexOf("slowest files:") + 1, -1), ["21.0 s  f1", ...others]);
+  it("shows the progress, counts and time of each process", () => {
+    const { lines, report } = newReport();
+    for (const process of ["a", "b", "a"]) report.passed(process, event("runs"));
+    report.passed("a", event("a suite", { details: { type: "suite" } }));
+    report.failed("b", event("breaks", { details: { error: new Error("why") } }));
+    report.ended("b", 1_500);
+    report.ended("a", 20_000);
+    assert.deepEqual(lines, [
+      "FAIL  breaks\n      b\n      why",
+      "[ 1/12] FAIL b: 1 passed, 1 failed (1.5 s)",
+      "[ 2/12] ok   a: 2 passed (20.0 s)",
+    ]);
+    assert.equal(report.finish(), false);
   });
 
   it("fails on a skip that is not expected, and names it", () => {
-    const finish = (expected: string[]) => {
-      const lines: string[] = [];
-      const report = new TestReport(String, (line) => lines.push(line.trim()));
-      report.passed({ name: "runs", nesting: 0, details: { duration_ms: 0 } });
-      report.passed({ name: "opens", nesting: 0, skip: "no browser here", details: { duration_ms: 0 } });
-      return [report.finish(expected), ...lines.slice(-2)];
+    const finish = (expected) => {
+      const { lines, report } = newReport(expected);
+      report.passed("a", event("runs"));
+      report.passed("a", event("opens", { skip: "no browser here" }));
+      return [report.finish(), ...lines.filter(Boolean).slice(-2)];
     };
-    const failure = "FAIL  opens\n      a skip that is not expected: no browser here";
+    const failure = "FAIL  opens\n      a\n      a skip that is not expected: no browser here";
     assert.deepEqual(finish(["no etcd"]), [false, failure, "1 passed, 1 failed, 0 skipped"]);
     assert.deepEqual(finish(["no browser"]), [
       true,
-      "skipped: opens (no browser here)",
+      'skipped "opens": no browser here',
       "1 passed, 0 failed, 1 skipped",
     ]);
   });
 
-  it("reports a skipped suite with its reason", () => {
-    const lines = reportOf([
-      { name: "s", nesting: 0, skip: "needs Linux", details: { duration_ms: 0, type: "suite" } },
-    ]);
-    assert.ok(lines.includes("skipped: s (needs Linux)"));
-    assert.equal(lines.at(-1), "0 passed, 0 failed, 1 skipped");
+  it("gives the skipped suites and tests of one reason one line, and fails if nothing ran", () => {
+    const { lines, report } = newReport();
+    report.passed("a", event("s", { skip: "needs Linux", details: { type: "suite" } }));
+    report.passed("b", event("t", { skip: "needs Linux" }));
+    assert.equal(report.finish(["a note"]), false);
+    assert.deepEqual(lines, ["", 'skipped "s" and 1 more: needs Linux', "a note", "0 passed, 0 failed, 2 skipped"]);
   });
 });

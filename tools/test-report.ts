@@ -1,14 +1,12 @@
-/** Turns the events of Node's test runner into a report: a line per suite, slowest files, skips, failures, totals. */
+/** Turns the events of Node's test runner into a report: a line for each process, and a short summary. */
 import { inspect } from "node:util";
 
 /** The part of Node's event type that is used here. */
 export type TestEvent = {
   readonly name: string;
   readonly nesting: number;
-  readonly file?: string | undefined;
   readonly skip?: string | boolean | undefined;
   readonly details: {
-    readonly duration_ms: number;
     readonly type?: string | undefined;
     readonly error?: Error & { readonly failureType?: string };
   };
@@ -16,111 +14,103 @@ export type TestEvent = {
 
 type Counts = { passed: number; failed: number; skipped: number };
 
-const SLOWEST_FILES = 10;
+const REPEATED_LINES = 20;
+
+export type ReportOptions = {
+  readonly processes: number;
+  readonly print: (line: string) => void;
+  /** If this is given, a skip whose reason contains none of these texts is a failure. */
+  readonly expectedSkips?: readonly string[] | undefined;
+};
 
 export class TestReport {
-  readonly #nameOf: (file: string) => string;
-  readonly #print: (line: string) => void;
-  readonly #total: Counts = { passed: 0, failed: 0, skipped: 0 };
+  readonly #options: ReportOptions;
+  readonly #total: Counts = noCounts();
+  /** The counts by the name of the process, since the events of several processes are interleaved. */
+  readonly #counts = new Map<string, Counts>();
   readonly #failures: string[] = [];
-  readonly #skips: { readonly name: string; readonly reason: string }[] = [];
-  /** Counts of the suites that are still open, by test file: the events of several files are interleaved. */
-  readonly #open = new Map<string, Counts>();
-  /** Milliseconds by test file: the sum of its outermost suites, because several files may share a process. */
-  readonly #durations = new Map<string, number>();
+  /** The names of the skipped tests, by reason. */
+  readonly #skips = new Map<string, string[]>();
+  #ended = 0;
 
-  constructor(nameOf: (file: string) => string, print: (line: string) => void) {
-    this.#nameOf = nameOf;
-    this.#print = print;
+  constructor(options: ReportOptions) {
+    this.#options = options;
   }
 
-  passed(event: TestEvent): void {
+  passed(process: string, event: TestEvent): void {
+    const { name, skip = false, details } = event;
     if (isFile(event)) return;
-    const skipped = event.skip !== undefined && event.skip !== false;
     // The tests of a skipped suite send no events, so the suite counts as one.
-    if (event.details.type === "suite" && !skipped) return this.#closeSuite(event);
-    this.#count(event, skipped ? "skipped" : "passed");
-    if (skipped) this.#skips.push({ name: event.name, reason: event.skip === true ? "no reason" : event.skip });
-    if (event.nesting === 0) this.#closeSuite(event);
+    if (skip !== false) this.#skip(process, name, skip === true ? "no reason" : skip);
+    else if (details.type !== "suite") this.#count(process, "passed");
   }
 
-  failed(event: TestEvent): void {
-    const { error, type } = event.details;
+  failed(process: string, { name, details: { error } }: TestEvent): void {
     // A suite or file that only fails because of its tests is not reported again.
-    const own = error?.failureType !== "subtestsFailed";
-    if (own) {
-      this.#count(event, "failed");
-      const text = describeCause(error?.cause ?? error?.message ?? "failed");
-      this.#failures.push(`FAIL  ${event.name}\n      ${event.file ?? ""}\n${indent(text)}`);
-      this.#print(`FAIL  ${event.name}`);
-    }
-    if (type === "suite" || event.nesting === 0) this.#closeSuite(event);
+    if (error?.failureType === "subtestsFailed") return;
+    this.#fail(process, name, describeCause(error?.cause ?? error?.message ?? "failed"));
   }
 
-  /** A file that was not run counts as one test. */
-  skippedFile(file: string, reason: string): void {
-    this.#total.skipped++;
-    this.#skips.push({ name: this.#nameOf(file), reason });
-  }
-
-  /** Output of a test: seeds, and whatever a broken test prints. */
+  /** Shows the output of a test: seeds, and whatever a broken test prints. */
   printed(text: string): void {
-    for (const line of text.trimEnd().split("\n")) this.#print(`      ${line}`);
+    this.#options.print(indent(text.trimEnd()));
   }
 
-  /**
-   * Prints the summary. Returns true if at least one test passed and none failed. With `expectedSkips`, a skip whose
-   * reason contains none of those texts is a failure.
-   */
-  finish(expectedSkips?: readonly string[]): boolean {
-    this.#printSlowest();
-    for (const { name, reason } of this.#skips) {
-      this.#print(`skipped: ${name} (${reason})`);
-      if (expectedSkips === undefined || expectedSkips.some((text) => reason.includes(text))) continue;
-      this.#total.skipped--;
-      this.#total.failed++;
-      this.#failures.push(`FAIL  ${name}\n      a skip that is not expected: ${reason}`);
-    }
+  ended(process: string, ms: number): void {
+    const { processes, print } = this.#options;
+    const { passed, failed, skipped } = this.#counts.get(process) ?? noCounts();
+    const progress = `${++this.#ended}`.padStart(`${processes}`.length);
+    const more = `${failed > 0 ? `, ${failed} failed` : ""}${skipped > 0 ? `, ${skipped} skipped` : ""}`;
+    const outcome = `${failed > 0 ? "FAIL" : "ok  "} ${process}: ${passed} passed${more}`;
+    print(`[${progress}/${processes}] ${outcome} (${(ms / 1_000).toFixed(1)} s)`);
+  }
+
+  /** Prints the summary, with `notes` before the totals. Returns true if at least one test passed and none failed. */
+  finish(notes: readonly string[] = []): boolean {
+    const { print } = this.#options;
     const { passed, failed, skipped } = this.#total;
-    for (const text of this.#failures) this.#print(`\n${text}`);
-    if (passed + failed === 0) this.#print("no test matches");
-    this.#print(`\n${passed} passed, ${failed} failed, ${skipped} skipped`);
+    for (const text of this.#failures) print(`\n${text}`);
+    print("");
+    for (const [reason, [first, ...more]] of this.#skips)
+      print(`skipped "${first}"${more.length > 0 ? ` and ${more.length} more` : ""}: ${reason}`);
+    for (const note of notes) print(note);
+    if (passed + failed + skipped === 0) print("no test matches");
+    print(`${passed} passed, ${failed} failed, ${skipped} skipped`);
     return failed === 0 && passed > 0;
   }
 
-  #printSlowest(): void {
-    if (this.#durations.size <= SLOWEST_FILES) return;
-    const slowest = [...this.#durations].sort(([, a], [, b]) => b - a).slice(0, SLOWEST_FILES);
-    this.#print("\nslowest files:");
-    for (const [file, ms] of slowest) this.#print(`${(ms / 1_000).toFixed(1).padStart(6)} s  ${this.#nameOf(file)}`);
+  #skip(process: string, name: string, reason: string): void {
+    // Node 20 reports the tests that `--name` leaves out as skipped.
+    if (reason === "test name does not match pattern") return;
+    const isExpected = this.#options.expectedSkips?.some((text) => reason.includes(text)) ?? true;
+    if (!isExpected) return this.#fail(process, name, `a skip that is not expected: ${reason}`);
+    this.#count(process, "skipped");
+    this.#skips.set(reason, [...(this.#skips.get(reason) ?? []), name]);
   }
 
-  #count(event: TestEvent, what: keyof Counts): void {
-    const key = event.file ?? "";
-    const counts = this.#open.get(key) ?? { passed: 0, failed: 0, skipped: 0 };
+  /** A failure is printed at once, in case the run is interrupted. The summary repeats its first lines. */
+  #fail(process: string, name: string, text: string): void {
+    this.#count(process, "failed");
+    const failure = `FAIL  ${name}\n${indent(`${process}\n${text}`)}`;
+    this.#options.print(failure);
+    this.#failures.push(failure.split("\n", REPEATED_LINES).join("\n"));
+  }
+
+  #count(process: string, what: keyof Counts): void {
+    const counts = this.#counts.get(process) ?? noCounts();
+    this.#counts.set(process, counts);
     counts[what]++;
-    this.#open.set(key, counts);
     this.#total[what]++;
   }
+}
 
-  /** Only outermost suites get a line. */
-  #closeSuite(event: TestEvent): void {
-    if (event.nesting > 0) return;
-    const key = event.file ?? "";
-    const counts = this.#open.get(key);
-    if (counts === undefined) return;
-    this.#open.delete(key);
-    this.#durations.set(key, (this.#durations.get(key) ?? 0) + event.details.duration_ms);
-    const { passed, failed, skipped } = counts;
-    const more = `${failed > 0 ? `, ${failed} failed` : ""}${skipped > 0 ? `, ${skipped} skipped` : ""}`;
-    const time = `${Math.round(event.details.duration_ms)} ms`;
-    this.#print(`${failed > 0 ? "FAIL" : "ok  "}  ${event.name}: ${passed} passed${more} (${time})`);
-  }
+function noCounts(): Counts {
+  return { passed: 0, failed: 0, skipped: 0 };
 }
 
 /** Node wraps each test file in a test of its own, named after it. */
 function isFile(event: TestEvent): boolean {
-  return event.nesting === 0 && event.name.endsWith(".js");
+  return event.nesting === 0 && /\.m?js$/.test(event.name);
 }
 
 /** The error and all its causes: the error that names a seed wraps the actual failure. */

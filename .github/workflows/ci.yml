@@ -1,4 +1,4 @@
-# Runs the README's commands on every push. On Linux it also compares Quorate with etcd. Long suites: nightly.yml.
+# On every push, runs the README's test command on each system, and .ci/run on Linux. The long suites are in nightly.yml.
 name: ci
 on:
   push:
@@ -19,7 +19,7 @@ jobs:
     runs-on: ${{ matrix.os }}
     # The suite has never run on macOS or Windows (docs/platforms.md), so these two jobs only report.
     continue-on-error: ${{ matrix.os != 'ubuntu-latest' }}
-    timeout-minutes: 45
+    timeout-minutes: 15
     strategy:
       fail-fast: false
       matrix:
@@ -36,24 +36,20 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
-      - if: runner.os == 'Linux'
-        uses: ./.github/actions/install-etcd
-      - if: runner.os == 'Linux'
-        uses: ./.github/actions/install-s3
       - run: npm install
-      - if: runner.os != 'Linux'
-        run: npm test
-      - if: runner.os == 'Linux'
-        run: npm test -- --expect-skips .ci/skips/any-machine
+      - run: npm test
 
-  check:
+  all:
     runs-on: ubuntu-latest
-    timeout-minutes: 15
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
+        with:
+          # The earlier releases are built from the history.
+          fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 20
           cache: npm
-      - run: npm ci
-      - run: npm run check
+      - uses: ./.github/actions/setup
+      - run: .ci/run

@@ -1,4 +1,4 @@
-# The suites that take too long for every push, and `npm test` again, with its long tests and random seeds. Each prints the seed that repeats a failure.
+# Runs the long suites in full, and every test file on each version of Node, with random seeds. A failure prints its seed.
 name: nightly
 on:
   schedule:
@@ -9,14 +9,20 @@ permissions:
 
 jobs:
   suite:
-    name: ${{ matrix.script }}
+    name: ${{ matrix.script }}, Node ${{ matrix.node }}
     runs-on: ubuntu-latest
     timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
+        node: [24]
+        include:
+          - node: 20
+            script: test:all -- --expect-skips .ci/skips/rights --expect-skips .ci/skips/node-20
+          - node: 22
+            script: test:all -- --expect-skips .ci/skips/rights
         script:
-          - test -- --long --expect-skips .ci/skips/any-machine
+          - test -- --long --expect-skips .ci/skips/rights
           - test:clients -- --slow
           - test:mixed
           - test:install
@@ -29,22 +35,20 @@ jobs:
           - test:repair
           - test:overload
           - test:restores
+          - test:replicas
           - fuzz
           - bench
     steps:
       - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: ${{ matrix.node }}
           cache: npm
-      - if: startsWith(matrix.script, 'test:clients')
-        uses: actions/setup-go@v6
-        with:
-          go-version: stable
-          cache-dependency-path: conformance/clients/clientv3/go.sum
       - if: matrix.script == 'test:windows'
         run: sudo apt-get update && sudo apt-get install -y --no-install-recommends wine wine64
-      - uses: ./.github/actions/install-etcd
-      - uses: ./.github/actions/install-s3
+      - uses: ./.github/actions/setup
+      - run: .ci/install
       - run: npm ci
       - run: npm run ${{ matrix.script }}

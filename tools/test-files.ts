@@ -1,0 +1,64 @@
+/** Finds the test files, and plans the processes that run them. A test file is named by its source's path. */
+import { existsSync, readdirSync } from "node:fs";
+import { join, relative, sep } from "node:path";
+import type { TestProcesses } from "./test-lanes.ts";
+import { ROOT } from "./tidy/repository.ts";
+
+export type TestProcess = { readonly name: string; readonly files: readonly string[] };
+
+/** Tests that use files, sockets or processes say so in their name, as the code does. */
+const TOUCHES_NODE = /\/(node-|process-)[^/]*$|-main\.test\.ts$/;
+/** These tests have no deadline and read no clock. */
+const ONLY_COMPUTES = [
+  /^packages\/(proto|raft|mvcc|machine|member|control|sim|testkit)\/src\/(.+\/)?(?!node-|process-)[^/]+$/,
+  /^packages\/storage\/src\/wal\/(?!node-|process-)[^/]+$/,
+  /\/node-sim-(seeds|regressions)\.test\.ts$/,
+];
+/** Slow files go first, so that none is left running alone at the end. */
+const IS_SLOW = /\/(process-|node-sim-|package\/node-)[^/]*$/;
+
+/** Returns every compiled test whose source still exists, in a stable order. */
+export function findTestFiles(): string[] {
+  const projects = readdirSync(join(ROOT, "packages")).map((name) => `packages/${name}`);
+  const found = [...projects, "tools", "bench", "conformance"]
+    .map((project) => join(ROOT, project, "dist"))
+    .filter((folder) => existsSync(folder))
+    .flatMap((folder) => readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name)))
+    .filter((path) => path.endsWith(".test.js"))
+    .map(sourceOf)
+    .filter((file) => existsSync(join(ROOT, file)));
+  return found.sort((a, b) => Number(IS_SLOW.test(b)) - Number(IS_SLOW.test(a)) || (a < b ? -1 : 1));
+}
+
+export function needsOwnProcess(file: string): boolean {
+  return TOUCHES_NODE.test(file);
+}
+
+export function planProcesses(files: readonly string[]): TestProcesses<TestProcess> {
+  const onlyComputes = (file: string): boolean => ONLY_COMPUTES.some((kind) => kind.test(file));
+  return { computing: group(files.filter(onlyComputes)), others: group(files.filter((file) => !onlyComputes(file))) };
+}
+
+/** The pure tests of a package share a process, because starting one costs more than most of them do. */
+function group(files: readonly string[]): TestProcess[] {
+  const groups = new Map<string, string[]>();
+  for (const file of files) {
+    const key = needsOwnProcess(file) ? file : /^(packages\/)?[^/]+/.exec(file)![0];
+    groups.set(key, [...(groups.get(key) ?? []), file]);
+  }
+  return [...groups].map(([key, files]) => ({
+    name: files.length === 1 ? files[0]! : `${key}, ${files.length} files`,
+    files,
+  }));
+}
+
+/** Returns the path of the compiled file, relative to the repository. */
+export function compiledOf(file: string): string {
+  const inDist = file.startsWith("packages/") ? file.replace("/src/", "/dist/") : file.replace("/", "/dist/");
+  return inDist.replace(/\.ts$/, ".js");
+}
+
+function sourceOf(compiled: string): string {
+  const path = relative(ROOT, compiled).replaceAll(sep, "/");
+  return path.replace("/dist/", path.startsWith("packages/") ? "/src/" : "/").replace(/\.js$/, ".ts");
+}

@@ -1,0 +1,54 @@
+/** Reads the command line of `npm test`. */
+import { parseArgs } from "node:util";
+import type { Level } from "./test-levels.ts";
+
+export const USAGE = `npm test                       a sample that needs only Node
+npm run test:all               every test file; .ci/install installs the programs that they need
+npm run test:unit              only the tests that use no I/O, processes or random input
+npm test -- raft wal           every file whose path contains one of the words
+npm test -- --name=restart     every test whose name matches the pattern
+npm test -- --rest             the files that the sample leaves out
+npm test -- --long             every file, with more rounds of kills, restarts and simulated runs
+npm test -- --node-dependent   the files that can depend on the version of Node
+npm test -- --list             prints the selected files instead of running them
+npm test -- --seed=7           the seed of every random test; the default is SEED, or a new one
+npm test -- --fuzz=100000      fuzz tests try that many inputs each, and measure time
+npm test -- --expect-skips=F   fails on a skip whose reason contains no line of that file
+npm test -- --rewrite          rewrites data-driven files with the actual output`;
+
+type Switch = "all" | "rest" | "unit" | "long" | "node-dependent" | "list" | "rewrite" | "help";
+
+export type TestOptions = Readonly<Partial<Record<Switch, boolean> & Record<"name" | "seed" | "fuzz", string>>> & {
+  readonly "expect-skips"?: readonly string[];
+  readonly words: readonly string[];
+  readonly level: Level;
+};
+
+/** @throws Error for an unknown option or a bad value. */
+export function readTestOptions(args: string[]): TestOptions {
+  const [text, flag] = [{ type: "string" }, { type: "boolean" }] as const;
+  const { values, positionals: words } = parseArgs({
+    args,
+    allowPositionals: true,
+    options: {
+      name: text,
+      seed: text,
+      fuzz: text,
+      all: flag,
+      rest: flag,
+      unit: flag,
+      long: flag,
+      list: flag,
+      help: flag,
+      rewrite: flag,
+      "node-dependent": flag,
+      "expect-skips": { ...text, multiple: true },
+    },
+  });
+  for (const name of ["seed", "fuzz"] as const)
+    if (!/^\d{1,15}$/.test(values[name] ?? "0"))
+      throw new Error(`--${name} needs a whole number, not "${values[name]}"`);
+  const selectors = [words[0], values.name, values.all, values.unit, values.long, values["node-dependent"]];
+  const level = selectors.some((selector) => selector !== undefined) ? "all" : "sample";
+  return { ...values, words, level: values.rest === true ? "rest" : level };
+}
