@@ -151,7 +151,6 @@ function checkCluster(mode: LabMode, size: number): void {
   it("keeps leases alive through any member, and revokes them when they expire", async () => {
     const { ID, TTL } = await at(0).client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL: 2 }));
     assert.equal(TTL, 2);
-    const granted = performance.now();
     await at(1).client.ok(KVService.put, put("leased", "1", { lease: ID }));
     for (const { client } of cluster.members) {
       const {
@@ -164,17 +163,17 @@ function checkCluster(mode: LabMode, size: number): void {
       assert.equal(keys.length, 1);
     }
     const stream = at(2).client.stream(LeaseService.leaseKeepAlive);
+    // The clock is read before the request, so that a late response cannot make the lease look short-lived.
+    const renewed = performance.now();
     stream.call.write(newLeaseKeepAliveRequest({ ID }));
     const [alive] = await stream.until(1);
     assert.equal(alive?.TTL, 2);
-    const renewed = performance.now();
     stream.call.end();
     const gone = await cluster.wait("the lease is over", async () => {
       const { count } = await at(1).client.ok(KVService.range, get("leased"));
       return count === 0 ? performance.now() : undefined;
     });
     assert.ok(gone - renewed >= 1_900, `gone ${gone - renewed} ms after the last keep-alive`);
-    assert.ok(renewed >= granted);
   });
 
   it("answers serializable reads with what it has", async () => {

@@ -38,7 +38,7 @@ import {
   newUnlockRequest,
   WatchService,
 } from "@quorate/proto";
-import { createCertificateAuthority, freePort, GivenTime, request, waitUntil } from "@quorate/testkit";
+import { createCertificateAuthority, freePort, request, waitUntil } from "@quorate/testkit";
 
 const WITHIN_MS = 60_000;
 const TTL = 600;
@@ -231,12 +231,8 @@ describe("cli/process-proxy with failures", () => {
       others.every(({ place }) => proxy.log.includes(`127.0.0.1:${place.clientPort}`)) ? true : undefined,
     );
     const client = proxy.client();
-    const time = new GivenTime();
-    const load = startFailoverLoad([proxy.port], 8, () => time.now());
-    t.after(async () => {
-      await load.stop();
-      time.stop();
-    });
+    const load = startFailoverLoad([proxy.port], 8);
+    t.after(() => load.stop());
     for (const member of cluster.members) {
       const before = load.acknowledged;
       await member.kill();

@@ -1,11 +1,14 @@
-/** The leader policy on real processes, at its default thresholds, under writes and with a lease held. */
+/**
+ * Tests the leader policy on real processes, at its default thresholds, under writes and with a lease held. The
+ * policy's own tests check how soon it acts, on a simulated clock.
+ */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, it, type TestContext } from "node:test";
+import { before, describe, it, type TestContext } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
+import { DEFAULT_LEADER_TUNING } from "@quorate/control";
 import {
-  automaticTransfers,
   buildSlowSync,
   get,
   LabCluster,
@@ -18,9 +21,13 @@ import {
   starve,
 } from "@quorate/harness";
 import { KVService, LeaseService, MaintenanceService } from "@quorate/proto";
-import { skipWithoutLinux } from "@quorate/testkit";
+import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 
-const LIMIT_MS = 15_000;
+const { slotMs, stableMs } = DEFAULT_LEADER_TUNING;
+/** The long election timeout keeps a busy machine from replacing a starved leader before the policy does. */
+const CLUSTER = { mode: "spawned", size: 3, flags: ["--election-timeout=3000"] } as const;
+/** The tests mostly wait, so several of them run at once. */
+const CONCURRENCY = 3;
 const LEASE = 7n;
 const SLOW_LINE = "this member is much slower than its peers";
 
@@ -32,7 +39,7 @@ async function underLoad(cluster: LabCluster, holder: LabMember, during: () => P
   const renewals = client.stream(LeaseService.leaseKeepAlive);
   const renewing = setInterval(() => renewals.call.write({ ID: LEASE }), 1_000);
   const clients = cluster.running.map((member) => member.client);
-  const writes = startSteadyLoad(clients, "w/", 50);
+  const writes = startSteadyLoad(clients, "w/", 200);
   try {
     await during();
     assert.equal((await client.ok(KVService.range, get("leased"))).count, 1, "the lease is alive");
@@ -45,31 +52,31 @@ async function underLoad(cluster: LabCluster, holder: LabMember, during: () => P
   assert.ok(writes.acknowledged > 0);
 }
 
-/** Waits until `witness` follows another leader than `old`, or is that leader. */
-async function replacedInTime(t: TestContext, old: bigint, witness: LabMember): Promise<void> {
-  const startedMs = performance.now();
-  await witness.wait("another member leads", async () => (await witness.ready()).leader !== old || undefined);
-  const tookMs = Math.round(performance.now() - startedMs);
-  t.diagnostic(`replaced after ${tookMs} ms`);
-  assert.ok(tookMs < LIMIT_MS, `replaced after ${tookMs} ms`);
+/** Waits until `old` has given up its leadership once for this reason. An election does not count as a transfer. */
+async function transferred(cluster: LabCluster, old: LabMember, reason: "slow" | "priority"): Promise<void> {
+  const series = `quorate_server_leader_transfers_total{reason="${reason}"}`;
+  assert.equal(await cluster.wait(`${series} grows`, async () => (await metricSum(old, series)) || undefined), 1);
+  assert.notEqual(await cluster.leader(), old);
 }
 
-/** Observes for as long as a transfer may take. */
-async function keepsLeader(witness: LabMember): Promise<void> {
+/**
+ * Asserts that the term stays the same although the policy has the chance to act. The policy decides in every slot,
+ * once the leader has led for `stableMs` and `provoke` has given it a reason.
+ */
+async function keepsLeader(witness: LabMember, provoke?: () => Promise<unknown>): Promise<void> {
   const { raftTerm } = await witness.ready();
-  await delay(LIMIT_MS);
+  await Promise.all([delay(stableMs), provoke?.()]);
+  await delay(5 * slotMs);
   assert.equal((await witness.ready()).raftTerm, raftTerm);
 }
 
-/** Three members, each with a disk of its own. Returns undefined, and skips the test, without the wrapper. */
-async function startWithDisks(t: TestContext) {
-  const cluster = new LabCluster({ mode: "spawned", size: 3 });
+/** Starts three members behind the program `slowSync`, so that the disk of each can be slowed down separately. */
+async function startWithDisks(t: TestContext, slowSync: string) {
+  const cluster = new LabCluster(CLUSTER);
   t.after(() => cluster.stop());
-  const wrapper = buildSlowSync(cluster.root);
-  if (typeof wrapper === "string") return void t.skip(wrapper);
   const fileOf = (name: string): string => join(cluster.root, `${name}.delay`);
   for (const name of ["m1", "m2", "m3"]) {
-    const program = [wrapper[0], fileOf(name), process.execPath, SERVER_MAIN];
+    const program = [slowSync, fileOf(name), process.execPath, SERVER_MAIN];
     cluster.members.push(new LabMember(await newPlace(cluster.root, name), "spawned", program));
   }
   await Promise.all(cluster.members.map((member) => cluster.boot(member)));
@@ -81,17 +88,23 @@ async function startWithDisks(t: TestContext) {
 
 async function rolesOf(cluster: LabCluster) {
   const leader = await cluster.leader();
-  const [follower, other] = await cluster.followers();
-  return { leader, leaderId: (await leader.ready()).leader, follower: follower!, other: other! };
+  const [follower] = await cluster.followers();
+  return { leader, follower: follower! };
 }
 
-describe("server/process: a slow leader", { skip: skipWithoutLinux("/proc") }, () => {
+describe("server/process: a slow leader", { skip: skipWithoutLinux("/proc"), concurrency: CONCURRENCY }, () => {
+  let wrapper: ReturnType<typeof buildSlowSync>;
+  // Compiling blocks this process, so it must not happen while another test has stopped a member.
+  before(() => {
+    wrapper = buildSlowSync(tempFolder());
+  });
+
   it("is replaced when it is starved, and stays a follower", async (t) => {
-    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3 });
-    const { leader, leaderId, follower } = await rolesOf(cluster);
+    const cluster = await LabCluster.startFor(t, CLUSTER);
+    const { leader, follower } = await rolesOf(cluster);
     await underLoad(cluster, follower, async () => {
       starve(leader.process.child);
-      await replacedInTime(t, leaderId, follower);
+      await transferred(cluster, leader, "slow");
       await keepsLeader(follower);
     });
     assert.equal(await metricSum(leader, 'quorate_server_slow{cause="event_loop"}'), 1);
@@ -100,29 +113,44 @@ describe("server/process: a slow leader", { skip: skipWithoutLinux("/proc") }, (
     assert.match(leader.log, new RegExp(`${SLOW_LINE}.*"cause":"event_loop".*"own-ms":\\d+,"peers-ms":\\d+`));
   });
 
+  it("moves to a preferred member, and away from it when that is starved", async (t) => {
+    const cluster = await LabCluster.startFor(t, { ...CLUSTER, later: 1 });
+    const { leader, follower } = await rolesOf(cluster);
+    const preferred = cluster.members[2]!;
+    await cluster.boot(preferred, ["--leader-priority=5"]);
+    await preferred.ready();
+    await underLoad(cluster, follower, async () => {
+      await transferred(cluster, leader, "priority");
+      assert.equal(await cluster.leader(), preferred);
+      starve(preferred.process.child);
+      await transferred(cluster, preferred, "slow");
+    });
+    assert.equal(await metricSum(preferred, "quorate_server_leader_priority"), 5);
+    assert.equal(await metricSum(leader, 'quorate_server_leader_transfers_total{reason="priority"}'), 1);
+  });
+
   it("only reports its slowness with --auto-leader-transfer=false", async (t) => {
-    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, flags: ["--auto-leader-transfer=false"] });
+    const flags = [...CLUSTER.flags, "--auto-leader-transfer=false"];
+    const cluster = await LabCluster.startFor(t, { ...CLUSTER, flags });
     const { leader, follower } = await rolesOf(cluster);
     starve(leader.process.child);
-    await keepsLeader(follower);
-    await leader.logged(SLOW_LINE);
+    await keepsLeader(follower, () => leader.logged(SLOW_LINE));
   });
 
   it("is replaced when its disk is slow", async (t) => {
-    const lab = await startWithDisks(t);
-    if (lab === undefined) return;
-    const { leader, leaderId, follower } = await rolesOf(lab.cluster);
+    if (typeof wrapper === "string") return t.skip(wrapper);
+    const lab = await startWithDisks(t, wrapper[0]);
+    const { leader } = await rolesOf(lab.cluster);
     await underLoad(lab.cluster, leader, async () => {
       lab.slowDown(leader, 300);
-      await replacedInTime(t, leaderId, follower);
-      await leader.wait("it counts the transfer", async () => (await automaticTransfers([leader])) === 1 || undefined);
+      await transferred(lab.cluster, leader, "slow");
     });
     assert.equal(await metricSum(leader, 'quorate_server_slow{cause="disk"}'), 1);
   });
 
   it("stays if all disks are slow", async (t) => {
-    const lab = await startWithDisks(t);
-    if (lab === undefined) return;
+    if (typeof wrapper === "string") return t.skip(wrapper);
+    const lab = await startWithDisks(t, wrapper[0]);
     const { cluster, slowDown } = lab;
     const { follower } = await rolesOf(cluster);
     await underLoad(cluster, follower, async () => {
@@ -132,27 +160,12 @@ describe("server/process: a slow leader", { skip: skipWithoutLinux("/proc") }, (
     for (const { log } of cluster.members) assert.ok(!log.includes(SLOW_LINE));
   });
 
-  it("moves to a preferred member, and away from it when that is starved", async (t) => {
-    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, later: 1 });
-    const { leader, leaderId, follower } = await rolesOf(cluster);
-    const preferred = cluster.members[2]!;
-    await cluster.boot(preferred, ["--leader-priority=5"]);
-    const preferredId = (await preferred.ready()).header!.memberId;
-    await underLoad(cluster, follower, async () => {
-      await replacedInTime(t, leaderId, follower);
-      assert.equal(await cluster.leader(), preferred);
-      starve(preferred.process.child);
-      await replacedInTime(t, preferredId, follower);
-    });
-    assert.equal(await metricSum(preferred, "quorate_server_leader_priority"), 5);
-    assert.equal(await metricSum(leader, 'quorate_server_leader_transfers_total{reason="priority"}'), 1);
-  });
-
   it("does not undo an operator's transfer for a priority", async (t) => {
-    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, later: 1 });
+    const cluster = await LabCluster.startFor(t, { ...CLUSTER, later: 1 });
     const { leader, follower } = await rolesOf(cluster);
     await cluster.boot(cluster.members[2]!, ["--leader-priority=5"]);
     await leader.client.ok(MaintenanceService.moveLeader, { targetID: (await follower.ready()).header!.memberId });
+    assert.equal(await cluster.leader(), follower);
     await keepsLeader(follower);
     assert.equal(await cluster.leader(), follower);
   });
