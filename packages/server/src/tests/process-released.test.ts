@@ -3,7 +3,7 @@
  * they belong to.
  */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { get, getPrefix, LabMember, newPlace, put } from "@quorate/harness";
@@ -34,6 +34,7 @@ describe("server/released data", () => {
       const ports = cluster.split(",").map((one) => Number(new URL(one.slice(one.indexOf("=") + 1)).port));
       const free = await Promise.all(ports.map(canListen));
       if (free.includes(false)) return t.skip(`one of the ports ${ports.join(", ")} of that cluster is taken`);
+      const storedId = storedHistoryId(join(folder, "m1"));
       const members: LabMember[] = [];
       t.after(() => Promise.all(members.map((member) => member.kill())));
       for (const [i, peerPort] of ports.entries()) {
@@ -54,15 +55,22 @@ describe("server/released data", () => {
       }
       const ids = new Set<string | undefined>();
       for (const member of members)
-        ids.add(await member.wait("it has a history ID", () => /"history-id": ?"(\w+)"/.exec(member.log)?.[1]));
+        ids.add(await member.wait("it has a history ID", () => /\bhistory ([\da-f]{8,16}) /.exec(member.log)?.[1]));
       assert.equal(ids.size, 1);
+      if (storedId !== undefined) assert.deepEqual([...ids], [storedId]);
     });
   }
 });
 
+/** Returns the history ID in a data directory. Releases before 0.2.0 stored none, so their clusters get a new one. */
+function storedHistoryId(dataDir: string): string | undefined {
+  const path = join(dataDir, "member/history.json");
+  return existsSync(path) ? String(JSON.parse(readFileSync(path, "utf8")).id) : undefined;
+}
+
 /**
- * What etcdctl printed of the member before it was stopped: NAME.keys.json, NAME.rev100.json, NAME.hash.json and
- * NAME.lease.
+ * Compares the member with what etcdctl printed before the sample was taken: NAME.keys.json, NAME.rev100.json,
+ * NAME.hash.json and NAME.lease.
  */
 async function holdsAll({ client }: LabMember, folder: string, name: string): Promise<void> {
   const read = (file: string): string => readFileSync(join(folder, `${name}.${file}`), "utf8");
@@ -84,7 +92,7 @@ async function holdsAll({ client }: LabMember, folder: string, name: string): Pr
   assert.ok(keys.length > 0, "the lease has its keys");
 }
 
-/** As etcdctl prints it: fields that are zero are left out. */
+/** Returns a key as etcdctl prints it, without the fields that are zero. */
 function printed({ key, value, createRevision, modRevision, version, lease }: KeyValue): object {
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
   return {
