@@ -74,7 +74,7 @@ async function main(args: string[]): Promise<void> {
   log([machineText(machine), ...skips].join("\n"));
   for (const scenario of scenarios) await runRounds(bench, scenario, baselines.get(scenario.baseline), ours);
   log([`\n${machineText(machine)}\n`, textTable(run), ...skips].join("\n"));
-  if (options.write) log("\nwritten to docs/benchmarks.md");
+  if (options.write) log("\nwritten to docs/benchmarks.md and README.md");
   if (options.html !== undefined) log(`\ndrawn in ${options.html}`);
   if (bench.failures.length > 0) throw new PlainError(`not everything was measured:\n${bench.failures.join("\n")}`);
 }

@@ -1,5 +1,5 @@
 /** Merges the rows of a run into the results of docs/benchmarks.md. Every row refers to a numbered note about the run that measured it. */
-import { GROUPS } from "./rows.ts";
+import { GROUPS, type RowName } from "./rows.ts";
 
 const BEGIN = "<!-- results: written by the command below -->";
 const END = "<!-- /results -->";
@@ -8,16 +8,29 @@ export const COLUMNS: readonly string[] = ["row", "work", "Quorate", "baseline",
 
 /** A row's cells, in the order of `COLUMNS`. */
 type Cells = readonly string[];
-/** By the name of the row. */
+/** The results are indexed by the name of their row. */
 type Results = Map<string | undefined, { readonly cells: Cells; readonly note: string }>;
 
 /** Replaces these rows and keeps the others. @throws Error if the page has no section for results. */
 export function mergeResults(page: string, rows: readonly Cells[], note: string): string {
-  const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)];
-  if (begin < 0 || end < begin) throw new Error("the page has no section for results");
+  const [begin, end] = sectionOf(page);
   const results = parse(page.slice(begin, end));
   for (const cells of rows) results.set(cells[0], { cells, note });
   return [page.slice(0, begin) + BEGIN, ...render(results), page.slice(end)].join("\n\n");
+}
+
+/** Returns the cells that the page records for a row. @throws Error if the row has not been measured. */
+export function recordedCells(page: string, row: RowName): Cells {
+  const result = parse(page.slice(...sectionOf(page))).get(row);
+  if (result === undefined) throw new Error(`the page has no result for ${row}`);
+  return result.cells;
+}
+
+/** Returns the offsets of the two comments that enclose a page's generated text. @throws Error if one is missing. */
+export function sectionOf(page: string, opening: string = BEGIN): [begin: number, end: number] {
+  const [begin, end] = [page.indexOf(opening), page.indexOf(END)];
+  if (begin < 0 || end < begin) throw new Error("the page has no section for results");
+  return [begin, end];
 }
 
 function parse(section: string): Results {
@@ -30,7 +43,7 @@ function parse(section: string): Results {
   return results;
 }
 
-/** Returns paragraphs. */
+/** Returns the paragraphs of the section: a heading and a table for each group, and the list of runs. */
 function render(results: Results): string[] {
   const tables = GROUPS.map(({ name, title, rows }) => ({
     heading: `### ${title} (\`${name}\`)`,

@@ -5,10 +5,12 @@ import { cpus, loadavg, release, totalmem } from "node:os";
 import { join, resolve } from "node:path";
 import { percentile } from "../measure.ts";
 import { type Figures, median, type Side, verdict } from "./figures.ts";
+import { withHeadlines } from "./headlines.ts";
 import { COLUMNS, mergeResults } from "./page.ts";
 import type { Row } from "./rows.ts";
 
-const PAGE = resolve(import.meta.dirname, "../../../docs/benchmarks.md");
+export const PAGE: string = resolve(import.meta.dirname, "../../../docs/benchmarks.md");
+export const README: string = resolve(PAGE, "../../README.md");
 const HEAD = [...COLUMNS, "must", "aim", ""];
 const SYNCS = 200;
 const SYNC_BYTES = 512;
@@ -21,7 +23,7 @@ export type Machine = {
   readonly node: string;
   /** The median time of a 512-byte append with fdatasync, in the data folder. */
   readonly syncMicros: number;
-  /** Of the minute before the run: above a few tenths, the machine is not idle. */
+  /** The load average covers the minute before the run. Above a few tenths, the machine is not idle. */
   readonly load: number;
 };
 
@@ -110,7 +112,7 @@ export type Run = {
   readonly machine: Machine;
   readonly rows: readonly RunRow[];
   readonly ours: string;
-  /** As it was typed. */
+  /** The command line of the run, as it was typed. */
   readonly command: string;
   readonly at: Date;
 };
@@ -123,10 +125,16 @@ export function currentCommit(): string {
   return git("describe", "--always") + (isDirty ? "-dirty" : "");
 }
 
-/** Replaces the measured rows in docs/benchmarks.md. */
+/** Replaces the measured rows in docs/benchmarks.md, and updates the README's figures. */
 export function writePage(run: Run, commit: string): void {
   const date = run.at.toISOString().slice(0, 10);
   const note = `\`${run.command}\`, ${date}, ${run.ours} at ${commit}. ${machineText(run.machine)}.`;
   const rows = measuredRows(run).map((row) => cellsOf(row, run.figures));
   writeFileSync(PAGE, mergeResults(readFileSync(PAGE, "utf8"), rows, note));
+  writeReadme();
+}
+
+/** Rewrites the README's figures from the results in docs/benchmarks.md. */
+export function writeReadme(): void {
+  writeFileSync(README, withHeadlines(readFileSync(README, "utf8"), readFileSync(PAGE, "utf8")));
 }

@@ -1,0 +1,58 @@
+/** Generates the README's table of speed. Every measured figure in it comes from the results in docs/benchmarks.md. */
+import { COLUMNS, recordedCells, sectionOf } from "./page.ts";
+import type { RowName } from "./rows.ts";
+
+const BEGIN = "<!-- results: generated from docs/benchmarks.md -->";
+
+/** A claim quotes one row of the results. In its text, `{COLUMN}` stands for that row's figure in the column. */
+type Claim = readonly [row: RowName, text: string];
+
+const CLAIMS_BY_LOAD: Readonly<Record<string, readonly Claim[]>> = {
+  "at the peak": [
+    ["put3", "{ratio} the puts"],
+    ["kube", "{ratio} the Kubernetes-style writes of 2 KB"],
+    ["get3", "{ratio} the linearizable reads"],
+  ],
+  "large Kubernetes objects (2 to 20 KB) at full speed": [["steady-rate", "{ratio} the updates"]],
+  "one write at a time": [["lone3", "{ratio} the puts"]],
+  "a killed leader": [["failover", "writes resume after {Quorate} instead of {baseline}"]],
+  "an ordinary day of 150 writes a second": [
+    ["load-cpu", "{ratio} the CPU"],
+    ["load-disk", "{ratio} the disk writes"],
+    ["load-anon", "{ratio} the anonymous memory"],
+    ["load-p99", "{ratio} the p99 latency"],
+  ],
+  "that day with a slow disk": [["slow-load-p99", "{ratio} the p99 latency"]],
+  "nearly idle": [
+    ["quiet-cpu", "{ratio} the CPU"],
+    ["quiet-disk", "{ratio} the disk writes"],
+  ],
+  "a new leader": [["idle", "{Quorate} of resident memory instead of {baseline}"]],
+  "one large member": [
+    ["anon", "{ratio} the {work}"],
+    ["restart", "a restart in {Quorate} instead of {baseline}"],
+  ],
+};
+
+/** Returns the README with the table that follows from `page`. @throws Error if a section or a result is missing. */
+export function withHeadlines(readme: string, page: string): string {
+  const [begin, end] = sectionOf(readme, BEGIN);
+  const lines = Object.entries(CLAIMS_BY_LOAD).map(([load, claims]) => lineOf(page, load, claims));
+  const table = ["| load | Quorate | against | rounds |", "|---|---|---|---|", ...lines].join("\n");
+  return [readme.slice(0, begin) + BEGIN, table, readme.slice(end)].join("\n\n");
+}
+
+function lineOf(page: string, load: string, claims: readonly Claim[]): string {
+  const texts = claims.map(([row, text]) =>
+    text.replace(/\{(\w+)\}/g, (_, column: string) => quote(page, row, column)),
+  );
+  const distinct = (column: string): string => [...new Set(claims.map(([row]) => quote(page, row, column)))].join(", ");
+  return `| ${load} | ${texts.join(", ")} | ${distinct("baseline is")} | ${distinct("rounds")} |`;
+}
+
+/** Returns one cell of the results as prose, without the range of its rounds. */
+function quote(page: string, row: RowName, column: string): string {
+  const cell = recordedCells(page, row)[COLUMNS.indexOf(column)];
+  if (cell === undefined) throw new Error(`the result for ${row} has no column ${column}`);
+  return cell.replace(/ \([\d.-]+\)/, "").replace(/(?<=\d)x$/, " times");
+}
