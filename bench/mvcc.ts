@@ -9,7 +9,7 @@ import { newRangeRequest } from "@quorate/proto";
 import { atLeast, atMost, percentile, type Result } from "./measure.ts";
 
 const KEYS = 1_000_000;
-/** Of the keys that are in the index only; values are the backend's. */
+/** One round of puts writes this many keys. */
 const ROUNDS_OF_PUTS = 100_000;
 const WATCHERS = 1000;
 const VALUE = new Uint8Array(256).fill(7);

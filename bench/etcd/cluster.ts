@@ -138,7 +138,7 @@ export class Cluster {
     return this.#leader.kill();
   }
 
-  /** Of all members together. */
+  /** Returns the CPU time that all members together have used. */
   cpuSeconds(): number {
     return this.#members.reduce((sum, member) => sum + cpuSeconds(pidOf(member)), 0);
   }

@@ -31,7 +31,7 @@ type Job = Omit<Target, "connections"> & {
   readonly quietSeconds: number;
 };
 
-/** Of all members together. */
+/** A cost is the sum over all members. */
 type Cost = { readonly cpuSeconds: number; readonly writtenBytes: number | undefined };
 type Busy = { readonly writes: number; readonly p50Ms: number; readonly p99Ms: number; readonly anonymousMb: number };
 

@@ -22,7 +22,7 @@ export class Figures {
     return baseline === undefined || ours === undefined ? undefined : ours / baseline;
   }
 
-  /** Of the rounds in which both sides were measured. */
+  /** Returns one ratio for each round in which both sides were measured. */
   ratios(row: RowName): number[] {
     return [...(this.#rows.get(row)?.keys() ?? [])].flatMap((round) => this.ratioIn(row, round) ?? []);
   }

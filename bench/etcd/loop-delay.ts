@@ -13,7 +13,7 @@ export function isNodeProgram({ system }: Turn): boolean {
   return system.command === process.execPath;
 }
 
-/** The same turn with members that preload the sampler. */
+/** Returns a copy of the turn whose members preload the event-loop sampler. */
 export function withLoopSampler(turn: Turn): Turn {
   if (!isNodeProgram(turn)) return turn;
   const preload = pathToFileURL(join(import.meta.dirname, "loop-delay-main.js"));

@@ -17,7 +17,7 @@ export type Scale = {
   readonly loadSeconds: number;
   readonly quietSeconds: number;
   readonly scaleKeys: number;
-  /** Of values, in units of 10^9 bytes. */
+  /** The group `big` stores this volume of values, in units of 10^9 bytes. */
   readonly scaleGb: number;
 };
 

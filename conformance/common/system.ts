@@ -35,7 +35,7 @@ export class System extends LabCluster {
     await Promise.all((await this.placeAll()).map((member) => this.startMember(member, "new")));
   }
 
-  /** Of all members that were started, even if they have exited. */
+  /** Returns the endpoints of all members that were started, even if they have exited. */
   get endpoints(): string {
     return this.running.map(({ place }) => `127.0.0.1:${place.clientPort}`).join(",");
   }

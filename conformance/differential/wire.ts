@@ -86,7 +86,7 @@ export function operation<N extends MethodName>(name: N, request: Requests[N], o
 
 const descriptors = new Map<string, MethodDescriptor<Uint8Array, unknown>>();
 
-/** The same method for requests that are already encoded. */
+/** Returns a descriptor of the method that takes requests that are already encoded. */
 function rawRequests(method: Half<never>): MethodDescriptor<Uint8Array, unknown> {
   const known = descriptors.get(method.path);
   if (known !== undefined) return known;

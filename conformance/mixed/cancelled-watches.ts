@@ -9,7 +9,7 @@ const ALL = -1;
 
 export class CancelledWatches {
   readonly #asked = new Set<number>();
-  /** Those that have missed events: until they end, no progress response is valid for the whole stream. */
+  /** These watches have missed events: until they end, no progress response is valid for the whole stream. */
   readonly #cut = new Set<number>();
 
   sent({ requestUnion }: WatchRequest): void {

@@ -2,7 +2,7 @@
  * Evaluates a run of etcd's end-to-end suite: the tests that the reference passes, in three groups with a target each.
  */
 
-/** Those that set keys in etcd's retired v2 store, which is not served. */
+/** Matches the tests that set keys in etcd's retired v2 store, which is not served. */
 const RETIRED = /^Test(?:(?:Utl)?CtlV2|V2Curl|V2Deprecation(?:Check|$)|ConnectionMultiplexing$)/;
 /** Tests of etcdctl and curl, which must all pass. */
 const COMMANDS = /^Test(?:CtlV3|V3Curl)/;

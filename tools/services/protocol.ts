@@ -55,7 +55,7 @@ export type Failure = {
 };
 
 export type Status = {
-  /** Those that succeeded. */
+  /** Counts the calls that succeeded. */
   readonly calls: number;
   readonly logins: number;
   /** How often each activity has succeeded. */
@@ -84,7 +84,7 @@ export type Report =
 /** After "stop" a worker still consumes jobs, leads, watches and is registered. After "close" it exits by itself. */
 export type Command = "measure" | "stop" | "close";
 
-/** The same in all processes of a machine. */
+/** Returns a time in milliseconds that all processes of a machine can compare. */
 export function nowMs(): number {
   return Number(process.hrtime.bigint() / 1_000n) / 1_000;
 }

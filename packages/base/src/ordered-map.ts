@@ -28,7 +28,7 @@ type Node<V> = {
   readonly children: Node<V>[] | undefined;
   /** Leaves only: the next leaf in key order. */
   next: Node<V> | undefined;
-  /** Of all entries below. */
+  /** Holds the total weight of all entries below this node. */
   weight: number;
 };
 

@@ -168,7 +168,7 @@ export interface Backend extends BackendReader {
   delete(bucket: BucketName, key: Uint8Array): void;
 }
 
-/** The same backend for its host, which decides when the buffer is written. */
+/** The host uses this wider interface of the backend to decide when the buffer is written. */
 export interface HostBackend extends Backend {
   /** The number of uncommitted changes. The host commits when they are many (etcd: 10,000) or old (etcd: 100 ms). */
   readonly bufferedChanges: number;

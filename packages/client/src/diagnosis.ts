@@ -29,7 +29,7 @@ export type MemberState = {
 };
 
 export type ObservedCertificate = {
-  /** Of a member's client port or peer port, of the observer, or of a CA that signed one of these. */
+  /** The certificate belongs to a client port, a peer port, the observer, or a CA that signed one of these. */
   readonly use: "server" | "peer" | "client" | "ca";
   readonly subject: string;
   readonly validFromMs: number;

@@ -5,7 +5,7 @@ import type { Host } from "./core/ports.ts";
 const MAX_TIMER_MS = 2 ** 31 - 1;
 /** Pauses and turns need little randomness, and loading `crypto` takes milliseconds. Only ids are larger than this. */
 const MAX_JITTER = 2 ** 16;
-/** Of the MINSTD generator, which adds less to a bundle than `Prng`. */
+/** The MINSTD generator uses this modulus. It adds less to a bundle than `Prng`. */
 const MODULUS = 2 ** 31 - 1;
 const MULTIPLIER = 48_271;
 let jitter = 1 + (Math.floor((Date.now() + performance.now() * MULTIPLIER) * 1_000) % (MODULUS - 1));

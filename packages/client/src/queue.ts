@@ -42,7 +42,7 @@ export class Queue {
 
 /** No other consumer gets it until it is released or `signal` fires. */
 export class Job extends Leased {
-  /** The same in each delivery of the job. */
+  /** A job keeps its ID when it is delivered again. */
   readonly id: string;
   readonly key: string;
   readonly value: StoredBytes;

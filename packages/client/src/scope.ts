@@ -48,12 +48,12 @@ export class Scope {
     this.#prefix = prefix;
   }
 
-  /** The same scope for the keys under a prefix. */
+  /** Returns a scope for the keys under `prefix`, which shares its state with this scope. */
   namespace(prefix: Uint8Array): Scope {
     return new Scope(inNamespace(this.rpc, prefix), this.shared, this.nameOf(prefix));
   }
 
-  /** The same for one key, through whichever namespace it is reached. */
+  /** Returns a name for the key that includes the namespace's prefix, so a key has one name in all namespaces. */
   nameOf(key: Uint8Array): string {
     return this.#prefix + latin1FromBytes(key);
   }

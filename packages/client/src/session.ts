@@ -127,7 +127,7 @@ export class Leadership extends Lock {
     this.#hold.session.stop(new ClientError("Closed", "the leader is stepping down"));
   }
 
-  /** The same as `release`. */
+  /** Gives up the leadership, as `release` does. */
   resign(): Promise<void> {
     return this.release();
   }

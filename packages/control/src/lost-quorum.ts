@@ -12,7 +12,7 @@ export type Survivor = {
   readonly id: bigint;
   readonly isLearner: boolean;
   readonly commitIndex: number;
-  /** Of its stored log. etcd and earlier releases do not report it. */
+  /** Identifies the last entry of the member's stored log. etcd and earlier releases do not report it. */
   readonly lastEntry: EntryId | undefined;
   /** A member that is repairing does not vote. One that a CORRUPT alarm names does. */
   readonly data: "sound" | "corrupt" | "repairing";

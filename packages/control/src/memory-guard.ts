@@ -8,7 +8,7 @@ import { MEMORY_KINDS, type MemoryKind, type MemoryPort, type MemorySample, type
 
 /** While writes are refused little is allocated, so nothing else would collect what was deleted. */
 const RECHECK_MS = 2_000;
-/** Those collections take at most this share of the time. */
+/** The garbage collections that are forced while writes are refused take at most this share of the time. */
 const RECHECK_DUTY = 0.01;
 
 const REMEDIES: Readonly<Record<MemoryKind, string>> = {

@@ -12,13 +12,13 @@ import type { Stream } from "./http2/stream.ts";
 import { areTrailersLegal, type RequestHead } from "./request-head.ts";
 
 export type HttpHead = Omit<HttpRequest, "body"> & {
-  /** The same as a call's `peer`. */
+  /** Identifies the client, with the value that a gRPC call on this connection has as its `peer`. */
   readonly peer: unknown;
 };
 
 /** The connection as one of its requests sees it. Handlers report what they hold, so that its limits apply. */
 export type SharedConnection = {
-  /** The same for all requests of a connection. */
+  /** All requests of one connection share this object, so it identifies the connection. */
   readonly id: object;
   /** Reports the body bytes that the handler holds. Above the connection's limit, uploads continue a few at a time. */
   readonly hold: (bytes: number) => void;

@@ -10,7 +10,7 @@ const GRPC_OK = new HeaderField("grpc-status", "0");
 
 /** Sent before the first message. */
 export const RESPONSE_HEAD: readonly HeaderField[] = Object.freeze([HTTP_OK, GRPC_CONTENT]);
-/** The same for compressed messages. */
+/** These headers start a response whose messages are compressed with gzip. */
 export const GZIP_RESPONSE_HEAD: readonly HeaderField[] = Object.freeze([
   HTTP_OK,
   GRPC_CONTENT,

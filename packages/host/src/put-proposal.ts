@@ -16,7 +16,7 @@ export function encodePutProposal(id: bigint, put: Uint8Array, memory: Allocator
   return encodeProposal(PUT, id, put, memory, caller);
 }
 
-/** The same for a transaction. */
+/** Wraps an encoded transaction in a proposal for the raft log. */
 export function encodeTxnProposal(id: bigint, txn: Uint8Array, memory: Allocator, caller: Caller): Uint8Array {
   return encodeProposal(TXN, id, txn, memory, caller);
 }

@@ -28,7 +28,7 @@ export class InspectedPeers {
   readonly #deps: PeersDeps;
   /** Peers without the endpoints. They are asked once for each connection: an upgraded one has to reconnect. */
   readonly #unsupported = new Map<bigint, { readonly activeSince: number; readonly result: NoResult }>();
-  /** Of unreachable peers. */
+  /** Records for each unreachable peer whether it is repairing itself. */
   readonly #repairs = new Map<bigint, { isRepairing: boolean; isAsking: boolean }>();
 
   constructor(server: InspectedMember, deps: PeersDeps) {

@@ -35,7 +35,7 @@ export type Outcome =
   | {
       readonly kind: "done";
       readonly revision: number;
-      /** Of a revocation that deleted keys, if a local caller waits for it. */
+      /** Describes the keys that a lease's revocation deleted, if a local caller waits for it. */
       readonly revoked?: RevokedKeys;
     }
   /** The request had no effect, except for `NoSpace` of a request that was admitted before the alarm. */

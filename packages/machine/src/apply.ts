@@ -70,7 +70,7 @@ export class Machine {
   readonly #parts: MachineParts;
   #appliedIndex: number;
   readonly #plain: PlainApplier;
-  /** Of the current step; sliced work keeps a reference to it. */
+  /** Holds the budget of the current step; sliced work keeps a reference to it. */
   readonly #budget: Budget = { left: 0 };
   #underWay: UnderWay | undefined = undefined;
   #lastRequest: InternalRaftRequestBody["kind"] | undefined = undefined;

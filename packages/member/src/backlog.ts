@@ -5,7 +5,7 @@
 
 /** Committed entries that wait before requests are refused (etcd: maxGapBetweenApplyAndCommitIndex). */
 const MAX_ENTRIES = 5_000;
-/** The same for requests that free space, if the PriorityRequest gate is on. */
+/** With the PriorityRequest gate, requests that free space are refused only above this many unapplied entries. */
 const MAX_URGENT_ENTRIES = 10_000;
 /** How long a larger backlog is tolerated. */
 const MAX_WAIT_MS = 1_000;

@@ -14,7 +14,7 @@ import type { Read } from "./reads.ts";
 export class ReadyLoop<W> {
   readonly #parts: Parts<W>;
   #isCampaignAsked = false;
-  /** Of the current step. */
+  /** Collects the effects of the current step. */
   #effects: Effects<W> = newEffects();
   #nowMs = 0;
 

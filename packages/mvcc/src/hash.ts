@@ -33,7 +33,7 @@ export type HashScope = {
   readonly rev: number;
   /** Hash as if compacted so far; -1 for not at all. */
   readonly compactRev: number;
-  /** Of a compaction's own hash: deletions at `rev` are kept by the compaction, and count as something that is seen. */
+  /** A compaction sets this for its own hash, which includes the deletions at `rev` because it keeps them. */
   readonly forCompaction: boolean;
 };
 

@@ -5,7 +5,7 @@ import { latin1FromBytes } from "@quorate/base";
 export interface LeaseAttachments {
   /** Attaches `key` to `lease` instead of its previous one. 0n detaches it. */
   setLease(key: string, lease: bigint): void;
-  /** The same for the key `bytes[start, end)`, without making a string. */
+  /** Attaches the key `bytes[start, end)` to `lease` as `setLease` does, without making a string. */
   setLeaseOfBytes?(bytes: Uint8Array, start: number, end: number, lease: bigint): void;
 }
 

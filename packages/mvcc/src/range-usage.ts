@@ -16,7 +16,7 @@ export class RangeUsage {
   readonly countsBytes: boolean;
   /** Both cover the keys before the cursor, so they are lower bounds until `isComplete`. */
   keys = 0;
-  /** Of keys and their current values. */
+  /** Counts the bytes of the keys and their current values. */
   bytes = 0;
   readonly #source: Source;
   #cursor: string;

@@ -24,7 +24,7 @@ export class RowReader {
   readonly #slab = new Slab(SLAB_BYTES);
   #rows = new SerialMap<Uint8Array>();
   #keptBytes = 0;
-  /** Of the row that is looked up; no backend keeps it. */
+  /** Holds the key of the row that is looked up. It can be reused, because no backend keeps it. */
   readonly #key = new Uint8Array(REVISION_BYTES);
 
   constructor(backend: Backend) {

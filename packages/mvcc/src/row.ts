@@ -42,7 +42,7 @@ export function putRow({ backend, slab }: RowStore, { main, sub, tombstone }: Ro
   return row;
 }
 
-/** The same if the row is not needed, which saves its allocation. */
+/** Stores a change without returning its row, which saves the row's allocation. */
 export function putRowUnseen(store: RowStore, place: RowPlace, kv: KeyValue): void {
   const size = sizeKeyValue(kv);
   if (size > SCRATCH_BYTES) {

@@ -18,7 +18,7 @@ export type PageLimits = { readonly revisions: number; readonly rows: number; re
 /** A revision with more changes starts a page, so that its size can be checked before it is read. */
 const LARGE_REVISION = 1_000;
 const MAX_PAGES = 8;
-/** Of rows in all kept pages; the newest is kept however long it is. */
+/** Limits the bytes of the rows in all kept pages; the newest page is kept however long it is. */
 const MAX_KEPT_BYTES = 4 * 1024 * 1024;
 /** Intervals of which a page keeps the responses. */
 const MAX_KEPT_INTERVALS = 16;

@@ -263,7 +263,7 @@ export class WatchStream implements WatcherQueue {
     return false;
   }
 
-  /** The same for past events. */
+  /** Queues past events for a watcher that is catching up. Returns false if they do not fit. */
   pushHistory(watcher: Watcher, batch: EventBatch, revision: number): boolean {
     if (!this.hasRoomForHistory) return false;
     this.#putEvents(watcher, batch, revision);

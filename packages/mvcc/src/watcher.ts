@@ -18,7 +18,7 @@ export interface WatcherQueue {
   readonly hasRoomForHistory: boolean;
   /** Queues live events. Returns false, and queues nothing, if they do not fit. */
   pushEvents(watcher: Watcher, batch: EventBatch, revision: number): boolean;
-  /** The same for past events. */
+  /** Queues past events. Returns false, and queues nothing, if they do not fit. */
   pushHistory(watcher: Watcher, batch: EventBatch, revision: number): boolean;
   /** Ends a watch whose history is gone. */
   pushCompacted(watcher: Watcher, compactRevision: number): void;

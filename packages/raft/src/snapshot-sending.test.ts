@@ -12,7 +12,7 @@ function leader(options: PeerOptions = {}): RaftPeer {
   return electedLeader({ voters: [1n, 2n], snapshot: { index: 11, term: 11 }, ...options });
 }
 
-/** The same leader, after 2 has reported an empty log and the snapshot was sent. */
+/** Returns a leader that has sent its snapshot to member 2, which reported an empty log. */
 function sending(): RaftPeer {
   const peer = leader();
   peer.receive(MsgAppResp, 2n, { index: 11, reject: true, rejectHint: 0 });

@@ -138,7 +138,7 @@ export function exchange(
   dialer: Dialer,
   request: {
     readonly method: "GET" | "POST";
-    /** Of the peer. */
+    /** The request goes to the peer at this URL. */
     readonly url: string;
     readonly path: string;
     readonly headers: Readonly<Record<string, string>>;

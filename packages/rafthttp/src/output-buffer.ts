@@ -33,7 +33,7 @@ export class OutputBuffer {
     this.#whole = this.#bytes;
   }
 
-  /** Of all pieces. */
+  /** Returns the total length of all pieces. */
   get length(): number {
     return this.#piecesBytes + this.#length;
   }

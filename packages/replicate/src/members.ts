@@ -7,7 +7,7 @@ import { fromJson, toJson } from "./json.ts";
 
 /** The members, and the removed ids, which are never reused. */
 export type Members = {
-  /** Of voters and learners. */
+  /** Holds the URL of each voter and learner. */
   readonly urls: Map<bigint, string>;
   readonly learners: Set<bigint>;
   readonly removed: Set<bigint>;

@@ -63,7 +63,7 @@ export type StartPoint = {
   readonly confState: ConfState;
   readonly appliedIndex: number;
   readonly snapshotIndex: number;
-  /** That snapshot with its data, for followers that need it. */
+  /** Holds the snapshot at `snapshotIndex` with its data, for followers that need it. */
   readonly snapshot?: Snapshot | undefined;
   /** Resolves when the state machine has restored it. */
   readonly restoring?: Promise<void> | undefined;

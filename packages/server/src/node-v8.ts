@@ -1,9 +1,9 @@
 /** Which V8 runs this process, and the thresholds of its compilers (docs/adr/0002-what-helps-v8.md). */
 import { setFlagsFromString } from "node:v8";
 
-/** That of Node 26, the newest in which our flags were tried. */
+/** Node 26 has this major version of V8, the newest in which our flags were tried. */
 const NEWEST_V8 = 14;
-/** That of Node 22, the first with these thresholds. */
+/** Node 22 has this major version of V8, the first that has the compiler thresholds that we set. */
 const TIERING_V8 = 12;
 
 /** V8's major version, if flags may be set in it while it runs. */

@@ -33,7 +33,7 @@ export class LogWork {
   readonly #now: () => number;
   readonly #reply: (reply: LogWorkReply) => void;
   #steps: DiskStep[] = [];
-  /** Those that are being written, one after the other. */
+  /** These snapshots are being written, one after the other. */
   readonly #snapshots: SnapshotSave[] = [];
   #isPieceDue = false;
   #isClosed = false;

@@ -90,7 +90,7 @@ export class MemberStorage {
     while (save());
   }
 
-  /** The same in pieces: each call of the result writes one, and says if more remain. Appends may interleave. */
+  /** Returns a function that saves one piece of the snapshot, and says if more remain. Appends may interleave. */
   beginSnapshot(snapshot: Snapshot): () => boolean {
     const writer = this.#snapshotter.write(snapshot);
     return () => {

@@ -41,7 +41,7 @@ export async function syncPath(path: string, system: NodeJS.Platform = process.p
   }
 }
 
-/** The same for a thread that may block. */
+/** Syncs a file or directory synchronously, so only a thread that may block should call it. */
 export function syncPathNow(path: string, system: NodeJS.Platform = process.platform): void {
   const { syncsReadHandles } = platformOf(system);
   if (!syncsReadHandles && statSync(path).isDirectory()) return;

@@ -16,7 +16,7 @@ export type StorageThreadInit = {
   readonly waitsForRoom: boolean;
   /** [0] counts the posted requests; the thread sleeps on it. [1] is set when writes must stop waiting for space. */
   readonly signal: Int32Array<SharedArrayBuffer>;
-  /** Of the `AppendSlot`. */
+  /** The threads share this memory for the `AppendSlot`. */
   readonly slot: SharedArrayBuffer;
 };
 

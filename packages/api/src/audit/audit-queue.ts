@@ -51,7 +51,7 @@ export class AuditQueue {
   #chunks: string[] = [];
   #lines: string[] = [];
   #linesSize = 0;
-  /** Of `#chunks` and `#lines` together. */
+  /** Holds the size of `#chunks` and `#lines` together. */
   #size = 0;
   #records = 0;
   /** The responses of the queued lines. The open calls bound their number. */

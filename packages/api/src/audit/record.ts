@@ -18,7 +18,7 @@ export const MAX_KEYS = 256;
 export type AuditKey = {
   readonly op: "put" | "delete" | "get" | "watch" | "compare";
   readonly key: string;
-  /** Of a range; empty if it has none. */
+  /** Only a range has this field, which is empty if the range has no end. */
   readonly end?: string;
   /** `key` or `end` is only the beginning. */
   readonly cut?: true;
@@ -66,7 +66,7 @@ export function formatAccount(account: Account, outcome: AuditOutcome, error: st
   return `${line}}\n`;
 }
 
-/** Of a login, the name that it claims. */
+/** Returns the caller's user name, or for a login the name that it claims. */
 export function userOf({ user, action }: Account): string {
   const name = action.kind === "login" ? action.details?.["name"] : undefined;
   return typeof name === "string" ? name : user;

@@ -19,7 +19,7 @@ export interface StreamCall<Req, Res> extends Call<Req, Res> {
 export type StreamGates<Req> = RequestGates<Req, PendingRequest>;
 
 export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements StreamCall<Req, Res> {
-  /** Of the last admitted request that had one. Responses are charged to it. */
+  /** Responses are charged to the account of the last admitted request that had one. */
   account: Account | undefined = undefined;
   onMessage: ((request: Req) => void) | undefined = undefined;
   onEnd: (() => void) | undefined = undefined;

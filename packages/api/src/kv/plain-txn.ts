@@ -42,7 +42,7 @@ export class PlainTxn {
     return decodeTxnRequest(this.bytes);
   }
 
-  /** The same as `txnAction` of the decoded request. */
+  /** Returns the action that `txnAction` would return for the decoded request. */
   describe(): Action {
     const { bytes } = this;
     readLayout(bytes);

@@ -11,9 +11,9 @@ export type Demand = {
   readonly user: string;
   readonly address: string;
   readonly kind: ActionKind;
-  /** All that it names, in any branch or comparison. */
+  /** The request names these ranges, in any branch or comparison. */
   readonly ranges: KeyRange[];
-  /** Those that it gets, other than single keys. They make a writing transaction a read too. */
+  /** The request reads these ranges, not counting single keys. They make a writing transaction a read too. */
   readonly listed: KeyRange[];
   shape: ReadShape | undefined;
   /** Keys and values that it puts; of two branches the larger. */

@@ -11,7 +11,7 @@ const SAMPLES_PER_MS = 1;
 /** The gap is adjusted after this many samples, so a shorter burst is counted in full. */
 const ADJUST_SAMPLES = 256;
 const ADJUST_MS = 100;
-/** Of the gap in one adjustment: a burst says little about the rate. */
+/** One adjustment multiplies the gap between samples by at most this: a burst says little about the rate. */
 const MAX_GROWTH = 4;
 const MAX_GAP = 10_000;
 

@@ -33,7 +33,7 @@ export type Mark = { readonly revision: number; readonly sentMs: number; readonl
 export type Block = {
   /** The revision before its first change. */
   readonly after: number;
-  /** Of the log's last revision at the end of this block; see `fingerprintOf`. */
+  /** Identifies the log's last revision at the end of this block; see `fingerprintOf`. */
   readonly fingerprint: number;
   readonly changes: readonly Change[];
   readonly marks: readonly Mark[];

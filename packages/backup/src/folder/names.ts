@@ -15,7 +15,7 @@ export type Identity = {
   readonly clusterId: bigint;
   /** The cluster's history ID, once it has had one. */
   readonly historyId?: bigint | undefined;
-  /** Of the cluster's members. By these it is recognized after a restore, which changes its ID. */
+  /** The members' peer URLs identify the cluster after a restore, which changes its ID. */
   readonly peerUrls?: readonly string[] | undefined;
   /** The age recipients of an encrypted history, sorted. */
   readonly recipients?: readonly string[] | undefined;

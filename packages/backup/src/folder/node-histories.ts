@@ -68,7 +68,7 @@ export function chooseHistory(location: string, histories: readonly Catalog[], n
   throw new BackupError("NotABackup", `${location} has no history ${JSON.stringify(name)}; it has ${names}`);
 }
 
-/** Of the newest history. @throws BackupError */
+/** Reads the catalog of the newest history. @throws BackupError */
 export async function readCatalog(location: string, options: ReadOptions = {}): Promise<Catalog> {
   return chooseHistory(location, await openBackups(location, options));
 }

@@ -9,7 +9,7 @@ export type VerifyMethod = "restore" | "checksums";
 export type VerifyStatus = {
   readonly method: VerifyMethod;
   readonly failures: number;
-  /** Of the last test, if there has been one. */
+  /** Says whether the last test of a restore passed, if there has been one. */
   readonly hasPassed?: boolean;
   readonly passedMs?: number;
 };
@@ -27,7 +27,7 @@ export type BackupStatus = {
   /** How long ago a snapshot was last known to have the cluster's users and roles. */
   readonly authAgeMs: number;
   readonly bytes: number;
-  /** Of the newest gap in the folder, also from an earlier run. */
+  /** Gives the age of the newest gap in the folder, even if an earlier run left it. */
   readonly gapAgeMs: number;
   /** Revisions whose files are no longer in the folder. */
   readonly missingRevisions: number;

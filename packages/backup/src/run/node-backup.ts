@@ -96,7 +96,7 @@ class Backup implements RunningBackup {
   readonly #stop = new AbortController();
   /** Emits "change" when the status may have changed. */
   readonly #events = new EventEmitter().setMaxListeners(0);
-  /** Of what precedes a history's own tasks. */
+  /** Tracks the failures of the steps that precede a history's own tasks. */
   readonly #opening = new TaskFailures(MAX_RETRY_MS);
   #current: HistoryBackup | undefined;
   /** Has the counters of the histories before `#current`. */

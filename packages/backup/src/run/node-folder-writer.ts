@@ -37,7 +37,7 @@ import type { TakenSnapshot } from "./snapshot-schedule.ts";
 export type WriterOptions = {
   readonly segmentIntervalMs: number;
   readonly report: (message: string) => void;
-  /** Of a new history. An existing one must have the same recipients before anything is added. */
+  /** A new history is encrypted this way. An existing one must have the same recipients before anything is added. */
   readonly encryption?: Encryption | undefined;
   /** For snapshots that are encrypted or uploaded. */
   readonly tempDirs?: readonly string[];

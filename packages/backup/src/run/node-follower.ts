@@ -95,7 +95,7 @@ class Follower {
   readonly #leases: LeaseTtls;
   /** The last revision that was received. */
   #position: number;
-  /** Of the last revision that was written. */
+  /** Holds the fingerprint of the last revision that was written. */
   #fingerprint: number;
   /** The watch starts with the last saved revision. Nothing is written until that has been compared. */
   #isCompared = false;

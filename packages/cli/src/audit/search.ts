@@ -84,7 +84,7 @@ function leaseOf({ details }: AuditRecord): string {
   return String(details?.["lease"]);
 }
 
-/** Of a cut key, all that it may have been. */
+/** Returns the range that a record names. For a truncated key, the range covers every key that it may have been. */
 function rangeOf({ key, end, cut }: AuditKey): KeyRange {
   const from = keyFromText(key);
   if (end === undefined) return cut ? prefixRange(from) : { from, to: `${from}\0`, single: true };

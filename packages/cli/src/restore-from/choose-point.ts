@@ -6,7 +6,7 @@ export type BackupPoint = NonNullable<Awaited<ReturnType<BackupPort["findLatest"
 
 /** A history begins with a snapshot. One that has run this long without any has probably lost its files. */
 const FIRST_SNAPSHOT_MS = 60 * 60_000;
-/** Of a cluster in which nothing has happened. */
+/** A cluster in which nothing has been written has this revision. */
 const FIRST_REVISION = 1;
 
 /**

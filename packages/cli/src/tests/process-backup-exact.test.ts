@@ -79,7 +79,7 @@ class Lab {
     return { db: await target.connect({ connectTimeoutMs: 5_000 }), err };
   }
 
-  /** The same backup in another folder, with other rows in its last snapshot. */
+  /** Copies the backup to another folder, and changes the rows of the copy's last snapshot. */
   async withRows(change) {
     const copy = Object.assign(new Lab(), { ctl: this.ctl });
     cpSync(this.dir, copy.dir, { recursive: true });

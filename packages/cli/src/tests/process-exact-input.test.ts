@@ -1,4 +1,4 @@
-/** Arguments, variables and standard input are used as they were given, or refused (issue 41). */
+/** Arguments, variables and standard input are used as they were given, or refused. */
 import assert from "node:assert/strict";
 import { before, describe, it } from "node:test";
 import type { Client } from "@quorate/client";

@@ -1,4 +1,4 @@
-/** `quorate lock` with a program: nothing that the program starts runs without the lock (issue 41). */
+/** `quorate lock` with a program: nothing that the program starts runs without the lock. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";

@@ -33,7 +33,7 @@ export class AccessSet {
   readonly #guards: readonly Compare[];
   readonly #reads = new Map<string, Access>();
   readonly #writes = new Map<string, Access & { readonly op: RequestOp }>();
-  /** Of the first read, if all reads are at one revision. */
+  /** Holds the revision of the first read, if all reads are at one revision. */
   #revision = 0;
 
   constructor(isolation: Isolation, guards: readonly Compare[]) {

@@ -95,7 +95,7 @@ export class Batch<In, Out> {
     this.#calls = calls;
   }
 
-  /** Those that still wait and have time left. */
+  /** Returns the calls that still wait and have time left. */
   calls(): readonly BatchedCall<In, Out>[] {
     const nowMs = this.#host.now();
     for (const call of this.#calls) if (call.deadlineMs - nowMs < 1) call.expire();

@@ -134,7 +134,7 @@ export class Mirror {
     const { key, rangeEnd = new Uint8Array(0) } = this.#range;
     return (done) => {
       const late = (): void => this.#report(new ClientError("Timeout", "the watch is not established"));
-      /** Of the wait for the watch, or for it to catch up. */
+      /** Cancels the timer that limits the wait for the watch to start or to catch up. */
       let cancelWait = this.#rpc.host.after(CONNECT_MS, () => this.isCurrent && late());
       const disconnect = (): void => {
         cancelWait();

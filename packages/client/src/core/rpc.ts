@@ -13,7 +13,7 @@ export interface Rpc {
   readonly history: HistoryTracker;
   /** The default for a call. */
   readonly timeoutMs: number;
-  /** The same client outside any namespace. */
+  /** Calls through `root` use this client's connections without the prefix of any namespace. */
   readonly root: Rpc;
   call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options?: RequestOptions): Operation<Res>;
   watch(request: WatchCreateRequest, listener: WatchListener): WatchControl;

@@ -14,7 +14,7 @@ import { collect, failsWith, fired, isSelected, LONG, PATIENT_MS, pairs } from "
 type Setting = {
   readonly name: string;
   readonly minor?: string;
-  /** Of etcd. It has no ID, so its revision must go back. So must that of copied files. */
+  /** This command starts etcd. A restore of etcd, or of copied files, shows only in a revision that goes back. */
   readonly program?: readonly string[];
   readonly skip?: string | false;
   readonly copiesFiles?: boolean;

@@ -13,7 +13,7 @@ export type CheckerDeps = { readonly server: EtcdServer; readonly get: PeerGet; 
 
 export type Comparison = {
   readonly revision: number;
-  /** Of the members that have a comparable hash, including this one. */
+  /** Holds the hash of each member that has a comparable one, including this member. */
   readonly hashes: MemberHashes;
   /** Every member has one. */
   readonly isComplete: boolean;

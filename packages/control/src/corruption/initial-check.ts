@@ -35,7 +35,7 @@ export type InitialCheck = {
 
 export type InitialMismatch = {
   readonly revision: number;
-  /** Those that have different data at that revision. */
+  /** These peers have other data than this member at `revision`. */
   readonly peers: readonly bigint[];
   /** The member must be repaired, and not refused. */
   readonly isRepairable: boolean;

@@ -34,7 +34,7 @@ export class DiskMonitor {
     this.#deps = deps;
   }
 
-  /** Of the fullest disk. */
+  /** Returns the level of the fullest disk. */
   get level(): DiskLevel {
     return this.#fullest?.level ?? "enough";
   }
@@ -44,7 +44,7 @@ export class DiskMonitor {
     return this.level === "enough" ? undefined : this.#fullest?.dir;
   }
 
-  /** Of the fullest disk; undefined while none has been measured. */
+  /** Returns the free space of the fullest disk, or undefined while none has been measured. */
   get freeBytes(): number | undefined {
     return this.#fullest?.freeBytes;
   }

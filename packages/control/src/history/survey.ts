@@ -15,7 +15,7 @@ import { conflicts, formatLabel, type HistoryLabel, lacksStoredId, parseLabel } 
 import { describeHistory, type HistoryRecord } from "./record.ts";
 
 export const HISTORY_PATH = "/quorate/history";
-/** Of a peer's text in a message. */
+/** A message quotes at most this many characters of a peer's text. */
 const MAX_TEXT = 256;
 
 export type HistoryRequest = {

@@ -22,7 +22,7 @@ import {
 export type PeerAddress = Pick<ClusterMember, "id" | "peerUrls">;
 
 export type LostDiskDeps = {
-  /** Of the starting member. */
+  /** Identifies the member that is starting. */
   readonly id: bigint;
   /** The members that it knows. May include itself. */
   readonly members: readonly PeerAddress[];

@@ -38,7 +38,7 @@ export type RepairState = {
   /** A snapshot that it sends has at least this index. */
   readonly storedIndex: number;
   readonly sizeBytes: number;
-  /** Those that have ever served; the others have no data to compare. */
+  /** Lists the members that have ever served; the others have no data to compare. */
   readonly members: readonly PeerAddress[];
 };
 

@@ -19,7 +19,7 @@ export type Opinion = "agrees" | "differs" | "damaged" | "unknown";
 export type PeerReply = PeerAddress & { readonly reply: StateReply };
 
 export type Search = Required<Asker> & {
-  /** Of the member that needs the repair. */
+  /** Identifies the member that needs the repair. */
   readonly id: bigint;
   /** The peer URLs of each member that it knows of. The list may be out of date. */
   readonly seeds: readonly (readonly string[])[];

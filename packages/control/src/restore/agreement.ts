@@ -119,7 +119,7 @@ export class RestoreAgreement {
     return coordinator === undefined ? this.#coordinate(empty) : this.#follow(coordinator);
   }
 
-  /** That peer may lack the flag, so this member must have seen for itself that there is no backup. */
+  /** A peer that started empty may lack `--restore-from`, so this member checks for itself that there is no backup. */
   #besideBlank({ peer }: PeerView): Step {
     const known = this.#worker.report.listing;
     const listing = known ?? this.#worker.list(OWN_ATTEMPT);

@@ -7,7 +7,7 @@ export type BackupPoint = {
   /** The name of the snapshot that the changes are applied to. */
   readonly snapshot: string;
   readonly revision: number;
-  /** Of any file in the location. It is higher if a newer history has no snapshot yet. */
+  /** Gives the highest revision of any file in the location, even of a newer history that has no snapshot yet. */
   readonly highestRevision: number;
 };
 

@@ -17,7 +17,7 @@ import { request } from "../repair/protocol.ts";
 import type { BackupPoint, RestorePlan } from "./plan.ts";
 
 const RESTORE_PATH = "/quorate/restore/";
-/** Of a peer's text. */
+/** A text from a peer is limited to this many characters. */
 const MAX_TEXT = 512;
 
 /** What a member found when it listed the backup for an attempt. `point` is undefined if there is no backup. */

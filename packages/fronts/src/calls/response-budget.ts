@@ -10,7 +10,7 @@ const MIB = 1024 * 1024;
 /** The budget of all connections, and the most that one response is charged, however long it is. */
 const MAX_HELD_BYTES = 256 * MIB;
 const MAX_COUNTED_BYTES = 64 * MIB;
-/** The same for one HTTP/2 connection. */
+/** One HTTP/2 connection has this budget, of which one response is charged at most `MAX_COUNTED_SHARE_BYTES`. */
 const MAX_SHARE_BYTES = 32 * MIB;
 const MAX_COUNTED_SHARE_BYTES = 16 * MIB;
 /** A response is aborted after so many checks without progress. Checks run only while reads wait. */

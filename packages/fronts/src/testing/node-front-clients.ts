@@ -25,7 +25,7 @@ export type Requests = {
 export interface RawConnection {
   /** Sends a request `count` times. Responses wait until `readAll`. */
   send(request: RawRequest, count: number): void;
-  /** The same without the last byte of each body. */
+  /** Sends a request `count` times, but withholds the last byte of each body. */
   sendUnfinished(request: RawRequest, count: number): void;
   /** Reads all responses, and resolves with the number of successful ones and the bytes received. */
   readAll(): Promise<{ readonly successes: number; readonly bytes: number }>;

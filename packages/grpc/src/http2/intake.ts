@@ -74,7 +74,7 @@ export class Intake<C> {
     this.#giveBack();
   }
 
-  /** The same on its stream; false when the peer went beyond its window. */
+  /** Charges received DATA to its stream's window. Returns false if the peer has exceeded that window. */
   receivedOn(stream: Stream<C>, count: number, isEnd: boolean): boolean {
     stream.receiveWindow -= count;
     if (this.#isNarrow && !isEnd && needsWindow(stream)) {
@@ -112,7 +112,7 @@ export class Intake<C> {
     this.#holdings = newSharedUsage();
   }
 
-  /** The same for complete requests. */
+  /** Adjusts the bytes held for requests that have arrived completely. */
   holdWhole(change: number): void {
     this.#wholeBytes += change;
     this.hold(change);

@@ -33,7 +33,7 @@ export type Limits = {
   readonly maxHeldTogetherBytes: number;
   /** Bytes of finished, unread responses. Above it the client's next calls wait; above half of it, large reads. */
   readonly maxAnswerBytes: number;
-  /** The same for all connections of a server. Above it a connection's reads wait once it holds a few MiB. */
+  /** Limits the unread response bytes of a whole server. Above it, reads wait on connections that hold a few MiB. */
   readonly maxAnswerTogetherBytes: number;
   /** Running calls that cannot be stopped, including cancelled ones (CVE-2023-44487, CVE-2025-8671). More wait. */
   readonly maxRunningCalls: number;

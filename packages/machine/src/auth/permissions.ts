@@ -20,7 +20,7 @@ export type Requester = {
   readonly user: string;
   /** The auth revision under which the requester was admitted; 0 if anonymous. */
   readonly authRevision: number;
-  /** Of the password with which the requester logged in. Log entries, certificates and etcd's JWTs have none. */
+  /** Identifies the password of the requester's login. Log entries, certificates and etcd's JWTs have no stamp. */
   readonly passwordStamp?: number;
 };
 

@@ -27,7 +27,7 @@ const OLD_MEMBER_BYTES = 1024 * 1024;
 
 /** Exists in a data directory while `quorate snapshot restore` builds its `member` directory. */
 export const UNFINISHED_RESTORE = "restore.tmp";
-/** The same for `quorate export`. */
+/** This name exists in the target directory until `quorate export` has finished writing it. */
 export const UNFINISHED_EXPORT = "export.tmp";
 
 export type FoundData = {

@@ -4,7 +4,7 @@ import type { SrvDomain } from "@quorate/tls";
 
 /** A cluster that this member uses as a client. Strings that were not given are "". */
 export type RemoteCluster = {
-  /** Of its flags, for messages. */
+  /** Messages use this prefix when they name the flags of the discovery. */
   readonly prefix: "discovery" | "join";
   readonly endpoints: readonly MemberUrl[];
   readonly dialTimeoutMs: number;

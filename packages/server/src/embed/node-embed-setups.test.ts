@@ -1,4 +1,4 @@
-/** The methods of embedded members with auth, TLS, several members and restarts (issue 41). */
+/** The methods of embedded members with auth, TLS, several members and restarts. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { Client } from "@quorate/client";

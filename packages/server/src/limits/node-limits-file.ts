@@ -14,7 +14,7 @@ import { type LimitsConfig, readLimits } from "./limits-config.ts";
 
 /** Polls that must find the same content before it counts. */
 const STABLE_POLLS = 2;
-/** The same for content that lifts a limit, as the first part of a file does while its writer pauses. */
+/** Content that lifts a limit must be stable for this many polls, because a half-written file lifts limits too. */
 const STABLE_POLLS_TO_LIFT = 6;
 
 type Rules = readonly LimitRule[];

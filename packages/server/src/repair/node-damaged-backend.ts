@@ -19,7 +19,7 @@ import { removeEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
 
 const PREFIX = "damaged-";
 
-/** The same for every attempt at one repair. */
+/** Returns the path at which a damaged backend is kept. Every attempt at one repair gets the same path. */
 export function damagedPath(dir: DataDir, sinceMs: number): string {
   return join(dirname(dir.snap), `${PREFIX}${new Date(sinceMs).toISOString().replace(/[-:.]/g, "")}`);
 }

@@ -19,7 +19,7 @@ async function start(t: TestContext, flags: readonly string[]): Promise<LabMembe
   return member;
 }
 
-/** Of the puts in a file, all of whose lines must be whole. */
+/** Returns the keys of the puts in a file, all of whose lines must be whole. */
 function keysIn(path: string): string[] {
   const lines = fs.readFileSync(path, "utf8").split("\n").slice(0, -1);
   return lines.flatMap((line) => JSON.parse(line).keys?.[0].key ?? []);

@@ -47,7 +47,7 @@ function rulesOf<K extends ServiceKind>(
   return rulesWith({ serviceCalls: calls.map((call) => (call.kind === kind ? falsify(call) : call)) });
 }
 
-/** The same for the operations of users. */
+/** Falsifies the operations of this kind that logged-in users made, and returns the rules that are then violated. */
 function rulesOfUsers(kind: string, change: (operation: Operation) => Partial<Operation>): string[] {
   const isMeant = ({ login, call }: Operation): boolean => login !== undefined && call.kind === kind;
   return rulesWith({ operations: history.operations.map((one) => (isMeant(one) ? { ...one, ...change(one) } : one)) });

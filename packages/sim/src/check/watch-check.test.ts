@@ -46,7 +46,7 @@ const CALLS: readonly Call[] = [
 ];
 
 const REPLAYED = replay(CALLS);
-/** The same, with a compaction to 5 in the end, at moment 80. */
+/** This replay of `CALLS` ends with a compaction to revision 5, at moment 80. */
 const COMPACTED = replay([...CALLS, compact(5)]);
 const { events: EVENTS } = new WatchHistory(REPLAYED);
 

@@ -38,7 +38,7 @@ function read(revision: number, kvs: KeyValue[], rest: Partial<RangeRequest> = {
   };
 }
 
-/** The same inside a transaction. */
+/** Returns a transaction that has read `kvs` at `revision`. */
 function readInTxn(revision: number, kvs: KeyValue[]): Operation {
   const header = newResponseHeader({ revision });
   const value = newRangeResponse({ header, kvs });

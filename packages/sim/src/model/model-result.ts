@@ -16,7 +16,7 @@ export const REFUSALS = {
   corrupt: "etcdserver: corrupt cluster",
 } as const;
 
-/** The same for auth. Unlike those above, most of them can be returned without a log entry. */
+/** Auth refuses requests with these messages. Most of them can be returned without a log entry. */
 export const AUTH_REFUSALS = {
   userEmpty: "etcdserver: user name is empty",
   oldRevision: "etcdserver: revision of auth store is old",

@@ -15,7 +15,7 @@ const MAX_DEPTH = 32;
 
 /** The arrays that it returns stay valid. */
 export class LmdbWalk {
-  /** Of the current row. */
+  /** Holds the key of the current row. */
   key: Uint8Array = EMPTY_BYTES;
   flags = 0;
   valueBytes = 0;

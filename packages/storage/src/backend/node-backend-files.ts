@@ -146,7 +146,7 @@ export async function removeImages(dir: DataDir, upToIndex: number): Promise<voi
   await cleanSnapDir(dir.snap, { belowIndex: upToIndex + 1 });
 }
 
-/** The same at a start, when none is being received: partial ones are removed too. */
+/** Removes imported images, and partial ones too, because no image is being received while the member starts. */
 export async function removeImagesAtStart(dir: DataDir, upToIndex: number): Promise<void> {
   await cleanSnapDir(dir.snap, { belowIndex: upToIndex + 1, backendName: ETCD_BACKEND_NAME });
 }

@@ -81,7 +81,7 @@ export class KeyScan {
   readonly #file: string;
   readonly #inode: bigint;
   readonly #options: PagesOptions;
-  /** Of the rows up to `#last`, as they are now. */
+  /** This digest covers the rows up to `#last`, as they are now. */
   readonly #scanned = new Digest();
   #last: Uint8Array = EMPTY_BYTES;
   /** The keys of the leaf that `beforeChange` checked last. */

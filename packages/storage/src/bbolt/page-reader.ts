@@ -51,11 +51,11 @@ export class PageReader {
   readonly count: number;
   /** The current element. */
   key: Uint8Array = EMPTY_BYTES;
-  /** Of a leaf. */
+  /** Only an element of a leaf page has a value. */
   value: Uint8Array = EMPTY_BYTES;
-  /** Of a leaf: the value is a bucket. */
+  /** Says whether the value of a leaf's element is a bucket. */
   isBucket = false;
-  /** Of a branch: the page below. Not checked yet. */
+  /** A branch's element points to this page. The number has not been checked yet. */
   child = 0;
   /** Header and table, or the whole page where it is one page. */
   readonly #head: Uint8Array;

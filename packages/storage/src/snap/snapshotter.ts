@@ -29,7 +29,7 @@ export class Snapshotter {
     while (writer.step());
   }
 
-  /** The same for a caller that has other things to do between the pieces. */
+  /** Returns a writer that saves the snapshot in pieces, so that the caller can do other work between them. */
   write(snapshot: Snapshot): SnapshotWriter {
     return new SnapshotWriter(this.#disk, this.#dir, snapshot);
   }
@@ -45,7 +45,7 @@ export class Snapshotter {
     });
   }
 
-  /** The same, which leaves what to do about a bad file to the caller. */
+  /** Returns the newest valid snapshot that the log records, and reports each bad file to `passOver`. */
   findNewestAvailable(recorded: readonly WalSnapshot[], passOver: PassOver): Snapshot | undefined {
     for (const name of this.#newestFirst()) {
       const named = parseSnapFileName(name);

@@ -102,7 +102,7 @@ class ReadState {
   #hardState: HardState = newHardState();
   #entries: Entry[] = [];
   #matched = false;
-  /** Of the last entry that was read at the index of `#start`. */
+  /** Holds the term of the last entry that was read at the index of `#start`. */
   #termAtStart: number | undefined;
 
   constructor(start: WalSnapshot | undefined) {
@@ -230,7 +230,7 @@ export function validSnapshots(disk: Disk, dir: string): WalSnapshot[] {
   return validOf(readWal(disk, dir, undefined));
 }
 
-/** The same of a log that was read for no snapshot. */
+/** Returns the snapshots that a restart may use, from a log that was read without a starting snapshot. */
 export function validOf({ snapshots, hardState }: WalRead): WalSnapshot[] {
   return snapshots.filter(({ index }) => index <= hardState.commit);
 }

@@ -53,7 +53,7 @@ export class RotatingFile {
     this.#clean();
   }
 
-  /** Of the current file. */
+  /** Returns the descriptor of the current file. */
   get fd(): number {
     return this.#fd;
   }

@@ -13,7 +13,7 @@ const SLACK_BYTES = 1024 * 1024;
 export type HistorySizes = {
   readonly snapshotBytes: number;
   readonly changeBytes: number;
-  /** Of both, what a compaction at the restored revision keeps. */
+  /** A compaction at the restored revision keeps this many bytes. */
   readonly currentBytes: number;
 };
 

@@ -5,7 +5,7 @@ import { planRecovery, type Recovery, rankSurvivors, type Survivor } from "@quor
 import type { RaftFacts } from "./member-state.ts";
 
 export type Observed = Observations & {
-  /** Of each member that has responded, by its id. */
+  /** Holds the raft state of each member that has responded, by its ID. */
   readonly raft: ReadonlyMap<bigint, RaftFacts>;
   /** Whether these members are of one cluster and one history. */
   readonly isOneHistory: boolean;

@@ -8,7 +8,7 @@ const { hasSignals, isLinux } = platformOf(process.platform);
 
 /** Every descendant of a program inherits it, unless its environment is replaced. One id for each enclosing lock. */
 export const MARK_VARIABLE = "QUORATE_LOCK_IDS";
-/** Those that end a process by default, can be caught, and do not report a fault of this process. */
+/** These signals end a process by default, can be caught, and do not report a fault of this process. */
 export const TERMINATING_SIGNALS: readonly NodeJS.Signals[] = !hasSignals
   ? ["SIGINT", "SIGBREAK", "SIGHUP"]
   : [

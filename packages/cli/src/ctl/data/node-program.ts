@@ -73,7 +73,7 @@ export class Program {
     return this.#tree.update(listProcesses());
   }
 
-  /** Those of `members`, and the program's own even if processes cannot be listed. */
+  /** Returns the process IDs of `members`, and the program's own even if processes cannot be listed. */
   pids(): number[] {
     return [...new Set([this.pid ?? [], this.members().map(({ pid }) => pid)].flat())];
   }

@@ -30,7 +30,7 @@ const TITLES: Readonly<Record<LoadDimension, string>> = {
 const RATE_HEADING = ["CALLS/s", "ROWS/s", "READ/s", "WRITTEN/s", "WATCHED/s"];
 /** So that the tables line up, and do not shift between two refreshes. */
 const NUMBER_COLUMNS = 7;
-/** Of a text that is not the last of its line. */
+/** A text that is not the last of its line takes at most this many columns. */
 const MAX_TEXT_COLUMNS = 24;
 const ELLIPSIS = "...";
 
