@@ -6,21 +6,26 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
+import { INSTALL_INTO_CLONE, isInnerGlobalInstall, restoreGlobalFolder } from "./global-git-install.js";
 
 const ROOT = join(import.meta.dirname, "..");
 const COMPILER = join(ROOT, "node_modules/typescript/bin/tsc");
 const BUNDLER = join(ROOT, "tools/dist/bundle-main.js");
 /** The projects needed to build the package: a third of all code. */
 const FOR_PACKAGE = ["packages/cli", "packages/raftexample", "tools"];
-/** Left behind if packing the raft library was killed; Node would load stale code from it. */
+/** This folder is left behind if packing the raft library is killed, and Node would load stale code from it. */
 const LEFT_BY_PACK = join(ROOT, "packages/raft/dist/node_modules");
 
 // npm sets the resolved location when it packs a package, but not after an install.
 const { npm_lifecycle_event: event, npm_package_resolved: packed } = process.env;
 const isForPackage = event === "prepack" || (event === "prepare" && packed !== undefined);
-if (isForPackage || event !== "prepare") build(isForPackage ? FOR_PACKAGE : []);
+if (isInnerGlobalInstall()) {
+  // npm runs this script again when it packs the clone, and that run builds.
+  restoreGlobalFolder(ROOT);
+  run(process.env.npm_execpath, ...INSTALL_INTO_CLONE, "--prefix", ROOT);
+} else if (isForPackage || event !== "prepare") build(isForPackage ? FOR_PACKAGE : []);
 
-/** @param projects empty for all. */
+/** Compiles the given projects, or all of them if the list is empty, and then bundles the package. */
 function build(projects) {
   const { workspaces } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
   const missing = workspaces.filter((path) => !existsSync(join(ROOT, "node_modules/@quorate", basename(path))));
