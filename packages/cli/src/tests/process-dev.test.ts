@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { SERVER_MAIN } from "@quorate/harness";
-import { canListen, freePort, type Spawned, spawnNode, tempFolder, waitUntil } from "@quorate/testkit";
+import { canListen, freePort, type Spawned, spawnLogged, spawnNode, tempFolder, waitUntil } from "@quorate/testkit";
 
 /** The first of `count` consecutive free ports. */
 async function freeRun(count: number): Promise<number> {
@@ -36,8 +36,8 @@ async function refuses({ exited, output }: Spawned, message: RegExp): Promise<vo
 /** Runs the suggested commands whose lines match. */
 function tryOut(text: string, wanted: RegExp): string {
   const lines = text.match(/^ {2}.*/gm)!.filter((line) => wanted.test(line));
-  const script = ['quorate() { "$NODE" "$MAIN" "$@"; }', ...lines].join("\n").replaceAll(/npx |bin\//g, "");
-  const env = { NODE: process.execPath, MAIN: SERVER_MAIN };
+  const script = ['quorate() { "$NODE" "$MAIN" "$@"; }', ...lines].join("\n").replaceAll(" bin/", " ");
+  const env = { NODE: process.execPath, MAIN: SERVER_MAIN, PATH: dirname(process.execPath) };
   const { status, stdout, stderr } = spawnSync("/bin/sh", ["-ec", script], { env, encoding: "utf8" });
   assert.equal(status, 0, stdout + stderr);
   return stdout;
@@ -61,6 +61,16 @@ describe("cli/process-dev", () => {
     await refuses(second, /member 2 ended .*member-2\.log/);
     assert.match(readFileSync(join(dir, "member-1.log"), "utf8"), /received signal/);
     assert.ok(await canListen(port));
+  });
+
+  it("suggests its own path if npm started it outside the checkout", async (t) => {
+    const cwd = tempFolder();
+    const command = [process.execPath, SERVER_MAIN, "dev", "--members=1", `--port=${await freeRun(2)}`];
+    const spawned = spawnLogged(command, join(cwd, "dev.log"), { cwd, env: { ...process.env, npm_command: "exec" } });
+    t.after(() => spawned.stop("SIGTERM"));
+    const text = await welcome(spawned);
+    assert.match(text, /^ {2}node .*installed\.cjs'? put /m);
+    assert.equal(tryOut(text, /export| put /), "OK\n");
   });
 
   it("names a port that is in use, and creates nothing", async (t) => {

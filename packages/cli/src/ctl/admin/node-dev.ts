@@ -1,6 +1,7 @@
 /** `dev`, which `npm start` also runs. */
 import { join } from "node:path";
 import { platformOf } from "@quorate/base";
+import { shellWord } from "@quorate/flags";
 import { serverRecipe } from "../../dev/node-recipes.ts";
 import { runCluster } from "../../dev/node-supervisor.ts";
 import { type Command, command } from "../command.ts";
@@ -34,9 +35,15 @@ export const dev: Command = command({
   },
 });
 
-/** After `npm start` in a checkout, or after `npx`, the command is not on the user's PATH. */
+/**
+ * Returns the command that starts this program in another terminal. If npm started it, it may not be on the user's PATH,
+ * so the command is a path. Suggesting `npx` could download the unrelated package that has our name on npm.
+ */
 function commandName(root: string): string {
-  if (process.cwd() === root) return platformOf(process.platform).shell === "sh" ? "bin/quorate" : "node bin/quorate";
+  const isSh = platformOf(process.platform).shell === "sh";
+  if (process.cwd() === root) return isSh ? "bin/quorate" : "node bin/quorate";
   const { npm_command: npmCommand } = process.env;
-  return npmCommand === undefined ? "quorate" : "npx quorate";
+  if (npmCommand === undefined) return "quorate";
+  const program = join(root, "bin/installed.cjs");
+  return `node ${isSh ? shellWord(program) : `"${program}"`}`;
 }
