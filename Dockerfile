@@ -1,9 +1,10 @@
-# One member of Quorate. Data is in the volume; flags go behind the name of the image, variables and files work as without a container:
+# One member of Quorate. Data is in the volume. Put flags after the image name; variables and files work as without a container:
 #
 #     docker build --tag quorate .
 #     docker run --publish 2379:2379 --volume quorate:/var/lib/quorate quorate
 FROM node:24-slim AS build
 WORKDIR /src
+# This copies only the files that .dockerignore names.
 COPY . .
 RUN npm ci --no-audit --no-fund
 RUN npm pack
@@ -14,7 +15,7 @@ COPY --from=build /src/installed /opt/quorate
 RUN ln -s /opt/quorate/node_modules/.bin/quorate /usr/local/bin/quorate \
  && install --directory --owner=node --group=node --mode=0700 /var/lib/quorate
 USER node
-# A member keeps its data below the folder that it starts in, unless it is told another.
+# A member keeps its data below its working directory, unless --data-dir is set.
 WORKDIR /var/lib/quorate
 VOLUME /var/lib/quorate
 EXPOSE 2379 2380

@@ -10,7 +10,7 @@
 # The backup goes to a volume. With these variables it goes to a bucket instead, encrypted, and if all members lose
 # their volumes they restore it by themselves. Put them into contrib/.env, together with AWS_ACCESS_KEY_ID,
 # AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL. `age-keygen` makes the identity, which user 1000 must be
-# able to read. Keep a copy of it on another machine.
+# able to read. Keep a copy of it on another machine. contrib/.env stays out of git, the package and the image.
 #
 #     QUORATE_BACKUP_TO=s3://BUCKET/PREFIX
 #     QUORATE_BACKUP_ENCRYPT_TO=age1...

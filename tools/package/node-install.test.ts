@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { join, sep } from "node:path";
 import { before, describe, it } from "node:test";
 import { tempFolder } from "@quorate/testkit";
 import { checkLinks } from "../tidy/docs.ts";
@@ -10,13 +10,15 @@ import {
   embedMember,
   npm,
   ownToolchain,
+  type Packed,
+  packBuilt,
   runRaftExample,
   runReplicaExample,
   serveOneKey,
 } from "./trial.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
-/** How npm says that it reaches no registry; anything else that fails is ours. */
+/** npm reports these codes if it reaches no registry. Any other failure is a fault of the package. */
 const UNREACHABLE = /\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENOTCACHED)\b/;
 /** What the package holds besides programs, libraries, threads and the pages of `docs/`. */
 const BESIDE = [
@@ -32,8 +34,6 @@ const BESIDE = [
   "packages/replicate/README.md",
 ];
 
-type Packed = { readonly filename: string; readonly files: readonly { readonly path: string }[] };
-
 const toolchain = ownToolchain();
 
 describe("tools/package/node-install", () => {
@@ -41,14 +41,13 @@ describe("tools/package/node-install", () => {
   const installed = join(folder, "user");
   let packed: Packed;
   let unreachable = "";
+  const ownPaths = (): string[] => packed.paths.filter((path) => !path.startsWith("node_modules/ws/"));
   before(() => {
-    // It is built: without scripts nothing that others run is built once more under their feet.
-    const said = npm(toolchain, ["pack", "--ignore-scripts", "--json", "--pack-destination", folder], ROOT);
-    packed = (JSON.parse(said) as [Packed])[0];
+    packed = packBuilt(toolchain, ROOT, folder);
     mkdirSync(installed);
     try {
       const quietly = ["--prefer-offline", "--no-audit", "--no-fund", "--fetch-retries", "0"];
-      npm(toolchain, ["install", ...quietly, join(folder, packed.filename)], installed);
+      npm(toolchain, ["install", ...quietly, packed.tarball], installed);
     } catch (error) {
       unreachable = UNREACHABLE.exec(String((error as { stderr?: unknown }).stderr))?.[0] ?? "";
       if (unreachable === "") throw error;
@@ -56,7 +55,7 @@ describe("tools/package/node-install", () => {
   });
 
   it("holds what runs, its types and its licence, and neither sources nor tests", () => {
-    const paths = packed.files.map(({ path }) => path);
+    const paths = ownPaths();
     for (const path of [
       ...BESIDE,
       "bin/quorate",
@@ -81,8 +80,15 @@ describe("tools/package/node-install", () => {
     );
   });
 
+  it("holds every file that the build writes", () => {
+    const missing = readdirSync(join(ROOT, "dist"), { recursive: true, encoding: "utf8" })
+      .map((path) => `dist/${path.replaceAll(sep, "/")}`)
+      .filter((path) => !packed.paths.includes(path) && statSync(join(ROOT, path)).isFile());
+    assert.deepEqual(missing, [], "add them to `files` in package.json");
+  });
+
   it("holds every page that its pages link to", () => {
-    const paths = packed.files.map(({ path }) => path);
+    const paths = ownPaths();
     const isPacked = (target: string): boolean => paths.some((path) => `${path}/`.startsWith(`${target}/`));
     const broken = paths
       .filter((path) => path.endsWith(".md"))

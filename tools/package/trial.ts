@@ -18,7 +18,7 @@ export function ownToolchain(): Toolchain {
   return { node: process.execPath, npm: process.env["npm_execpath"] ?? "npm" };
 }
 
-/** Runs npm in a folder; its standard output. Throws where it fails, with what it said. */
+/** Runs npm in a folder and returns its standard output. If npm fails, the error contains its messages. */
 export function npm({ node, npm: program }: Toolchain, args: readonly string[], cwd: string): string {
   const [command, ...first] = program.endsWith(".js") ? [node, program] : [program];
   return execFileSync(command, [...first, ...args], {
@@ -28,6 +28,18 @@ export function npm({ node, npm: program }: Toolchain, args: readonly string[], 
     stdio: ["ignore", "pipe", "pipe"],
     maxBuffer: 2 ** 26,
   });
+}
+
+/** A tarball's location, and the paths of the files in it. */
+export type Packed = { readonly tarball: string; readonly paths: readonly string[] };
+
+/** Packs a package that is already built. It skips the scripts, which would rebuild files that other tests are running. */
+export function packBuilt(toolchain: Toolchain, source: string, destination: string): Packed {
+  type Report = { readonly filename: string; readonly files: readonly { readonly path: string }[] };
+  const output = npm(toolchain, ["pack", "--ignore-scripts", "--json", "--pack-destination", destination], source);
+  // npm 12 prints an object with a report for each package name, and earlier versions print an array.
+  const { filename, files } = Object.values(JSON.parse(output) as Report[] | Record<string, Report>)[0]!;
+  return { tarball: join(destination, filename), paths: files.map(({ path }) => path) };
 }
 
 /** Starts a command `quorate` with data of its own, writes a key, gets the dashboard, reads the key, and stops the member. @returns what was read */
@@ -67,7 +79,7 @@ export function runReplicaExample({ node }: Toolchain, folder: string): void {
   execFileSync(node, ["backup.mjs"], { cwd: folder, encoding: "utf8" });
 }
 
-/** Runs a member inside a program; what its health page says. */
+/** Runs a member inside a program, and returns the response of its health endpoint. */
 export function embedMember({ node }: Toolchain, folder: string): string {
   const program = `import { startMember } from "quorate";
     const member = await startMember();
@@ -90,7 +102,7 @@ export function compileAgainst(folder: string, program: string): void {
   }
 }
 
-/** As in a shell whose first Node is this one: of what an npm around this process says, only where packages come from. */
+/** Returns an environment with `node` first on the PATH. Of npm's variables it keeps only those that say where packages come from. */
 export function environment(node: string): NodeJS.ProcessEnv {
   const own = Object.entries(process.env).filter(([name]) => !name.startsWith("npm_") || SOURCES.test(name));
   return { ...Object.fromEntries(own), PATH: `${dirname(node)}${delimiter}${process.env["PATH"] ?? ""}` };
