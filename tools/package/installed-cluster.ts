@@ -4,7 +4,8 @@ import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { LabCluster } from "@quorate/harness";
 import { endWithTest, tempFolder } from "@quorate/testkit";
-import { npm, ownToolchain } from "./trial.ts";
+import { QUIETLY } from "./installs.ts";
+import { npm, ownToolchain, packBuilt } from "./trial.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const MAX_PROBLEMS_SHOWN = 20;
@@ -42,9 +43,8 @@ export class InstalledCluster {
 
   #install(): void {
     const { folder } = this;
-    const packed = npm(ownToolchain(), ["pack", "--ignore-scripts", "--silent", "--pack-destination", folder], ROOT);
-    const quietly = ["--prefer-offline", "--no-audit", "--no-fund"];
-    npm(ownToolchain(), ["install", "--prefix", folder, ...quietly, join(folder, packed.trim())], folder);
+    const { tarball } = packBuilt(ownToolchain(), ROOT, folder);
+    npm(ownToolchain(), ["install", "--prefix", folder, ...QUIETLY, tarball], folder);
     cpSync(join(ROOT, "tools/dist"), join(folder, "tools"), { recursive: true });
     writeFileSync(join(folder, "tools/package.json"), '{ "type": "module" }');
   }

@@ -11,7 +11,7 @@ type Shell = { readonly cwd: string; readonly env: NodeJS.ProcessEnv };
 const WITHIN_MS = 600_000;
 /** What a command that runs until Ctrl-C prints once it serves. */
 const SERVING = /Ctrl-C stops them|ready to serve client requests/;
-/** The whole suite would take a quarter of an hour. */
+/** One package's tests are enough to show that the command works. */
 const ONE_PACKAGE = "npm test -- packages/base/";
 
 export async function trySetupExamples(
