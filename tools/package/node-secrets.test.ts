@@ -17,11 +17,22 @@ const inEachFolder = (names: readonly string[]): string[] =>
 
 const SECRETS = inEachFolder([
   ...[".env", ".env.production", "aws.env", ".aws/credentials", "identity.txt", "key.txt", "compose.override.yaml"],
-  ...["server.key", "ca.crt", "tls/private.pem", "client.p12", "backup.db", "backup/changes-1.seg", "snapshot.db.age"],
+  ...[
+    "server.key",
+    "ca.crt",
+    "tls/private.pem",
+    "client.p12",
+    "id_ed25519",
+    "backup.db",
+    "backup/changes-1.seg",
+    "snapshot.db.age",
+  ],
   ...["m1/member/wal/0.wal", "m1/member/snap/db", "m1/member/backend/0/db.lmdb", "m1/member/history.json"],
 ]);
 /** Git cannot tell these files from a contributor's work, but they must not be shipped either. */
-const UNKNOWN = inEachFolder(["password", "secret.yaml", "credentials.json"]);
+const UNKNOWN = inEachFolder(["secret.yaml", "credentials.json"]);
+/** Among the sources, .dockerignore cannot tell a file without an extension from a folder. */
+const WITHOUT_EXTENSION = inEachFolder(["password"]);
 const NOTES = inEachFolder(["notes.md"]);
 const SHIPPED = ["bin/quorate", "contrib/compose.yaml", "docs/operate.md"];
 
@@ -36,7 +47,7 @@ describe("tools/package/node-secrets", () => {
     packBuilt(ownToolchain(), join(checkout, folder), tempFolder()).paths.toSorted();
 
   before(() => {
-    for (const path of [...SECRETS, ...UNKNOWN, ...NOTES]) write(path, "secret");
+    for (const path of [...SECRETS, ...UNKNOWN, ...WITHOUT_EXTENSION, ...NOTES]) write(path, "secret");
     for (const path of [...SHIPPED, ".gitignore", ".dockerignore", "packages/raft/dist/index.js"])
       write(path, read(path));
     // The scripts are removed, because npm 10 runs `prepare` in spite of --ignore-scripts.
@@ -54,8 +65,9 @@ describe("tools/package/node-secrets", () => {
 
   it("keeps secrets and unknown kinds of files out of the build context", () => {
     const sent = buildContextOf(checkout);
+    const outsideSources = WITHOUT_EXTENSION.filter((path) => !/^tools\/|\/src\//.test(path));
     assert.deepEqual(
-      [...SHIPPED, ...SECRETS, ...UNKNOWN].filter((path) => sent.includes(path)),
+      [...SHIPPED, ...SECRETS, ...UNKNOWN, ...outsideSources].filter((path) => sent.includes(path)),
       SHIPPED,
     );
   });
