@@ -36,8 +36,8 @@ export const dev: Command = command({
 });
 
 /**
- * Returns the command that starts this program in another terminal. If npm started it, it may not be on the user's PATH,
- * so the command is a path. Suggesting `npx` could download the unrelated package that has our name on npm.
+ * Returns the command that starts this program in another terminal. If npm started the program, it may not be on the
+ * PATH, so the command is a path. `npx` could download the unrelated package that has our name on npm.
  */
 function commandName(root: string): string {
   const isSh = platformOf(process.platform).shell === "sh";
