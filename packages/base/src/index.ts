@@ -52,3 +52,4 @@ export {
   UINT64_MAX,
 } from "./uint64.ts";
 export { warnOfUnknownOptions } from "./unknown-options.ts";
+export { VERSION } from "./version.ts";

@@ -1,5 +1,5 @@
 /** `quorate` without a command: reads the configuration and runs one member, or logs in one line why it cannot. */
-import { messageOf } from "@quorate/base";
+import { messageOf, VERSION } from "@quorate/base";
 import { printableLines, redactCommandLine, redactText } from "@quorate/flags";
 import {
   createConfigHost,
@@ -13,7 +13,6 @@ import {
 import { type NodeLog, notifySystemd, openLog } from "@quorate/telemetry";
 import { backupPort } from "./node-backup-port.ts";
 import { exitOnSignals, failOnUncaught, type ProcessHost, runToEnd } from "./node-run.ts";
-import { VERSION } from "./version.ts";
 
 const EXIT_FAILED = 1;
 const CALLER = "server/server-main.ts";

@@ -1,4 +1,5 @@
 /** Writes this member's report. Between reports it keeps only its latest changes of role and its recent load. */
+import { VERSION } from "@quorate/base";
 import type {
   CertificateReport,
   DurationHistogram,
@@ -60,6 +61,7 @@ export class MemberReporter {
     const { slowness, priority } = server.leadership.policy;
     return {
       version: server.version,
+      quorateVersion: VERSION,
       uptimeMs: Math.round(nowMs - this.#startedMs),
       raft: this.#raft(nowMs),
       store: storeOf(server),

@@ -1,6 +1,7 @@
 /** The command table. */
+
+import { VERSION } from "@quorate/base";
 import { PROGRAMS } from "../dispatch.ts";
-import { VERSION } from "../version.ts";
 import { CLUSTER_COMMANDS } from "./admin/node-commands.ts";
 import { type Command, command, findCommand } from "./command.ts";
 import { completionCommand } from "./completion.ts";

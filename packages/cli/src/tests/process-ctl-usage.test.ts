@@ -4,11 +4,11 @@ import { spawnSync } from "node:child_process";
 import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { before, describe, it } from "node:test";
+import { VERSION } from "@quorate/base";
 import { freePort, tempFolder } from "@quorate/testkit";
 import { COMMANDS } from "../ctl/node-commands.ts";
 import { parseCommandLine } from "../ctl/node-parse.ts";
 import { Ctl, INSTALLED } from "../testing/node-ctl.ts";
-import { VERSION } from "../version.ts";
 
 const parse = (line) => parseCommandLine(COMMANDS, line.split(" "));
 

@@ -635,6 +635,8 @@ export type MemberReport = {
   history?: LoadHistory | undefined;
   /** It runs with --dashboard=off. */
   isDashboardOff: boolean;
+  /** The release of Quorate that the member runs. It is empty if that release does not report it. */
+  quorateVersion: string;
 };
 
 /** A MemberReport with defaults for what `init` leaves out. */
@@ -651,6 +653,7 @@ export function newMemberReport(init: Partial<MemberReport> = {}): MemberReport 
     leaderPriority: init.leaderPriority ?? 0,
     history: init.history,
     isDashboardOff: init.isDashboardOff ?? false,
+    quorateVersion: init.quorateVersion ?? "",
   };
 }
 
@@ -689,6 +692,7 @@ export function sizeMemberReport(x: MemberReport): number {
     size += 1 + sizeNumber(length) + length;
   }
   if (x.isDashboardOff) size += 2;
+  if (x.quorateVersion !== "") size += 1 + sizeString(x.quorateVersion);
   return size;
 }
 
@@ -745,6 +749,10 @@ export function writeMemberReport(w: Writer, x: MemberReport): void {
     w.number(88);
     w.bool(x.isDashboardOff);
   }
+  if (x.quorateVersion !== "") {
+    w.number(98);
+    w.string(x.quorateVersion);
+  }
 }
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
@@ -760,6 +768,7 @@ export function readMemberReport(r: Reader): MemberReport {
   let leaderPriority = 0;
   let history: LoadHistory | undefined;
   let isDashboardOff = false;
+  let quorateVersion = "";
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -816,8 +825,11 @@ export function readMemberReport(r: Reader): MemberReport {
       case 88:
         isDashboardOff = r.bool();
         break;
+      case 98:
+        quorateVersion = r.string();
+        break;
       default:
-        r.skip(tag, 11);
+        r.skip(tag, 12);
     }
   }
   return {
@@ -832,6 +844,7 @@ export function readMemberReport(r: Reader): MemberReport {
     leaderPriority,
     history,
     isDashboardOff,
+    quorateVersion,
   };
 }
 

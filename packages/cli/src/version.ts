@@ -1,2 +1,0 @@
-/** The package's version; a test checks that they match. */
-export const VERSION = "0.2.0";
