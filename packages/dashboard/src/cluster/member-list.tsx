@@ -4,11 +4,10 @@ import type { Client, Member } from "@quorate/client";
 import { Alarms } from "../frame/alarms.tsx";
 import { usePoll } from "../frame/hooks.ts";
 import { useSession } from "../frame/session.ts";
-import { escapeText } from "../ui/bytes.ts";
 import { Card, PageHeader } from "../ui/layout.tsx";
 import { Await, Notice } from "../ui/states.tsx";
 import { type Column, Table } from "../ui/table.tsx";
-import { Name } from "../ui/text.tsx";
+import { Name, Urls } from "../ui/text.tsx";
 import { RoleBadge } from "./role-badge.tsx";
 
 type Row = Member & { readonly isLeader: boolean };
@@ -23,7 +22,7 @@ const COLUMNS: readonly Column<Row>[] = [
   },
   {
     title: "Client URLs",
-    cell: ({ clientUrls }) => <span class="mono name">{escapeText(clientUrls.join(", "))}</span>,
+    cell: ({ clientUrls }) => <Urls values={clientUrls} />,
   },
 ];
 

@@ -7,7 +7,7 @@ import { escapeText } from "../ui/bytes.ts";
 import { formatCount, formatSeconds, plural } from "../ui/format.ts";
 import { Badge, Card, Meter } from "../ui/layout.tsx";
 import { type Column, Table } from "../ui/table.tsx";
-import { Name } from "../ui/text.tsx";
+import { Name, Urls } from "../ui/text.tsx";
 import { labelOf } from "./member-label.ts";
 import { ownMemberOf, roleOf } from "./report-facts.ts";
 import { RoleBadge } from "./role-badge.tsx";
@@ -71,20 +71,22 @@ function Identity({ member, isOwn }: { readonly member: ReportedMember; readonly
       </strong>
       {isOwn && <span class="muted small"> this member</span>}
       <div class="muted small mono">{idToHex(member.ID)}</div>
-      <div class="muted small mono">{escapeText(member.clientURLs[0] ?? member.peerURLs[0] ?? "")}</div>
+      <div class="muted small mono">
+        <Urls values={[...member.clientURLs, ...member.peerURLs].slice(0, 1)} />
+      </div>
     </div>
   );
 }
 
-function Version({ member: { contact, version } }: { readonly member: ReportedMember }) {
+function Version({ member: { contact, version, report } }: { readonly member: ReportedMember }) {
   if (contact === Contact.UNREACHABLE) return <Unknown />;
+  const release = report?.quorateVersion ? `Quorate ${report.quorateVersion}` : "older Quorate";
   return (
-    <>
-      {escapeText(version)}
-      {contact !== Contact.REPORTING && (
-        <div class="muted small">{contact === Contact.ETCD ? "etcd" : "older Quorate"}, no details</div>
-      )}
-    </>
+    <div class="cluster-version">
+      {escapeText(contact === Contact.ETCD ? `etcd ${version}` : release)}
+      {contact !== Contact.ETCD && <div class="muted small">etcd API {escapeText(version)}</div>}
+      {contact !== Contact.REPORTING && <div class="muted small">no details</div>}
+    </div>
   );
 }
 

@@ -27,6 +27,6 @@ export function Overview({ report, isStale = false, actionsOf }: OverviewProps) 
 }
 
 export function subtitleOf({ header, clusterVersion }: ClusterReport): string {
-  const version = clusterVersion === "" ? "" : `, cluster version ${clusterVersion}`;
+  const version = clusterVersion === "" ? "" : `, etcd cluster version ${clusterVersion}`;
   return `ID ${idToHex(header?.clusterId ?? 0n)}${version}`;
 }

@@ -44,6 +44,20 @@ describeInBrowser("dashboard/cluster/process-cluster", { flags: ["--auto-defrag=
     await lab.check(page, "cluster");
   });
 
+  it("shows both versions of a member, and fits its address and buttons on a small laptop", async (t) => {
+    // A scroll bar takes 17 of the screen's 1280 pixels.
+    const page = await lab.open(t, "", { context: { viewport: { width: 1263, height: 720 } } });
+    await statusIs(page, "Healthy");
+    const row = rowOf(page, "m1");
+    const lines = await row
+      .getByText(/^http:/)
+      .evaluate((url) => url.clientHeight / Number.parseFloat(getComputedStyle(url).lineHeight));
+    const overflow = await page.locator(".table").evaluate((table) => table.scrollWidth - table.clientWidth);
+    assert.deepEqual({ lines: Math.round(lines), overflow }, { lines: 1, overflow: 0 });
+    const versions = (await row.locator("[data-title=Version]").textContent()) ?? "";
+    assert.match(versions, /^Quorate \d+\.\d+\.\S+etcd API 3\./);
+  });
+
   it("moves the leader from a follower's page, but only after a confirmation", async (t) => {
     const [own, target] = await lab.cluster.followers();
     const page = await lab.open(t, "", { member: own! });

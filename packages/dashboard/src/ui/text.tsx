@@ -16,3 +16,20 @@ export function Bytes({ value }: { readonly value: Uint8Array | string }) {
 export function Name({ value }: { readonly value: string }) {
   return <bdi class="name">{escapeOuterSpaces(escapeText(value))}</bdi>;
 }
+
+/** Shows each URL on a line of its own. A long URL may wrap, but never inside its port number. */
+export function Urls({ values }: { readonly values: readonly string[] }) {
+  return (
+    <>
+      {values.map((url) => {
+        const [start, port] = escapeText(url).split(/(:\d{1,5}\/?)$/);
+        return (
+          <div key={url} class="mono name">
+            {start}
+            <span class="url-port">{port}</span>
+          </div>
+        );
+      })}
+    </>
+  );
+}
