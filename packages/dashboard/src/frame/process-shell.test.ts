@@ -114,7 +114,7 @@ describeInBrowser("dashboard/frame/process-shell", { flags: [STEADY_LEADER] }, (
     assert.deepEqual(await stored(), []);
   });
 
-  it("keeps the view's state through an expired login", async (t) => {
+  it("keeps the view's state through an expired login and Escape", async (t) => {
     await lab.db.put("a", "1");
     const page = await lab.open(t, "", { user: "root", ...FAILING });
     await page.getByRole("button", { name: "Compact" }).click();
@@ -123,6 +123,10 @@ describeInBrowser("dashboard/frame/process-shell", { flags: [STEADY_LEADER] }, (
     await lab.db.auth.users.changePassword("root", PASSWORD);
     await page.getByText("Log in to continue where you left off").waitFor();
     await lab.check(page, "login-expired");
+    // Escape must do nothing even if no element of the dialog has the focus.
+    await page.getByLabel("Password", { exact: true }).blur();
+    for (let i = 0; i < 4; i++) await page.keyboard.press("Escape");
+    assert.equal(await page.locator("dialog[open]").count(), 2);
     await logIn(page, "root");
     await page.getByRole("dialog", { name: "Log in again" }).waitFor({ state: "detached" });
     assert.equal(await page.getByLabel("Oldest revision to keep").inputValue(), "12345");
