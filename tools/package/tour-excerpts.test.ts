@@ -12,7 +12,7 @@ describe("tools/tour-excerpts", () => {
   it("finds a few real lines for each step, in a file that the walkthrough names for it", () => {
     const { excerpts, problems } = extractExcerpts(ROOT);
     assert.deepEqual(problems, [], "update the markers in tools/package/tour-excerpts.ts");
-    assert.equal(excerpts.length, 28);
+    assert.equal(excerpts.length, 28 + 5);
     const rows = readFileSync(join(ROOT, "docs/walkthrough.md"), "utf8").split("\n");
     for (const { step, file, lines } of excerpts) {
       assert.ok(rows.find((row) => row.startsWith(`| ${step} |`))?.includes(file), `step ${step} is in ${file}`);

@@ -1,12 +1,12 @@
 /**
- * Extracts the lines of source that the playground's tour shows for each of the 28 steps. A marker is a piece of a
+ * Extracts the lines of source that the playground's tour shows for each of its steps. A marker is a piece of a
  * line, so the sources need no annotations. A marker that is lost does not stop the build; it fails a test.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 export type Line = { readonly number: number; readonly text: string; readonly isFocus: boolean };
-export type Excerpt = { readonly step: number; readonly file: string; readonly lines: readonly Line[] };
+export type Excerpt = { readonly step: number | string; readonly file: string; readonly lines: readonly Line[] };
 
 /**
  * `first` is in exactly one line of the file. `focus` is in the line that does the step, and `last` in a line from
@@ -19,10 +19,13 @@ const NODE = "raft/src/node.ts";
 const REPLICATION = "raft/src/replication.ts";
 const STORE = "raftexample/src/kv-store.ts";
 const PEER = "rafthttp/src/node-peer.ts";
+const API = "raftexample/src/api.ts";
+const READ_INDEX = "raft/src/read-index.ts";
+const WRITE_STEPS = 28;
 
-/** In the order of the steps' numbers. */
+/** The markers are in the order of the walkthrough: steps 1 to 28, and then R1 to R5. */
 const MARKERS: readonly Markers[] = [
-  ["raftexample/src/api.ts", "async function put(", "service.propose(", "}"],
+  [API, "async function put(", "service.propose(", "}"],
   [STORE, "const waiter = {", "this.#proposeC.send(", "}"],
   [RAFT_NODE, "  serveChannels(): void", "proposeC.receive("],
   [RAFT_NODE, "// Step 4:", "node.propose(", "});"],
@@ -49,7 +52,12 @@ const MARKERS: readonly Markers[] = [
   ["rafthttp/src/node-stream-writer.ts", "n < flushMessages", "this.#encoder.encode(", "this.#flush()"],
   ["rafthttp/src/node-stream-reader.ts", "const decoder = createDecoder()", "decoder.push(", "});"],
   [PEER, "  #recvLoop(): void", "this.#deps.process(m)"],
-  [REPLICATION, "const lastNew = ", "maybeAppend(", "rejectAppend("],
+  [REPLICATION, "const lastNew = ", "MsgAppResp", "rejectAppend("],
+  [API, 'if (consistent === "linearizable")', "service.lookup(", "status: 200"],
+  [NODE, "/** Requests a read index", "this.#raw.readIndex(", "}"],
+  [READ_INDEX, "r.readOnly.add(", "bcastHeartbeat(r)"],
+  [READ_INDEX, "function handleReadIndexAck(", "maybeAdvance(", "}"],
+  ["replicate/src/linearizable-reads.ts", "  #finishRound(): void", "this.#applied < round.index", "}"],
 ];
 
 /** A statement that only reports to a trace. */
@@ -60,11 +68,12 @@ export function extractExcerpts(root: string): { excerpts: Excerpt[]; problems: 
   const excerpts: Excerpt[] = [];
   const problems: string[] = [];
   for (const [i, markers] of MARKERS.entries()) {
+    const step = i < WRITE_STEPS ? i + 1 : `R${i + 1 - WRITE_STEPS}`;
     const [file] = markers;
     const path = join(root, "packages", file);
     const lines = existsSync(path) ? excerptOf(readFileSync(path, "utf8"), markers) : "no such file";
-    if (typeof lines === "string") problems.push(`step ${i + 1}, ${file}: ${lines}`);
-    else excerpts.push({ step: i + 1, file, lines });
+    if (typeof lines === "string") problems.push(`step ${step}, ${file}: ${lines}`);
+    else excerpts.push({ step, file, lines });
   }
   return { excerpts, problems };
 }

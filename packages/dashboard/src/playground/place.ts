@@ -2,12 +2,12 @@
 import { href, navigate, route } from "../frame/router.ts";
 import { type Language, languageOf } from "./text/text.ts";
 import { SCENES, type Scene } from "./tour/scenes.ts";
-import { STEPS } from "./tour/steps.ts";
+import { STEPS, type StepId } from "./tour/steps.ts";
 
-/** A page of the tour: an opening scene, or the number of a step. */
-export type TourPage = Scene | number;
+/** A page of the tour is an opening scene or a step. */
+export type TourPage = Scene | StepId;
 
-export const TOUR_PAGES: readonly TourPage[] = [...SCENES, ...STEPS.map(({ number }) => number)];
+export const TOUR_PAGES: readonly TourPage[] = [...SCENES, ...STEPS.map(({ id }) => id)];
 
 export type Place = { readonly isTour: boolean; readonly step: TourPage; readonly language: Language };
 
@@ -19,6 +19,10 @@ export function currentPlace(): Place {
     step: TOUR_PAGES.find((page) => `${page}` === params.get("step")) ?? SCENES[0],
     language: languageOf(params.get("lang") ?? navigator.language),
   };
+}
+
+export function isScene(page: TourPage): page is Scene {
+  return SCENES.some((scene) => scene === page);
 }
 
 export function hrefOf(place: Place): string {

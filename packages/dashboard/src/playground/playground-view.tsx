@@ -7,6 +7,7 @@ import { currentPlace, go, hrefOf } from "./place.ts";
 import { Player } from "./player.ts";
 import styles from "./playground.css" with { type: "text" };
 import { LanguageContext, translator } from "./text/text.ts";
+import { TourButtons } from "./tour/navigation.tsx";
 import { clusterAfter, type Frame } from "./tour/recording.ts";
 import tourStyles from "./tour/tour.css" with { type: "text" };
 import { Tour } from "./tour/tour.tsx";
@@ -23,7 +24,7 @@ export function PlaygroundView() {
   const t = translator(place.language);
   const player = useMemo(() => new Player(!prefersReducedMotion()), []);
   const takeOver = ({ step, member }: Frame): void => {
-    player.load(() => clusterAfter(step.number));
+    player.load(() => clusterAfter(step.id));
     player.select(member);
     player.pause();
     go({ ...place, isTour: false });
@@ -39,6 +40,7 @@ export function PlaygroundView() {
         <div class="pg-header">
           <h1>{t("title")}</h1>
           <Tabs label={t("mode")} items={tabs} />
+          {place.isTour && <TourButtons place={place} />}
           <Segmented
             label={t("language")}
             value={place.language}

@@ -7,7 +7,7 @@ import { tempFolder } from "@quorate/testkit";
 import type { Locator, Page } from "playwright-core";
 import { button } from "../testing/locators.ts";
 import { describeInBrowser } from "../testing/node-browser-lab.ts";
-import { STEPS } from "./tour/steps.ts";
+import { STEPS, type StepId } from "./tour/steps.ts";
 import { parseWalkthrough } from "./tour/walkthrough.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
@@ -31,7 +31,7 @@ function stepUntil(page: Page, text: RegExp): Promise<void> {
   }, text);
 }
 
-/** Those of the elements that are not wholly on the screen, as long as the page is not scrolled. */
+/** Returns the texts of the elements that are not wholly on the screen, as long as the page is not scrolled. */
 function offScreen(elements: Locator): Promise<string[]> {
   return elements.evaluateAll((all) =>
     all.flatMap((element) => {
@@ -39,6 +39,19 @@ function offScreen(elements: Locator): Promise<string[]> {
       return right + scrollX > innerWidth || bottom + scrollY > innerHeight ? [element.textContent] : [];
     }),
   );
+}
+
+/** Returns the texts in the tour's picture that the token of the request overlaps. */
+function coveredByToken(page: Page): Promise<string[]> {
+  return page.locator(".pg-part text").evaluateAll((all) => {
+    const token = document.querySelector(".pg-request text")!.getBoundingClientRect();
+    return all.flatMap((text) => {
+      const { left, right, top, bottom } = text.getBoundingClientRect();
+      return left < token.right && right > token.left && top < token.bottom && bottom > token.top
+        ? text.textContent
+        : [];
+    });
+  });
 }
 
 describeInBrowser("dashboard/playground", { size: 1 }, (lab) => {
@@ -135,7 +148,7 @@ describeInBrowser("dashboard/playground", { size: 1 }, (lab) => {
 
   it("tours all steps in both languages, each on one screen, with its source and a picture of its own", async (t) => {
     const page = await lab.open(t, "#/playground/tour?step=1", { context: LAPTOP });
-    const pictures = new Map<string, number>();
+    const pictures = new Map<string, StepId>();
     for (const [language, file] of [
       ["English", "walkthrough.md"],
       ["中文", "walkthrough.zh-CN.md"],
@@ -143,30 +156,39 @@ describeInBrowser("dashboard/playground", { size: 1 }, (lab) => {
       await button(page, language).click();
       await page.locator(".pg-steps a").nth(3).click();
       const walkthrough = parseWalkthrough(readFileSync(join(ROOT, "docs", file), "utf8"));
-      for (const { number } of STEPS) {
-        const { what, why, where } = walkthrough[number - 1]!;
+      for (const { id } of STEPS) {
+        const { what, why, where } = walkthrough.find((row) => row.id === id)!;
         const texts = [what, why, where].map((text) => text.replaceAll("`", ""));
         await texts.reduce((card, hasText) => card.filter({ hasText }), page.locator(".pg")).waitFor();
         if (language === "English") {
           const shown = await offScreen(page.locator(".pg-request, .pg-step-what, .pg-line-focus"));
-          assert.deepEqual([shown, await page.locator(".pg-line-focus").count()], [[], 1], `step ${number}`);
+          assert.deepEqual([shown, await page.locator(".pg-line-focus").count()], [[], 1], `step ${id}`);
+          assert.deepEqual(await coveredByToken(page), [], `step ${id}`);
+          const values = (await page.locator(".pg-inside svg").textContent()) ?? "";
+          assert.match(values, /term1roleleader.*commit \d.*term1rolefollower.*commit \d/, `step ${id}`);
           // The picture has neither the step's number nor its text.
           const clip = (await page.locator(".pg-inside svg").boundingBox())!;
           const pixels = (await page.screenshot({ clip, caret: "initial" })).toString("base64");
-          assert.equal(pictures.get(pixels), undefined, `step ${number} looks like an earlier one`);
-          pictures.set(pixels, number);
+          assert.equal(pictures.get(pixels), undefined, `step ${id} looks like an earlier one`);
+          pictures.set(pixels, id);
         }
         await page.keyboard.press("ArrowRight");
       }
     }
-    assert.match(page.url(), /#\/playground\/tour\?step=22&lang=zh-CN$/);
+    assert.match(page.url(), /#\/playground\/tour\?step=R5&lang=zh-CN$/);
     assert.equal(await page.locator(".pg").getAttribute("lang"), "zh-CN");
-    await lab.check(page, "playground-tour-22-chinese");
+    await lab.check(page, "playground-tour-R5-chinese");
   });
 
   it("links to a step, and continues in free play", async (t) => {
     const page = await lab.open(t, "#/playground/tour?step=13&order=time");
-    await page.getByRole("img", { name: "MsgAppResp: Leader, raft" }).waitFor();
+    await page.getByRole("img", { name: "MsgAppResp: Leader, match" }).waitFor();
+    await page.setViewportSize({ width: 1280, height: 720 });
+    const links = page.locator(".pg-steps a");
+    const rows = await links.evaluateAll((all) => new Set(all.map((link) => link.getBoundingClientRect().top)).size);
+    assert.deepEqual([rows, await offScreen(links)], [1, []], "all steps are in one row");
+    const matches = await page.locator(".pg-part-here text").allTextContents();
+    assert.equal(matches.join(" "), "match m1 2 m2 2 m3 2 m4 1 m5 1");
     await page.locator(".pg-line-focus", { hasText: "r.log.maybeCommit(" }).waitFor();
     await lab.check(page, "playground-tour-13");
     await button(page, "Previous").click();

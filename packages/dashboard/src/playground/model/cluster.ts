@@ -9,7 +9,15 @@ import { stateOfDisk } from "./member-state.ts";
 import { Network } from "./network.ts";
 import { RunningMember } from "./running-member.ts";
 import { ELECTION_TICKS, MAX_EVENTS, MEMBER_IDS, type MemberId, TICK_MS } from "./settings.ts";
-import { type Arrival, type ClusterState, type Happening, linkKey, type ModelEvent, type Packet } from "./state.ts";
+import {
+  type Arrival,
+  type ClusterState,
+  type Happening,
+  linkKey,
+  type ModelEvent,
+  type Packet,
+  type Read,
+} from "./state.ts";
 import type { Surroundings } from "./surroundings.ts";
 
 /** Any member that can reach another one sends it a message within the longest election timeout. */
@@ -111,6 +119,11 @@ export class Cluster {
     const member = this.#running.get(id);
     if (member === undefined) this.#record(id, { kind: "refused", write });
     else member.put(write);
+  }
+
+  /** A client sends a get to this member. A stopped member does not respond. */
+  get(id: MemberId, read: Read): void {
+    this.#running.get(id)?.get(read);
   }
 
   /** The member acts as if its election timer had run out. */

@@ -7,6 +7,7 @@ import { decodeMessage, type Message, MessageType } from "@quorate/proto";
 import { type Config, type MemoryStorage, Node, type Proposal, RawNode, type Ready } from "@quorate/raft";
 import { roleOf, stateOfRaft } from "./member-state.ts";
 import type { Network } from "./network.ts";
+import { PendingReads } from "./pending-reads.ts";
 import {
   APPLY_MS,
   CATCH_UP_ENTRIES,
@@ -21,7 +22,7 @@ import {
   SYNC_MS,
   TICK_MS,
 } from "./settings.ts";
-import type { Happening, MemberState, Role, Write } from "./state.ts";
+import type { Happening, MemberState, Read, Role, Write } from "./state.ts";
 import { encodeWrite, readEntry, Store } from "./store.ts";
 import { draw, type Surroundings } from "./surroundings.ts";
 
@@ -29,6 +30,9 @@ import { draw, type Surroundings } from "./surroundings.ts";
 type Serving = { readonly ready: Ready; readonly waitsFor: "disk" | "store"; readonly doneAt: number };
 type Request = { readonly write: Write; readonly deadline: number; proposal?: Proposal };
 type Outcome = "succeeded" | "refused" | "timedOut" | "disconnected";
+
+/** At this trace point raft has handled its input, and its messages are still in its outbox. */
+export const BEFORE_READY = "playground.beforeReady";
 
 export class RunningMember {
   readonly #id: MemberId;
@@ -39,6 +43,7 @@ export class RunningMember {
   readonly #node: Node;
   #store: Store;
   readonly #requests = new Map<number, Request>();
+  readonly #reads = new PendingReads();
   #serving: Serving | undefined;
   /** The queues of the stream writers. They are flushed before the next turn. */
   readonly #unflushed: Message[] = [];
@@ -74,6 +79,10 @@ export class RunningMember {
       schedule: (turn) => {
         this.#turn = turn;
       },
+      takesReady: () => {
+        this.#trace(BEFORE_READY);
+        return true;
+      },
       onReady: (ready) => this.#serve(ready),
     });
   }
@@ -104,6 +113,12 @@ export class RunningMember {
     this.#trace("raftNode.serveChannels");
     this.#trace("raftNode.propose");
     request.proposal = this.#node.propose(data, (error) => error && this.#answer(write.id, "refused"));
+    this.#runTurns();
+  }
+
+  get(read: Read): void {
+    if (!read.isLinearizable) return this.#lookUp(read);
+    this.#node.readIndex(this.#reads.add(read));
     this.#runTurns();
   }
 
@@ -208,7 +223,7 @@ export class RunningMember {
     if (committedEntries.length === 0) this.#publishAndAdvance(ready);
   }
 
-  #publishAndAdvance({ committedEntries }: Ready): void {
+  #publishAndAdvance({ committedEntries, readStates }: Ready): void {
     if (committedEntries.length > 0) {
       this.#trace("raftNode.publishEntries");
       for (const entry of committedEntries.map(readEntry)) {
@@ -217,10 +232,16 @@ export class RunningMember {
       }
       this.#trace("kvstore.readCommits");
     }
+    for (const read of this.#reads.release(readStates, this.#store.applied)) this.#lookUp(read);
     this.#maybeSnapshot();
     this.#node.advance();
     this.#serving = undefined;
     this.#trace("raftNode.advance");
+  }
+
+  #lookUp({ key, respond }: Read): void {
+    respond(this.#store.values.get(key));
+    this.#trace("kvstore.lookup");
   }
 
   #maybeSnapshot(): void {

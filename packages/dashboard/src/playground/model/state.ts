@@ -8,6 +8,13 @@ export type Role = "follower" | "preCandidate" | "candidate" | "leader" | "stopp
 /** A client's put. `id` is unique in the cluster. */
 export type Write = { readonly id: number; readonly key: string; readonly value: string };
 
+/** A client's get. `respond` receives the value, or undefined if the store lacks the key. */
+export type Read = {
+  readonly key: string;
+  readonly isLinearizable: boolean;
+  readonly respond: (value: string | undefined) => void;
+};
+
 /** An entry without a write is the empty one of a new leader. */
 export type LogEntry = { readonly index: number; readonly term: number; readonly write: Write | undefined };
 

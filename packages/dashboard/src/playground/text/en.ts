@@ -146,6 +146,15 @@ export const en = {
   "key.isolate": "isolate or reconnect it",
 
   "tour.steps": "Steps, in order of time",
+  "tour.order":
+    "The numbers follow the code, this bar follows time: 23 and 24 run inside 19, and 13, 20 and 22 wait for a quorum to respond.",
+  "tour.phase.basics": "Basics",
+  "tour.phase.propose": "Propose",
+  "tour.phase.append": "Check and append",
+  "tour.phase.save": "Save and send",
+  "tour.phase.replicate": "Replicate",
+  "tour.phase.commit": "Commit",
+  "tour.phase.read": "Read",
   "tour.stepN": "Step {number}",
   "tour.stepOf": "Step {number} of {count}",
   "tour.previous": "Previous",
@@ -158,17 +167,19 @@ export const en = {
   "tour.wire": "between the members",
   "tour.alsoTo": "also to",
   "tour.clientWaits": "client waits",
-  "tour.note.1":
-    "One PUT enters the leader of five members. The numbers of the steps follow the code; the tour follows the time.",
+  "tour.note.1": "One PUT enters the leader of five members. The picture shows one of its four followers.",
   "tour.note.14": "Step 13 comes later: no quorum has the entry yet.",
   "tour.note.23": "Steps 23 and 24 run inside the call of step 19.",
   "tour.note.21": "Back in raftNode. This Ready has nothing for step 20 to publish.",
   "tour.note.25": "The Ready is done, and the stream writer gets its turn.",
   "tour.note.28": "The last number, but steps 13, 20 and 22 are still to come.",
   "tour.note.13":
-    "Two followers have saved the entry, and their MsgAppResp have come back. With the leader, that is three of five.",
+    "Member 2 has saved the entry, and is the second follower to respond. With the leader, that is three of five.",
   "tour.note.20": "The commit has caused a second Ready, which has passed steps 16 to 19.",
   "tour.note.22": "The followers apply the entry when the new commit index reaches them.",
+  "tour.note.R1":
+    "The client has its 204 and asks member 2 at once. That member has saved the entry, but not applied it.",
+  "tour.note.R4": "The MsgHeartbeatResp of member 2 completes the quorum. Meanwhile that member has applied the entry.",
 
   "scene.term": "Term",
   "scene.term.text":

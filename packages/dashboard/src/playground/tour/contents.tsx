@@ -5,18 +5,16 @@ import type { LogEntry, MemberState } from "../model/state.ts";
 import { messageTitle, writeText } from "../text/explain.ts";
 import { type Translate, useText } from "../text/text.ts";
 import type { Part } from "./layout.ts";
-import { LEADER } from "./recording.ts";
-import { PHASES, type Step } from "./steps.ts";
+import { FOLLOWER, LEADER } from "./recording.ts";
+import { hasReached, isRead, type Step, TASKS } from "./steps.ts";
 
 type ContentsProps = {
   readonly part: Part;
   readonly member: MemberState;
   readonly step: Step;
   readonly width: number;
-  /** The request is in this part, and covers the right end of its first line. */
+  /** The token of the request is in this part. */
   readonly isHere: boolean;
-  /** The request has been here before. */
-  readonly isDone: boolean;
 };
 
 const SECOND_LINE = 41;
@@ -27,48 +25,57 @@ export function Contents(props: ContentsProps) {
   return <>{contentsOf(props, useText())}</>;
 }
 
-function contentsOf({ part, member, step, width, isHere, isDone }: ContentsProps, t: Translate): ComponentChildren {
-  const corner = (text: string, y = 17) => !isHere && <Label x={width - 6} y={y} text={text} isAtEnd />;
+function contentsOf({ part, member, step, width, isHere }: ContentsProps, t: Translate): ComponentChildren {
+  const corner = (text: string, y = 16) => <Label x={width - 6} y={y} text={text} isAtEnd />;
   const line = (text: string) => <Label x={7} y={SECOND_LINE} text={text} />;
-  const isWaiting = member.id === LEADER && (step.number === 1 || member.waitingRequests.length > 0);
-  // The leader's save is a step of its own.
-  const isSaving = member.id !== LEADER && member.isSyncing;
   switch (part) {
     case "api":
-      return isWaiting && line(t("tour.clientWaits"));
+      return isClientWaiting(member, step) && line(t("tour.clientWaits"));
     case "store":
       return [corner(`applied ${member.applied}`), line(`{${[...member.store].map((pair) => pair.join("="))}}`)];
     case "wal":
-      return [corner(isSaving ? "fdatasync\u2026" : ""), walOf(member)];
+    case "storage":
+      return <Entries x={7} y={27} entries={member.entries.filter(({ index }) => index <= member.stored)} />;
     case "raftNode":
-      return <Phases current={member.id === LEADER ? step.phase : isSaving ? "save" : undefined} />;
-    case "streamOut":
-      return member.unflushed.length > 0 && corner(`${member.unflushed.length} queued`);
+      return <Tasks current={member.id === LEADER ? step.task : undefined} />;
+    case "outQueue":
+      return !isHere && corner(summary(member.unflushed.filter(({ to }) => Number(to) === FOLLOWER)));
     case "term":
-      return corner(`${member.term}`, 15);
+      return corner(`${member.term}`, 13);
     case "role":
-      return corner(member.role, 15);
+      return corner(member.role, 13);
     case "member":
     case "config":
-      return isDone && corner("\u2713", 15);
+      return hasReached(step, `leader.${part}`) && corner("\u2713", 13);
     case "match":
-      return corner(member.progress.map(({ match }) => match).join(" "), 15);
+      return <Matches member={member} />;
     case "raftLog":
-      return [corner(`commit ${member.committed}`), <RaftLog key="log" member={member} />];
+      return <RaftLog member={member} />;
     case "msgs":
-      return outboxesOf(member).map((text, i) => <Label key={text} x={7} y={35 + 13 * i} text={text} />);
+      return [
+        member.outbox.length > 1 && (
+          <Label key="count" x={width - 3} y={47} text={`\u00d7${member.outbox.length}`} isAtEnd />
+        ),
+        heldBack(member, step),
+      ];
     case "ready":
       return <ReadyFields member={member} />;
     case "proposeC":
     case "commitC":
     case "transport":
-    case "streamIn":
+    case "peer":
+    case "inQueue":
     case "node":
     case "propc":
     case "recvc":
     case "raft":
       return undefined;
   }
+}
+
+function isClientWaiting({ id, waitingRequests }: MemberState, step: Step): boolean {
+  if (isRead(step)) return id === FOLLOWER && step.route.at(-1) !== "follower.api";
+  return id === LEADER && (step.id === 1 || waitingRequests.length > 0);
 }
 
 type LabelProps = { x: number; y: number; text: string; isQuiet?: boolean; isAtEnd?: boolean };
@@ -86,18 +93,18 @@ export function Label({ x, y, text, isQuiet, isAtEnd }: LabelProps) {
   );
 }
 
-function Phases({ current }: { current: Step["phase"] }) {
+function Tasks({ current }: { current: Step["task"] }) {
   return (
     <>
-      {PHASES.map((phase, i) => (
+      {TASKS.map((task, i) => (
         <g
-          key={phase}
-          class={phase === current ? "pg-phase pg-phase-current" : "pg-phase"}
-          transform={`translate(${6 + 62 * i} 27)`}
+          key={task}
+          class={task === current ? "pg-task pg-task-current" : "pg-task"}
+          transform={`translate(${4 + 53 * i} 27)`}
         >
-          <rect width={59} height={18} rx={3} />
-          <text x={29.5} y={13}>
-            {phase}
+          <rect width={51} height={18} rx={3} />
+          <text x={25.5} y={13}>
+            {task}
           </text>
         </g>
       ))}
@@ -105,25 +112,42 @@ function Phases({ current }: { current: Step["phase"] }) {
   );
 }
 
-function walOf({ entries, stored }: MemberState): ComponentChildren {
-  return <Entries x={7} y={27} entries={entries.filter(({ index }) => index <= stored)} />;
-}
-
-/** An entry is stable once the Ready that saves it has been advanced. */
-function RaftLog({ member: { entries, stored, ready } }: { member: MemberState }) {
-  const firstUnstable = ready?.entries[0]?.index ?? stored + 1;
+/** Draws each member's `match` below its name. Members that have saved the write have the colour of its entry. */
+function Matches({ member: { progress, entries } }: { member: MemberState }) {
+  const written = entries.find(({ write }) => write !== undefined)?.index;
   return (
     <>
-      <Entries x={9} y={32} entries={entries.filter(({ index }) => index < firstUnstable)} />
-      <Label x={7} y={67} text="stable" isQuiet />
-      <rect class="pg-unstable" x={66} y={28} width={64} height={26} rx={4} />
-      <Entries x={71} y={32} entries={entries.filter(({ index }) => index >= firstUnstable)} />
-      <Label x={71} y={67} text="unstable" isQuiet />
+      {progress.map(({ id, match }, i) => (
+        <g
+          key={id}
+          class={match === written ? "pg-chip pg-form-entry" : "pg-chip"}
+          transform={`translate(${51 + 18 * i} 0)`}
+        >
+          <text class="pg-value-quiet" y={12}>{`m${id}`}</text>
+          <rect x={-7.5} y={15} width={15} height={14} rx={3} />
+          <text y={26}>{match}</text>
+        </g>
+      ))}
     </>
   );
 }
 
-/** Entries by their indexes. The one of the request has the colour of its form. */
+/** An entry is stable once the Ready that saves it has been advanced. */
+function RaftLog({ member: { entries, stored, committed, ready } }: { member: MemberState }) {
+  const firstUnstable = ready?.entries[0]?.index ?? stored + 1;
+  return (
+    <>
+      <Entries x={7} y={27} entries={entries.filter(({ index }) => index < firstUnstable)} />
+      <Label x={7} y={58} text="stable" isQuiet />
+      <rect class="pg-unstable" x={66} y={25} width={56} height={22} rx={4} />
+      <Entries x={69} y={27} entries={entries.filter(({ index }) => index >= firstUnstable)} />
+      <Label x={68} y={58} text="unstable" isQuiet />
+      <Label x={7} y={70} text={`commit ${committed}`} />
+    </>
+  );
+}
+
+/** Draws entries as their indexes. The entry of the request has the colour of its form. */
 function Entries({ x, y, entries }: { x: number; y: number; entries: readonly LogEntry[] }) {
   return (
     <>
@@ -144,18 +168,20 @@ function Entries({ x, y, entries }: { x: number; y: number; entries: readonly Lo
   );
 }
 
-function outboxesOf({ outbox, afterSync, ready }: MemberState): string[] {
-  const afterAppend = afterSync.filter((message) => !ready?.messages.includes(message));
-  return [...afterAppend.map(messageTitle), summary(outbox)].filter((text) => text !== "");
+/** Names the acknowledgement that waits for the disk, unless the token already shows it. */
+function heldBack({ afterSync, ready }: MemberState, { form }: Step): ComponentChildren {
+  const held = afterSync.find((message) => !ready?.messages.includes(message));
+  return held && form !== "MsgAppResp" && <Label x={7} y={29} text={messageTitle(held)} />;
 }
 
 function ReadyFields({ member: { ready } }: { member: MemberState }) {
   if (ready === undefined) return null;
   const indexes = (entries: readonly Entry[]): string => entries.map(({ index }) => `entry ${index}`).join() || NOTHING;
+  const [read] = ready.readStates;
   const fields = [
     ["save", ready.entries.length === 0 && ready.hardState ? "HardState" : indexes(ready.entries)],
     ["send", summary(ready.messages) || NOTHING],
-    ["publish", indexes(ready.committedEntries)],
+    read === undefined ? ["publish", indexes(ready.committedEntries)] : ["readStates", `index ${read.index}`],
   ] as const;
   return (
     <>

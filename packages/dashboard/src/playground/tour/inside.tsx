@@ -6,32 +6,33 @@ import { useText } from "../text/text.ts";
 import { Contents, Label } from "./contents.tsx";
 import {
   ARROWS,
-  type Arrow,
   boxOf,
-  CHECKS,
   HEIGHT,
   LIBRARY,
   MEMBER,
   mirrored,
   type Part,
   type Point,
+  ROWS,
   slotOf,
   WIDTH,
 } from "./layout.ts";
 import { FOLLOWER, type Frame, LEADER } from "./recording.ts";
-import { type Side, type Spot, type Step, stepsBefore } from "./steps.ts";
+import { destinationOf, goes, routesOf, type Side, type Spot, type Step } from "./steps.ts";
 
 /** The names are those of the source and of etcd, in every language. */
 const NAMES: Readonly<Record<Part, string>> = {
   api: "HTTP API",
   store: "store",
   wal: "WAL",
+  storage: "MemoryStorage",
   proposeC: "proposeC",
   commitC: "commitC",
   raftNode: "raftNode",
   transport: "transport",
-  streamOut: "stream out",
-  streamIn: "stream in",
+  peer: "peer",
+  outQueue: "out queue",
+  inQueue: "in queue",
   node: "Node",
   propc: "propc",
   recvc: "recvc",
@@ -45,11 +46,10 @@ const NAMES: Readonly<Record<Part, string>> = {
   msgs: "msgs",
   ready: "Ready",
 };
-const ROWS: readonly Part[] = [...CHECKS, "match"];
-const INNER: readonly Part[] = ["streamOut", "streamIn", "propc", "recvc"];
+const INNER: readonly Part[] = ["peer", "outQueue", "inQueue", "propc", "recvc"];
 const CHARACTER_WIDTH = 6.7;
-const OUT = boxOf("streamOut", false);
-const [WIRE_Y, WIRE_BACK_Y] = [OUT.y + OUT.height / 2, boxOf("streamIn", false).y + OUT.height / 2];
+const OUT = boxOf("outQueue", false);
+const [WIRE_Y, WIRE_BACK_Y] = [OUT.y + OUT.height / 2, boxOf("inQueue", false).y + OUT.height / 2];
 
 export function Inside({ frame }: { frame: Frame }) {
   const t = useText();
@@ -61,7 +61,7 @@ export function Inside({ frame }: { frame: Frame }) {
     const { scrollWidth, clientWidth } = scroller.current!;
     scroller.current!.scrollLeft = (x / WIDTH) * scrollWidth - clientWidth / 2;
   }, [x]);
-  const part = step.route.at(-1)!.split(".")[1] as Part | undefined;
+  const part = destinationOf(step);
   const place = part === undefined ? t("tour.wire") : `${t(`role.${step.side}`)}, ${NAMES[part]}`;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
@@ -99,8 +99,7 @@ function Member({ side, member, step }: MemberProps) {
         <Line
           key={`${arrow.from} ${arrow.to}`}
           points={arrow.points.map(([x, y]) => [isFollower ? WIDTH - x : x, y])}
-          isTwoWay={arrow.isTwoWay}
-          isUsed={uses(step, side, arrow)}
+          isUsed={goes(step, `${side}.${arrow.from}`, `${side}.${arrow.to}`)}
         />
       ))}
     </g>
@@ -113,35 +112,33 @@ function PartBox({ part, side, member, step }: MemberProps & { part: Part }) {
   const { x, y, width, height } = boxOf(part, side === "follower");
   const spot: Spot = `${side}.${part}`;
   const kind = ROWS.includes(part) ? "row" : INNER.includes(part) ? "inner" : "outer";
-  const look = step.route.at(-1) === spot ? "here" : step.route.includes(spot) ? "passed" : "idle";
-  const isDone = stepsBefore(step).some(({ route }) => route.includes(spot));
+  const look = step.route.at(-1) === spot ? "here" : routesOf(step).flat().includes(spot) ? "passed" : "idle";
+  // The follower's peer has its queues on the left, and its name on the right.
+  const nameX = spot === "follower.peer" ? OUT.width + 12 : kind === "outer" ? 7 : 5;
   return (
     <g class={`pg-part pg-part-${kind} pg-part-${look}`} transform={`translate(${x} ${y})`}>
       <rect width={width} height={height} rx={5} />
-      <text class="pg-part-name" x={kind === "outer" ? 7 : 5} y={Math.min(17, height / 2 + 4)}>
+      <text class="pg-part-name" x={nameX} y={part === "match" ? 27 : Math.min(16, height / 2 + 4)}>
         {NAMES[part]}
+        {part === "peer" && ` ${side === "leader" ? FOLLOWER : LEADER}`}
       </text>
-      <Contents part={part} member={member} step={step} width={width} isHere={look === "here"} isDone={isDone} />
+      <Contents part={part} member={member} step={step} width={width} isHere={look === "here"} />
     </g>
   );
 }
 
-function uses({ route }: Step, side: Side, { from, to }: Arrow): boolean {
-  const ends: readonly (string | undefined)[] = [`${side}.${from}`, `${side}.${to}`];
-  // The rows of `raft` have no arrows of their own.
-  const spots = route.map((spot) => spot.replace(/match$/, "raft"));
-  return spots.some((spot, i) => spot !== spots[i + 1] && ends.includes(spot) && ends.includes(spots[i + 1]));
-}
-
-function Wires({ step: { route } }: { step: Step }) {
+function Wires({ step }: { step: Step }) {
   const [left, right] = [OUT.x + OUT.width, WIDTH - OUT.x - OUT.width];
   const line = (from: number, to: number, y: number): Point[] => [from, to].map((x) => [x, y]);
   const others = MEMBER_IDS.filter((id) => id !== LEADER && id !== FOLLOWER);
   const t = useText();
   return (
     <g>
-      <Line points={line(left, right, WIRE_Y)} isUsed={route.includes("wire")} />
-      <Line points={line(right, left, WIRE_BACK_Y)} isUsed={route.includes("leader.streamIn")} />
+      <Line
+        points={line(left, right, WIRE_Y)}
+        isUsed={goes(step, "leader.outQueue", "wire") || goes(step, "wire", "follower.inQueue")}
+      />
+      <Line points={line(right, left, WIRE_BACK_Y)} isUsed={goes(step, "wire", "leader.inQueue")} />
       <g class="pg-others" transform={`translate(${WIDTH / 2} 0)`}>
         <Label x={0} y={WIRE_BACK_Y + 22} text={t("tour.alsoTo")} isQuiet />
         <Label x={0} y={WIRE_BACK_Y + 36} text={others.join(",")} isQuiet />
@@ -150,27 +147,25 @@ function Wires({ step: { route } }: { step: Step }) {
   );
 }
 
-function Line({ points, isUsed, isTwoWay }: { points: readonly Point[]; isUsed: boolean; isTwoWay?: boolean }) {
-  const heads = isTwoWay ? [points, points.toReversed()] : [points];
+function Line({ points, isUsed }: { points: readonly Point[]; isUsed: boolean }) {
+  const [[x0, y0], [x, y]] = points.slice(-2) as [Point, Point];
+  const degrees = (Math.atan2(y - y0, x - x0) * 180) / Math.PI;
   return (
     <g class={isUsed ? "pg-arrow pg-arrow-used" : "pg-arrow"}>
       <polyline points={points.join(" ")} />
-      {heads.map((line, i) => {
-        const [[x0, y0], [x, y]] = line.slice(-2) as [Point, Point];
-        const degrees = (Math.atan2(y - y0, x - x0) * 180) / Math.PI;
-        return <path key={i} d="M0 0l-6 -3.5v7z" transform={`translate(${x} ${y}) rotate(${degrees})`} />;
-      })}
+      <path d="M0 0l-6 -3.5v7z" transform={`translate(${x} ${y}) rotate(${degrees})`} />
     </g>
   );
 }
 
-function tokenOf({ form, route, side }: Step): { width: number; at: Point } {
-  const width = form.length * CHARACTER_WIDTH + 12;
-  const part = route.at(-1)!.split(".")[1] as Part | undefined;
+function tokenOf(step: Step): { width: number; at: Point } {
+  const { form, side } = step;
+  const width = form.length * CHARACTER_WIDTH + 9;
+  const part = destinationOf(step);
   return { width, at: part === undefined ? [WIDTH / 2, WIRE_Y] : slotOf(part, side === "follower", width) };
 }
 
-/** One element for all steps, so that it glides from one to the next. */
+/** The token is the same element in all steps, so that it glides from one to the next. */
 function Token({ step }: { step: Step }) {
   const { width, at } = tokenOf(step);
   return (

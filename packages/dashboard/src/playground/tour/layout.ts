@@ -13,61 +13,67 @@ export const LIBRARY: Box = box(5, 196, 504, 151);
 
 /** A part is listed before those that are drawn inside it. */
 const BOXES = {
-  api: box(10, 28, 116, 50),
-  store: box(142, 28, 188, 50),
-  wal: box(358, 28, 146, 50),
-  proposeC: box(10, 91, 156, 24),
-  commitC: box(174, 91, 156, 24),
-  raftNode: box(10, 128, 320, 50),
-  transport: box(358, 91, 146, 87),
-  streamOut: box(362, 118, 138, 26),
-  streamIn: box(362, 148, 138, 26),
+  api: box(10, 28, 106, 50),
+  store: box(130, 28, 140, 50),
+  wal: box(282, 28, 94, 50),
+  storage: box(382, 28, 122, 50),
+  proposeC: box(28, 91, 122, 24),
+  commitC: box(155, 91, 115, 24),
+  raftNode: box(28, 128, 272, 50),
+  transport: box(317, 95, 187, 87),
+  peer: box(321, 121, 179, 57),
+  outQueue: box(380, 124, 117, 24),
+  inQueue: box(380, 151, 117, 24),
   node: box(10, 208, 104, 133),
   propc: box(14, 234, 96, 49),
   recvc: box(14, 287, 96, 49),
-  raft: box(127, 208, 126, 133),
-  term: box(130, 233, 120, 21),
-  role: box(130, 254, 120, 21),
-  member: box(130, 275, 120, 21),
-  config: box(130, 296, 120, 21),
-  match: box(130, 317, 120, 21),
-  raftLog: box(266, 208, 136, 74),
-  msgs: box(266, 287, 136, 54),
-  ready: box(415, 208, 89, 133),
+  raft: box(126, 208, 140, 133),
+  term: box(129, 234, 134, 18),
+  role: box(129, 252, 134, 18),
+  member: box(129, 270, 134, 18),
+  config: box(129, 288, 134, 18),
+  match: box(129, 306, 134, 32),
+  raftLog: box(278, 208, 128, 74),
+  msgs: box(278, 286, 128, 55),
+  ready: box(418, 208, 86, 133),
 };
 
 export type Part = keyof typeof BOXES;
 
-/** The rows inside `raft`, in the order in which a proposal passes them. */
-export const CHECKS = ["term", "role", "member", "config"] as const satisfies readonly Part[];
+/** These parts are drawn as rows inside `raft`. */
+export const ROWS: readonly Part[] = ["term", "role", "member", "config", "match"];
 
-export type Arrow = {
-  readonly from: Part;
-  readonly to: Part;
-  readonly points: readonly Point[];
-  readonly isTwoWay: boolean;
-};
+export type Arrow = { readonly from: Part; readonly to: Part; readonly points: readonly Point[] };
 
+/** Each arrow has one direction, so that a picture shows which way the request has gone. */
 export const ARROWS: readonly Arrow[] = [
-  { ...arrow("api", "store", 126, 53, 142, 53), isTwoWay: true },
-  arrow("store", "proposeC", 154, 78, 154, 91),
-  arrow("commitC", "store", 252, 91, 252, 78),
-  arrow("proposeC", "raftNode", 154, 115, 154, 128),
-  arrow("raftNode", "commitC", 252, 128, 252, 115),
-  arrow("raftNode", "wal", 330, 138, 342, 138, 342, 53, 358, 53),
-  { ...arrow("raftNode", "transport", 330, 162, 358, 162), isTwoWay: true },
+  arrow("api", "store", 116, 46, 130, 46),
+  arrow("store", "api", 130, 62, 116, 62),
+  arrow("api", "node", 18, 78, 18, 208),
+  arrow("store", "proposeC", 140, 78, 140, 91),
+  arrow("commitC", "store", 212, 91, 212, 78),
+  arrow("proposeC", "raftNode", 140, 115, 140, 128),
+  arrow("raftNode", "commitC", 212, 128, 212, 115),
+  arrow("raftNode", "wal", 291, 128, 291, 78),
+  arrow("raftNode", "storage", 300, 135, 308, 135, 308, 89, 443, 89, 443, 78),
+  arrow("raftNode", "transport", 300, 151, 317, 151),
+  arrow("transport", "raftNode", 317, 167, 300, 167),
   arrow("raftNode", "node", 62, 178, 62, 208),
-  arrow("propc", "raft", 110, 258, 127, 258),
-  arrow("recvc", "raft", 110, 311, 127, 311),
-  arrow("raft", "raftLog", 253, 245, 266, 245),
-  arrow("raft", "msgs", 253, 314, 266, 314),
-  arrow("raftLog", "ready", 402, 245, 415, 245),
-  arrow("msgs", "ready", 402, 314, 415, 314),
-  arrow("ready", "raftNode", 460, 208, 460, 189, 300, 189, 300, 178),
+  arrow("node", "raft", 114, 221, 126, 221),
+  arrow("propc", "raft", 110, 258, 126, 258),
+  arrow("recvc", "raft", 110, 311, 126, 311),
+  arrow("raft", "raftLog", 266, 241, 278, 241),
+  arrow("raftLog", "raft", 278, 257, 266, 257),
+  arrow("raft", "msgs", 266, 314, 278, 314),
+  arrow("raftLog", "ready", 406, 245, 418, 245),
+  arrow("msgs", "ready", 406, 314, 418, 314),
+  arrow("ready", "raftNode", 460, 208, 460, 190, 280, 190, 280, 178),
 ];
 
-/** The follower's streams are swapped, so that each connection is a straight line. */
-const FACING: Partial<Record<Part, Part>> = { streamIn: "streamOut", streamOut: "streamIn" };
+/** The follower's queues are swapped, so that each connection is a straight line. */
+const FACING: Partial<Record<Part, Part>> = { inQueue: "outQueue", outQueue: "inQueue" };
+/** These parts have no space for the token beside their title, so it is at their bottom. */
+const NARROW: readonly Part[] = ["propc", "recvc", "msgs", "ready"];
 
 export function boxOf(part: Part, isFollower: boolean): Box {
   return isFollower ? mirrored(BOXES[FACING[part] ?? part]) : BOXES[part];
@@ -77,10 +83,11 @@ export function mirrored(original: Box): Box {
   return { ...original, x: WIDTH - original.x - original.width };
 }
 
-/** The centre of a token of this width in a part: beside the title, or at the bottom of a narrow part. */
+/** Returns the centre of a token in a part. A row has no free space, so its token is at the top of `raft`. */
 export function slotOf(part: Part, isFollower: boolean, tokenWidth: number): Point {
-  const { x, y, width, height } = boxOf(part, isFollower);
-  if (part === "propc" || part === "recvc" || part === "ready") return [x + width / 2, y + height - 14];
+  const { x, y, width, height } = boxOf(ROWS.includes(part) ? "raft" : part, isFollower);
+  if (NARROW.includes(part)) return [x + width / 2, y + height - 12];
+  if (part === "peer") return [x + tokenWidth / 2 + 3, y + height - 15];
   const margin = part === "node" ? 0 : 3;
   return [x + width - tokenWidth / 2 - margin, y + Math.min(13, height / 2)];
 }
@@ -91,5 +98,5 @@ function box(x: number, y: number, width: number, height: number): Box {
 
 function arrow(from: Part, to: Part, ...numbers: number[]): Arrow {
   const points = numbers.flatMap((x, i): Point[] => (i % 2 === 0 ? [[x, numbers[i + 1]!]] : []));
-  return { from, to, points, isTwoWay: false };
+  return { from, to, points };
 }

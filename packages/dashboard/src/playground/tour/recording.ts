@@ -1,73 +1,105 @@
 /**
- * Sends one put through the model and records the cluster at its trace points. The tour shows only these recordings:
- * a step that does not happen has none, and fails the tour.
+ * Sends one put and two gets through the model, and records the cluster at their trace points. The tour shows only
+ * these recordings: a step that does not happen has none, and fails the tour.
  */
 import { assert } from "@quorate/base";
+import { type Message, MessageType, messageTypeName } from "@quorate/proto";
 import { Cluster } from "../model/cluster.ts";
+import { BEFORE_READY } from "../model/running-member.ts";
 import type { MemberId } from "../model/settings.ts";
-import type { ClusterState } from "../model/state.ts";
-import { STEPS, type Step } from "./steps.ts";
+import type { ClusterState, MemberState } from "../model/state.ts";
+import { isRead, STEPS, type Step, type StepId } from "./steps.ts";
 
 export const LEADER: MemberId = 1;
 /** The member to which the leader sends first. */
 export const FOLLOWER: MemberId = 2;
-/** With this seed the follower gets the entry first, and its acknowledgement is one of those that commit it. */
-const SEED = 10;
-/** By then the election is over, and the answers to the leader's first heartbeats have arrived. */
+/** With this seed the follower sends the response that completes the quorum, both for the write and for the read. */
+const SEED = 99;
+/** After this time the election is over, and the answers to the leader's first heartbeats have arrived. */
 const SETTLE_MS = 130;
-const LONGEST_WRITE_MS = 100;
-/** These are recorded at once. What follows them in the same event, a new Ready, belongs to a later picture. */
-const RECORDED_AT_ONCE: readonly number[] = [13];
+const LONGEST_TOUR_MS = 150;
+/** These steps are recorded at their trace point, because what follows in the same event is not part of them. */
+const RECORDED_AT_ONCE: readonly StepId[] = [13, 22];
+const KEY = "greeting";
 
 export type Frame = {
   readonly step: Step;
   readonly member: MemberId;
-  /** Since step 1. */
+  /** The time is counted from step 1. */
   readonly elapsedMs: number;
-  /** What the step left behind: the cluster before the next step, or when the member had nothing more to do. */
+  /** This is the cluster as the step has left it. */
   readonly state: ClusterState;
+  /** This is the value that the latest get has returned, if there is one. */
+  readonly value: string | undefined;
 };
 
-/** The frames of all steps, in order of time. */
+/** Returns the frames of all steps, in order of time. */
 export function recordTour(): readonly Frame[] {
-  return run((frames) => frames.length === STEPS.length).frames;
+  return new Recording(STEPS.at(-1)!.id).frames;
 }
 
-/** A cluster to play with, stopped as soon as possible after this step. */
-export function clusterAfter(number: number): Cluster {
-  return run((frames) => frames.some(({ step }) => step.number === number)).cluster;
+/** Returns a cluster to play with, stopped as soon as possible after this step. */
+export function clusterAfter(id: StepId): Cluster {
+  return new Recording(id).cluster;
 }
 
-function run(isDone: (frames: readonly Frame[]) => boolean): { cluster: Cluster; frames: readonly Frame[] } {
-  const frames: Frame[] = [];
-  let isRecording = false;
-  /** The newest frame follows the cluster until the next step, or until the end of the current event. */
-  let isOpen = false;
-  const update = (): void => {
-    if (isOpen) frames.push({ ...frames.pop()!, state: cluster.state() });
-  };
-  const emit = (point: string, id: bigint): void => {
-    if (!isRecording) return;
-    const member = Number(id);
-    const step = STEPS.find((s) => s.point === point && member === (s.side === "follower" ? FOLLOWER : LEADER));
-    if (step === undefined || frames.some((frame) => frame.step === step)) {
-      update();
+class Recording {
+  readonly frames: Frame[] = [];
+  #isRecording = false;
+  /** An open frame follows the cluster until the next step, the next Ready, or the end of the current event. */
+  #isOpen = false;
+  #value: string | undefined;
+  readonly cluster = new Cluster(SEED, { active: true, emit: (point, id) => this.#onTrace(point, Number(id)) });
+
+  constructor(last: StepId) {
+    this.cluster.campaign(LEADER);
+    this.cluster.advance(SETTLE_MS);
+    this.#isRecording = true;
+    while (!this.frames.some(({ step }) => step.id === last)) {
+      this.#runEvent();
+      this.#update();
+      this.#isOpen = false;
+    }
+    this.#isRecording = false;
+  }
+
+  /** Sends a request if the next step begins with one, and otherwise lets time pass. */
+  #runEvent(): void {
+    const { id } = STEPS[this.frames.length]!;
+    const respond = (value: string | undefined): void => {
+      this.#value = value;
+    };
+    if (id === 1) this.cluster.put(LEADER, KEY, "hello");
+    else if (id === "R1" || id === "R2") this.cluster.get(FOLLOWER, { key: KEY, isLinearizable: id === "R2", respond });
+    else return assert(this.cluster.runNext(SETTLE_MS + LONGEST_TOUR_MS), `the tour reaches step ${id}`);
+    assert(STEPS[this.frames.length]?.id !== id, `the request causes step ${id} at once`);
+  }
+
+  #onTrace(point: string, member: MemberId): void {
+    if (!this.#isRecording) return;
+    const state = this.cluster.state();
+    const remaining = STEPS.filter((step) => !this.frames.some((frame) => frame.step === step));
+    const step = remaining.find((each) => isReportedBy(each, point, state.members[member - 1]!));
+    if (step === undefined) {
+      this.#update();
+      if (point === BEFORE_READY) this.#isOpen = false;
       return;
     }
-    frames.push({ step, member, elapsedMs: cluster.now - SETTLE_MS, state: cluster.state() });
-    isOpen = !RECORDED_AT_ONCE.includes(step.number);
-  };
-  const cluster = new Cluster(SEED, { active: true, emit });
-  cluster.campaign(LEADER);
-  cluster.advance(SETTLE_MS);
-  isRecording = true;
-  cluster.put(LEADER, "greeting", "hello");
-  for (;;) {
-    update();
-    isOpen = false;
-    if (isDone(frames)) break;
-    assert(cluster.runNext(SETTLE_MS + LONGEST_WRITE_MS), "the write passes all steps of the walkthrough");
+    this.frames.push({ step, member, elapsedMs: state.now - SETTLE_MS, state, value: this.#value });
+    this.#isOpen = !RECORDED_AT_ONCE.includes(step.id) && !isRead(step);
   }
-  isRecording = false;
-  return { cluster, frames };
+
+  #update(): void {
+    if (this.#isOpen) this.frames.push({ ...this.frames.pop()!, state: this.cluster.state() });
+  }
+}
+
+/** Raft has no trace points for a read, so those steps are recognized by the message that they put into the outbox. */
+function isReportedBy(step: Step, point: string, { id, outbox }: MemberState): boolean {
+  if (step.point !== point || id !== (step.side === "follower" ? FOLLOWER : LEADER)) return false;
+  return point !== BEFORE_READY || outbox.some((m) => messageTypeName(m.type) === step.form && !isPlainHeartbeat(m));
+}
+
+function isPlainHeartbeat({ type, context }: Message): boolean {
+  return type === MessageType.MsgHeartbeat && !context?.length;
 }

@@ -1,9 +1,10 @@
 /** The lines of source that run in a step. The build has extracted them. */
 import { useText } from "../text/text.ts";
+import type { StepId } from "./steps.ts";
 
-/** As in tools/package/tour-excerpts.ts. */
+/** tools/package/tour-excerpts.ts writes the excerpts in this shape. */
 type Excerpt = {
-  readonly step: number;
+  readonly step: StepId;
   readonly file: string;
   readonly lines: readonly { readonly number: number; readonly text: string; readonly isFocus: boolean }[];
 };
@@ -12,7 +13,7 @@ const EXCERPTS = JSON.parse(TOUR_EXCERPTS_JSON) as readonly Excerpt[];
 /** Captures a comment. */
 const COMMENT = /((?:^|\s)\/[/*].*)/;
 
-export function Source({ step }: { step: number }) {
+export function Source({ step }: { step: StepId }) {
   const t = useText();
   const excerpt = EXCERPTS.find((each) => each.step === step);
   if (excerpt === undefined) return null;

@@ -1,75 +1,147 @@
 /**
- * The 28 steps of docs/walkthrough.md in order of time: which trace point reports each, which way the request takes to
- * it, and in which form it arrives.
+ * The steps of docs/walkthrough.md in order of time: which trace point reports each, which way the request takes in it,
+ * and in which form it arrives.
  */
+import { BEFORE_READY } from "../model/running-member.ts";
 import type { Part } from "./layout.ts";
 
+/** The steps of the write are 1 to 28, and the steps of the reads are R1 to R5. */
+export type StepId = number | `R${number}`;
 export type Side = "leader" | "follower";
-/** A part of one of the two members, or the connection between them. */
+/** A spot is a part of one of the two members, or the connection between them. */
 export type Spot = `${Side}.${Part}` | "wire";
+export type Route = readonly Spot[];
 
 /** `bytes` is the store's encoding of the put, and `frame` the transport's encoding of the MsgApp. */
-export type Form = "PUT" | "bytes" | "MsgProp" | "entry" | "MsgApp" | "Ready" | "frame" | "MsgAppResp" | "204";
+type WriteForm = "PUT" | "bytes" | "MsgProp" | "entry" | "MsgApp" | "Ready" | "frame" | "MsgAppResp" | "204";
+export type Form = WriteForm | "404" | "MsgReadIndex" | "MsgHeartbeat" | "MsgReadIndexResp" | "200";
 
-/** What `RaftNode` does with a Ready. */
-export const PHASES = ["take", "save", "send", "publish", "advance"] as const;
+/** `RaftNode` does these tasks for each Ready. */
+export const TASKS = ["take", "save", "send", "publish", "advance"] as const;
 
 export type Step = {
-  readonly number: number;
+  readonly id: StepId;
   readonly point: string;
   readonly side: Side;
   readonly form: Form;
-  /** Ends where the request is after the step. */
-  readonly route: readonly Spot[];
-  readonly phase: (typeof PHASES)[number] | undefined;
+  /** The route ends where the request is after the step. */
+  readonly route: Route;
+  /** Branches lead to or from the other parts that the step changes or reads. */
+  readonly branches?: readonly Route[];
+  readonly task?: (typeof TASKS)[number];
 };
 
-/** The follower's own steps 16 to 19, and 23 to 27 in the other direction. */
-const WAY_BACK: readonly Spot[] = [
-  ...on("follower", "ready", "raftNode", "wal", "raftNode", "transport", "streamOut"),
-  ...on("leader", "streamIn", "transport", "raftNode", "node", "recvc", "raft", "raftLog", "match", "raft"),
+const PROPOSE = [
+  step(1, "httpapi.serveHTTP", "PUT", leader("api")),
+  step(2, "kvstore.propose", "bytes", leader("api", "store", "proposeC")),
+  step(3, "raftNode.serveChannels", "bytes", leader("proposeC", "raftNode")),
+  step(4, "raftNode.propose", "bytes", leader("raftNode", "node")),
+  step(5, "Node.propose", "MsgProp", leader("node")),
+  step(6, "Node.propc", "MsgProp", leader("node", "propc")),
+  step(7, "Node.run", "MsgProp", leader("propc", "raft")),
 ];
 
-export const STEPS: readonly Step[] = [
-  step(1, "httpapi.serveHTTP", "PUT", on("leader", "api")),
-  step(2, "kvstore.propose", "bytes", on("leader", "api", "store")),
-  step(3, "raftNode.serveChannels", "bytes", on("leader", "store", "proposeC")),
-  step(4, "raftNode.propose", "bytes", on("leader", "proposeC", "raftNode")),
-  step(5, "Node.propose", "MsgProp", on("leader", "raftNode", "node")),
-  step(6, "Node.propc", "MsgProp", on("leader", "node", "propc")),
-  step(7, "Node.run", "MsgProp", on("leader", "propc", "raft")),
-  step(8, "raft.step", "MsgProp", on("leader", "raft", "term")),
-  step(9, "raft.stepByRole", "MsgProp", on("leader", "raft", "role")),
-  step(10, "raft.stepLeader", "MsgProp", on("leader", "raft", "member")),
-  step(11, "raft.admitConfChange", "MsgProp", on("leader", "raft", "config")),
-  step(12, "raft.appendEntry", "entry", on("leader", "raft", "raftLog")),
-  step(14, "raft.sendAppend", "MsgApp", on("leader", "raftLog", "raft")),
-  step(15, "raft.send", "MsgApp", on("leader", "raft", "msgs")),
-  step(16, "Node.run.ready", "Ready", on("leader", "raftLog", "ready", "msgs", "ready")),
-  step(17, "raftNode.ready", "Ready", on("leader", "ready", "raftNode"), "take"),
-  step(18, "wal.save", "entry", on("leader", "raftNode", "wal"), "save"),
-  step(19, "raftNode.send", "MsgApp", on("leader", "transport", "raftNode"), "send"),
-  step(23, "Transport.send", "MsgApp", on("leader", "raftNode", "transport"), "send"),
-  step(24, "Peer.send", "MsgApp", on("leader", "transport", "streamOut"), "send"),
-  step(21, "raftNode.advance", "MsgAppResp", on("leader", "raftNode", "node", "raftLog", "match", "raft"), "advance"),
-  step(25, "streamWriter.run", "frame", ["leader.streamOut", "wire"]),
-  step(26, "streamReader.decodeLoop", "MsgApp", ["wire", "follower.streamIn"]),
-  step(27, "Peer.recvLoop", "MsgApp", on("follower", "transport", "raftNode", "node", "recvc")),
-  step(28, "raft.handleAppendEntries", "entry", on("follower", "recvc", "raft", "raftLog")),
-  step(13, "raft.maybeCommit", "MsgAppResp", WAY_BACK),
-  step(20, "raftNode.publishEntries", "entry", on("leader", "raftLog", "ready", "raftNode", "commitC"), "publish"),
-  step(22, "kvstore.readCommits", "204", on("leader", "commitC", "store", "api"), "publish"),
+const APPEND = [
+  step(8, "raft.step", "MsgProp", leader("raft", "term")),
+  step(9, "raft.stepByRole", "MsgProp", leader("raft", "role")),
+  step(10, "raft.stepLeader", "MsgProp", leader("raft", "member")),
+  step(11, "raft.admitConfChange", "MsgProp", leader("raft", "config")),
+  step(12, "raft.appendEntry", "entry", leader("raft", "raftLog"), { branches: [leader("raft", "msgs")] }),
+  step(14, "raft.sendAppend", "MsgApp", leader("raftLog", "raft")),
+  step(15, "raft.send", "MsgApp", leader("raft", "msgs")),
 ];
 
-/** The steps that have happened before this one. */
-export function stepsBefore(current: Step): readonly Step[] {
-  return STEPS.slice(0, STEPS.indexOf(current));
+const SAVE = [
+  step(16, "Node.run.ready", "Ready", leader("msgs", "ready"), { branches: [leader("raftLog", "ready")] }),
+  step(17, "raftNode.ready", "Ready", leader("ready", "raftNode"), { task: "take" }),
+  step(18, "wal.save", "entry", leader("raftNode", "wal"), { task: "save", branches: [leader("raftNode", "storage")] }),
+  step(19, "raftNode.send", "MsgApp", leader("raftNode", "transport"), { task: "send" }),
+  step(23, "Transport.send", "MsgApp", leader("transport", "peer"), { task: "send" }),
+  step(24, "Peer.send", "MsgApp", leader("peer", "outQueue"), { task: "send" }),
+  step(21, "raftNode.advance", "MsgAppResp", leader("raftNode", "node", "raft", "match"), {
+    task: "advance",
+    branches: [leader("raft", "raftLog")],
+  }),
+];
+
+const REPLICATE = [
+  step(25, "streamWriter.run", "frame", ["leader.outQueue", "wire"]),
+  step(26, "streamReader.decodeLoop", "MsgApp", ["wire", "follower.inQueue"]),
+  step(27, "Peer.recvLoop", "MsgApp", follower("inQueue", "transport", "raftNode", "node", "recvc")),
+  step(28, "raft.handleAppendEntries", "MsgAppResp", follower("recvc", "raft", "msgs"), {
+    branches: [follower("raft", "raftLog")],
+  }),
+];
+
+const COMMIT = [
+  step(13, "raft.maybeCommit", "MsgAppResp", across(follower, leader, "match"), {
+    branches: [follower("raftNode", "wal"), follower("raftNode", "storage"), leader("raft", "raftLog")],
+  }),
+  step(20, "raftNode.publishEntries", "entry", leader("raftLog", "ready", "raftNode", "commitC"), { task: "publish" }),
+  step(22, "kvstore.readCommits", "204", leader("commitC", "store", "api"), { task: "publish" }),
+];
+
+const READ = [
+  step("R1", "kvstore.lookup", "404", follower("api", "store", "api")),
+  step("R2", BEFORE_READY, "MsgReadIndex", follower("api", "node", "raft", "msgs")),
+  step("R3", BEFORE_READY, "MsgHeartbeat", across(follower, leader, "msgs"), { branches: [leader("raftLog", "raft")] }),
+  step("R4", BEFORE_READY, "MsgReadIndexResp", across(follower, leader, "msgs")),
+  step("R5", "kvstore.lookup", "200", follower("api", "store", "api"), {
+    branches: [across(leader, follower), follower("ready", "raftNode")],
+  }),
+];
+
+export const PHASES = [
+  { name: "propose", steps: PROPOSE },
+  { name: "append", steps: APPEND },
+  { name: "save", steps: SAVE },
+  { name: "replicate", steps: REPLICATE },
+  { name: "commit", steps: COMMIT },
+  { name: "read", steps: READ },
+] as const;
+
+export const STEPS: readonly Step[] = PHASES.flatMap(({ steps }) => steps);
+
+export function isRead({ id }: Step): boolean {
+  return typeof id === "string";
 }
 
-function step(number: number, point: string, form: Form, route: readonly Spot[], phase?: Step["phase"]): Step {
-  return { number, point, form, route, phase, side: route.at(-1)?.startsWith("follower") ? "follower" : "leader" };
+/** Returns the part at which the step ends, or undefined if it ends between the members. */
+export function destinationOf({ route }: Step): Part | undefined {
+  return route.at(-1)!.split(".")[1] as Part | undefined;
 }
 
-function on(side: Side, ...parts: Part[]): Spot[] {
-  return parts.map((part) => `${side}.${part}` as const);
+export function routesOf({ route, branches = [] }: Step): readonly Route[] {
+  return [route, ...branches];
+}
+
+/** Tells whether the step goes directly from one spot to the other, in that direction. */
+export function goes(current: Step, from: Spot, to: Spot): boolean {
+  return routesOf(current).some((route) => route.some((spot, i) => spot === from && route[i + 1] === to));
+}
+
+/** Tells whether the write has been at a spot, in this step or in an earlier one. */
+export function hasReached(current: Step, spot: Spot): boolean {
+  return !isRead(current) && STEPS.slice(0, STEPS.indexOf(current) + 1).some(({ route }) => route.includes(spot));
+}
+
+function step(id: StepId, point: string, form: Form, route: Route, more?: Pick<Step, "task" | "branches">): Step {
+  return { id, point, form, route, side: route.at(-1)?.startsWith("follower") ? "follower" : "leader", ...more };
+}
+
+/** Returns the route of a message from the sender's outbox into the receiver's raft, and on to `rest`. */
+function across(sender: typeof leader, receiver: typeof leader, ...rest: Part[]): Route {
+  return [
+    ...sender("msgs", "ready", "raftNode", "transport", "outQueue"),
+    "wire",
+    ...receiver("inQueue", "transport", "raftNode", "node", "recvc", "raft", ...rest),
+  ];
+}
+
+function leader(...parts: Part[]): Route {
+  return parts.map((part) => `leader.${part}` as const);
+}
+
+function follower(...parts: Part[]): Route {
+  return parts.map((part) => `follower.${part}` as const);
 }

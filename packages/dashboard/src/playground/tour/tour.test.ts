@@ -5,22 +5,35 @@ import { decodeMessage } from "@quorate/proto";
 import type { ClusterState, MemberState } from "../model/state.ts";
 import { messageTitle, writeText } from "../text/explain.ts";
 import { languageOf, TEXTS } from "../text/text.ts";
+import { layersOf } from "./forms.ts";
+import { ARROWS, type Box, boxOf, type Part } from "./layout.ts";
 import { clusterAfter, FOLLOWER, type Frame, LEADER, recordTour } from "./recording.ts";
 import { type Panel, recordScene } from "./scenes.ts";
-import { STEPS } from "./steps.ts";
+import { destinationOf, isRead, routesOf, STEPS, type StepId } from "./steps.ts";
 import { parseWalkthrough } from "./walkthrough.ts";
 
 const [english, chinese] = ["walkthrough.md", "walkthrough.zh-CN.md"].map((name) =>
   parseWalkthrough(readFileSync(new URL(`../../../../../docs/${name}`, import.meta.url), "utf8")),
 );
 const frames = recordTour();
-const frameOf = (number: number): Frame => frames.find(({ step }) => step.number === number)!;
-const memberAt = (number: number, id: number): MemberState => frameOf(number).state.members[id - 1]!;
+const frameOf = (id: StepId): Frame => frames.find(({ step }) => step.id === id)!;
+const memberAt = (step: StepId, id: number): MemberState => frameOf(step).state.members[id - 1]!;
 const codeOf = (text: string): string[] => text.split("`").filter((_, i) => i % 2 === 1);
 
+function contains(outer: Box, { x, y, width, height }: Box): boolean {
+  return x >= outer.x && y >= outer.y && x + width <= outer.x + outer.width && y + height <= outer.y + outer.height;
+}
+
+/** A hop follows an arrow, enters or leaves an inner part, or uses the wire, which is given as undefined. */
+function isDrawn(from: Part | undefined, to: Part | undefined): boolean {
+  if (from === undefined || to === undefined) return from === "outQueue" || to === "inQueue";
+  const [a, b] = [boxOf(from, false), boxOf(to, false)];
+  return contains(a, b) || contains(b, a) || ARROWS.some((arrow) => arrow.from === from && arrow.to === to);
+}
+
 describe("dashboard/playground/tour", () => {
-  it("finds its 28 steps in both walkthroughs, with the same places in the source", () => {
-    assert.deepEqual([STEPS.length, english?.length, chinese?.length], [28, 28, 28]);
+  it("finds the steps of the write and the reads in both walkthroughs, with the same places in the source", () => {
+    assert.deepEqual([STEPS.length, english?.length, chinese?.length], [33, 33, 33]);
     assert.deepEqual(
       chinese?.map(({ where }) => codeOf(where)),
       english?.map(({ where }) => codeOf(where)),
@@ -38,7 +51,7 @@ describe("dashboard/playground/tour", () => {
 
   it("sees the steps in the order of time that the walkthrough describes", () => {
     assert.deepEqual(
-      frames.map(({ step }) => step.number),
+      frames.flatMap(({ step }) => (isRead(step) ? [] : step.id)),
       [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 14, 15, 16, 17, 18, 19, 23, 24, 21, 25, 26, 27, 28, 13, 20, 22],
     );
     assert.deepEqual(
@@ -106,6 +119,81 @@ describe("dashboard/playground/tour", () => {
     assert.equal(memberAt(22, LEADER).store.get("greeting"), "hello");
   });
 
+  it("ends each step in the part that its text names", () => {
+    const phrases: Partial<Record<Part | "wire", RegExp>> = {
+      api: /HTTP API receives|answers the requests|local store and returns/,
+      proposeC: /to `proposeC`/,
+      raftNode: /raft node (takes|receives)/,
+      node: /to `Node`|`Node.propose` wraps/,
+      propc: /into the queue `propc`/,
+      raft: /calls `step`|calls `sendAppend`/,
+      term: /compares the term/,
+      role: /member's role/,
+      member: /still a member/,
+      config: /configuration change/,
+      match: /a quorum has stored|its own acknowledgement/,
+      raftLog: /appends it to .* raft log/,
+      msgs: /`msgs`|(sends|forwards) .*`Msg/,
+      ready: /builds a `Ready`/,
+      wal: /to the write-ahead log/,
+      transport: /to the transport/,
+      peer: /finds the peer/,
+      outQueue: /outgoing queue/,
+      wire: /flushes/,
+      inQueue: /incoming queue/,
+      recvc: /into the queue `recvc`/,
+      commitC: /on `commitC`/,
+    };
+    for (const { id, what } of english!) {
+      const named = Object.entries(phrases).flatMap(([part, phrase]) => (phrase.test(what) ? part : []));
+      assert.deepEqual([id, destinationOf(frameOf(id).step) ?? "wire"], [id, ...named]);
+    }
+  });
+
+  it("moves the request only along the arrows", () => {
+    for (const route of STEPS.flatMap(routesOf)) {
+      const parts = route.map((spot) => spot.split(".")[1] as Part | undefined);
+      for (let i = 1; i < parts.length; i++)
+        assert.ok(isDrawn(parts[i - 1], parts[i]), `${route[i - 1]} to ${route[i]}`);
+    }
+  });
+
+  it("has the message in the outbox, and no Ready yet, when a step ends in msgs", () => {
+    for (const { step, member } of frames.filter((frame) => destinationOf(frame.step) === "msgs")) {
+      const { outbox, afterSync, ready } = memberAt(step.id, member);
+      const [type] = messageTitle(outbox[0] ?? afterSync[0]!).split(" ");
+      assert.deepEqual([step.id, type, ready], [step.id, step.form, undefined]);
+    }
+  });
+
+  it("shows only messages and responses that a member has sent", () => {
+    const layers = ([21, 28, 13, "R1", "R2", "R3", "R4", "R5"] as const).flatMap((id) => layersOf(frameOf(id), frames));
+    assert.deepEqual(
+      layers.map(({ form, fields }) => `${form} ${fields}`),
+      [
+        "MsgAppResp 1→1 index=2",
+        "MsgAppResp 2→1 index=2",
+        "MsgAppResp 2→1 index=2",
+        "404 GET /greeting: Not Found",
+        "MsgReadIndex 2→1",
+        "MsgHeartbeat 1→2",
+        "MsgReadIndexResp 1→2 index=2",
+        "200 GET /greeting: hello",
+      ],
+    );
+  });
+
+  it("confirms the linearizable read with heartbeats, and adds nothing to the log", () => {
+    const arrivals = (["R3", "R4", "R5"] as const).map((id) => frameOf(id).state.lastArrival!.packet.bytes);
+    assert.deepEqual(
+      arrivals.map((bytes) => messageTitle(decodeMessage(bytes))),
+      ["MsgReadIndex 2→1", "MsgHeartbeatResp 2→1", "MsgReadIndexResp 1→2"],
+    );
+    const [stale, current] = [memberAt("R1", FOLLOWER), memberAt("R4", FOLLOWER)];
+    assert.deepEqual([stale.stored, stale.applied, current.applied], [2, 1, 2]);
+    assert.equal(memberAt("R5", LEADER).entries.length, 2);
+  });
+
   it("shows in each scene what its captions say", () => {
     const logs = ({ members }: ClusterState): string[] =>
       members.map(({ entries, committed }) =>
@@ -148,8 +236,8 @@ describe("dashboard/playground/tour", () => {
   });
 
   it("hands over a cluster that continues from a step", () => {
-    const cluster = clusterAfter(28);
-    assert.deepEqual(cluster.state(), frameOf(28).state);
+    const cluster = clusterAfter(25);
+    assert.deepEqual(cluster.state(), frameOf(25).state);
     cluster.stop(LEADER);
     cluster.advance(2_000);
     assert.equal(cluster.state().members[FOLLOWER - 1]?.store.get("greeting"), "hello");

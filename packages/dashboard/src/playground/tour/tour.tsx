@@ -3,20 +3,23 @@ import { useContext, useMemo } from "preact/hooks";
 import english from "../../../../../docs/walkthrough.md";
 import chinese from "../../../../../docs/walkthrough.zh-CN.md";
 import { Button } from "../../ui/button.tsx";
-import { useShortcuts } from "../browser.ts";
-import { go, hrefOf, type Place, TOUR_PAGES, type TourPage } from "../place.ts";
+import { isScene, type Place } from "../place.ts";
 import { LanguageContext, type TextKey, useText } from "../text/text.ts";
 import { type Layer, layersOf } from "./forms.ts";
 import { Inside } from "./inside.tsx";
+import { StepBar } from "./navigation.tsx";
 import { type Frame, recordTour } from "./recording.ts";
 import { SceneView } from "./scene-view.tsx";
 import { Source } from "./source.tsx";
+import { isRead, STEPS, type StepId } from "./steps.ts";
 import { parseWalkthrough } from "./walkthrough.ts";
 
 const WALKTHROUGHS = { en: parseWalkthrough(english), "zh-CN": parseWalkthrough(chinese) };
 
-/** Where the numbers and the order of time differ. */
-const NOTES: Readonly<Record<number, TextKey>> = {
+const WRITE_STEPS = STEPS.filter((step) => !isRead(step)).length;
+
+/** A note says what has happened since the previous picture, or why the numbers jump. */
+const NOTES: Readonly<Record<StepId, TextKey>> = {
   1: "tour.note.1",
   14: "tour.note.14",
   23: "tour.note.23",
@@ -26,56 +29,27 @@ const NOTES: Readonly<Record<number, TextKey>> = {
   13: "tour.note.13",
   20: "tour.note.20",
   22: "tour.note.22",
+  R1: "tour.note.R1",
+  R4: "tour.note.R4",
 };
 
 type TourProps = { readonly place: Place; readonly onTakeOver: (frame: Frame) => void };
 
 export function Tour({ place, onTakeOver }: TourProps) {
-  const t = useText();
-  const at = TOUR_PAGES.indexOf(place.step);
-  const [previous, next] = [TOUR_PAGES[at - 1], TOUR_PAGES[at + 1]];
-  const show = (step: TourPage | undefined): void => {
-    if (step !== undefined) go({ ...place, step });
-  };
-  useShortcuts({ arrowleft: () => show(previous), arrowright: () => show(next) });
   return (
     <>
-      <section class="pg-tour-controls" aria-label={t("controls")}>
-        <Button disabled={previous === undefined} onClick={() => show(previous)} aria-keyshortcuts="ArrowLeft">
-          {t("tour.previous")}
-        </Button>
-        <Button kind="primary" disabled={next === undefined} onClick={() => show(next)} aria-keyshortcuts="ArrowRight">
-          {t("tour.next")}
-        </Button>
-        <nav class="pg-steps" aria-label={t("tour.steps")}>
-          {TOUR_PAGES.map((step, i) => (
-            <a
-              key={step}
-              class={i < at ? "pg-step-done" : undefined}
-              href={hrefOf({ ...place, step })}
-              aria-label={typeof step === "number" ? t("tour.stepN", { number: step }) : undefined}
-              aria-current={i === at ? "step" : undefined}
-            >
-              {typeof step === "number" ? step : t(`scene.${step}`)}
-            </a>
-          ))}
-        </nav>
-      </section>
-      {typeof place.step === "number" ? (
-        <StepView number={place.step} onTakeOver={onTakeOver} />
-      ) : (
-        <SceneView scene={place.step} />
-      )}
+      <StepBar place={place} />
+      {isScene(place.step) ? <SceneView scene={place.step} /> : <StepView id={place.step} onTakeOver={onTakeOver} />}
     </>
   );
 }
 
-function StepView({ number, onTakeOver }: { number: number; onTakeOver: TourProps["onTakeOver"] }) {
+function StepView({ id, onTakeOver }: { id: StepId; onTakeOver: TourProps["onTakeOver"] }) {
   const t = useText();
   const frames = useMemo(recordTour, []);
-  const frame = frames.find(({ step }) => step.number === number)!;
-  const text = WALKTHROUGHS[useContext(LanguageContext)][number - 1]!;
-  const note = NOTES[number];
+  const frame = frames.find(({ step }) => step.id === id)!;
+  const text = WALKTHROUGHS[useContext(LanguageContext)].find((row) => row.id === id)!;
+  const note = NOTES[id];
   return (
     <>
       <div class="card pg-picture">
@@ -91,7 +65,8 @@ function StepView({ number, onTakeOver }: { number: number; onTakeOver: TourProp
       <div class="pg-explanation">
         <section class="card pg-step" aria-live="polite">
           <h2>
-            {t("tour.stepOf", { number, count: frames.length })} <span class="muted">{text.section}</span>
+            {t(isRead(frame.step) ? "tour.stepN" : "tour.stepOf", { number: id, count: WRITE_STEPS })}{" "}
+            <span class="muted">{text.section}</span>
           </h2>
           {note && <p class="pg-note">{t(note)}</p>}
           <p class="pg-step-what">
@@ -101,7 +76,7 @@ function StepView({ number, onTakeOver }: { number: number; onTakeOver: TourProp
             <Markdown text={text.why} />
           </p>
         </section>
-        <Source step={number} />
+        <Source step={id} />
       </div>
       <p class="pg-where muted small">
         {t("tour.where")} <Markdown text={text.where} />

@@ -2,10 +2,11 @@
  * Reads the steps of docs/walkthrough.md and of its translation. The build puts both pages into the playground, so
  * they are the only source of the tour's text.
  */
+import type { StepId } from "./steps.ts";
 
 /** The cells of one table row, in Markdown with code spans only. */
 export type StepText = {
-  readonly number: number;
+  readonly id: StepId;
   readonly section: string;
   readonly what: string;
   readonly where: string;
@@ -22,14 +23,16 @@ export function parseWalkthrough(markdown: string): StepText[] {
   for (const line of markdown.split(/\r?\n/)) {
     // A heading ends with the range of its steps in parentheses, which are full-width in Chinese.
     if (line.startsWith("## ")) section = line.slice("## ".length).replace(/\s*[(\uff08].*/, "");
-    if (!/^\| \d+ \|/.test(line)) continue;
+    if (!/^\| R?\d+ \|/.test(line)) continue;
     const cells = line.split("|").slice(1, -1);
     const [number, what, where, why] = cells.map((cell) => cell.trim());
-    if (!what || !where || !why || cells.length !== 4 || Number(number) !== steps.length + 1) {
-      throw new Error(`expected step ${steps.length + 1} with four cells, found: ${line}`);
+    const reads = steps.filter((step) => typeof step.id === "string").length;
+    const id: StepId = number?.startsWith("R") ? `R${reads + 1}` : steps.length + 1;
+    if (!what || !where || !why || cells.length !== 4 || number !== `${id}`) {
+      throw new Error(`expected step ${id} with four cells, found: ${line}`);
     }
     const place = where === SAME_AS_ABOVE ? (steps.at(-1)?.where ?? where) : where;
-    steps.push({ number: steps.length + 1, section, what, where: place, why });
+    steps.push({ id, section, what, where: place, why });
   }
   return steps;
 }
