@@ -125,7 +125,8 @@ describeInBrowser("dashboard/frame/process-shell", { flags: [STEADY_LEADER] }, (
     await lab.check(page, "login-expired");
     // Escape must do nothing even if no element of the dialog has the focus.
     await page.getByLabel("Password", { exact: true }).blur();
-    for (let i = 0; i < 4; i++) await page.keyboard.press("Escape");
+    const pressQuickly = (): Promise<void>[] => [page.keyboard.down("Escape"), page.keyboard.up("Escape")];
+    await Promise.all(Array.from({ length: 6 }, pressQuickly).flat());
     assert.equal(await page.locator("dialog[open]").count(), 2);
     await logIn(page, "root");
     await page.getByRole("dialog", { name: "Log in again" }).waitFor({ state: "detached" });

@@ -31,11 +31,8 @@ export function Dialog({ title, onClose, wide, footer, children }: DialogProps) 
     event.preventDefault();
     onClose?.();
   };
-  // Otherwise the browser may also close the dialogs below this one.
-  const ignoreEscape = (event: KeyboardEvent): void => {
-    const isOwn = (event.target as Element).closest("dialog") === element.current;
-    if (event.key === "Escape" && onClose === undefined && isOwn) event.preventDefault();
-  };
+  const isDismissible = onClose !== undefined;
+  useLayoutEffect(() => (isDismissible ? undefined : ignoreEscape(element.current!)), [isDismissible]);
   // A page cannot always prevent that the browser closes a dialog.
   const onClosed = (): void => {
     if (element.current?.open !== false) return;
@@ -48,7 +45,6 @@ export function Dialog({ title, onClose, wide, footer, children }: DialogProps) 
       class={wide ? "dialog wide" : "dialog"}
       aria-labelledby={titleId}
       onCancel={cancel}
-      onKeyDown={ignoreEscape}
       onClose={onClosed}
     >
       <h2 id={titleId}>{title}</h2>
@@ -61,6 +57,19 @@ export function Dialog({ title, onClose, wide, footer, children }: DialogProps) 
       )}
     </dialog>
   );
+}
+
+/**
+ * Keeps Escape from closing a dialog, and then the dialogs below it with what was typed there. It listens on the
+ * document, because the key does not reach the dialog while no control has the focus. Returns a function that stops it.
+ */
+function ignoreEscape(dialog: HTMLDialogElement): () => void {
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const addressed = (event.target as Element).closest("dialog") ?? dialog.querySelector("dialog[open]") ?? dialog;
+    if (event.key === "Escape" && addressed === dialog) event.preventDefault();
+  };
+  document.addEventListener("keydown", onKeyDown);
+  return () => document.removeEventListener("keydown", onKeyDown);
 }
 
 /** Fields in which Enter does what a button elsewhere in the dialog does. */
