@@ -11,11 +11,7 @@ export type LabLoad = WriteLoad<LabClient>;
  * For clusters whose members fail. Each writer overwrites one key, through a client that fails over between `ports`
  * and abandons a request after a second.
  */
-export function startFailoverLoad(
-  ports: readonly number[],
-  count: number,
-  now: () => number = () => performance.now(),
-): LabLoad {
+export function startFailoverLoad(ports: readonly number[], count: number): LabLoad {
   const db = createClient({ endpoints: ports.map((port) => `127.0.0.1:${port}`), sync: false, timeoutMs: 1_000 });
   const writers = Array.from(
     { length: count },
@@ -37,7 +33,6 @@ export function startFailoverLoad(
     // Together the writers send at most 500 puts a second, however many they are.
     pauseMs: 2 * count,
     readEvery: 10,
-    now,
     readAll: readerOf("load/"),
     close: () => db.close(),
   });

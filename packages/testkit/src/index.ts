@@ -30,7 +30,6 @@ export {
 } from "./node-etcd-lines.ts";
 export { canListen, freePort } from "./node-free-port.ts";
 export { fuzz } from "./node-fuzz.ts";
-export { GivenTime } from "./node-given-time.ts";
 export { type Reply, request, waitUntil } from "./node-http-probe.ts";
 export { skipWithoutLinux } from "./node-linux.ts";
 export { listenOnLoopback } from "./node-listen.ts";

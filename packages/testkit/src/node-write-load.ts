@@ -21,8 +21,6 @@ export type LoadOptions<Member> = {
   /** The pause after each write, which leaves the CPU to the cluster. */
   readonly pauseMs: number;
   readonly readEvery?: number;
-  /** Monotonic milliseconds. */
-  readonly now?: () => number;
   /** Reads the keys linearizably through one member. */
   readonly readAll: (member: Member, keys: readonly string[]) => Promise<ReadonlyMap<string, number>>;
   /** Closes the writers' connections. */
@@ -41,7 +39,6 @@ export class WriteLoad<Member> {
   /** The violations seen so far. */
   readonly problems: string[] = [];
   readonly #options: LoadOptions<Member>;
-  readonly #now: () => number;
   readonly #keys = new Map<string, KeyHistory>();
   readonly #writers: Promise<void>[];
   #lastMs: number;
@@ -49,8 +46,7 @@ export class WriteLoad<Member> {
 
   constructor(options: LoadOptions<Member>) {
     this.#options = options;
-    this.#now = options.now ?? (() => performance.now());
-    this.#lastMs = this.#now();
+    this.#lastMs = performance.now();
     this.#writers = options.writers.map((writer) => this.#run(writer));
   }
 
@@ -67,7 +63,7 @@ export class WriteLoad<Member> {
 
   resetGap(): void {
     this.longestGapMs = 0;
-    this.#lastMs = this.#now();
+    this.#lastMs = performance.now();
   }
 
   /** The keys whose value at this member is impossible. Call it after `stop`. */
@@ -98,7 +94,7 @@ export class WriteLoad<Member> {
   #acknowledge(history: KeyHistory, value: number): void {
     history.acknowledged = value;
     this.acknowledged++;
-    const nowMs = this.#now();
+    const nowMs = performance.now();
     this.longestGapMs = Math.max(this.longestGapMs, nowMs - this.#lastMs);
     this.#lastMs = nowMs;
   }

@@ -95,7 +95,7 @@ export function parseHex(text: string): Uint8Array | undefined {
   return words.every((word) => word.length % 2 === 0 && /^[\da-f]*$/i.test(word)) ? fromHex(words.join("")) : undefined;
 }
 
-/** That of the first line. */
+/** Returns the line ending of the text's first line, or undefined if it has only one line. */
 export function lineEndingOf(text: string): LineEnding | undefined {
   return /\r?\n/.exec(text)?.[0] as LineEnding | undefined;
 }

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { get, getPrefix, LabMember, newPlace, put } from "@quorate/harness";
+import { get, getPrefix, LabMember, newPlace, put, WITHIN_MS } from "@quorate/harness";
 import {
   type KeyValue,
   KVService,
@@ -15,7 +15,7 @@ import {
   newHashKVRequest,
   newLeaseTimeToLiveRequest,
 } from "@quorate/proto";
-import { canListen, freePort, releasedVersions, tempFolder, unpackReleased } from "@quorate/testkit";
+import { canListen, freePort, releasedVersions, tempFolder, unpackReleased, waitUntil } from "@quorate/testkit";
 
 describe("server/released data", () => {
   for (const version of releasedVersions("data")) {
@@ -32,8 +32,8 @@ describe("server/released data", () => {
       // Members find each other where they were: under the addresses that the cluster has stored.
       const cluster = readFileSync(join(folder, "three.cluster"), "utf8").trim();
       const ports = cluster.split(",").map((one) => Number(new URL(one.slice(one.indexOf("=") + 1)).port));
-      const free = await Promise.all(ports.map(canListen));
-      if (free.includes(false)) return t.skip(`one of the ports ${ports.join(", ")} of that cluster is taken`);
+      for (const port of ports)
+        await waitUntil(`port ${port} is free`, 2 * WITHIN_MS, async () => (await canListen(port)) || undefined);
       const storedId = storedHistoryId(join(folder, "m1"));
       const members: LabMember[] = [];
       t.after(() => Promise.all(members.map((member) => member.kill())));

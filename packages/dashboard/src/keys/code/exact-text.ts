@@ -75,7 +75,7 @@ export function stepOverEnding(isSelecting: boolean): StateCommand {
   };
 }
 
-/** That of the first line. */
+/** Returns the line ending of the editor's first line, or the original text's if there is only one line. */
 function endingOf(state: EditorState): LineEnding | undefined {
   return lineEndingOf(state.sliceDoc(0, state.doc.line(1).to + 1)) ?? state.facet(original).ending;
 }
