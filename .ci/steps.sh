@@ -13,6 +13,11 @@ step() (
   "${@:2}"
 )
 
+# check NAME COMMAND...: a step that no other depends on. If it fails, the script continues, and fails at its end.
+check() {
+  step "$@" || true
+}
+
 # start NAME COMMAND...: a step in the background, in its own process group. `finish_started` prints its output.
 start() {
   set -m
@@ -41,10 +46,12 @@ record_step() {
 
 end_steps() {
   local status=$? pid
+  if ((status == 0)) && grep -qs ^FAIL "$steps_folder/durations"; then status=1; fi
   record_step "in all" "$SECONDS" "$status"
   echo
   cat "$steps_folder/durations"
   for pid in ${started[@]+"${started[@]}"}; do kill -- "-$pid" 2>/dev/null || true; done
   wait
   rm -rf "$steps_folder"
+  exit "$status"
 }

@@ -26,7 +26,7 @@ async function runAll(computing: readonly string[], others: readonly string[]) {
 
 describe("tools/test-lanes", () => {
   it("runs every file once, and only computing ones at a low priority, one at a time", async () => {
-    const [computing, others] = [named("computing", 20), named("other", 2 * MIN_WAITING_FOR_LOW)];
+    const [computing, others] = [named("computing", MIN_WAITING_FOR_LOW), named("other", 2 * MIN_WAITING_FOR_LOW)];
     const { normal, low, most } = await runAll(computing, others);
     assert.deepEqual(most, { normal: MIN_RUNNING, low: 1 });
     assert.deepEqual(low, computing.slice(0, low.length));

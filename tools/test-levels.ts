@@ -6,8 +6,14 @@ import { needsOwnProcess } from "./test-files.ts";
 
 export type Level = "sample" | "rest" | "all";
 
-/** The sample runs these files of the client's suite against Quorate alone, so the rest runs them again with etcd. */
-export const IN_BOTH: readonly string[] = ["packages/client/src/tests/process-keys.test.ts"];
+/** These files belong to the sample and to the rest. */
+const IN_BOTH: readonly string[] = [
+  // The sample runs the client's suite against Quorate alone, and the rest also against etcd.
+  "packages/client/src/tests/process-keys.test.ts",
+  // These free buffers, which has no effect on Node 20. CI runs the rest on Node 24.
+  "packages/storage/src/backend/node-lmdb-backend.test.ts",
+  "packages/storage/src/node-storage-thread.test.ts",
+];
 
 /** The sample has these tests with real files, sockets and processes. */
 export const SAMPLED: readonly string[] = [
@@ -18,14 +24,27 @@ export const SAMPLED: readonly string[] = [
   "packages/rafthttp/src/node-transport.test.ts",
   "packages/server/src/tests/process-failures.test.ts",
   "packages/sim/src/node-sim-seeds.test.ts",
-  "packages/storage/src/backend/node-lmdb-backend.test.ts",
-  "packages/storage/src/node-storage-thread.test.ts",
 ];
 
-/** The sample has all pure tests except those whose paths start like this, which take many seconds. */
-export const COSTLY: readonly string[] = [];
+/** The sample has all pure tests except these. */
+export const NOT_SAMPLED: readonly string[] = [
+  // These compare Quorate with a running etcd.
+  "packages/fronts/src/endpoints/handlers.test.ts",
+  "packages/telemetry/src/metrics/render.test.ts",
+  // This one needs three shells.
+  "packages/flags/src/terminal-text.test.ts",
+  // Each of these takes more than five seconds.
+  "packages/dashboard/src/keys/listing.test.ts",
+  "packages/member/src/log-retention.test.ts",
+  "packages/sim/src/client/workload.test.ts",
+  "packages/sim/src/live/explain.test.ts",
+  "packages/sim/src/run/corruption-and-full-disk.test.ts",
+  "packages/storage/src/bbolt/writer.test.ts",
+  "packages/storage/src/wal/wal-damage.test.ts",
+  "packages/testkit/src/raft-cluster.test.ts",
+];
 
 export function isInLevel(file: string, level: Level): boolean {
-  const isSampled = needsOwnProcess(file) ? SAMPLED.includes(file) : !COSTLY.some((start) => file.startsWith(start));
+  const isSampled = needsOwnProcess(file) ? SAMPLED.includes(file) : !NOT_SAMPLED.includes(file);
   return level === "all" || IN_BOTH.includes(file) || isSampled === (level === "sample");
 }

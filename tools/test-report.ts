@@ -115,6 +115,7 @@ function isFile(event: TestEvent): boolean {
 
 /** The error and all its causes: the error that names a seed wraps the actual failure. */
 function describeCause(error: unknown): string {
+  if (typeof error === "string") return error;
   if (!(error instanceof Error)) return inspect(error);
   const text = typeof error.stack === "string" ? error.stack : inspect(error);
   return error.cause === undefined ? text : `${text}\ncaused by: ${describeCause(error.cause)}`;

@@ -60,8 +60,15 @@ describe("tools/package/node-services", () => {
       readonly jobs: Readonly<Record<string, { readonly steps: readonly { readonly run?: string }[] }>>;
     };
     const runs = Object.values(workflow.jobs).map(({ steps }) => steps.flatMap(({ run }) => run ?? []));
-    assert.deepEqual(runs[0], ["npm install", "npm test", "npm test -- --expect-skips .ci/skips/any-machine"]);
-    const named = scriptsIn(runs.flat().join("\n"));
+    assert.deepEqual(runs, [["npm install", "npm test"], [".ci/run"]]);
+    const named = scriptsIn(
+      [
+        ...runs.flat(),
+        read(".ci/run")
+          .replace(/^ *dose /gm, "npm run ")
+          .replaceAll("--silent ", ""),
+      ].join("\n"),
+    );
     assert.ok(named.length >= 2);
     for (const name of named) assert.ok(scripts[name] !== undefined, name);
   });

@@ -1,0 +1,20 @@
+/** A failure in any kind of step of .ci/run must fail the whole run. */
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { runCommand, skipWithoutLinux } from "@quorate/testkit";
+import { ROOT } from "./tidy/repository.ts";
+
+describe(".ci/steps.sh", { skip: skipWithoutLinux("bash") }, () => {
+  for (const [steps, code, continues] of [
+    ["start a true; step b true; check c true; finish_started", 0, true],
+    ["step a false", 1, false],
+    ["start a false; finish_started", 1, false],
+    ["check a false", 1, true],
+    ["start a check b false; finish_started", 1, true],
+  ])
+    it(`exits with ${code} after ${steps}`, async () => {
+      const script = `set -euo pipefail; source .ci/steps.sh; ${steps}; echo continued`;
+      const { exitCode, stdout } = await runCommand("bash", ["-c", script], { cwd: ROOT });
+      assert.deepEqual([exitCode, stdout.includes("continued")], [code, continues]);
+    });
+});

@@ -1,0 +1,40 @@
+/** Asks the runner which files each level has, and compares them with the sources. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { commandOutput, runCommand } from "@quorate/testkit";
+import { NOT_SAMPLED, SAMPLED } from "./test-levels.ts";
+import { readSources } from "./tidy/repository.ts";
+
+const RUNNER = join(import.meta.dirname, "run-tests.js");
+const NEEDS_PROGRAM = /\b(skipWithout(Etcd|S3)|ETCD_RELEASES|notInstalled|findChromium|describeInBrowser)\b/;
+const listed = async (...args) =>
+  (await commandOutput(process.execPath, [RUNNER, "--list", ...args])).trim().split("\n");
+
+describe("tools/test-levels", () => {
+  const sources = readSources();
+  const tests = [...sources.keys()].filter((path) => /\.test\.tsx?$/.test(path)).sort();
+
+  it("has every test file in the sample or in the rest", async () => {
+    assert.deepEqual(await listed("--all"), tests);
+    assert.deepEqual([...new Set([...(await listed()), ...(await listed("--rest"))])].sort(), tests);
+  });
+
+  it("names only files that exist", () => {
+    for (const file of [...SAMPLED, ...NOT_SAMPLED]) assert.ok(tests.includes(file), file);
+  });
+
+  it("has no file in the sample that needs another program", async () => {
+    for (const file of await listed()) assert.ok(!NEEDS_PROGRAM.test(sources.get(file).text), file);
+  });
+
+  it("finds a file outside the sample by the path of its source or of its compiled form", async () => {
+    for (const word of ["tools/node-test-levels.test.ts", "dist/node-test-levels"])
+      assert.deepEqual(await listed(word), ["tools/node-test-levels.test.ts"]);
+  });
+
+  it("refuses a seed that the tests would ignore", async () => {
+    const { exitCode, stderr } = await runCommand(process.execPath, [RUNNER, "--list", "--seed=x"]);
+    assert.deepEqual([exitCode, stderr.split("\n")[0]], [2, '--seed needs a whole number, not "x"']);
+  });
+});
