@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { get, getPrefix, LabMember, newPlace, put, WITHIN_MS } from "@quorate/harness";
+import { get, getPrefix, LabMember, newPlace, put } from "@quorate/harness";
 import {
   type KeyValue,
   KVService,
@@ -16,6 +16,9 @@ import {
   newLeaseTimeToLiveRequest,
 } from "@quorate/proto";
 import { canListen, freePort, releasedVersions, tempFolder, unpackReleased, waitUntil } from "@quorate/testkit";
+
+/** A connection of another test may hold a stored port, until a minute after it has closed. */
+const PORT_WAIT_MS = 120_000;
 
 describe("server/released data", () => {
   for (const version of releasedVersions("data")) {
@@ -33,7 +36,7 @@ describe("server/released data", () => {
       const cluster = readFileSync(join(folder, "three.cluster"), "utf8").trim();
       const ports = cluster.split(",").map((one) => Number(new URL(one.slice(one.indexOf("=") + 1)).port));
       for (const port of ports)
-        await waitUntil(`port ${port} is free`, 2 * WITHIN_MS, async () => (await canListen(port)) || undefined);
+        await waitUntil(`port ${port} is free`, PORT_WAIT_MS, async () => (await canListen(port)) || undefined);
       const storedId = storedHistoryId(join(folder, "m1"));
       const members: LabMember[] = [];
       t.after(() => Promise.all(members.map((member) => member.kill())));
