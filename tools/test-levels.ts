@@ -33,12 +33,20 @@ export const NOT_SAMPLED: readonly string[] = [
   "packages/telemetry/src/metrics/render.test.ts",
   // This one needs three shells.
   "packages/flags/src/terminal-text.test.ts",
-  // Each of these takes more than five seconds.
+  // Each of these takes several seconds.
+  "packages/control/src/leadership/policy.test.ts",
   "packages/dashboard/src/keys/listing.test.ts",
   "packages/member/src/log-retention.test.ts",
+  "packages/mvcc/src/pages/page-tree.test.ts",
+  "packages/proto/src/messages.test.ts",
+  "packages/replicate/src/random-schedules.test.ts",
+  "packages/sim/src/client/recipes.test.ts",
   "packages/sim/src/client/workload.test.ts",
   "packages/sim/src/live/explain.test.ts",
   "packages/sim/src/run/corruption-and-full-disk.test.ts",
+  "packages/sim/src/run/lasting-faults.test.ts",
+  "packages/sim/src/start/replacement.test.ts",
+  "packages/sim/src/world/sim-disk.test.ts",
   "packages/storage/src/bbolt/writer.test.ts",
   "packages/storage/src/wal/wal-damage.test.ts",
   "packages/testkit/src/raft-cluster.test.ts",
