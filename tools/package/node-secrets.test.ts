@@ -27,6 +27,7 @@ const SECRETS = inEachFolder([
     "backup/changes-1.seg",
     "snapshot.db.age",
   ],
+  ...[".env~", "key.txt.bak", ".key.txt.swp", "config.jsonl"],
   ...["m1/member/wal/0.wal", "m1/member/snap/db", "m1/member/backend/0/db.lmdb", "m1/member/history.json"],
 ]);
 /** Git cannot tell these files from a contributor's work, but they must not be shipped either. */
