@@ -25,7 +25,7 @@ const WRITE_STEPS = 28;
 
 /** The markers are in the order of the walkthrough: steps 1 to 28, and then R1 to R5. */
 const MARKERS: readonly Markers[] = [
-  [API, "async function put(", "service.propose(", "}"],
+  [API, "const route = parseTarget(", 'case "PUT":', "await put("],
   [STORE, "const waiter = {", "this.#proposeC.send(", "}"],
   [RAFT_NODE, "  serveChannels(): void", "proposeC.receive("],
   [RAFT_NODE, "// Step 4:", "node.propose(", "});"],

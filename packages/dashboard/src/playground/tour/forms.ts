@@ -18,8 +18,8 @@ export function layersOf(frame: Frame, frames: readonly Frame[]): Layer[] {
   const isCommitted = committed >= index;
   const bytes: Layer = { form: "bytes", fields: writeText(write) };
   const entry: Layer = { form: "entry", fields: `term=${term} index=${index}${isCommitted ? " committed" : ""}` };
-  // Step 15 fills in the sender.
-  const address = hasReached(step, "leader.msgs") ? addressOf(append) : `to=${append.to}`;
+  // Step 15 fills in the sender and the term.
+  const address = hasReached(step, "leader.msgs") ? `${addressOf(append)} term=${append.term}` : `to=${append.to}`;
   const message: Layer = { form: "MsgApp", fields: `${address} ${previousOf(append)}` };
   const { form } = step;
   switch (form) {

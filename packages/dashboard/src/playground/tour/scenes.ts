@@ -66,7 +66,7 @@ function* log(cluster: Cluster): Generator<Panel> {
   yield { state: runUntil(cluster, (state) => allHaveApplied(state, 4)), member };
 }
 
-/** And no message is left to distract. */
+/** Tells whether every running member has applied the index, and no message is left in flight. */
 function allHaveApplied({ members, packets }: ClusterState, index: number): boolean {
   return packets.length === 0 && members.every(({ role, applied }) => role === "stopped" || applied === index);
 }
