@@ -29,12 +29,19 @@ describe("tools/test-levels", () => {
   });
 
   it("finds a file outside the sample by the path of its source or of its compiled form", async () => {
-    for (const word of ["tools/node-test-levels.test.ts", "dist/node-test-levels"])
+    for (const word of ["tools/node-test-levels.test.ts", "dist/node-test-levels", import.meta.filename])
       assert.deepEqual(await listed(word), ["tools/node-test-levels.test.ts"]);
   });
 
-  it("refuses a seed that the tests would ignore", async () => {
-    const { exitCode, stderr } = await runCommand(process.execPath, [RUNNER, "--list", "--seed=x"]);
-    assert.deepEqual([exitCode, stderr.split("\n")[0]], [2, '--seed needs a whole number, not "x"']);
-  });
+  for (const [argument, message] of [
+    ["--seed=x", /^--seed needs a whole number, not "x"/],
+    ["mistyped", /^no test file has "mistyped" in its path/],
+    ["--name=(", /^Invalid regular expression/],
+    ["--expect-skips=missing", /^ENOENT.*missing/],
+  ])
+    it(`refuses ${argument}, and names the cause`, async () => {
+      const { exitCode, stderr } = await runCommand(process.execPath, [RUNNER, "--list", "raft", argument]);
+      assert.equal(exitCode, 2);
+      assert.match(stderr, message);
+    });
 });

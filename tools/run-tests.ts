@@ -25,8 +25,8 @@ const LOW_NICENESS = 10;
 /** Matches the code of a test that tries many random inputs, or starts a process. */
 const IS_COSTLY = /\b(withSeed|drawSeed|fuzz|startEtcd)\(|"(fast-check|node:child_process)"/;
 
-const options = optionsOrExit();
 const allFiles = findTestFiles();
+const options = optionsOrExit();
 const selected = select(allFiles);
 if (options.help === true) console.log(USAGE);
 else if (options.list === true) console.log(selected.toSorted().join("\n"));
@@ -34,7 +34,10 @@ else process.exitCode = (await runSelected()) ? 0 : 1;
 
 function optionsOrExit(): TestOptions {
   try {
-    return readTestOptions(process.argv.slice(2));
+    const given = readTestOptions(process.argv.slice(2));
+    for (const word of given.words)
+      if (!allFiles.some((file) => hasInPath(file, word))) throw new Error(`no test file has "${word}" in its path`);
+    return given;
   } catch (error) {
     // The rest of Node's message is about file names that begin with a dash.
     console.error(`${messageOf(error).split(". ", 1)[0]}\n\n${USAGE}`);
@@ -46,9 +49,13 @@ function select(files: readonly string[]): string[] {
   const { words, level, unit = false } = options;
   const sources = options["node-dependent"] === true ? readSources() : undefined;
   return files
-    .filter((file) => words.length === 0 || words.some((word) => `./${file} ./${compiledOf(file)}`.includes(word)))
+    .filter((file) => words.length === 0 || words.some((word) => hasInPath(file, word)))
     .filter((file) => sources === undefined || dependsOnNodeVersion(file, sources))
     .filter((file) => isInLevel(file, level) && (!unit || isUnitTest(file)));
+}
+
+function hasInPath(file: string, word: string): boolean {
+  return [file, compiledOf(file)].some((path) => `./${path}`.includes(word) || join(ROOT, path) === word);
 }
 
 /** A unit test belongs to the product, shares a process, and neither draws random inputs nor starts a process. */
@@ -61,7 +68,7 @@ async function runSelected(): Promise<boolean> {
   const processes = planProcesses(selected);
   const report = new TestReport({
     processes: processes.computing.length + processes.others.length,
-    expectedSkips: options["expect-skips"]?.flatMap((file) => readFileSync(file, "utf8").match(/^[^#\s].*/gm) ?? []),
+    expectedSkips: options.expectedSkips,
     print: (line) => console.log(toSourceLines(line)),
   });
   const what = `${selected.length} of ${allFiles.length} test files on Node ${process.version} with --seed=${process.env["SEED"]}`;

@@ -1,4 +1,5 @@
 /** Reads the command line of `npm test`. */
+import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import type { Level } from "./test-levels.ts";
 
@@ -18,8 +19,9 @@ npm test -- --rewrite          rewrites data-driven files with the actual output
 
 type Switch = "all" | "rest" | "unit" | "long" | "node-dependent" | "list" | "rewrite" | "help";
 
-export type TestOptions = Readonly<Partial<Record<Switch, boolean> & Record<"name" | "seed" | "fuzz", string>>> & {
-  readonly "expect-skips"?: readonly string[];
+export type TestOptions = Readonly<Partial<Record<Switch, boolean> & Record<"seed" | "fuzz", string>>> & {
+  readonly name: RegExp | undefined;
+  readonly expectedSkips: readonly string[] | undefined;
   readonly words: readonly string[];
   readonly level: Level;
 };
@@ -50,5 +52,9 @@ export function readTestOptions(args: string[]): TestOptions {
       throw new Error(`--${name} needs a whole number, not "${values[name]}"`);
   const selectors = [words[0], values.name, values.all, values.unit, values.long, values["node-dependent"]];
   const level = selectors.some((selector) => selector !== undefined) ? "all" : "sample";
-  return { ...values, words, level: values.rest === true ? "rest" : level };
+  const name = values.name === undefined ? undefined : new RegExp(values.name);
+  const expectedSkips = values["expect-skips"]?.flatMap(
+    (file) => readFileSync(file, "utf8").match(/^[^#\s].*/gm) ?? [],
+  );
+  return { ...values, name, expectedSkips, words, level: values.rest === true ? "rest" : level };
 }

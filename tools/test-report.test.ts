@@ -46,6 +46,12 @@ describe("tools/test-report", () => {
     report.passed("a", event("s", { skip: "needs Linux", details: { type: "suite" } }));
     report.passed("b", event("t", { skip: "needs Linux" }));
     assert.equal(report.finish(["a note"]), false);
-    assert.deepEqual(lines, ["", 'skipped "s" and 1 more: needs Linux', "a note", "0 passed, 0 failed, 2 skipped"]);
+    assert.deepEqual(lines, [
+      "",
+      'skipped "s" and 1 more: needs Linux',
+      "a note",
+      "the run fails, because no test ran",
+      "0 passed, 0 failed, 2 skipped",
+    ]);
   });
 });

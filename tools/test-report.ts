@@ -74,7 +74,7 @@ export class TestReport {
     for (const [reason, [first, ...more]] of this.#skips)
       print(`skipped "${first}"${more.length > 0 ? ` and ${more.length} more` : ""}: ${reason}`);
     for (const note of notes) print(note);
-    if (passed + failed + skipped === 0) print("no test matches");
+    if (passed + failed === 0) print(skipped === 0 ? "no test matches" : "the run fails, because no test ran");
     print(`${passed} passed, ${failed} failed, ${skipped} skipped`);
     return failed === 0 && passed > 0;
   }
