@@ -9,9 +9,9 @@ type Claim = readonly [row: RowName, text: string];
 
 const CLAIMS_BY_LOAD: Readonly<Record<string, readonly Claim[]>> = {
   "at the peak": [
-    ["put3", "{ratio} the puts"],
+    ["put3", "{ratio} the puts of one key"],
     ["kube", "{ratio} the Kubernetes-style writes of 2 KB"],
-    ["get3", "{ratio} the linearizable reads"],
+    ["get3", "{ratio} the linearizable reads of one key"],
   ],
   "large Kubernetes objects (2 to 20 KB) at full speed": [["steady-rate", "{ratio} the updates"]],
   "one write at a time": [["lone3", "{ratio} the puts"]],
@@ -22,7 +22,7 @@ const CLAIMS_BY_LOAD: Readonly<Record<string, readonly Claim[]>> = {
     ["load-anon", "{ratio} the anonymous memory"],
     ["load-p99", "{ratio} the p99 latency"],
   ],
-  "that day with a slow disk": [["slow-load-p99", "{ratio} the p99 latency"]],
+  "that day with a slow disk": [["slow-load-p99", "a p99 latency of {Quorate} instead of {baseline}"]],
   "nearly idle": [
     ["quiet-cpu", "{ratio} the CPU"],
     ["quiet-disk", "{ratio} the disk writes"],
