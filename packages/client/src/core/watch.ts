@@ -213,7 +213,7 @@ export class ResumingWatch implements WatchControl {
 
   #receive(response: WatchResponse): Status | undefined {
     const { header, compactRevision, cancelReason } = response;
-    const objection = response.created && !response.canceled ? this.#checkHistory(response) : undefined;
+    const objection = response.created ? this.#checkCreated(response) : undefined;
     if (objection !== undefined) return objection;
     if (response.events.length === 0) this.#listener.onResponse?.(response);
     if (compactRevision > 0) {
@@ -225,6 +225,13 @@ export class ResumingWatch implements WatchControl {
     else if (response.events.length > 0) this.#receiveEvents(response);
     else this.#receiveProgress(header?.revision ?? 0);
     return undefined;
+  }
+
+  /** A refusal that says nothing about the watch, only about one member, is kept from the listener. */
+  #checkCreated(created: WatchResponse): Status | undefined {
+    if (!created.canceled) return this.#checkHistory(created);
+    const status = statusOfReason(created.cancelReason);
+    return failureOf(status).remedy === "otherMember" ? status : undefined;
   }
 
   #checkHistory(created: WatchResponse): Status | undefined {
