@@ -23,6 +23,7 @@ import {
   QUIETLY,
   RAFT_EXAMPLE_OUTPUT,
   tryGlobalInstall,
+  tryGlobalUpgrade,
   tryLocalInstall,
 } from "./package/installs.ts";
 import { trySetupExamples } from "./package/manual-setup.ts";
@@ -119,7 +120,7 @@ async function tryToolchain(toolchain: Toolchain, nodeVersion: string): Promise<
   await tell(`${label}: global, from git`, () => tryGlobalInstall(toolchain, gitUrl, prefix));
   await tell(`${label}: global, from the tarball`, () => tryGlobalInstall(toolchain, tarballIn(context), prefix));
   if (isQuick) return;
-  await tell(`${label}: global, upgraded from git`, () => tryGlobalInstall(toolchain, gitUrl, prefix));
+  await tell(`${label}: global, upgraded from git`, () => tryGlobalUpgrade(toolchain, gitUrl, prefix));
   await tell(`${label}: local, from git`, () => tryLocalInstall(toolchain, gitUrl, folder));
   await tell(`${label}: local, from the tarball`, () => tryLocalInstall(toolchain, tarballIn(folder), folder));
   await tell(`${label}: @quorate/raft from its tarball`, () => tryRaftLibrary(toolchain));
