@@ -39,6 +39,7 @@ const OTHER_METRICS: ReadonlySet<string> = new Set([
   "etcd_debugging_store_reads_total",
   "etcd_debugging_store_writes_total",
   "etcd_network_known_peers",
+  "etcd_network_server_stream_failures_total",
   "etcd_server_apply_duration_seconds",
   "etcd_server_feature_enabled",
   "etcd_server_range_duration_seconds",
