@@ -39,7 +39,7 @@ describe("conformance/parts", () => {
     const leftOut = partsNamed([]).filter((entry) => !quick.includes(entry));
     assert.deepEqual(
       leftOut.map(({ name }) => name),
-      ["grpc-js-many", "clientv3", "python", "patroni", "kubernetes", "jetcd", "manual", "client"],
+      ["grpc-js-many", "clientv3", "returning", "python", "patroni", "kubernetes", "jetcd", "manual", "client"],
     );
     assert.equal(partsNamed(["python"], true)[0]?.name, "python");
   });

@@ -4,6 +4,7 @@ import { testKubernetes } from "./applications/kubernetes.ts";
 import { preparePatroni, testPatroni } from "./applications/patroni.ts";
 import { testClientSuite } from "./clients/client-suite.ts";
 import { prepareClientv3, testClientv3 } from "./clients/clientv3/clientv3.ts";
+import { testReturning } from "./clients/clientv3/returning.ts";
 import { testEtcd3 } from "./clients/etcd3/etcd3.ts";
 import { testGrpcJs, testGrpcJsMany } from "./clients/grpc-js/grpc-js.ts";
 import { testJetcd } from "./clients/jetcd/jetcd.ts";
@@ -41,6 +42,7 @@ const PARTS: readonly Entry[] = [
   { name: "grpc-js", lane: "computes", test: testGrpcJs },
   { name: "grpc-js-many", lane: "computes", test: testGrpcJsMany },
   { name: "clientv3", lane: "alone", test: testClientv3, prepare: prepareClientv3 },
+  { name: "returning", lane: "alone", test: testReturning, prepare: prepareClientv3 },
   { name: "python", lane: "waits", test: testPython, prepare: preparePython },
   { name: "patroni", lane: "waits", test: testPatroni, prepare: preparePatroni },
   { name: "kubernetes", lane: "alone", test: testKubernetes },

@@ -56,6 +56,18 @@ tests:
           - exp_labels: { severity: warning, quantile: "0.99" }
             exp_annotations:
               summary: Work waits over 100 ms for the event loop, which can cause elections. The member needs more CPU.
+  # m1 closes again and again, and m2 catches up once.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_server_catching_up{instance="m1"}', values: 0x9 1x4 0x2 1x4 0x2 1x4 }
+      - { series: 'quorate_server_catching_up{instance="m2"}', values: 0x14 1 1 0x20 }
+    alert_rule_test:
+      - alertname: QuorateMemberCatchingUp
+        eval_time: 26m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: m1 }
+            exp_annotations:
+              summary: The member does not keep up with the leader, and is closed to clients. Check its disk, CPU and network.
   # m1 recovers for a moment, and m3 is slow for only a moment.
   - interval: 1m
     input_series:

@@ -42,6 +42,12 @@ groups:
           summary: >-
             {{ $labels.instance }} is much slower than its peers. Cause: {{ $labels.cause }}.
             Check its {{ if eq $labels.cause "disk" }}disk{{ else }}CPU and memory{{ end }}.
+      - alert: QuorateMemberCatchingUp
+        expr: avg_over_time(quorate_server_catching_up[10m]) > 0.25
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The member does not keep up with the leader, and is closed to clients. Check its disk, CPU and network.
       - alert: QuorateDefragFailed
         expr: increase(quorate_auto_defrag_total{result="failure"}[2h]) > 0
         labels: { severity: warning }

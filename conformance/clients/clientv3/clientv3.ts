@@ -42,7 +42,7 @@ const CLUSTER: Stage = {
 
 export async function testClientv3(part: Part): Promise<PartResult> {
   const program = join(tempFolder(), "clientv3");
-  const missing = await build(program);
+  const missing = await buildClientv3(program);
   if (missing !== undefined) return { count: 0, unit: "scenarios", failures: [], skipped: missing };
   const perform = (stage: Stage): Promise<Pair[]> => runStage(part, program, stage);
   const busy = async (): Promise<Pair[]> => [...(await perform(LOADS)), ...(await perform(CLUSTER))];
@@ -51,11 +51,11 @@ export async function testClientv3(part: Part): Promise<PartResult> {
 
 /** Fills Go's caches. */
 export function prepareClientv3(): Promise<string | undefined> {
-  return build(devNull);
+  return buildClientv3(devNull);
 }
 
 /** @returns the reason if the program is unavailable. @throws if it does not compile. */
-async function build(program: string): Promise<string | undefined> {
+export async function buildClientv3(program: string): Promise<string | undefined> {
   try {
     await commandOutput("go", ["mod", "download"], { cwd: SOURCE, timeoutMs: DOWNLOAD_MS });
   } catch (error) {

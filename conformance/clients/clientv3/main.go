@@ -36,10 +36,11 @@ type report struct {
 const limit = 3 * time.Minute
 
 var groups = map[string][]scenario{
-	"ordinary": slices.Concat(ordinary, recipes, layers),
-	"loads":    loads,
-	"cluster":  slices.Concat(clusterwide, care, users),
-	"frozen":   frozen,
+	"ordinary":  slices.Concat(ordinary, recipes, layers),
+	"loads":     loads,
+	"cluster":   slices.Concat(clusterwide, care, users),
+	"frozen":    frozen,
+	"returning": returning,
 }
 
 var input = bufio.NewReader(os.Stdin)

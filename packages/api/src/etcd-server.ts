@@ -59,6 +59,18 @@ export interface HistoryView {
   readonly hasStartedEmpty?: boolean;
 }
 
+/** Whether a member serves clients. */
+export type ServingState =
+  /** It does not know yet whether its data is current. Connections and calls wait. */
+  | "starting"
+  /** It has found no leader since its start, and serves what it has. */
+  | "leaderless"
+  /** It accepts connections, but calls for data wait until it has applied a read index. */
+  | "waiting"
+  | "serving"
+  /** It needs a while to catch up, and sends its clients to other members. */
+  | "behind";
+
 /** How far a backend has committed since it was opened. Live: read it when it is needed. */
 export interface CommitProgress {
   /** Changes that the next commit to start will hold. */
@@ -99,6 +111,8 @@ export interface EtcdServer {
   readonly limits: ServiceLimits;
   readonly raft: RaftView;
   readonly history?: HistoryView | undefined;
+  /** A member without it always serves. */
+  readonly serving?: { readonly state: ServingState };
   /** The state machine: store, lessor, cluster and alarms. Installing a snapshot replaces it, so do not keep it. */
   readonly machine: Machine;
   /** The watches, which survive the installation of a snapshot. */

@@ -33,6 +33,7 @@ export type {
   PeerResponse as PeerAnswer,
   RaftView,
   ServiceLimits,
+  ServingState,
   Settled,
 } from "./etcd-server.ts";
 export { Identities } from "./gates/identities.ts";

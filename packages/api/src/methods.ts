@@ -62,6 +62,11 @@ export type Needs<Req> = {
   readonly isPublic?: (request: Req) => boolean;
   /** Which requests a learner serves too; without it none. A client stream that has it is served as a whole. */
   readonly onLearner?: (request: Req) => boolean;
+  /**
+   * When a member serves the method although it may lack data; without it never. Clients choose a member by the methods
+   * that are served only `whileWaiting`.
+   */
+  readonly withoutData?: "always" | "whileWaiting";
   /** The bytes that a request adds to the database, which must fit into the quota. */
   readonly growth?: (request: Req) => number;
   /** Which requests are refused while memory is low; without it none. */
@@ -172,11 +177,16 @@ export const METHODS: {
     memberRemove: { permission: "root", describe: onMember },
     memberUpdate: { permission: "root", describe: ({ ID, peerURLs }) => admin({ target: idToHex(ID), peerURLs }) },
     memberPromote: { permission: "root", describe: onMember },
-    memberList: { permission: "user", describe: read, isPublic: ({ history }) => history !== undefined },
+    memberList: {
+      permission: "user",
+      describe: read,
+      isPublic: ({ history }) => history !== undefined,
+      withoutData: "whileWaiting",
+    },
   },
   maintenance: {
     alarm: { permission: "user", describe: alarmAction },
-    status: { permission: "user", describe: healthCheck, onLearner: always },
+    status: { permission: "user", describe: healthCheck, onLearner: always, withoutData: "always" },
     defragment: { permission: "root", describe: adminOnly },
     hash: { permission: "root", describe: adminOnly },
     hashKV: { permission: "root", describe: adminOnly },
@@ -220,13 +230,13 @@ export const METHODS: {
     },
   },
   health: {
-    check: { permission: "anybody", describe: healthCheck },
-    list: { permission: "anybody", describe: healthCheck },
-    watch: { permission: "anybody", describe: healthCheck },
+    check: { permission: "anybody", describe: healthCheck, withoutData: "whileWaiting" },
+    list: { permission: "anybody", describe: healthCheck, withoutData: "whileWaiting" },
+    watch: { permission: "anybody", describe: healthCheck, withoutData: "whileWaiting" },
   },
   // Both versions. A client needs the descriptors before it can log in.
   serverReflection: {
-    serverReflectionInfo: { permission: "anybody", describe: read, onLearner: always },
+    serverReflectionInfo: { permission: "anybody", describe: read, onLearner: always, withoutData: "always" },
   },
   // What these add to the database is reckoned by the requests that they make (lock/inner-requests.ts).
   lock: {
@@ -244,9 +254,9 @@ export const METHODS: {
     resign: { permission: "user", describe: ({ leader }) => (leader ? deleteAction(leader) : { kind: "write" }) },
   },
   dashboard: {
-    report: { permission: "root", describe: healthCheck, onLearner: always },
+    report: { permission: "root", describe: healthCheck, onLearner: always, withoutData: "always" },
     // The service checks that the password is of a user with the root role.
-    reportByPassword: { permission: "anybody", describe: login, onLearner: always },
+    reportByPassword: { permission: "anybody", describe: login, onLearner: always, withoutData: "always" },
     traceWrite: {
       permission: "root",
       describe: adminOnly,
@@ -257,7 +267,7 @@ export const METHODS: {
     defragment: { permission: "root", describe: ({ memberID }) => onMember({ ID: memberID }), onLearner: always },
   },
   load: {
-    report: { permission: "root", describe: healthCheck, onLearner: always },
+    report: { permission: "root", describe: healthCheck, onLearner: always, withoutData: "always" },
   },
 };
 

@@ -83,6 +83,11 @@ export class Services {
     this.#registry.pollLeader();
   }
 
+  /** To be called when the member's `serving.state` has changed. */
+  servingChanged(): void {
+    this.#registry.servingChanged();
+  }
+
   stop(): void {
     this.health.shutDown();
     this.pump.stop();

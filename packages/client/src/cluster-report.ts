@@ -50,6 +50,7 @@ function stateOf({ version, report }: ReportedMember): MemberState | undefined {
     quota: store.quota || undefined,
     memory: MEMORY_LEVELS.find((level) => level === store.memory),
     repair: report?.repair,
+    ...(report?.isCatchingUp === true && { isCatchingUp: true }),
     slowness: report?.slowness,
   };
 }

@@ -22,6 +22,8 @@ export type MemberState = {
   readonly memory: "ok" | "high" | "exhausted" | undefined;
   /** From Quorate only. */
   readonly isDiskLow?: boolean | undefined;
+  /** From Quorate only: the member serves no keys, because its data may be old. */
+  readonly isCatchingUp?: boolean | undefined;
   /** From Quorate only. `recent` counts the last 24 hours. During a repair the other fields are empty. */
   readonly repair?: { readonly isInProgress: boolean; readonly recent: number } | undefined;
   /** From Quorate only, while the member is much slower than its peers. Its metrics have only the cause. */
@@ -217,6 +219,11 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
     return [{ code: "MemberNotStarted", severity: "error", summary: `${label} is still joining`, advice }];
   }
   const lag = lagOf(member, cluster);
+  if (state.isCatchingUp === true) {
+    const summary = `${label} is catching up, and serves no clients until then`;
+    const advice = [{ text: "Wait before you stop another member. If this lasts, check its disk, CPU and network" }];
+    return [{ code: "MemberLags", severity: "warning", summary, advice }];
+  }
   if (lag !== undefined && lag > MAX_LAG) {
     const advice = [{ text: "A member that has just started catches up. Otherwise check its disk, CPU and network" }];
     return [{ code: "MemberLags", severity: "warning", summary: `${label} is ${lag} entries behind`, advice }];

@@ -43,7 +43,7 @@ export {
   parseProgressReport,
 } from "./lost-disk/peer-acks.ts";
 export { planRecovery, type Recovery, rankSurvivors, type Survivor } from "./lost-quorum.ts";
-export { clusterPortOf } from "./member-ports.ts";
+export { clusterPortOf, servingPortsOf } from "./member-ports.ts";
 export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from "./member-status.ts";
 export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory-tuner.ts";
 export { NoSpaceDisarmer } from "./nospace/disarmer.ts";
@@ -87,5 +87,6 @@ export { peerUrlsInLog } from "./repair/stored-log.ts";
 export { RestoreAgreement, type RestoreDeps, type RestoreVerdict } from "./restore/agreement.ts";
 export { untilClusterIsGone } from "./restore/join-guard.ts";
 export type { BackupPoint, RestorePlan, Staged } from "./restore/plan.ts";
+export { ServingPolicy } from "./serving/policy.ts";
 export { chooseSuccessor } from "./successor.ts";
 export { type ClusterVersion, claimVersion, runningClusterVersion, type VersionResponse } from "./version-claim.ts";

@@ -5,6 +5,7 @@
 import { latin1FromBytes } from "@quorate/base";
 import type { LeadershipReport } from "./leadership/report.ts";
 import type { PeerResponse } from "./ports.ts";
+import type { ServingReport } from "./serving/majority.ts";
 
 export const STATUS_PATH = "/quorate/status";
 
@@ -19,6 +20,8 @@ export type MemberStatus = {
   readonly claimsDefrag: boolean;
   /** Read with `parseReport`. Older releases lack it. */
   readonly leadership?: LeadershipReport;
+  /** Whether it can take the clients of a member that is behind. Older releases lack it. */
+  readonly serving?: ServingReport;
 };
 
 /** The status of a member without the endpoint, which never defragments by itself. */

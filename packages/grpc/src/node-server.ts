@@ -58,7 +58,11 @@ const DEFAULT_MAX_HANDSHAKES = 10_000;
 /** The listen backlog, which Linux caps at `net.core.somaxconn`. Node's default is 511. */
 const BACKLOG = 65_535;
 const DEFAULT_TICK_MS = 1_000;
+/** Flow control allows a client half of this before it has the server's SETTINGS. */
+const MAX_HELD_BYTES = 128 * 1024;
 
+/** What happens to a new HTTP/2 connection. */
+type Admission = "accept" | "hold" | "refuse";
 type ServerLink = { readonly link: Link<Exchange, RequestHead<ServerMethod>>; readonly core: ServerConnection };
 
 export class GrpcServer {
@@ -72,7 +76,9 @@ export class GrpcServer {
   readonly #acceptor: Acceptor;
   #ticker: NodeJS.Timeout | undefined;
   #closing = false;
-  #isSuspended = false;
+  #admission: Admission = "accept";
+  /** Each function admits a held connection again. They count among the open sockets, which are limited. */
+  readonly #held = new Set<() => void>();
   #onEmpty: (() => void) | undefined;
 
   constructor(options: GrpcServerOptions) {
@@ -84,7 +90,7 @@ export class GrpcServer {
       maxConnections,
       maxNewcomers: maxHandshakes,
       handshakeTimeoutMs: this.#limits.handshakeTimeoutMs,
-      secure: tls === undefined ? undefined : handshakeOf(tls, ["h2", "http/1.1"]),
+      secure: tls === undefined ? undefined : this.#handshakeOf(tls),
       plain: plain === undefined ? undefined : (socket) => plain.serve(socket),
       onRefused: (remoteAddress, why) => {
         options.onRefused?.(remoteAddress, why);
@@ -124,23 +130,29 @@ export class GrpcServer {
     this.#acceptor.receive(socket, (ready) => this.#sniff(ready));
   }
 
+  /** Leaves new HTTP/2 connections unanswered until `resume` or `suspend`, so that their clients send no calls. */
+  hold(): void {
+    this.#admit("hold");
+  }
+
   /** Closes HTTP/2 connections within `graceMs` and accepts none until `resume`. HTTP/1.1 is still served. */
   async suspend(graceMs: number): Promise<void> {
-    this.#isSuspended = true;
+    this.#admit("refuse");
     const links = [...this.#links];
     for (const { core } of links) core.connection.drain();
     if (links.length === 0) return;
-    await new Promise((resolve) => setTimeout(resolve, graceMs));
+    await new Promise((resolve) => setTimeout(resolve, graceMs).unref());
     for (const entry of links) if (this.#links.has(entry)) entry.link.destroy("the server is suspended");
   }
 
   resume(): void {
-    this.#isSuspended = false;
+    this.#admit("accept");
   }
 
   /** Takes no more calls, waits up to `graceMs` for the open ones, then cuts off what is left. */
   close(graceMs: number): Promise<void> {
     this.#closing = true;
+    if (this.#admission === "hold") this.#admit("refuse");
     this.#server.close();
     this.#options.http1?.close();
     this.#acceptor.close();
@@ -155,6 +167,41 @@ export class GrpcServer {
       };
       this.#checkEmpty();
     });
+  }
+
+  /** While HTTP/2 is not served, a client that offers both protocols gets HTTP/1.1. Kubernetes' probes are such. */
+  #handshakeOf(tls: TlsOptions | HandshakeOptions): HandshakeOptions {
+    const usual = handshakeOf(tls, ["h2", "http/1.1"]);
+    const prefersHttp1 = (): boolean => this.#admission !== "accept" && this.#options.http1 !== undefined;
+    return {
+      ...usual,
+      get settings() {
+        return { ...usual.settings, ...(prefersHttp1() && { ALPNProtocols: ["http/1.1", "h2"] }) };
+      },
+    };
+  }
+
+  #admit(admission: Admission): void {
+    this.#admission = admission;
+    for (const release of [...this.#held]) release();
+  }
+
+  /** The socket is still read, because otherwise its end would not be noticed. */
+  #holdSocket(socket: Socket, seen: Buffer): void {
+    const chunks = [seen];
+    let bytes = seen.length;
+    const onData = (chunk: Buffer): void => {
+      chunks.push(chunk);
+      bytes += chunk.length;
+      if (bytes > MAX_HELD_BYTES) socket.destroy();
+    };
+    const release = (): void => {
+      this.#held.delete(release);
+      socket.off("data", onData).off("close", release);
+      if (!socket.destroyed) this.#speakHttp2(socket, Buffer.concat(chunks));
+    };
+    this.#held.add(release);
+    socket.on("data", onData).on("close", release);
   }
 
   #own(socket: Socket): void {
@@ -195,11 +242,9 @@ export class GrpcServer {
     socket.on("close", settle);
   }
 
-  #speakHttp2(socket: Socket, seen: Buffer | undefined): void {
-    if (this.#isSuspended) {
-      socket.destroy();
-      return;
-    }
+  #speakHttp2(socket: Socket, seen: Buffer): void {
+    if (this.#admission === "hold") return this.#holdSocket(socket, seen);
+    if (this.#admission === "refuse") return void socket.destroy();
     const {
       router,
       keepalive,
@@ -243,7 +288,7 @@ export class GrpcServer {
     const entry = { link, core };
     this.#links.add(entry);
     link.start(core.connection);
-    if (seen !== undefined) link.receive(seen);
+    link.receive(seen);
     if (this.#closing) core.connection.drain();
   }
 

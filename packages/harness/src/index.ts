@@ -6,7 +6,7 @@ export { isFailure, runCampaign } from "./damage/node-damage-campaign.ts";
 export { assertSameHash, haveEqualHashes } from "./equal-hashes.ts";
 export { type Answered, CallError, LabClient, type OpenStream } from "./lab-client.ts";
 export { filesIn } from "./node-files-in.ts";
-export { LabCluster, suiteCluster } from "./node-lab-cluster.ts";
+export { LabCluster, moveLeader, suiteCluster } from "./node-lab-cluster.ts";
 export {
   initialCluster,
   LabMember,

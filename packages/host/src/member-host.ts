@@ -22,6 +22,7 @@ import type { Message, Snapshot, SnapshotMetadata } from "@quorate/proto";
 import { AppendLine } from "@quorate/raft";
 import { EventLine } from "./event-line.ts";
 import { Installs } from "./installs.ts";
+import { LeaderPosition } from "./leader-position.ts";
 import type { HostEvents, HostPorts, Opened, Waiter } from "./ports.ts";
 import { snapshotMessage } from "./snapshot-out.ts";
 
@@ -40,6 +41,7 @@ export class MemberHost<B extends HostBackend, I> {
   readonly member: Member<Waiter>;
   /** Watches; they survive a received snapshot. */
   readonly watchable: WatchableStore;
+  readonly leaderPosition: LeaderPosition = new LeaderPosition();
   /** Set by the audit log. Returns a waiter for the result of a proposal that has no client. */
   ownWaiter: ((proposal: OwnProposal) => Waiter | undefined) | undefined = undefined;
   readonly #ports: HostPorts<B, I>;
@@ -105,6 +107,7 @@ export class MemberHost<B extends HostBackend, I> {
 
   /** Queues an event. Returns false if the queue is full or the member has stopped. */
   push(event: MemberEvent<Waiter>): boolean {
+    if (event.kind === "receive") this.leaderPosition.note(event.message);
     return this.#events.push(event);
   }
 

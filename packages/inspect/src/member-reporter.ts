@@ -69,6 +69,7 @@ export class MemberReporter {
       certificates: this.#deps.certificates(),
       repair: { ...repairs, total: totals.damage + totals.divergence },
       slowness: slowness && { ...slowness, ownMs: Math.round(slowness.ownMs), peersMs: Math.round(slowness.peersMs) },
+      isCatchingUp: server.serving.isCatchingUp,
       leaderPriority: priority,
       ...(withHistory && this.#ring !== undefined ? { history: this.#ring.history() } : {}),
       isDashboardOff: this.#deps.isDashboardOff,

@@ -1,7 +1,7 @@
 /** What an inspector needs of its member, and of the connections to the other members. */
 import type { EtcdServer, PeerResponse } from "@quorate/api";
 import type { Timers } from "@quorate/base";
-import type { Controller, LeaderPolicy, PeerGet, RepairStatus } from "@quorate/control";
+import type { Controller, LeaderPolicy, PeerGet, RepairStatus, ServingPolicy } from "@quorate/control";
 import type { Waiter } from "@quorate/host";
 import type { Member } from "@quorate/member";
 
@@ -9,6 +9,7 @@ export type InspectedMember = EtcdServer & {
   readonly raft: Member<Waiter>;
   readonly controller: Pick<Controller, "status">;
   readonly leadership: { readonly policy: Pick<LeaderPolicy, "slowness" | "priority"> };
+  readonly serving: Pick<ServingPolicy, "state" | "isCatchingUp">;
   readonly repairs: RepairStatus;
   /** Runs with the member's tick, if the period is a multiple of that. */
   readonly housekeeping: Pick<Timers, "every">;

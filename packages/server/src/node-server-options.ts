@@ -1,13 +1,16 @@
 /** Derives the options of a server's components from its configuration. */
 import { randomBytes } from "node:crypto";
+import type { ServiceLimits } from "@quorate/api";
 import { Prng } from "@quorate/base";
 import { type MemberUrl, textsOf } from "@quorate/flags";
 import { renewedTls, withTls13 } from "@quorate/http";
-import type { MemberOptions } from "@quorate/member";
+import { type MemberOptions, requestTimeoutMs } from "@quorate/member";
 import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import { createNodeDisk, type DataDir, dataDir, hasWal } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
+import { NodeSignedTokens } from "./auth/node-signed-tokens.ts";
 import type { Config } from "./config/config.ts";
+import type { MemberServerOptions } from "./member/node-member-parts.ts";
 import { processLimitBytes } from "./memory/node-memory.ts";
 
 const SEED_BYTES = 16;
@@ -53,7 +56,7 @@ function discoveryDomainOf(config: Config): string | undefined {
   return hasWal(createNodeDisk(), dataDirOf(config)) ? undefined : discovery.domain.replace(/\.$/, "");
 }
 
-export function memberOptions(options: Config, id: bigint, logger: StructuredLogger): MemberOptions {
+function memberOptions(options: Config, id: bigint, logger: StructuredLogger): MemberOptions {
   return {
     id,
     name: options.name,
@@ -76,5 +79,38 @@ export function memberOptions(options: Config, id: bigint, logger: StructuredLog
     startedAtMs: Date.now(),
     random: new Prng(randomBytes(SEED_BYTES).toString("hex")),
     logger,
+  };
+}
+
+/** Returns the options of a running member, as far as they follow from its flags. */
+export function servedOptions(
+  options: Config,
+  id: bigint,
+  version: string,
+  logger: StructuredLogger,
+): Omit<MemberServerOptions, "peerTls" | "dir" | "backend"> {
+  const member = { ...memberOptions(options, id, logger), version };
+  const limits: ServiceLimits = {
+    maxRequestBytes: options.maxRequestBytes,
+    maxTxnOps: options.maxTxnOps,
+    quotaBytes: options.quotaBackendBytes,
+    watchProgressNotifyMs: options.watchProgressNotifyIntervalMs,
+    strictReconfigCheck: options.strictReconfigCheck,
+    requestTimeoutMs: requestTimeoutMs(member),
+    electionTimeoutMs: options.electionTimeoutMs,
+  };
+  return {
+    config: options,
+    member,
+    limits,
+    signedTokens: options.auth.token.kind === "jwt" ? new NodeSignedTokens(options.auth.token) : undefined,
+    version,
+    peerUrls: textsOf(options.initialAdvertisePeerUrls),
+    peerLimits: {
+      readTimeoutMs: options.raftReadTimeoutMs,
+      writeTimeoutMs: options.raftWriteTimeoutMs,
+      // As in etcd, three missed heartbeats distinguish a broken stream from an idle one.
+      linkHeartbeatMs: options.raftReadTimeoutMs / 3,
+    },
   };
 }

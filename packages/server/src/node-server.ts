@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as after } from "node:timers/promises";
-import type { AuditLog, ServiceLimits } from "@quorate/api";
+import type { AuditLog } from "@quorate/api";
 import { assert, idToHex, messageOf, type StartError } from "@quorate/base";
 import {
   type BlankLogGate,
@@ -21,12 +21,11 @@ import { Router, Turn } from "@quorate/grpc";
 import { checkPortsFree, type Traces } from "@quorate/http";
 import type { MemberInspector } from "@quorate/inspect";
 import { type ClusterMember, SimpleTokens } from "@quorate/machine";
-import { isDamage, minLeaseTtl, requestTimeoutMs } from "@quorate/member";
+import { isDamage, minLeaseTtl } from "@quorate/member";
 import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import type { DataDir, DataDirLock } from "@quorate/storage";
 import { Metrics, RecentLogs, SlowLog, type StructuredLogger } from "@quorate/telemetry";
 import { NodePasswords } from "./auth/node-passwords.ts";
-import { NodeSignedTokens } from "./auth/node-signed-tokens.ts";
 import { verifyHash } from "./bootstrap/node-initial-check.ts";
 import { askClusterVersion } from "./bootstrap/node-join.ts";
 import { type KnownPeers, lostDiskDeps, undoFirstStart, verifyRestart } from "./bootstrap/node-lost-disk.ts";
@@ -39,7 +38,7 @@ import { type FirstStart, type OpenedMember, openMember } from "./member/node-op
 import { openServices } from "./member/node-open-services.ts";
 import { warmUp } from "./member/warm-up.ts";
 import { backendObserver, logObserver } from "./metrics/observers.ts";
-import { clientUrls, dataDirOf, memberOptions, peerTlsOf } from "./node-server-options.ts";
+import { clientUrls, dataDirOf, peerTlsOf, servedOptions } from "./node-server-options.ts";
 import { PeerClient } from "./peers/node-peer-client.ts";
 import { Ports } from "./ports/node-ports.ts";
 import type { RepairJournal } from "./repair/node-repair-journal.ts";
@@ -292,32 +291,11 @@ class QuorateServer implements RunningServer {
   #createMember(opened: OpenedMember, version: string, first: readonly ClusterMember[]): MemberServer {
     const options = this.#options;
     const { logger, peerClient, dir, peerTls } = this.#deps;
-    const member = { ...memberOptions(options, opened.id, logger), version };
-    const limits: ServiceLimits = {
-      maxRequestBytes: options.maxRequestBytes,
-      maxTxnOps: options.maxTxnOps,
-      quotaBytes: options.quotaBackendBytes,
-      watchProgressNotifyMs: options.watchProgressNotifyIntervalMs,
-      strictReconfigCheck: options.strictReconfigCheck,
-      requestTimeoutMs: requestTimeoutMs(member),
-      electionTimeoutMs: options.electionTimeoutMs,
-    };
-    const served: MemberServerOptions = {
-      config: options,
-      member,
-      limits,
-      signedTokens: options.auth.token.kind === "jwt" ? new NodeSignedTokens(options.auth.token) : undefined,
-      version,
-      peerUrls: textsOf(options.initialAdvertisePeerUrls),
+    const served = {
+      ...servedOptions(options, opened.id, version, logger),
       peerTls,
       dir,
       backend: this.#backendOptions(),
-      peerLimits: {
-        readTimeoutMs: options.raftReadTimeoutMs,
-        writeTimeoutMs: options.raftWriteTimeoutMs,
-        // As in etcd, three missed heartbeats distinguish a broken stream from an idle one.
-        linkHeartbeatMs: options.raftReadTimeoutMs / 3,
-      },
     };
     const deps: MemberServerDeps = {
       logger,
@@ -333,8 +311,14 @@ class QuorateServer implements RunningServer {
         this.#turn.flush();
       },
       onLeadChanged: () => this.#leadChanged(),
-      suspendClients: () => this.#ports.suspend(DRAIN_MS),
-      resumeClients: () => this.#ports.resume(),
+      suspendClients: () => this.#ports.suspend("disk", DRAIN_MS),
+      resumeClients: () => this.#ports.resume("disk"),
+      onServingChanged: (state) => {
+        // The connections come first, so that a client does not repeat a refused call on the same one.
+        if (state === "behind") void this.#ports.suspend("behind", served.limits.requestTimeoutMs);
+        else this.#ports.resume("behind");
+        this.#services?.servingChanged();
+      },
       repairs: () => this.#deps.journal.status,
       onRepair: (request, error) => this.#endForRepair(request, error),
       onRemoved: () => this.#end({ kind: "removed" }),
@@ -391,7 +375,8 @@ class QuorateServer implements RunningServer {
     // A member that has served before may be ready without a quorum.
     const awaitsHistory = !member.raft.isPublished;
     this.#readyTimer = setInterval(() => {
-      if (!member.raft.isPublished || (awaitsHistory && member.history.isPending)) return;
+      if (member.serving.isCatchingUp || !member.raft.isPublished || (awaitsHistory && member.history.isPending))
+        return;
       clearInterval(this.#readyTimer);
       const { name, advertiseClientUrls } = this.#options;
       logger.info("published local member to cluster through raft", {
@@ -445,6 +430,7 @@ class QuorateServer implements RunningServer {
     clearInterval(this.#readyTimer);
     this.#corruptionChecker?.stop();
     this.#member?.leadership.policy.stop();
+    this.#member?.serving.stop();
     const closed = this.#ports.closeForClients(graceMs);
     // A member that fails during the transfer never reports its end.
     if (transfersLeadership) {

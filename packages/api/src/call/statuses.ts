@@ -38,6 +38,7 @@ const SERVICE_ERROR_TEXTS = {
   LoginPossible: "quorate: this member has a leader: log in instead of sending the password",
   LearnerNotDefragmented: "quorate: a learner refuses to defragment",
   HistoryPending: "quorate: the member does not know its history ID yet",
+  CatchingUp: "quorate: the member is catching up with the cluster",
 } as const;
 
 /** Every error that a service may return. */
@@ -127,6 +128,7 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   LoginPossible: FailedPrecondition,
   LearnerNotDefragmented: FailedPrecondition,
   HistoryPending: Unavailable,
+  CatchingUp: Unavailable,
 };
 
 const TEXTS: Readonly<Record<ServiceErrorCode, string>> = {

@@ -16,7 +16,7 @@ import { MAX_POLLS_WITHOUT_LEADER, OpenStreams } from "./open-streams.ts";
 const MAX_POLLS_AFTER_START = 60;
 /** Further calls fail at once. */
 export const MAX_HELD_CALLS = 10_000;
-const RELEASES_PER_TURN = 250;
+export const RELEASES_PER_TURN = 250;
 
 type Waiter = {
   /** Whether its client has left. */

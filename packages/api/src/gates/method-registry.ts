@@ -1,7 +1,7 @@
 /**
- * The served methods, all behind the same gates: learner restrictions, the client's API version and the leader
- * requirement for a call, and then those of request-gates.ts for each of its requests. Services register here and
- * fronts look methods up here, so no call bypasses the gates.
+ * The served methods, all behind the same gates: whether the member is current, learner restrictions, the client's API
+ * version and the leader requirement for a call, and then those of request-gates.ts for each of its requests. Services
+ * register here and fronts look methods up here, so no call bypasses the gates.
  */
 import { assert } from "@quorate/base";
 import type { Method } from "@quorate/proto";
@@ -18,6 +18,7 @@ import { LeaderGate } from "./leader-gate.ts";
 import { OpenStreams } from "./open-streams.ts";
 import { QuotaGate } from "./quota-gate.ts";
 import { type GateDeps, RequestGates } from "./request-gates.ts";
+import { ServingGate } from "./serving-gate.ts";
 
 /** The method types, as metric labels. */
 export type MethodType = "unary" | "server_stream" | "client_stream" | "bidi_stream";
@@ -54,6 +55,7 @@ export class MethodRegistry {
   readonly identities: Identities;
   readonly leaderGate: LeaderGate;
   readonly #server: EtcdServer;
+  readonly #servingGate: ServingGate;
   readonly #gateDeps: GateDeps;
   readonly #onRequested: OnRequested;
   readonly #methods = new Map<string, ServedMethod>();
@@ -64,6 +66,7 @@ export class MethodRegistry {
     this.#server = server;
     this.identities = new Identities(server);
     this.leaderGate = new LeaderGate(server);
+    this.#servingGate = new ServingGate(server, this.leaderGate);
     const { load, limiter, auditor } = users;
     this.#gateDeps = { load, limiter, auditor, server, identities: this.identities, quota: new QuotaGate(server) };
     this.#onRequested = onRequested;
@@ -81,12 +84,15 @@ export class MethodRegistry {
 
   /** A method with one request, and one response (`call.respond`) or a stream of them (`call.write`, `call.end`). */
   unary<Req, Res>(definition: MethodDefinition<Req, Res>, needs: Needs<Req>, handle: RequestHandler<Req, Res>): this {
-    const { onLearner } = needs;
+    const { onLearner, withoutData } = needs;
     const isStream = definition.isServerStreaming;
     const method = { name: shortNameOf(definition), needs, isClientStreaming: false, serve: handle };
     const gates = new RequestGates(method, this.#gateDeps);
     const deps = this.#callDepsOf(definition);
+    const hold: RequestHandler<Req, Res> = (request, call) =>
+      this.#servingGate.hold(call, withoutData, () => onRequest(request, call));
     const onRequest: RequestHandler<Req, Res> = (request, received) => {
+      if (!this.#servingGate.passes(withoutData)) return hold(request, received);
       const account = gates.openAccount(request, received);
       const call = account === undefined ? received : new AccountedCall(received, account, deps);
       if (isLearner(this.#server) && !(onLearner?.(request) ?? false))
@@ -108,20 +114,24 @@ export class MethodRegistry {
       this.#streams.add(call);
       handle(new GatedStream(call, gates, deps));
     };
-    const openWithLeader: CallHandler<Req, Res> = (call) => {
-      // Its requests wait until the service is there to take them.
-      call.pause();
-      this.leaderGate.admit(call, true, () => {
-        open(call);
-        call.resume();
-      });
-    };
-    const onCall: CallHandler<Req, Res> = (call) => {
+    const admit = (call: Call<Req, Res>, start: () => void): void => {
       if (isLearner(this.#server) && needs.onLearner === undefined)
         failCallAs(this.#server.version, call, "NotSupportedForLearner");
       else if (!this.#admit(call, true)) return;
-      else if (call.client.wantsLeader) openWithLeader(call);
-      else open(call);
+      else if (call.client.wantsLeader) this.leaderGate.admit(call, true, start);
+      else start();
+    };
+    const onCall: CallHandler<Req, Res> = (call) => {
+      const passes = this.#servingGate.passes(needs.withoutData);
+      if (passes && !call.client.wantsLeader) return admit(call, () => open(call));
+      // The requests of a call that may be held wait until the service is there to take them.
+      call.pause();
+      const start = (): void => {
+        open(call);
+        call.resume();
+      };
+      if (passes) admit(call, start);
+      else this.#servingGate.hold(call, needs.withoutData, () => admit(call, start));
     };
     return this.#add(definition, { onRequest: undefined, onCall });
   }
@@ -129,11 +139,19 @@ export class MethodRegistry {
   /** Called once per election timeout: fails the calls that require a leader when an election is overdue. */
   pollLeader(): void {
     this.leaderGate.poll();
+    this.#servingGate.update();
+  }
+
+  /** Settles the calls that waited for the member. If it is behind, watches and keep-alives must move to another. */
+  servingChanged(): void {
+    this.#servingGate.update();
+    if (this.#server.serving?.state === "behind") this.#streams.endAll("CatchingUp");
   }
 
   /** Ends the clients' streams at shutdown, since they would not end by themselves. */
   stop(): void {
     this.leaderGate.stop();
+    this.#servingGate.stop();
     this.#streams.endAll("Stopped");
     this.#gateDeps.limiter?.stop?.();
   }

@@ -29,10 +29,11 @@ export function Members({ report, cluster, actionsOf }: MembersProps) {
     },
   });
   const status = (member: ReportedMember) => {
-    const { repair, slowness, leaderPriority = 0 } = member.report ?? {};
+    const { repair, slowness, isCatchingUp, leaderPriority = 0 } = member.report ?? {};
     return (
       <span class="row cluster-badges">
         <RoleBadge of={roleOf(member, report)} />
+        {isCatchingUp === true && <Badge tone="warn">Catching up</Badge>}
         {slowness !== undefined && <Badge tone="warn">Slow</Badge>}
         {leaderPriority > 0 && <Badge>Priority {formatCount(leaderPriority)}</Badge>}
         {repair !== undefined && repair.recent > 0 && <Badge tone="warn">{plural(repair.recent, "repair")}</Badge>}

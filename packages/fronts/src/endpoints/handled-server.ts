@@ -81,6 +81,8 @@ export interface HandledServer {
   isLearner(): boolean;
   /** True until a member that was added has applied its addition, which says whether it is a learner. */
   isJoining?(): boolean;
+  /** True while the member serves no keys, because its data may be old. */
+  isCatchingUp?(): boolean;
   alarms(): readonly Alarm[];
   /** The directory whose disk is low on space, if any. */
   shortDisk?(): string | undefined;

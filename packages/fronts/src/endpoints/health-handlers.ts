@@ -2,6 +2,8 @@
  * /health for operators and load balancers, /livez and /readyz for Kubernetes. A check calls back with undefined, or
  * with the reason for its failure. Checks run concurrently, and are reported in the order listed.
  */
+
+import { statusOf } from "@quorate/api";
 import type { Logger } from "@quorate/base";
 import { getOnly, type Handler, type HandlerResponse, jsonString, plainText, textLine } from "@quorate/http";
 import type { Metrics } from "@quorate/telemetry";
@@ -18,10 +20,10 @@ const SERIALIZABLE_READ: Check = {
   name: "serializable_read",
   run: (server, done) => server.serializableRead((failure) => done(failure && failureText(failure))),
 };
-const LINEARIZABLE_READ: Check = {
+const LINEARIZABLE_READ: Check = asClient({
   name: "linearizable_read",
   run: (server, done) => server.linearizableRead((failure) => done(failure && failureText(failure))),
-};
+});
 const DATA_CORRUPTION: Check = {
   name: "data_corruption",
   run: (server, done) => {
@@ -38,7 +40,16 @@ const NON_LEARNER: Check = {
 };
 
 const LIVEZ: readonly Check[] = [SERIALIZABLE_READ];
-const READYZ: readonly Check[] = [DATA_CORRUPTION, SERIALIZABLE_READ, LINEARIZABLE_READ, NON_LEARNER];
+const READYZ: readonly Check[] = [DATA_CORRUPTION, asClient(SERIALIZABLE_READ), LINEARIZABLE_READ, NON_LEARNER];
+
+/** Makes a read fail while the member is closed to clients. It is alive then, so liveness does not use this. */
+function asClient({ name, run }: Check): Check {
+  return {
+    name,
+    run: (server, done) =>
+      server.isCatchingUp?.() === true ? done(statusOf("CatchingUp").message) : run(server, done),
+  };
+}
 
 /** The handlers by path. */
 export function healthHandlers(deps: HealthDeps): ReadonlyMap<string, Handler> {

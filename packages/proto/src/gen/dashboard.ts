@@ -637,6 +637,8 @@ export type MemberReport = {
   isDashboardOff: boolean;
   /** The release of Quorate that the member runs. It is empty if that release does not report it. */
   quorateVersion: string;
+  /** It serves no keys, because its data may be old. */
+  isCatchingUp: boolean;
 };
 
 /** A MemberReport with defaults for what `init` leaves out. */
@@ -654,6 +656,7 @@ export function newMemberReport(init: Partial<MemberReport> = {}): MemberReport 
     history: init.history,
     isDashboardOff: init.isDashboardOff ?? false,
     quorateVersion: init.quorateVersion ?? "",
+    isCatchingUp: init.isCatchingUp ?? false,
   };
 }
 
@@ -693,6 +696,7 @@ export function sizeMemberReport(x: MemberReport): number {
   }
   if (x.isDashboardOff) size += 2;
   if (x.quorateVersion !== "") size += 1 + sizeString(x.quorateVersion);
+  if (x.isCatchingUp) size += 2;
   return size;
 }
 
@@ -753,6 +757,10 @@ export function writeMemberReport(w: Writer, x: MemberReport): void {
     w.number(98);
     w.string(x.quorateVersion);
   }
+  if (x.isCatchingUp) {
+    w.number(104);
+    w.bool(x.isCatchingUp);
+  }
 }
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
@@ -769,6 +777,7 @@ export function readMemberReport(r: Reader): MemberReport {
   let history: LoadHistory | undefined;
   let isDashboardOff = false;
   let quorateVersion = "";
+  let isCatchingUp = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -828,8 +837,11 @@ export function readMemberReport(r: Reader): MemberReport {
       case 98:
         quorateVersion = r.string();
         break;
+      case 104:
+        isCatchingUp = r.bool();
+        break;
       default:
-        r.skip(tag, 12);
+        r.skip(tag, 13);
     }
   }
   return {
@@ -845,6 +857,7 @@ export function readMemberReport(r: Reader): MemberReport {
     history,
     isDashboardOff,
     quorateVersion,
+    isCatchingUp,
   };
 }
 

@@ -1,5 +1,5 @@
 /** What a running member is made from: its options and callbacks, and the host, transport and backends. */
-import type { ServiceLimits, SignedTokens } from "@quorate/api";
+import type { ServiceLimits, ServingState, SignedTokens } from "@quorate/api";
 import type { RepairRequest, RepairStatus } from "@quorate/control";
 import { MemberHost } from "@quorate/host";
 import { nodeTimers } from "@quorate/http";
@@ -30,6 +30,7 @@ export type MemberServerDeps = Omit<PeerLinksDeps, "host"> &
     /** Redirects clients to other members until `resumeClients`. Resolves when their open calls have ended. */
     readonly suspendClients: () => Promise<void>;
     readonly resumeClients: () => void;
+    readonly onServingChanged: (state: ServingState) => void;
     readonly onFatal: (error: unknown) => void;
     readonly repairs: () => RepairStatus;
     /** The member must stop for a repair. */

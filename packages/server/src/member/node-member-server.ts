@@ -26,9 +26,11 @@ import {
   type PeerAckTracker,
   RepairMonitor,
   type RepairStatus,
+  ServingPolicy,
   type Slowness,
   SPACE_PATH,
   STATUS_PATH,
+  servingPortsOf,
 } from "@quorate/control";
 import { type HostEvents, ServedMember, type Waiter } from "@quorate/host";
 import { nodeTimers } from "@quorate/http";
@@ -77,6 +79,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   readonly memory: NodeMemory;
   readonly controller: Controller;
   readonly leadership: NodeLeadership;
+  readonly serving: ServingPolicy;
   readonly repairMonitor: RepairMonitor;
   readonly noSpace: NoSpaceDisarmer;
   readonly etcdCopy: EtcdCopy;
@@ -126,6 +129,15 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     host.watchable.maxRevisionEvents = this.memory.maxRevisionEvents;
     this.controller = this.#newController();
     this.leadership = this.#newLeadership();
+    this.serving = new ServingPolicy(
+      { ...options.member, history: opened.history },
+      {
+        ...servingPortsOf(this),
+        requestStatus: (id, done) => this.#requestStatus(id, done),
+        onChange: deps.onServingChanged,
+        logger: deps.logger,
+      },
+    );
     this.noSpace = new NoSpaceDisarmer(options.config.autoDisarmNospace, {
       server: this,
       timers: this.housekeeping,
@@ -195,7 +207,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       member: this,
       requestStatus: (id, done) => this.#requestStatus(id, done),
       moveLeader: (target, done) => super.moveLeader(target, done),
-      canLead: () => this.disk.level === "enough" && !this.isAway && !this.repairMonitor.hasBegun,
+      canLead: () => this.disk.level === "enough" && this.serving.isOpen && !this.repairMonitor.hasBegun,
       isDefragmenting: () => metrics.disk.defragInflight > 0,
       hasDiskSpace: (id) => this.#guard.hasSpace(id),
       lastForwardedMs: () => this.#links.lastForwardedMs,
@@ -215,6 +227,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       afterStep: () => {
         this.afterStep();
         this.history.afterStep();
+        this.serving.afterStep();
         this.noSpace.afterStep();
         this.etcdCopy.afterStep();
         afterStep();
@@ -240,6 +253,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       if (isLate) metrics.server.heartbeatSendFailuresTotal++;
       this.host.push({ kind: "tick" });
       this.leadership.policy.tick();
+      this.serving.tick();
       this.etcdCopy.tick();
       this.housekeeping.tick();
     }, member.tickMs);

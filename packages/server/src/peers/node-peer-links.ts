@@ -22,7 +22,7 @@ export type PeerLinksOptions = {
 };
 
 export type PeerLinksDeps = {
-  readonly host: () => Pick<MemberHost<LmdbBackend, PeerImage>, "push" | "machine" | "noteFailure">;
+  readonly host: () => Pick<MemberHost<LmdbBackend, PeerImage>, "push" | "machine" | "noteFailure" | "leaderPosition">;
   readonly peerClient: PeerClient;
   readonly metrics: Metrics;
   readonly logger: StructuredLogger;
@@ -59,7 +59,7 @@ export class PeerLinks implements Peers<PeerImage> {
           reportDown: (peer) => void host().push({ kind: "down", id: peer }),
           reportSnapshot: (peer, outcome) => void host().push({ kind: "snapshotSent", id: peer, outcome }),
         },
-        snapshots: timedStore(metrics, snapshotStore(options.dir, state.backend.nativeFormat)),
+        snapshots: this.#announced(timedStore(metrics, snapshotStore(options.dir, state.backend.nativeFormat))),
         logger,
         observer: peerObserver(metrics),
         dialer: peerClient.dialer,
@@ -108,6 +108,20 @@ export class PeerLinks implements Peers<PeerImage> {
 
   activeSince(id: bigint): number | undefined {
     return this.transport.activeSince(id);
+  }
+
+  /** Tells the host of a snapshot when its data begins to arrive. */
+  #announced(store: SnapshotStore): SnapshotStore {
+    return {
+      openSink: (index) => {
+        this.#deps.host().leaderPosition.expectSnapshot(index);
+        return store.openSink(index);
+      },
+      forFormat: (format) => {
+        const other = store.forFormat?.(format);
+        return other && this.#announced(other);
+      },
+    };
   }
 
   async *#watchForDamage(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {

@@ -57,6 +57,9 @@ import { headerPrinter } from "./node-header-printer.ts";
 /** The protocols of a client port, as etcd logs them. */
 type Traffic = "grpc+http" | "grpc" | "http";
 
+/** Why clients are sent to other members. */
+type Suspension = "disk" | "behind";
+
 export type PortsDeps = {
   readonly logger: StructuredLogger;
   readonly peerTls: PeerTls | undefined;
@@ -86,6 +89,7 @@ export class Ports {
   readonly #grpcServers: GrpcServer[] = [];
   readonly #httpServers: HttpServer[] = [];
   readonly #peerServers: HttpServer[] = [];
+  readonly #suspensions = new Set<Suspension>();
   /** Shared by all https client ports. */
   readonly #handshake: ReturnType<typeof clientHandshakeOf>;
   readonly #onRefused: RejectionLog;
@@ -105,7 +109,7 @@ export class Ports {
   }
 
   /**
-   * Opens every port, peer ports first.
+   * Opens every port, peer ports first. gRPC clients wait until the first `resume` or `suspend`.
    * @throws StartError `ListenFailed`; the caller then calls `close`.
    */
   async listen(
@@ -154,12 +158,14 @@ export class Ports {
   }
 
   /** Redirects clients to other members: refuses new calls and gives open ones `graceMs`. HTTP is still served. */
-  async suspend(graceMs: number): Promise<void> {
+  async suspend(why: Suspension, graceMs: number): Promise<void> {
+    this.#suspensions.add(why);
     await Promise.all(this.#grpcServers.map((server) => server.suspend(graceMs)));
   }
 
-  resume(): void {
-    for (const server of this.#grpcServers) server.resume();
+  resume(why: Suspension): void {
+    this.#suspensions.delete(why);
+    if (this.#suspensions.size === 0) for (const server of this.#grpcServers) server.resume();
   }
 
   /** Refuses new calls, and waits up to `graceMs` for the open ones. */
@@ -280,7 +286,11 @@ export class Ports {
     const secure = urls.some(({ secure: isSecure }) => isSecure)
       ? new GrpcServer({ ...optionsOf(true), ...(plain === undefined ? {} : { plain }) })
       : undefined;
-    for (const server of [secure, plain]) if (server !== undefined) this.#grpcServers.push(server);
+    for (const server of [secure, plain]) {
+      if (server === undefined) continue;
+      server.hold();
+      this.#grpcServers.push(server);
+    }
     const server = secure ?? plain;
     try {
       const place = await listenAddress(urls[0]);

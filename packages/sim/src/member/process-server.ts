@@ -12,9 +12,10 @@ import {
   promoteMember,
   type ServiceLimits,
   Services,
+  type ServingState,
   StatusCode,
 } from "@quorate/api";
-import { fail, type Prng, type Timers } from "@quorate/base";
+import { fail, type Prng, silentLogger, type Timers } from "@quorate/base";
 import type { CallHeaders } from "@quorate/client";
 import {
   type Controller,
@@ -25,7 +26,9 @@ import {
   type PeerGet,
   type PeerProgressReport,
   type RepairMonitor,
+  ServingPolicy,
   STATUS_PATH,
+  servingPortsOf,
 } from "@quorate/control";
 import { leaseHandlersOf, peerHandlers } from "@quorate/fronts";
 import { type Caller, ServedMember } from "@quorate/host";
@@ -57,6 +60,7 @@ export type ProcessServerDeps = PeerClient & {
   readonly history: HistoryWorld;
   readonly leadership: LeadershipWorld;
   readonly limits: LimitsWorld;
+  readonly onServingChanged: (state: ServingState) => void;
   readonly log: MemberStart["log"];
 };
 
@@ -78,6 +82,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly leadership: LeaderPolicy | undefined;
   /** Undefined unless the plan has limits. */
   readonly limiter: ProcessLimits | undefined;
+  readonly serving: ServingPolicy;
   readonly #process: Process;
   readonly #deps: ProcessServerDeps;
   readonly #peerGet: PeerGet;
@@ -133,10 +138,24 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       ? undefined
       : repairMonitorOf(this, settings.autoRepair === true, this.history, this.#peerGet, deps.corruption);
     this.#noSpace = disarmerOf(this, deps);
-    const canLead = (): boolean => (this.disk?.state ?? "enough") === "enough" && this.repairMonitor?.hasBegun !== true;
+    this.serving = this.#newServingPolicy();
+    const canLead = (): boolean =>
+      this.serving.isOpen && (this.disk?.state ?? "enough") === "enough" && this.repairMonitor?.hasBegun !== true;
     this.leadership = isEtcd ? undefined : leaderPolicyOf(this, process, deps.leadership, canLead);
     this.#peerHandlers = peerHandlers(this.#peerEndpoints());
     process.clock.every(this.limits.electionTimeoutMs, () => this.#services.pollLeader());
+  }
+
+  #newServingPolicy(): ServingPolicy {
+    const { history, leadership, onServingChanged } = this.#deps;
+    const onChange = (state: ServingState): void => {
+      this.#services.servingChanged();
+      onServingChanged(state);
+    };
+    return new ServingPolicy(
+      { ...this.#process.settings, history: history.stored() },
+      { ...servingPortsOf(this), requestStatus: leadership.requestStatus, onChange, logger: silentLogger },
+    );
   }
 
   start(): void {
@@ -144,6 +163,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     const afterStep = (): void => {
       this.afterStep();
       this.history?.afterStep();
+      this.serving.afterStep();
       this.#noSpace.afterStep();
       this.#services.afterStep();
     };
@@ -154,12 +174,22 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       askVersions,
     );
     guard?.start();
+    this.timers.every(this.#process.settings.tickMs, () => this.serving.tick());
     this.history?.start();
     if (this.#process.settings.quotaBytes !== undefined) this.#noSpace.start();
     const { corruptCheckMs } = this.#process.settings;
     if (corruptCheckMs !== undefined && this.repairMonitor !== undefined)
       startCorruptionChecks(this, corruptCheckMs, this.repairMonitor, this.#peerGet, this.#deps.corruption);
     if (this.#process.settings.memoryBytes !== undefined) this.#controller.start();
+  }
+
+  get isAway(): boolean {
+    return this.disk?.guard.isAway === true;
+  }
+
+  /** The calls of a new connection to a member that is starting wait in its gate. */
+  get refusesConnections(): boolean {
+    return this.disk?.isSuspended === true || this.serving.state === "behind";
   }
 
   get isDiskLow(): boolean {
@@ -203,6 +233,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   stop(): void {
     this.#controller.stop();
     this.leadership?.stop();
+    this.serving.stop();
     this.history?.stop();
     this.#noSpace.stop();
     this.endWaits();
@@ -256,7 +287,11 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       members: () => this.machine.parts.cluster.list(),
       serveRepair: (request) => this.repairMonitor?.serve(request),
       ...(history && { serveHistory: (request, respond) => history.serve(request, respond) }),
-      memberStatus: () => ({ ...this.#controller.status, ...(leadership && { leadership: leadership.report() }) }),
+      memberStatus: () => ({
+        ...this.#controller.status,
+        serving: this.serving.report,
+        ...(leadership && { leadership: leadership.report() }),
+      }),
       promote: (id, _token, done) =>
         promoteMember(this, id, (code) => done(code === undefined ? { kind: "promoted" } : { kind: "failed", code })),
       spaceReport: () => this.#noSpace.report,

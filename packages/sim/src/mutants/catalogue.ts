@@ -14,6 +14,7 @@ import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
 import { READ_MUTANTS } from "./catalogue/reads.ts";
 import { RESTORE_FROM_MUTANTS } from "./catalogue/restore-from.ts";
 import { SERVICE_MUTANTS } from "./catalogue/services.ts";
+import { SERVING_MUTANTS } from "./catalogue/serving.ts";
 import { START_MUTANTS } from "./catalogue/start.ts";
 import { WATCH_MUTANTS } from "./catalogue/watches.ts";
 import type { Mutant } from "./mutant.ts";
@@ -23,6 +24,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...HOST_MUTANTS,
   ...CORRUPTION_AND_FULL_DISK_MUTANTS,
   ...LEADERSHIP_MUTANTS,
+  ...SERVING_MUTANTS,
   ...BACKEND_MUTANTS,
   ...KEYSPACE_MUTANTS,
   ...READ_MUTANTS,

@@ -99,7 +99,7 @@ export class ClientSide implements ClientWorld {
     const { cluster } = this.#deps;
     const { running, isLost } = cluster.roster.byId(id) ?? {};
     // A server accepts clients only once it is published, which a member on a lost disk never is.
-    if (running === undefined || isLost || running.server.disk?.isSuspended === true) return undefined;
+    if (running === undefined || isLost || running.server.refusesConnections) return undefined;
     const { server, clock } = running;
     /** Runs on the process's own clock, in FIFO order. */
     const soon = (run: () => void): unknown => clock.after(0, () => cluster.guard(id, run));

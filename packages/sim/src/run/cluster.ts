@@ -32,6 +32,7 @@ import { PeerRequests } from "./peer-requests.ts";
 import type { Loss, Plan, Slot } from "./plan.ts";
 import { Repairs } from "./repairs.ts";
 import { Roster } from "./roster.ts";
+import { ServingCheck } from "./serving-check.ts";
 
 export type ClusterDeps = {
   readonly queue: EventQueue;
@@ -75,6 +76,7 @@ export class Cluster implements ClusterOps {
   readonly #peerRequests: PeerRequests;
   /** The leader policy has its own stream, so that it changes a run only if it transfers. */
   readonly #policyRequests: PeerRequests;
+  readonly #servingCheck = new ServingCheck(this);
   readonly #defragCheck = new DefragCheck(
     (id) => this.#configuration.voters.has(id) || this.#configuration.learners.has(id),
   );
@@ -171,7 +173,7 @@ export class Cluster implements ClusterOps {
       member.advertiseVersion,
     );
     try {
-      member.start();
+      this.#servingCheck.started(member, member.start());
       this.#deps.observer.started(member);
     } catch (error) {
       this.trace(member, "stop", `does not start: ${messageOf(error)}`);
@@ -329,6 +331,7 @@ export class Cluster implements ClusterOps {
             this.#policyRequests.ask({ from: id, to, request: getRequest(STATUS_PATH) }, done),
           transferring: (to) => this.#transferring(member, to),
         },
+        onServingChanged: (state) => this.#servingCheck.changed(member, state),
         limits: limitsWorldOf(this, () => member),
         control: {
           memoryLimitBytes: () => (this.isHealing ? Infinity : (slot + 1) * (options.member.memoryBytes ?? Infinity)),
@@ -416,6 +419,7 @@ export class Cluster implements ClusterOps {
       this.counts.leaderChanges++;
     }
     this.#noteConfiguration(member, host, effects);
+    this.#servingCheck.stepped(member, !effects.leadChanged);
     this.#deps.observer.stepped(member, host, effects);
   }
 

@@ -89,7 +89,7 @@ export class ProgressCheck {
     const { cluster, lasting } = this.#deps;
     const { leader } = cluster;
     return (
-      leader !== undefined && member.running?.host.member.isPublished === true && lasting.areLinked(member, leader)
+      leader !== undefined && member.running?.server.serving.state === "serving" && lasting.areLinked(member, leader)
     );
   }
 

@@ -23,6 +23,10 @@ export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: 
   metrics.grpc.writeTo(out);
   if (sources.control !== undefined) writeControlFamilies(out, sources.control());
   if (sources.leadership !== undefined) writeLeadershipFamilies(out, sources.leadership());
+  if (sources.isCatchingUp !== undefined) {
+    const help = "1 while this member serves no keys, because its data may be old.";
+    out.gauge("quorate_server_catching_up", help, Number(sources.isCatchingUp()));
+  }
   if (sources.limits !== undefined) writeLimitFamilies(out, sources.limits());
   if (sources.repairs !== undefined) writeRepairFamilies(out, sources.repairs());
   if (sources.audit !== undefined) writeAuditFamilies(out, sources.audit);

@@ -43,6 +43,7 @@ export interface MetricsSources {
   /** Free space on the fullest disk that this member writes to; undefined before the first check. */
   diskFreeBytes?(): number | undefined;
   control?(): ControlStats;
+  isCatchingUp?(): boolean;
   leadership?(): LeadershipStats;
   readonly limits?: (() => LimitsStats) | undefined;
   repairs?(): RepairStatus;

@@ -57,6 +57,7 @@ export const EVERY_SOURCE: Required<MetricsSources> = {
     isRefusing: false,
     autoDefrags: { succeeded: 0, failed: 0 },
   }),
+  isCatchingUp: () => false,
   leadership: () => ({ slowness: undefined, counts: { slow: 0, priority: 0 }, priority: 0 }),
   limits: () => ({ isFileValid: true, rules: [RULE] }),
   repairs: () => ({ isInProgress: false, recent: 0, totals: { damage: 0, divergence: 0 }, lastEndedMs: 0 }),

@@ -29,6 +29,7 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
     quota: quota > 0 ? quota : undefined,
     compactRevision: gaugeIn(metrics, "etcd_debugging_mvcc_compact_revision"),
     memory: MEMORY_LEVELS[gaugeIn(metrics, "quorate_memory_level") ?? -1],
+    ...(isCatchingUpIn(metrics) && { isCatchingUp: true }),
     repair: repairIn(metrics),
     slowness: cause === undefined ? undefined : { cause },
   };
@@ -71,6 +72,10 @@ export function raftFactsOf(status: MemberStatus | undefined, metrics: string): 
     connected: peersIn("etcd_network_active_peers"),
     corruptIds: alarms.flatMap(({ type, memberId }) => (type === "CORRUPT" ? [memberId] : [])),
   };
+}
+
+export function isCatchingUpIn(metrics: string): boolean {
+  return gaugeIn(metrics, "quorate_server_catching_up") === 1;
 }
 
 export function repairIn(metrics: string): MemberState["repair"] {

@@ -14,7 +14,7 @@ import {
 } from "@quorate/client";
 import { httpGet } from "../../node-http-get.ts";
 import { hasCode } from "../failure.ts";
-import { alarmsIn, type Identified, raftFactsOf, repairIn, stateOf } from "./member-state.ts";
+import { alarmsIn, type Identified, isCatchingUpIn, raftFactsOf, repairIn, stateOf } from "./member-state.ts";
 import { advertisedUrls, type Direct, direct, givenUrls, statusOf } from "./members.ts";
 import { certificatesAt, clientCertificateOf, type Dialing } from "./node-certificates.ts";
 import type { Observed } from "./recovery.ts";
@@ -145,7 +145,8 @@ async function probe(db: Client, url: string, dialing: Dialing): Promise<Probe> 
   ]);
   // A member that serves metrics but no gRPC is of no use to a client, and counts as unreachable, unless it says why.
   const text = reply?.status === 200 ? reply.text : "";
-  const metrics = isConnected(connection.client) || repairIn(text)?.isInProgress === true ? text : "";
+  const saysWhy = repairIn(text)?.isInProgress === true || isCatchingUpIn(text);
+  const metrics = isConnected(connection.client) || saysWhy ? text : "";
   const isDiskLow = version?.text.includes('"disk":"low"') || undefined;
   return { url, connection, ...answer, metrics, isDiskLow, identity: connection.client.history, certificates };
 }

@@ -89,6 +89,7 @@ function roleOf({ state, endpoint, isLearner }: ObservedMember): string {
   if (state.repair?.isInProgress === true) return "repairing";
   if (!state.hasLeader) return "leaderless";
   if (state.isLeader) return "leader";
+  if (state.isCatchingUp === true) return "catching up";
   return isLearner ? "learner" : "follower";
 }
 

@@ -1,0 +1,82 @@
+/**
+ * The gate of a member that is not known to be current. Most gRPC clients never get here, because such a member accepts
+ * no connection from them. The calls of all others wait while the member may soon serve, and are refused otherwise.
+ */
+import { StatusCode } from "@quorate/base";
+import type { GatedCall } from "../call/call.ts";
+import { failCall } from "../call/statuses.ts";
+import type { EtcdServer, ServingState } from "../etcd-server.ts";
+import type { Needs } from "../methods.ts";
+import { type LeaderGate, MAX_HELD_CALLS, RELEASES_PER_TURN } from "./leader-gate.ts";
+
+/** This is the only error after which etcd's client sends a write again, because it means that nothing was sent. */
+const NOT_SENT = "there is no connection available";
+
+type Exemption = Needs<never>["withoutData"];
+type HeldCall = {
+  readonly call: GatedCall;
+  readonly exemption: Exemption;
+  readonly untilMs: number;
+  readonly serve: () => void;
+};
+
+export class ServingGate {
+  readonly #server: EtcdServer;
+  readonly #leaderGate: LeaderGate;
+  readonly #held: HeldCall[] = [];
+  #isStopped = false;
+
+  constructor(server: EtcdServer, leaderGate: LeaderGate) {
+    this.#server = server;
+    this.#leaderGate = leaderGate;
+  }
+
+  get #state(): ServingState {
+    return this.#server.serving?.state ?? "serving";
+  }
+
+  passes(exemption: Exemption): boolean {
+    const state = this.#state;
+    if (state === "serving" || state === "leaderless") return true;
+    return exemption === "always" || (exemption === "whileWaiting" && state === "waiting");
+  }
+
+  /** Takes a call that does not pass. Calls `serve` once it does, or fails the call. */
+  hold(call: GatedCall, exemption: Exemption, serve: () => void): void {
+    const wait = (): void => {
+      if (this.passes(exemption)) return serve();
+      if (this.#isStopped || this.#state === "behind" || this.#held.length >= MAX_HELD_CALLS) return this.#refuse(call);
+      this.#held.push({ call, exemption, serve, untilMs: this.#server.now() + this.#server.limits.requestTimeoutMs });
+    };
+    if (call.client.wantsLeader && this.#state !== "behind") this.#leaderGate.admit(call, false, wait);
+    else wait();
+  }
+
+  /** Settles the calls that need not or cannot wait any longer. Call it when the state changes, and now and then. */
+  update(): void {
+    if (this.#held.length === 0) return;
+    const nowMs = this.#server.now();
+    let releases = RELEASES_PER_TURN;
+    for (const held of this.#held.splice(0)) {
+      const { call, exemption, untilMs, serve } = held;
+      const passes = this.passes(exemption);
+      const mayWait = !passes && !call.isFinished && nowMs < untilMs && this.#state !== "behind";
+      if (mayWait || --releases < 0) this.#held.push(held);
+      else if (passes && !call.isFinished) serve();
+      else this.#refuse(call);
+    }
+    if (releases < 0) this.#server.timers.nextTurn(() => this.update());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const { call } of this.#held.splice(0)) this.#refuse(call);
+  }
+
+  #refuse(call: GatedCall): void {
+    if (this.#isStopped) failCall(call, "Stopped");
+    else if (this.#state !== "behind") failCall(call, this.#server.raft.lead === 0n ? "NoLeader" : "CatchingUp");
+    else if (call.client.origin?.front === "grpc") call.fail(StatusCode.Unavailable, NOT_SENT);
+    else failCall(call, "CatchingUp");
+  }
+}

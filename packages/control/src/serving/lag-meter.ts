@@ -1,0 +1,32 @@
+/** Measures for how many ticks a member has known of committed entries that it has not applied. */
+import type { LeaderPosition } from "@quorate/host";
+
+/** A member that is `far` behind would soon let requests time out. */
+export type Lag = "none" | "near" | "far";
+
+export type LagLimits = { readonly nearTicks: number; readonly farTicks: number };
+
+export class LagMeter {
+  lag: Lag = "none";
+  readonly #limits: LagLimits;
+  /** What was committed at each of the last ticks, oldest first, as far as it is not applied yet. */
+  readonly #marks: number[] = [];
+
+  constructor(limits: LagLimits) {
+    this.#limits = limits;
+  }
+
+  tick(
+    { commitIndex, appliedIndex }: { readonly commitIndex: number; readonly appliedIndex: number },
+    leader: Pick<LeaderPosition, "commitIndex" | "snapshotIndex">,
+  ): void {
+    const { nearTicks, farTicks } = this.#limits;
+    const marks = this.#marks;
+    marks.push(Math.max(commitIndex, leader.commitIndex, leader.snapshotIndex));
+    while (marks.length > farTicks || (marks.length > 0 && marks[0]! <= appliedIndex)) marks.shift();
+    // Nothing is applied until a snapshot is installed, so only a small one is worth waiting for.
+    const awaitsSnapshot = leader.snapshotIndex > appliedIndex;
+    if (marks.length <= nearTicks) this.lag = "none";
+    else this.lag = marks.length === farTicks || awaitsSnapshot ? "far" : "near";
+  }
+}

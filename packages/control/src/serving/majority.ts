@@ -1,0 +1,38 @@
+/** Asks the other voters whether enough of them can take the clients of a member that is behind. */
+import { latin1FromBytes } from "@quorate/base";
+import type { ClusterPort, PeerResponse } from "../ports.ts";
+import { fieldsOf } from "../repair/json-fields.ts";
+
+/** The field `serving` of a member's status. A member that is `lagging` still responds in time. */
+export type ServingReport = "current" | "lagging" | "unavailable";
+
+export type MajorityQuery = {
+  readonly memberId: bigint;
+  readonly voters: readonly bigint[];
+  readonly accepted: readonly ServingReport[];
+  readonly requestStatus: ClusterPort["requestStatus"];
+};
+
+/** Calls back once, as soon as it is known whether a majority of all voters gives one of the accepted reports. */
+export function askMajority(query: MajorityQuery, done: (hasMajority: boolean) => void): void {
+  const { memberId, voters, accepted, requestStatus } = query;
+  const others = voters.filter((id) => id !== memberId);
+  let needed = Math.floor(voters.length / 2) + 1;
+  let spare = others.length - needed;
+  if (spare < 0) return done(false);
+  for (const id of others) {
+    requestStatus(id, (response) => {
+      const report = reportIn(response);
+      if (accepted.some((one) => one === report)) {
+        if (--needed === 0) done(true);
+      } else if (--spare === -1) done(false);
+    });
+  }
+}
+
+/** etcd and earlier releases send no report. They never close when they lag, so they count if they respond. */
+function reportIn(response: PeerResponse | undefined): unknown {
+  if (response?.status === 404) return "current";
+  if (response?.status !== 200) return "unavailable";
+  return fieldsOf(latin1FromBytes(response.body))["serving"] ?? "current";
+}

@@ -1,0 +1,230 @@
+/**
+ * Decides when a member serves clients. It starts closed, and opens when it has applied a read index, or when there has
+ * been no leader for a while. Later it closes only if it is far behind while a majority of the voters is current.
+ * A member that keeps up sends no request for this. docs/adr/0015 gives the reasons.
+ */
+import type { RaftView, ServingState } from "@quorate/api";
+import type { Confirmed, LeaderPosition } from "@quorate/host";
+import { type ClusterMember, isStarted } from "@quorate/machine";
+import { requestTimeoutMs } from "@quorate/member";
+import type { ConfState } from "@quorate/proto";
+import type { HistoryRecord } from "../history/record.ts";
+import type { ClusterPort, Log } from "../ports.ts";
+import { type LagLimits, LagMeter } from "./lag-meter.ts";
+import { askMajority, type ServingReport } from "./majority.ts";
+
+/** After this many election timeouts without a leader, a member serves what it has. */
+const LEADERLESS_ELECTIONS = 3;
+/** The wait before a member changes its mind doubles with each closing, up to this many election timeouts. */
+const MAX_BACKOFF_ELECTIONS = 64;
+/** After this many election timeouts of serving, earlier closings no longer count. */
+const FORGET_ELECTIONS = 600;
+/** A closed member opens after this many surveys in a row without a majority, since one may meet a lost request. */
+const MAX_MISSES = 2;
+
+export type ServingOptions = {
+  /** The interval at which `tick` is called. */
+  readonly tickMs: number;
+  readonly electionTicks: number;
+  /** The history record that the data directory had at this start. */
+  readonly history: HistoryRecord;
+};
+
+export type ServingDeps = {
+  readonly member: {
+    readonly memberId: bigint;
+    readonly raft: RaftView & { readonly isPublished: boolean; readonly confState: Pick<ConfState, "voters"> };
+    confirmRead(confirmed: Confirmed): void;
+  };
+  readonly leaderPosition: Pick<LeaderPosition, "commitIndex" | "snapshotIndex">;
+  /** Returns this member as its own state lists it. */
+  readonly ownListing: () => ClusterMember | undefined;
+  /** Whether the member ignores its peers because its disk is full. */
+  readonly isAway: () => boolean;
+  readonly requestStatus: ClusterPort["requestStatus"];
+  readonly onChange: (state: ServingState) => void;
+  readonly logger: Log;
+};
+
+export class ServingPolicy {
+  readonly #options: ServingOptions;
+  readonly #deps: ServingDeps;
+  readonly #limits: LagLimits;
+  readonly #meter: LagMeter;
+  #state: ServingState = "starting";
+  /** Time is counted in ticks, so a pause of this process does not count. */
+  #now = 0;
+  #enteredAt = 0;
+  #leaderSeenAt = 0;
+  /** For how many ticks of its start the member has had a leader. */
+  #ticksWithLeader = 0;
+  /** The start is over: the member has applied a read index and published itself. */
+  #hasStarted = false;
+  #hasAppliedRead = false;
+  #readAskedAt = -1;
+  #isReading = false;
+  /** Since when every read index has been applied promptly. */
+  #promptSince: number | undefined;
+  #isSurveying = false;
+  #surveyedAt = Number.NEGATIVE_INFINITY;
+  #misses = 0;
+  #backoffTicks = 0;
+  #isStopped = false;
+
+  constructor(options: ServingOptions, deps: ServingDeps) {
+    this.#options = options;
+    this.#deps = deps;
+    const timeoutTicks = requestTimeoutMs(options) / options.tickMs;
+    this.#limits = { nearTicks: Math.ceil(timeoutTicks / 8), farTicks: Math.ceil(timeoutTicks / 2) };
+    this.#meter = new LagMeter(this.#limits);
+  }
+
+  get state(): ServingState {
+    return this.#state;
+  }
+
+  /** Whether the member serves keys. */
+  get isOpen(): boolean {
+    return this.#state === "serving" || this.#state === "leaderless";
+  }
+
+  /** Whether the member serves no keys because it lacks data, and not because its disk is full. */
+  get isCatchingUp(): boolean {
+    return !this.isOpen && !this.#deps.isAway();
+  }
+
+  /** A member is unavailable while it asks whether it may close, so two members never count on each other. */
+  get report(): ServingReport {
+    const { lag } = this.#meter;
+    const isLeaving = this.#isStopped || this.#isSurveying || lag === "far";
+    if (this.#state !== "serving" || this.#isLeaderless || isLeaving) return "unavailable";
+    return lag === "none" ? "current" : "lagging";
+  }
+
+  tick(): void {
+    if (this.#isStopped) return;
+    const { member, leaderPosition, isAway } = this.#deps;
+    this.#now++;
+    if (this.#hasLeader) this.#leaderSeenAt = this.#now;
+    this.#meter.tick(member.raft, leaderPosition);
+    if (isAway()) this.#stayAway();
+    else if (!this.#hasStarted) this.#tickStart();
+    else if (this.#state === "behind") this.#tickBehind();
+    else if (this.#wantsToClose) this.#survey(["current"], (hasMajority) => hasMajority && this.#close());
+  }
+
+  /** Call it after each step of the member. It ends the start without waiting for a tick. */
+  afterStep(): void {
+    if (this.#hasStarted || this.#isStopped || !this.#hasLeader || this.#deps.isAway()) return;
+    const { isPublished, isLeader } = this.#deps.member.raft;
+    const isCurrent = this.#promptSince !== undefined || isLeader;
+    this.#leaderSeenAt = this.#now;
+    if (this.#state === "leaderless") this.#enter("waiting", "waiting for a read index from the leader");
+    if (!this.#hasAppliedRead || !isCurrent) this.#read();
+    if (!this.#hasAppliedRead || !isPublished) return;
+    // A member that applies its reads late is from now on treated like one that has fallen behind.
+    this.#hasStarted = isCurrent || this.#state === "behind";
+    if (isCurrent) this.#enter("serving", "caught up with the leader; serving clients");
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  get #hasLeader(): boolean {
+    return this.#deps.member.raft.lead !== 0n;
+  }
+
+  get #isLeaderless(): boolean {
+    return this.#now - this.#leaderSeenAt >= LEADERLESS_ELECTIONS * this.#options.electionTicks;
+  }
+
+  /** A member publishes itself through the log, so one that has applied that entry has everything before it. */
+  get #hasEverCaughtUp(): boolean {
+    const { history } = this.#options;
+    const own = this.#deps.ownListing();
+    const beganEmpty = history.kind === "learning" || (history.kind === "new" && history.origin === "bootstrap");
+    return !beganEmpty || (own !== undefined && isStarted(own));
+  }
+
+  get #wantsToClose(): boolean {
+    const isFollower = this.#hasLeader && !this.#deps.member.raft.isLeader;
+    return this.#meter.lag === "far" && isFollower && this.#now - this.#enteredAt >= this.#backoffTicks;
+  }
+
+  #tickStart(): void {
+    const { isLeader, appliedIndex, commitIndex } = this.#deps.member.raft;
+    if (this.#hasLeader) {
+      const takesLong = ++this.#ticksWithLeader >= this.#limits.farTicks || this.#meter.lag === "far";
+      if (takesLong && !isLeader) this.#enter("behind", "catching up with the leader; refusing clients until then");
+    } else if (this.#isLeaderless && appliedIndex >= commitIndex) {
+      this.#ticksWithLeader = 0;
+      if (this.#hasEverCaughtUp) this.#enter("leaderless", "there is no leader; serving data that may be old");
+      else this.#enter("waiting", "there is no leader, and this member has never caught up; serving no keys");
+    }
+  }
+
+  #tickBehind(): void {
+    const isCalm = this.#promptSince !== undefined && this.#now - this.#promptSince >= this.#backoffTicks;
+    if (isCalm || this.#deps.member.raft.isLeader) return this.#enter("serving", "caught up; serving clients again");
+    this.#read();
+    this.#survey(["current", "lagging"], (hasMajority) => {
+      this.#misses = hasMajority ? 0 : this.#misses + 1;
+      if (this.#misses >= MAX_MISSES && !this.#deps.isAway())
+        this.#enter("serving", "too few other voters are current; serving clients again");
+    });
+  }
+
+  #stayAway(): void {
+    this.#promptSince = undefined;
+    this.#enter("behind", "refusing clients until the disk has space and this member has caught up");
+  }
+
+  #close(): void {
+    if (!this.#wantsToClose) return;
+    const { electionTicks } = this.#options;
+    const isFirst = this.#backoffTicks === 0 || this.#now - this.#enteredAt >= FORGET_ELECTIONS * electionTicks;
+    const doubled = Math.min(2 * this.#backoffTicks, MAX_BACKOFF_ELECTIONS * electionTicks);
+    this.#backoffTicks = isFirst ? electionTicks : doubled;
+    this.#promptSince = undefined;
+    this.#enter("behind", "far behind the leader; sending clients to the other members");
+  }
+
+  /** Asks for a read index, at most once in a tick, and notes whether it is applied promptly. */
+  #read(): void {
+    const isLate = (): boolean => this.#now - this.#readAskedAt > this.#limits.nearTicks;
+    if (isLate()) this.#promptSince = undefined;
+    if (this.#isReading || this.#readAskedAt === this.#now || !this.#hasLeader) return;
+    this.#isReading = true;
+    this.#readAskedAt = this.#now;
+    this.#deps.member.confirmRead((failure) => {
+      this.#isReading = false;
+      this.#hasAppliedRead ||= failure === undefined;
+      this.#promptSince = failure !== undefined || isLate() ? undefined : (this.#promptSince ?? this.#now);
+    });
+  }
+
+  /** Asks the other voters, at most once in an election timeout. The result is dropped if the state has changed. */
+  #survey(accepted: readonly ServingReport[], done: (hasMajority: boolean) => void): void {
+    if (this.#isSurveying || this.#now - this.#surveyedAt < this.#options.electionTicks) return;
+    const { member, requestStatus } = this.#deps;
+    const state = this.#state;
+    this.#isSurveying = true;
+    this.#surveyedAt = this.#now;
+    const { voters } = member.raft.confState;
+    askMajority({ memberId: member.memberId, voters, accepted, requestStatus }, (hasMajority) => {
+      this.#isSurveying = false;
+      if (this.#state === state && !this.#isStopped) done(hasMajority);
+    });
+  }
+
+  #enter(state: ServingState, why: string): void {
+    if (state === this.#state) return;
+    const { logger, member, onChange } = this.#deps;
+    this.#state = state;
+    this.#enteredAt = this.#now;
+    this.#misses = 0;
+    logger[state === "serving" ? "info" : "warn"](why, { "applied-index": member.raft.appliedIndex });
+    onChange(state);
+  }
+}

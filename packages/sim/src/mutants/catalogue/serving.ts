@@ -1,0 +1,39 @@
+/** Bugs in the decision when a member serves clients. */
+import type { Mutant } from "../mutant.ts";
+
+const POLICY = "control/dist/serving/policy.js";
+
+export const SERVING_MUTANTS: readonly Mutant[] = [
+  {
+    name: "serves-without-read-index",
+    bug: "A member that returned served as soon as it knew a leader.",
+    expects: "C34 old data",
+    module: POLICY,
+    find: "this.#deps.member.confirmRead(",
+    replace: "((done) => done(undefined))(",
+  },
+  {
+    name: "stays-open-when-leader-returns",
+    bug: "A member that had started without a leader continued to serve old data when one appeared.",
+    expects: "C34 old data",
+    module: POLICY,
+    find: 'if (this.#state === "leaderless")',
+    replace: "if (false)",
+  },
+  {
+    name: "new-member-serves-empty-store",
+    bug: "A member that had joined and found no leader said that existing keys do not exist.",
+    expects: "C34 old data",
+    module: POLICY,
+    find: "return !beganEmpty ||",
+    replace: "return true ||",
+  },
+  {
+    name: "all-followers-close",
+    bug: "Each follower that lagged sent its clients away, whatever the others did.",
+    expects: "C34 availability",
+    module: POLICY,
+    find: "hasMajority && this.#close()",
+    replace: "this.#close()",
+  },
+];
