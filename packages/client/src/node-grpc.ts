@@ -117,7 +117,7 @@ export class GrpcChannel implements Channel {
     if (this.#hasConnected) return message;
     const bare = message.replace(/^connection lost: /, "");
     if (/^the other end closed|ECONNRESET|socket disconnected/.test(bare))
-      return `${bare} (${this.#isTls ? "does it use TLS?" : "does it need https?"})`;
+      return `${bare} (${this.#isTls ? "does it use TLS" : "does it need https"}, or is it catching up?)`;
     return CAUSES.find(([pattern]) => pattern.test(bare))?.[1] ?? bare;
   }
 }

@@ -64,7 +64,9 @@ export async function connectOrExplain(options: Options): Promise<Client> {
 
 function adviceOn(problems: string, { endpoints }: ConnectOptions): string {
   if (problems.includes("client certificate")) return "Give one with --cert and --key.";
-  if (/trusted CA|need https/.test(problems)) return "For TLS, give the cluster's CA with --cacert.";
+  const forTls = "For TLS, give the cluster's CA with --cacert.";
+  if (problems.includes("trusted CA")) return forTls;
+  if (problems.includes("need https")) return `${forTls} \`quorate status\` shows whether a member is catching up.`;
   return endpoints === DEFAULT_ENDPOINTS
     ? "Start a cluster with `quorate dev`, or name one with --endpoints or ETCDCTL_ENDPOINTS."
     : "Check --endpoints or ETCDCTL_ENDPOINTS. To wait for a member that is starting, give --dial-timeout.";
