@@ -3,7 +3,6 @@
  * bundle of its own, so it shares no classes with its callers: its errors differ by their `code`.
  */
 import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
 import type { Readable } from "node:stream";
 import {
   AbortMultipartUploadCommand,
@@ -15,47 +14,23 @@ import {
   ListMultipartUploadsCommand,
   ListObjectsV2Command,
   PutObjectCommand,
-  S3Client,
-  type S3ClientConfig,
+  type S3Client,
   UploadPartCommand,
 } from "@aws-sdk/client-s3";
 import type { BucketLocation } from "./location.ts";
+import { ATTEMPTS, type BucketClient, openClient, SILENCE_MS } from "./node-bucket-client.ts";
 import { ChunkReader } from "./node-chunk-reader.ts";
 import { type Chunks, type OpenStore, REFUSED } from "./store.ts";
 
-const CONNECT_MS = 5_000;
-/** A request fails if its connection is silent for this long. */
-const SILENCE_MS = 20_000;
-/** With the library's pauses, a request outlasts some seconds of throttling. */
-const ATTEMPTS = 6;
 const MIN_PART_BYTES = 8 * 1024 * 1024;
 /** S3 allows 10,000, and the size is an estimate. */
 const MAX_PARTS = 9_000;
 
-type Connection = { readonly client: S3Client; readonly closed: AbortController; readonly bucket: string };
+type Connection = { readonly client: BucketClient; readonly closed: AbortController; readonly bucket: string };
 type Send<T> = (client: S3Client, options: { readonly abortSignal: AbortSignal }) => Promise<T>;
 
 export async function openBucket({ bucket, prefix, addressing }: BucketLocation): Promise<OpenStore> {
-  const { env } = process;
-  // The warning is about later versions of the library, and this one is bundled.
-  env["AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED"] = "true";
-  const { config } = new S3Client({});
-  const endpoint =
-    env["AWS_ENDPOINT_URL_S3"] || env["AWS_ENDPOINT_URL"] || (await config.serviceConfiguredEndpoint?.());
-  const ca = env["AWS_CA_BUNDLE"] ? { httpsAgent: { ca: readFileSync(env["AWS_CA_BUNDLE"]) } } : {};
-  const options: S3ClientConfig = {
-    region: await config.region().catch(() => env["AWS_DEFAULT_REGION"] || "us-east-1"),
-    followRegionRedirects: true,
-    // Other services rarely have a host name for each bucket.
-    forcePathStyle: addressing === undefined ? Boolean(endpoint) : addressing === "path",
-    // Not all services know the newer checksums. All check Content-MD5.
-    requestChecksumCalculation: "WHEN_REQUIRED",
-    responseChecksumValidation: "WHEN_REQUIRED",
-    expectContinueHeader: false,
-    ...(env["AWS_MAX_ATTEMPTS"] ? {} : { maxAttempts: ATTEMPTS }),
-    requestHandler: { connectionTimeout: CONNECT_MS, socketTimeout: SILENCE_MS, ...ca },
-  };
-  return new BucketStore({ client: new S3Client(options), closed: new AbortController(), bucket }, prefix);
+  return new BucketStore({ client: await openClient(addressing), closed: new AbortController(), bucket }, prefix);
 }
 
 class BucketStore implements OpenStore {
@@ -193,7 +168,7 @@ class BucketStore implements OpenStore {
     const { client, closed } = this.#connection;
     try {
       closed.signal.throwIfAborted();
-      return await send(client, { abortSignal: closed.signal });
+      return await send(await client.current(), { abortSignal: closed.signal });
     } catch (error) {
       throw failure(`cannot ${action} ${name === "" ? this.location : this.pathOf(name)}`, error);
     }
