@@ -52,6 +52,7 @@ export async function startS3(): Promise<S3Server> {
       AWS_ENDPOINT_URL_S3: `http://127.0.0.1:${port}`,
       AWS_EC2_METADATA_DISABLED: "true",
       AWS_PROFILE: "",
+      no_proxy: "127.0.0.1",
       AWS_CONFIG_FILE: none,
       AWS_SHARED_CREDENTIALS_FILE: none,
     },
