@@ -1,5 +1,5 @@
 /** The age format, from its library. This module is a bundle of its own, which is loaded on first use. */
-import { Decrypter, Encrypter } from "age-encryption";
+import { Decrypter, Encrypter, type Stanza } from "age-encryption";
 import type { Chunks } from "../store/store.ts";
 
 /** Turns one whole file into another. An error of the input is thrown as it is. */
@@ -15,8 +15,17 @@ export function encryptTo(recipients: readonly string[]): Cipher {
 /** @throws Error if an identity is invalid. */
 export function decryptWith(identities: readonly string[]): Cipher {
   const decrypter = new Decrypter();
+  decrypter.addIdentity({ unwrapFileKey: checkStanzas });
   for (const identity of identities) decrypter.addIdentity(identity);
   return (input) => through(input, (stream) => decrypter.decrypt(stream));
+}
+
+/** Applies the two rules of the specification for a whole header that the library leaves out. Unwraps no key. */
+function checkStanzas(stanzas: readonly Stanza[]): null {
+  if (stanzas.length === 0) throw new Error("the header has no recipient");
+  if (stanzas.length > 1 && stanzas.some(({ args }) => args[0] === "scrypt"))
+    throw new Error("the header has an scrypt stanza beside another");
+  return null;
 }
 
 type Stream = ReadableStream<Uint8Array>;

@@ -13,9 +13,14 @@ export type Encryption = { readonly recipients: readonly string[]; readonly encr
 /** Not a literal in `import`, which the bundler would follow. */
 const AGE_MODULE = "./node-age.js";
 const PRIVATE_KEY = /AGE-SECRET-KEY-/i;
+const POST_QUANTUM_RECIPIENT = /^age1(tag)?pq1/;
+const HARDWARE_RECIPIENT = /^age1tag(pq)?1/;
 
 /** Undefined if there are no recipients. @throws BackupError `BadKey` */
-export async function encryptionFor(given: readonly string[]): Promise<Encryption | undefined> {
+export async function encryptionFor(
+  given: readonly string[],
+  warn?: (line: string) => void,
+): Promise<Encryption | undefined> {
   if (given.length === 0) return undefined;
   const age = (await import(AGE_MODULE)) as Age;
   const recipients = [...new Set(given)].sort();
@@ -25,10 +30,22 @@ export async function encryptionFor(given: readonly string[]): Promise<Encryptio
     try {
       for await (const _ of age.encryptTo([recipient])([]));
     } catch {
-      throw new BackupError("BadKey", `${JSON.stringify(recipient)} is not an age recipient, which starts with age1`);
+      throw new BackupError(
+        "BadKey",
+        `${JSON.stringify(recipient)} is not an age recipient (age1...); SSH keys and plugins are not supported`,
+      );
     }
   }
+  for (const line of warningsAbout(recipients)) warn?.(`Warning: ${line}`);
   return { recipients, encrypt: age.encryptTo(recipients) };
+}
+
+/** These recipients are not refused, because that would stop a running backup at an upgrade. */
+function* warningsAbout(recipients: readonly string[]): Generator<string> {
+  if (recipients.every((recipient) => HARDWARE_RECIPIENT.test(recipient)))
+    yield "Quorate cannot restore this backup: all recipients are hardware keys. Add one from age-keygen";
+  if (new Set(recipients.map((recipient) => POST_QUANTUM_RECIPIENT.test(recipient))).size > 1)
+    yield "the backup is not post-quantum secure, because only some of its recipients are";
 }
 
 /** Reads a file as `age-keygen` writes it: a key on each line, and comments. @throws BackupError `BadKey` */
