@@ -195,6 +195,27 @@ tests:
     alert_rule_test:
       - { alertname: QuorateBackupBehind, eval_time: 9m }
       - { alertname: QuorateBackupBehind, eval_time: 16m }
+  # A standby was scraped once before it had found the other writer.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_backup_age_seconds{job="writer"}', values: 1x20 }
+      - { series: 'quorate_backup_age_seconds{job="standby"}', values: Inf stale }
+      - { series: 'quorate_backup_standby{job="standby"}', values: 0 1x20 }
+    alert_rule_test:
+      - { alertname: QuorateBackupBehind, eval_time: 6m }
+      - { alertname: QuorateBackupDown, eval_time: 15m }
+  # A writer that saves nothing keeps losing the lock, and taking it again.
+  - interval: 1m
+    input_series:
+      - { series: "quorate_backup_age_seconds", values: 900 stale 900 stale 900 stale 900 }
+      - { series: "quorate_backup_standby", values: 0 1 0 1 0 1 0 }
+    alert_rule_test:
+      - alertname: QuorateBackupBehind
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: The newest state that can be restored is more than a minute old.
   # A process that keeps exiting.
   - interval: 1m
     input_series:

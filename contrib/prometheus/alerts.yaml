@@ -85,6 +85,7 @@ groups:
           (
             count by (job) (up == 0 and last_over_time(quorate_backup_age_seconds[1d]))
             or count by (job) (last_over_time(quorate_backup_age_seconds[1d])) unless on (job) quorate_backup_age_seconds
+            unless on (job) quorate_backup_standby
           ) and on () quorate_backup_age_seconds
         for: 10m
         labels: { severity: critical }
@@ -93,7 +94,8 @@ groups:
       # These rules use gauges, which need no earlier scrape and no agreement between clocks. With last_over_time they
       # also fire for a process that keeps exiting, and so is scraped only now and then.
       - alert: QuorateBackupBehind
-        expr: last_over_time(quorate_backup_age_seconds[15m]) > 60
+        # A standby has no age, but may have reported one before it began to wait.
+        expr: last_over_time(quorate_backup_age_seconds[15m]) > 60 unless min_over_time(quorate_backup_standby[3m]) == 1
         for: 5m
         labels: { severity: critical }
         annotations:

@@ -39,6 +39,8 @@ export type BackupStatus = {
   readonly failures: Readonly<Record<Task, number>>;
   /** Undefined if no restores are tested. */
   readonly verify?: VerifyStatus | undefined;
+  /** Says whether the process is waiting while another one writes to the bucket. */
+  readonly isStandby?: boolean | undefined;
 };
 
 /** Before the location has been read. */
@@ -71,7 +73,12 @@ export function addCounters(status: BackupStatus, earlier: BackupStatus): Backup
 }
 
 export function renderBackupMetrics(status: BackupStatus): string {
-  const metrics = new Exposition()
+  const { isStandby = false } = status;
+  const metrics = new Exposition();
+  metrics.gauge("quorate_backup_standby", "1 while another process writes to the bucket.", Number(isStandby));
+  // A standby does not know the state of the backup, and an unknown age would fire the alerts.
+  if (isStandby) return metrics.text();
+  metrics
     .gauge("quorate_backup_age_seconds", "Age of the newest state that can be restored.", status.ageMs / 1000)
     .gauge("quorate_backup_revision", "The newest revision that can be restored.", status.revision)
     .gauge(
