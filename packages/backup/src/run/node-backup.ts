@@ -77,7 +77,7 @@ type HistoryChange = { readonly reason: string };
 
 /** Resolves when a folder is locked, and before a bucket or the cluster is reached. @throws BackupError */
 export async function startBackup(options: BackupOptions): Promise<RunningBackup> {
-  const encryption = await encryptionFor(options.recipients ?? []);
+  const encryption = await encryptionFor(options.recipients ?? [], options.report);
   const root = await openStore(options.dir);
   const backup = new Backup(options, root, encryption);
   if (root.kind === "folder") await Promise.race([backup.opened, backup.done]);
@@ -138,7 +138,7 @@ class Backup implements RunningBackup {
     const status = addCounters(this.#current?.status() ?? { ...NOT_STARTED, snapshotIntervalMs }, this.#earlier);
     const failingTasks = status.failingTasks + Number(this.#opening.isFailing);
     const failures = { ...status.failures, changes: status.failures.changes + this.#opening.total };
-    return { ...status, failingTasks, failures, verify: this.#test?.status };
+    return { ...status, failingTasks, failures, verify: this.#test?.status, isStandby: this.#lock.isWaiting };
   }
 
   async saved(revision: number): Promise<void> {

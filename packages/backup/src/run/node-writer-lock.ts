@@ -16,6 +16,8 @@ import type { Store } from "../store/store.ts";
 import { IDLE_INTERVAL_MS } from "./marks.ts";
 
 export interface WriterLock {
+  /** Says whether `acquire` is waiting for another writer. */
+  readonly isWaiting?: boolean;
   /** For a bucket it waits for another writer. @throws BackupError `Locked` or `NotABackup` for a folder. */
   acquire(signal: AbortSignal): Promise<void>;
   /** @throws BackupError `Locked` if another process has taken over. */
@@ -51,6 +53,7 @@ function folderLock(dir: string): WriterLock {
 }
 
 class BucketLock implements WriterLock {
+  isWaiting = false;
   readonly #root: Store;
   readonly #own: Holder;
   readonly #report: LockOptions["report"];
@@ -68,7 +71,12 @@ class BucketLock implements WriterLock {
       const name = `a process on ${JSON.stringify(holder.host)}`;
       this.#report(`${this.#root.location} is in use by ${name}; waiting until it stops writing`);
     }
-    while (holder !== undefined && !(await this.#isSilent(holder, signal))) holder = await this.#otherHolder();
+    this.isWaiting = true;
+    try {
+      while (holder !== undefined && !(await this.#isSilent(holder, signal))) holder = await this.#otherHolder();
+    } finally {
+      this.isWaiting = false;
+    }
     this.#mayHold = true;
     await this.#root.write(LOCK_NAME, Buffer.from(`${JSON.stringify(this.#own)}\n`));
   }

@@ -7,7 +7,15 @@ import { after, afterEach, before, describe, it, type TestContext } from "node:t
 import type { Client } from "@quorate/client";
 import { LabCluster } from "@quorate/harness";
 import { type S3Server, skipWithoutS3, startS3, until } from "@quorate/testkit";
-import { type BackupOptions, openBackups, planRestore, readCatalog, readChanges, verifyBackup } from "../index.ts";
+import {
+  type BackupOptions,
+  openBackups,
+  planRestore,
+  readCatalog,
+  readChanges,
+  renderBackupMetrics,
+  verifyBackup,
+} from "../index.ts";
 import { openStore } from "../store/node-open-store.ts";
 import { newAgeKey } from "../testing/node-age-key.ts";
 import { clusterKeys, restoredKeys } from "../testing/node-restored.ts";
@@ -122,8 +130,13 @@ describe("backup/s3", { skip: skipWithoutS3() }, () => {
       [],
     );
 
+    const metrics = (): string => renderBackupMetrics(second.backup.status());
+    assert.doesNotMatch(metrics(), /age_seconds|timestamp_seconds/);
+    assert.match(metrics(), /^quorate_backup_standby 1$/m);
+
     relay.fault = () => "reset";
     await second.backup.saved(await put());
+    assert.match(metrics(), /^quorate_backup_age_seconds .*^quorate_backup_standby 0$/ms);
     relay.fault = () => undefined;
     await first.reports(/another process has taken over/);
     await first.reports(/waiting until it stops writing/);
