@@ -15,7 +15,7 @@ const restored = (revision) => ({ kind: "new", origin: "restore", since, revisio
 const label = (memberId, history) => ({ clusterId: 9n, memberId, history });
 
 describe("control/history/record", () => {
-  const record = known(0xffff_ffff_ffff_fffen, { origin: "restore", revision: 7, holders: [2n, 3n] });
+  const record = known(0xffff_ffff_ffff_fffen, { origin: "restore", revision: 7, savedMs: 8, holders: [2n, 3n] });
 
   it("reads what it wrote, in a file and in a label", () => {
     for (const history of [record, restored(5), LEARNING]) {
@@ -95,7 +95,15 @@ describe("control/history/survey", () => {
 describe("control/history/keeper", () => {
   /** Member 1 of history 1, whose peers respond with the records in `peers`. */
   function running(holders = [2n, 3n]) {
-    const world = { peers: new Map(), nowMs: 0, requests: 0, refusals: [], tick: undefined };
+    const world = {
+      raft: { lead: 0n },
+      extras: {},
+      peers: new Map(),
+      nowMs: 0,
+      requests: 0,
+      refusals: [],
+      tick: undefined,
+    };
     const members = new Map([1n, 2n, 3n].map((id) => [id, newMember({ id, name: "m", peerUrls: [`${id}`] })]));
     const machine = { parts: { cluster: { members } } };
     const keeper = new HistoryKeeper(known(1n, { holders }), {
@@ -103,7 +111,7 @@ describe("control/history/keeper", () => {
         clusterId: 9n,
         memberId: 1n,
         machine,
-        raft: { lead: 0n },
+        raft: world.raft,
         now: () => world.nowMs,
         activeSince: () => {},
       },
@@ -119,7 +127,8 @@ describe("control/history/keeper", () => {
       get: ({ url }, done) => {
         world.requests++;
         const history = world.peers.get(BigInt(url));
-        const report = { label: label(BigInt(url), history), isStored: true };
+        const { ids, ...extras } = world.extras;
+        const report = { label: { ...label(BigInt(url), history), ...ids }, isStored: true, ...extras };
         done(history && { status: 200, body: encodeUtf8(formatReport(report)) });
       },
       onRefused: ({ code }) => world.refusals.push(code),
@@ -131,8 +140,9 @@ describe("control/history/keeper", () => {
     return { world, keeper, advance };
   }
 
-  it("asks its peers once if all have the ID", () => {
+  it("asks its peers once if all have the ID, and it has a leader", () => {
     const { world, advance } = running();
+    world.raft.lead = 1n;
     for (const id of [2n, 3n]) world.peers.set(id, known(1n));
     advance(3_600_000);
     assert.equal(world.requests, 2);
@@ -158,4 +168,40 @@ describe("control/history/keeper", () => {
     advance(1_000);
     assert.deepEqual(world.refusals, ["OtherHistory"]);
   });
+
+  const successor = { ids: { clusterId: 8n }, hasLeader: true, peerUrls: ["1", "2", "3"] };
+  for (const [what, origin, at, extras, lead, expected] of [
+    ["a restored quorum", "restore", [2n, 3n], successor, 0n, "exits"],
+    ["a restored quorum, as a learner that remembers its leader", "restore", [2n, 3n], successor, 2n, "exits"],
+    ["one restored member", "restore", [2n], successor, 0n, "serves no keys"],
+    ["a forced member", "force-new-cluster", [2n], { hasLeader: true }, 0n, "serves no keys"],
+    ["a drill that has no place for it", "restore", [2n, 3n], { ...successor, peerUrls: [] }, 0n, "serves no keys"],
+    [
+      "one stray at two URLs",
+      "restore",
+      [2n, 3n],
+      { ...successor, ids: { clusterId: 8n, memberId: 7n } },
+      0n,
+      "serves no keys",
+    ],
+    ["an unrelated cluster", "bootstrap", [2n, 3n], { ...successor, peerUrls: [] }, 0n, "serves"],
+    ["strays without a leader", "restore", [2n, 3n], { ...successor, hasLeader: false }, 0n, "serves"],
+    ["a drill, while it has a leader", "restore", [2n, 3n], successor, 1n, "serves"],
+    ["a drill with its cluster ID, while it has a leader", "restore", [2n, 3n], { hasLeader: true }, 1n, "serves"],
+  ]) {
+    it(`${expected} beside ${what}`, () => {
+      for (const delayMs of [0, 600_000]) {
+        const { world, keeper, advance } = running();
+        world.raft.lead = lead;
+        advance(delayMs);
+        world.extras = extras;
+        for (const id of at) world.peers.set(id, known(2n, { origin }));
+        advance(4_000);
+        const serving = keeper.isSuperseded ? "serves no keys" : "serves";
+        assert.equal(world.refusals.length > 0 ? "exits" : serving, expected);
+        world.raft.lead = 1n;
+        assert.equal(keeper.isSuperseded, false);
+      }
+    });
+  }
 });

@@ -1,6 +1,6 @@
 /**
  * Owns the history record of a running member: gets it an ID, notes which peers have stored that ID, and refuses peers
- * of another history. It surveys its peers when something has changed, and sends nothing once all have the ID.
+ * of another history. It surveys its peers when something has changed, and while it has no leader.
  *
  * A member takes or draws an ID only in a claim: a linearizable read, then a survey of the members as of that read.
  * It draws one only if every member that has ever served replies that it has none. Only such a member claims, so of
@@ -26,12 +26,15 @@ import {
   parseHistoryRequest,
   refusalOf,
   type Surveyor,
+  supersedingPeers,
   survey,
 } from "./survey.ts";
 
 const TICK_MS = 100;
 /** The pause between surveys that change nothing doubles up to this. */
 const MAX_PAUSE_MS = 60_000;
+/** Without a leader, a member surveys this often, since its cluster may have been restored or forced without it. */
+const LEADERLESS_PAUSE_MS = 3_000;
 
 export type HistoryKeeperDeps = {
   readonly server: Pick<
@@ -57,7 +60,8 @@ export type HistoryKeeperDeps = {
   readonly onRefused: (refusal: StartError) => void;
 };
 
-type Round = { isClaiming: boolean };
+/** `isPoll` marks a survey that is due only for lack of a leader. It does not lengthen the pause of the others. */
+type Round = { isClaiming: boolean; readonly isPoll: boolean };
 
 export class HistoryKeeper implements HistoryView {
   readonly #deps: HistoryKeeperDeps;
@@ -78,6 +82,9 @@ export class HistoryKeeper implements HistoryView {
   readonly #heard = new Map<bigint, string>();
   #hasServed = false;
   #loggedConflict = "";
+  #isSuperseded = false;
+  /** When the member last had a leader, or finished a survey. */
+  #informedMs = 0;
   #cancel: Cancel | undefined;
 
   constructor(record: HistoryRecord, deps: HistoryKeeperDeps) {
@@ -116,6 +123,17 @@ export class HistoryKeeper implements HistoryView {
   get hasStartedEmpty(): boolean {
     const { history } = this.#label;
     return history.kind === "known" && history.origin === "bootstrap";
+  }
+
+  get isSuperseded(): boolean {
+    return this.#isSuperseded && !this.#hasLeader;
+  }
+
+  /** A learner never campaigns, so it remembers a leader that is long gone. */
+  get #hasLeader(): boolean {
+    const { server } = this.#deps;
+    const { lead } = server.raft;
+    return lead === server.memberId || (lead !== 0n && server.activeSince(lead) !== undefined);
   }
 
   get #lacksId(): boolean {
@@ -159,7 +177,8 @@ export class HistoryKeeper implements HistoryView {
     const reply = (isStranger: boolean): void => {
       const isBusy = this.#meetClaim(request);
       const report = { label: this.#label, name, dataDir, isStored: this.#stored.kind === "known", isBusy, isStranger };
-      respond({ status: 200, body: formatReport(report) });
+      const peerUrls = this.#members.flatMap((member) => member.peerUrls);
+      respond({ status: 200, body: formatReport({ ...report, hasLeader: this.#hasLeader, peerUrls }) });
       this.#note(request.label);
     };
     if (server.raft.lead === 0n || !this.#looksStrange(request)) return reply(false);
@@ -210,7 +229,13 @@ export class HistoryKeeper implements HistoryView {
 
   get #surveyor(): Surveyor {
     const { log, dataDir } = this.#deps;
-    return { label: this.#label, dataDir, members: this.#members, isBlank: isBlankLog(log) };
+    return {
+      label: this.#label,
+      dataDir,
+      members: this.#members,
+      isBlank: isBlankLog(log),
+      hasLeader: this.#hasLeader,
+    };
   }
 
   #tick(): void {
@@ -221,12 +246,17 @@ export class HistoryKeeper implements HistoryView {
       if (isStarted(member)) situation += 2 + (server.activeSince(member.id) ?? 0);
     if (situation !== this.#situation) this.#hurry();
     this.#situation = situation;
-    if (server.now() >= this.#dueMs) this.#beginRound();
+    if (this.#hasLeader) {
+      this.#informedMs = server.now();
+      this.#isSuperseded = false;
+    }
+    if (server.now() >= Math.min(this.#dueMs, this.#informedMs + LEADERLESS_PAUSE_MS)) this.#beginRound();
   }
 
   #beginRound(): void {
     const { server, get } = this.#deps;
-    const round = { isClaiming: this.#lacksId && server.raft.lead !== 0n && hasServed(this.#surveyor) };
+    const isClaiming = this.#lacksId && server.raft.lead !== 0n && hasServed(this.#surveyor);
+    const round = { isClaiming, isPoll: server.now() < this.#dueMs };
     this.#round = round;
     this.#dueMs = Number.POSITIVE_INFINITY;
     const ask = (): void => {
@@ -240,15 +270,17 @@ export class HistoryKeeper implements HistoryView {
     });
   }
 
-  #endRound({ isClaiming }: Round, replies: readonly HistoryReply[]): void {
+  #endRound({ isClaiming, isPoll }: Round, replies: readonly HistoryReply[]): void {
     if (this.#cancel === undefined) return;
     const foreign = foreignPeers(this.#label, replies);
-    const refusal = refusalOf(this.#surveyor, foreign);
+    const refusal = refusalOf(this.#surveyor, replies);
     if (refusal !== undefined) {
       this.stop();
       return this.#deps.onRefused(refusal);
     }
     this.#logConflict(foreign);
+    this.#noteSuperseding(supersedingPeers(this.#surveyor, replies));
+    this.#informedMs = this.#deps.server.now();
     const own = replies.map((reply) => (foreign.some(({ peer }) => peer === reply.peer) ? silenced(reply) : reply));
     if (isClaiming) this.#endClaim(own);
     this.#hasGivenUp ||= own.some(({ report }) => report === "unsupported");
@@ -256,7 +288,7 @@ export class HistoryKeeper implements HistoryView {
     this.#save();
     this.#round = undefined;
     if (!isComplete) this.#surveyLater();
-    this.#pauseMs = Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
+    if (!isPoll) this.#pauseMs = Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
     this.#tick();
   }
 
@@ -271,8 +303,8 @@ export class HistoryKeeper implements HistoryView {
       this.#hasGivenUp = replies.some(({ peer, report }) => typeof report !== "object" && isStarted(peer));
       if (this.#hasGivenUp) return;
     }
-    const { id, origin, since, revision } = taken ?? this.#draw();
-    this.#set({ kind: "known", id, origin, since, revision, holders: [] });
+    const { id, origin, since, revision, savedMs } = taken ?? this.#draw();
+    this.#set({ kind: "known", id, origin, since, revision, savedMs, holders: [] });
     logger.info(`this member holds ${describeHistory(this.#label.history)}`, { "history-id": idToHex(id) });
   }
 
@@ -316,6 +348,14 @@ export class HistoryKeeper implements HistoryView {
       this.#save();
       this.#tick();
     });
+  }
+
+  /** The data stays old when those peers stop, so only a leader of its own history lets the member serve again. */
+  #noteSuperseding(peers: readonly ForeignPeer[]): void {
+    if (peers.length === 0 || this.#isSuperseded) return;
+    this.#isSuperseded = true;
+    const reason = describeConflict(this.#surveyor, peers);
+    this.#deps.logger.error("serving no keys without a leader, because another history has one", { reason });
   }
 
   #logConflict(foreign: readonly ForeignPeer[]): void {

@@ -14,6 +14,8 @@ export type Beginning = {
   readonly since: string;
   /** The revision that a restore began with. */
   readonly revision?: number | undefined;
+  /** The time of the state that --restore-from restored, in milliseconds since 1970. */
+  readonly savedMs?: number | undefined;
 };
 
 export type KnownHistory = Beginning & {
@@ -42,8 +44,8 @@ export function forcedHistory(id: bigint, since: string): KnownHistory {
 
 export function historyToJson(record: HistoryRecord): Readonly<Record<string, unknown>> {
   if (record.kind === "learning" || record.kind === "unmarked") return { kind: record.kind };
-  const { kind, origin, since, revision } = record;
-  const begun = { origin, since, revision };
+  const { kind, origin, since, revision, savedMs } = record;
+  const begun = { origin, since, revision, savedMs };
   if (kind === "new") return { kind, ...begun };
   return { kind, id: idToHex(record.id), ...begun, holders: record.holders.map(idToHex) };
 }
@@ -55,7 +57,8 @@ export function historyFromJson(json: unknown): HistoryRecord | undefined {
   const origin = ORIGINS.find((known) => known === fields["origin"]);
   const since = String(fields["since"]);
   if (origin === undefined || !/^[\d:.TZ+-]{1,40}$/.test(since)) return undefined;
-  const begun = { origin, since, revision: wholeOf(fields["revision"]) || undefined };
+  const savedMs = wholeOf(fields["savedMs"]);
+  const begun = { origin, since, revision: wholeOf(fields["revision"]) || undefined, ...(savedMs > 0 && { savedMs }) };
   if (kind === "new") return { kind, ...begun };
   const id = idFromHex(String(fields["id"]));
   if (kind !== "known" || !id) return undefined;

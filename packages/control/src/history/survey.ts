@@ -1,7 +1,7 @@
 /**
  * The peer endpoint at which members compare their histories, and the verdict on a member that finds others.
  *
- *     POST /quorate/history   {label, hasServed, isClaiming} -> {label, name, dataDir, isStored, isBusy, isStranger}
+ *     POST /quorate/history   HistoryRequest -> HistoryReport
  */
 import { idToHex, StartError } from "@quorate/base";
 import { type ClusterMember, isStarted } from "@quorate/machine";
@@ -9,7 +9,7 @@ import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
 import { gather } from "../gather.ts";
 import { alreadyBootstrapped, othersWereRestored } from "../lost-disk/guard.ts";
 import type { PeerGet } from "../ports.ts";
-import { fieldsOf } from "../repair/json-fields.ts";
+import { fieldsOf, textsOf } from "../repair/json-fields.ts";
 import { REPAIR_PATH, request } from "../repair/protocol.ts";
 import { conflicts, formatLabel, type HistoryLabel, lacksStoredId, parseLabel } from "./label.ts";
 import { describeHistory, type HistoryRecord } from "./record.ts";
@@ -36,10 +36,19 @@ export type HistoryReport = {
   readonly isBusy: boolean;
   /** Its quorum has confirmed that the caller never served in its history. */
   readonly isStranger: boolean;
+  /** The member is in contact with a leader. Release 0.2.0 does not report this. */
+  readonly hasLeader: boolean;
+  /** The peer URLs of all members of its cluster. Release 0.2.0 does not report them. */
+  readonly peerUrls: readonly string[];
 };
 
 /** `unsupported`: etcd, or an earlier release. */
-export type HistoryReply = { readonly peer: ClusterMember; readonly report: HistoryReport | "unsupported" | "silent" };
+export type HistoryReply = {
+  readonly peer: ClusterMember;
+  readonly report: HistoryReport | "unsupported" | "silent";
+  /** The report of a member with another cluster ID, which has responded at the URL of the silent peer. */
+  readonly occupant?: HistoryReport | undefined;
+};
 export type ForeignPeer = { readonly peer: ClusterMember; readonly report: HistoryReport };
 
 /** A member as far as the comparison needs it. */
@@ -50,6 +59,8 @@ export type Surveyor = {
   readonly members: readonly ClusterMember[];
   /** Its log has no entry from a leader. */
   readonly isBlank: boolean;
+  /** The member is running, and in contact with a leader. */
+  readonly hasLeader?: boolean;
 };
 
 /** The endpoints at which a member finds out which history a peer holds. All others refuse another history. */
@@ -69,7 +80,8 @@ export function survey(own: Surveyor, get: PeerGet, isClaiming: boolean, done: (
     request({ get }, peer.peerUrls, { method: "POST", path: HISTORY_PATH, body }, (response) => {
       if (response?.status === 404) return replied({ peer, report: "unsupported" });
       const report = response?.status === 200 ? parseReport(decodeUtf8(response.body)) : undefined;
-      replied({ peer, report: report && isAbout(peer, label, report) ? report : "silent" });
+      const occupant = report?.label.clusterId === label.clusterId ? undefined : report;
+      replied({ peer, report: report && isAbout(peer, label, report) ? report : "silent", occupant });
     });
   gather(
     members.filter(({ id }) => id !== label.memberId),
@@ -91,10 +103,47 @@ export function foreignPeers(own: HistoryLabel, replies: readonly HistoryReply[]
 }
 
 /**
+ * Returns the members of another history that have taken over from this member's: they have a leader while it has none,
+ * and respond at the URLs of its peers. An unrelated cluster that has only been given such an address does not count.
+ */
+export function supersedingPeers(own: Surveyor, replies: readonly HistoryReply[]): ForeignPeer[] {
+  if (own.hasLeader === true) return [];
+  return [...foreignPeers(own.label, replies), ...occupantsIn(replies)].filter(
+    ({ report }) => report.hasLeader && (isRecovered(report.label.history) || listsUrlOf(own, report)),
+  );
+}
+
+/** A member that responds at several URLs counts once. */
+function occupantsIn(replies: readonly HistoryReply[]): ForeignPeer[] {
+  const all = replies.flatMap(({ peer, occupant }) => (occupant === undefined ? [] : { peer, report: occupant }));
+  return [...new Map(all.map((one) => [one.report.label.memberId, one])).values()];
+}
+
+function isRecovered(history: HistoryRecord): boolean {
+  return "origin" in history && (history.origin === "restore" || history.origin === "force-new-cluster");
+}
+
+function listsUrlOf({ label, members }: Surveyor, { peerUrls }: HistoryReport): boolean {
+  return members.some(
+    (member) => member.id === label.memberId && member.peerUrls.some((url) => peerUrls.includes(url)),
+  );
+}
+
+/**
  * Returns why the member must exit, or undefined if it may run and refuse those peers. A stray member must not stop a
  * healthy cluster, so a member with data runs as long as its own history can have a quorum.
  */
-export function refusalOf(own: Surveyor, foreign: readonly ForeignPeer[]): StartError | undefined {
+export function refusalOf(own: Surveyor, replies: readonly HistoryReply[]): StartError | undefined {
+  // A leader proves a quorum, whoever responds at the peers' URLs. Without an ID it may be another history's leader.
+  if (own.hasLeader === true && own.label.history.kind === "known") return undefined;
+  // A restore from a backup changes the cluster ID. Such a cluster counts only if it expects a member at this URL.
+  const restored = supersedingPeers(own, replies).filter(
+    ({ report }) => !own.isBlank && report.label.clusterId !== own.label.clusterId && listsUrlOf(own, report),
+  );
+  return refusalBeside(own, [...foreignPeers(own.label, replies), ...restored]);
+}
+
+function refusalBeside(own: Surveyor, foreign: readonly ForeignPeer[]): StartError | undefined {
   if (foreign.length === 0) return undefined;
   const { label, members, isBlank } = own;
   const { history } = label;
@@ -119,7 +168,7 @@ function isEmptyStart(history: HistoryRecord): boolean {
 
 /** Checks a member that has a log, before it starts. */
 export function checkHistory(own: Surveyor, get: PeerGet, done: (refusal: StartError | undefined) => void): void {
-  survey(own, get, false, (replies) => done(refusalOf(own, foreignPeers(own.label, replies))));
+  survey(own, get, false, (replies) => done(refusalOf(own, replies)));
 }
 
 export function describeConflict({ label, dataDir }: Surveyor, foreign: readonly ForeignPeer[]): string {
@@ -133,7 +182,8 @@ export function describeConflict({ label, dataDir }: Surveyor, foreign: readonly
 function remedyFor({ label }: Surveyor): string {
   const remedy =
     "each may be the only copy of its data, so keep all of these directories: " +
-    "stop the members of the history that you do not want, and start every member on a directory of the other";
+    "stop the members of the history that you do not want, and start every member on a directory of the other, " +
+    "or on an empty one with --join ENDPOINTS --replace";
   if (label.history.kind !== "unmarked") return remedy;
   return `${remedy}; if this directory has only lost its member/history.json, copy that file from another member`;
 }
@@ -159,6 +209,8 @@ function parseReport(json: string | undefined): HistoryReport | undefined {
     isStored: fields["isStored"] === true,
     isBusy: fields["isBusy"] === true,
     isStranger: fields["isStranger"] === true,
+    hasLeader: fields["hasLeader"] === true,
+    peerUrls: textsOf(fields["peerUrls"]),
   };
 }
 

@@ -34,7 +34,7 @@ const FALLBACK_BUMP = 1_000_000_000;
  * A fixed bump would repeat revisions if the same backup is restored twice, because the backup may know nothing of the
  * cluster in between. So the revision comes from the clock, which runs faster than any cluster writes.
  */
-export function startRevisionOf({ highestRevision }: BackupPoint, wallMs: number): number {
+export function startRevisionOf({ highestRevision }: Pick<BackupPoint, "highestRevision">, wallMs: number): number {
   const byClock = Math.floor(wallMs - EPOCH_MS) * REVISIONS_PER_MS;
   return byClock > highestRevision && byClock < MAX_CLOCK_REVISION ? byClock : highestRevision + FALLBACK_BUMP;
 }
