@@ -57,6 +57,8 @@ export interface HistoryView {
   readonly isPending: boolean;
   /** It began with a bootstrap. */
   readonly hasStartedEmpty?: boolean;
+  /** The member has no leader, and another history has taken over from its own, so its keys are outdated. */
+  readonly isSuperseded?: boolean;
 }
 
 /** Whether a member serves clients. */

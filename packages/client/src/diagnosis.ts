@@ -67,6 +67,8 @@ export type Observations = {
   readonly historyId?: bigint | undefined;
   /** Given endpoints that belong to another cluster, or to another history of this one. */
   readonly foreignEndpoints: readonly string[];
+  /** Endpoints of members without a leader, whose history this cluster has replaced. */
+  readonly supersededEndpoints?: readonly string[] | undefined;
   readonly clientCertificate: ObservedCertificate | undefined;
 };
 
@@ -92,6 +94,7 @@ export type Problem = {
     | "DiskSpace"
     | "Certificate"
     | "AccessDenied"
+    | "OtherHistory"
     | "ForeignEndpoint";
   /** An error needs action now. */
   readonly severity: "error" | "warning";
@@ -116,6 +119,7 @@ export function diagnose(cluster: Observations): Problem[] {
   const problems = [
     ...checkLeader(cluster),
     ...checkAccess(cluster),
+    ...(cluster.supersededEndpoints ?? []).map(otherHistoryAt),
     ...checkCorruption(cluster),
     ...checkSpace(cluster),
     ...cluster.members.flatMap((member) => [
@@ -188,8 +192,20 @@ function checkAccess({ authError, foreignEndpoints }: Observations): Problem[] {
   return [...problems, { code: "AccessDenied", severity: "error", summary, advice }];
 }
 
+function otherHistoryAt(endpoint: string): Problem {
+  const summary = `${endpoint} runs on a directory of another history, as from before a restore or a forced start`;
+  const advice = [
+    {
+      text: "Stop that member, and move its data directory aside. Keep it: it may have writes that this cluster lacks",
+    },
+    { text: "If this cluster has the data that you want, start that member empty, with --join ENDPOINTS --replace" },
+  ];
+  return { code: "OtherHistory", severity: "error", summary, advice };
+}
+
 function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
   const { state, endpoint, peerUrls } = member;
+  if (cluster.supersededEndpoints?.some((url) => url === endpoint)) return [];
   const label = labelOf(member);
   // Changes of membership need a leader.
   const command = (text: string, verb: string): Step[] =>

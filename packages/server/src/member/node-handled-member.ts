@@ -149,6 +149,7 @@ function metricsSourcesOf(
     isCatchingUp: () => server.serving.isCatchingUp,
     leadership: () => server.leadership.policy,
     limits,
+    history: () => server.history,
     repairs: () => server.repairs,
     audit: audit?.counts,
     backendSizeBytes: () => server.backendSize.sizeBytes,

@@ -11,7 +11,14 @@ import { Exposition } from "./exposition.ts";
 import { writeLimitFamilies } from "./limit-families.ts";
 import type { Metrics } from "./metrics.ts";
 import { writeMemberId, writePeerFamilies, writeServerFamilies } from "./server-families.ts";
-import type { AuditStats, ControlStats, LeadershipStats, MetricsSources, ProcessStats } from "./sources.ts";
+import type {
+  AuditStats,
+  ControlStats,
+  HistoryStats,
+  LeadershipStats,
+  MetricsSources,
+  ProcessStats,
+} from "./sources.ts";
 import { writeStoreFamilies } from "./store-families.ts";
 
 /** Returns the exposition. All values are read in the same turn. */
@@ -29,6 +36,7 @@ export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: 
   }
   if (sources.limits !== undefined) writeLimitFamilies(out, sources.limits());
   if (sources.repairs !== undefined) writeRepairFamilies(out, sources.repairs());
+  if (sources.history !== undefined) writeHistoryFamilies(out, sources.history());
   if (sources.audit !== undefined) writeAuditFamilies(out, sources.audit);
   writeProcessFamilies(out, stats);
   writeScrapeFamilies(out, metrics);
@@ -108,6 +116,18 @@ function writeAuditFamilies(out: Exposition, { written, dropped, isBlocked }: Au
   out.counter("quorate_audit_records_written_total", "Records written to the audit log.", written);
   out.counter("quorate_audit_records_dropped_total", "Audit records dropped because the queue was full.", dropped);
   out.gauge("quorate_audit_blocked", "1 while the audit log is blocked or cannot be written.", Number(isBlocked));
+}
+
+function writeHistoryFamilies(out: Exposition, { isSuperseded, label: { history } }: HistoryStats): void {
+  out.gauge(
+    "quorate_history_superseded",
+    "1 while this member serves no keys because another history has replaced its own.",
+    Number(isSuperseded),
+  );
+  if (!("since" in history) || history.savedMs === undefined) return;
+  const restoredMs = Date.parse(history.since);
+  out.gauge("quorate_restore_timestamp_seconds", "When --restore-from restored this cluster.", restoredMs / 1_000);
+  out.gauge("quorate_restore_state_timestamp_seconds", "The time of the restored state.", history.savedMs / 1_000);
 }
 
 function writeRepairFamilies(out: Exposition, { isInProgress, totals, recent, lastEndedMs }: RepairStatus): void {

@@ -1,5 +1,5 @@
 /** The values that a scrape reads from the server. All are synchronous and come from memory. */
-import type { LeaderPolicy, MemoryLevel, MemorySample, RepairStatus } from "@quorate/control";
+import type { HistoryKeeper, LeaderPolicy, MemoryLevel, MemorySample, RepairStatus } from "@quorate/control";
 import type { LimitsStats } from "./limit-families.ts";
 
 export type AuditStats = { readonly written: number; readonly dropped: number; readonly isBlocked: boolean };
@@ -47,6 +47,7 @@ export interface MetricsSources {
   leadership?(): LeadershipStats;
   readonly limits?: (() => LimitsStats) | undefined;
   repairs?(): RepairStatus;
+  history?(): HistoryStats;
   /** Undefined without an audit log. */
   readonly audit?: AuditStats | undefined;
   backendSizeBytes(): number;
@@ -92,6 +93,8 @@ export type EventLoopDelay = {
   readonly sum: number;
   readonly count: number;
 };
+
+export type HistoryStats = Pick<HistoryKeeper, "isSuperseded" | "label">;
 
 export type LeadershipStats = Pick<LeaderPolicy, "slowness" | "counts" | "priority">;
 

@@ -49,6 +49,14 @@ export const EVERY_SOURCE: Required<MetricsSources> = {
   ...SOURCES,
   diskFreeBytes: () => 1,
   removedIds: () => [],
+  history: () => ({
+    isSuperseded: false,
+    label: {
+      clusterId: 1n,
+      memberId: 1n,
+      history: { kind: "new", origin: "restore", since: "2027-01-01", savedMs: 1 },
+    },
+  }),
   control: () => ({
     memory: { heap: USAGE, process: USAGE },
     indexBytes: 1,
