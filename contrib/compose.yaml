@@ -43,6 +43,7 @@ x-member-environment: &member-environment
   ETCD_JOIN_PASSWORD:
   ETCD_RESTORE_FROM: ${QUORATE_BACKUP_TO:-}
   ETCD_RESTORE_IDENTITY: ${QUORATE_BACKUP_IDENTITY:-}
+  ETCD_RESTORE_REQUIRED:
 
 x-member: &member
   <<: *container

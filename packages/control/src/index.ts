@@ -86,7 +86,8 @@ export {
 export { peerUrlsInLog } from "./repair/stored-log.ts";
 export { RestoreAgreement, type RestoreDeps, type RestoreVerdict } from "./restore/agreement.ts";
 export { untilClusterIsGone } from "./restore/join-guard.ts";
-export type { BackupPoint, RestorePlan, Staged } from "./restore/plan.ts";
+export { type BackupPoint, type RestorePlan, type Staged, startRevisionOf } from "./restore/plan.ts";
+export { requireBackup } from "./restore/require-backup.ts";
 export { ServingPolicy } from "./serving/policy.ts";
 export { chooseSuccessor } from "./successor.ts";
 export { type ClusterVersion, claimVersion, runningClusterVersion, type VersionResponse } from "./version-claim.ts";

@@ -43,6 +43,8 @@ export type RestoreConfig = {
   readonly location: string;
   /** An age identity. */
   readonly identityFile: string | undefined;
+  /** If the location has no backup, the members wait instead of starting an empty cluster. */
+  readonly isRequired?: boolean;
 };
 
 /** A field for each row of flags-member.ts, and what is derived from several flags or has a type of its own. */

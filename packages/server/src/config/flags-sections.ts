@@ -25,6 +25,7 @@ export const JOIN: readonly FlagRow[] = [
   ["join-cert", "string", "", "Client certificate for --join."],
   ["join-key", "string", "", "Key of --join-cert."],
   ["restore-from", "string", "", "Backup to restore if all initial members are empty: a folder or s3://BUCKET/PREFIX."],
+  ["restore-required", "bool", "false", "If --restore-from has no backup, wait instead of starting an empty cluster."],
   ["restore-identity", "string", "", "File with the age identity that decrypts the backup of --restore-from."],
 ];
 

@@ -8,10 +8,15 @@ describe("server/config/restore", () => {
 
   it("reads the location and the identity from the environment", () => {
     const reading = readConfig([], { ETCD_RESTORE_FROM: "s3://b/p", ETCD_RESTORE_IDENTITY: "key" }, host);
-    assert.deepEqual(reading.kind === "run" && reading.config.restore, { location: "s3://b/p", identityFile: "key" });
+    assert.deepEqual(reading.kind === "run" && reading.config.restore, {
+      location: "s3://b/p",
+      identityFile: "key",
+      isRequired: false,
+    });
   });
 
   for (const [line, message] of [
+    ["--restore-required", /needs --restore-from/],
     ["--restore-identity=key", /needs --restore-from/],
     ["--restore-from=gs://b/p", /must be a folder or s3:/],
     ["--restore-from=s3:///p", /must be a folder or s3:/],

@@ -8,10 +8,12 @@ export function restoreOf(
 ): Parsed<Pick<Config, "restore">> {
   const location = values.text("restore-from");
   const identityFile = values.text("restore-identity") || undefined;
+  const isRequired = values.isOn("restore-required");
+  if (location === "" && isRequired) return { problem: "--restore-required needs --restore-from" };
   if (location === "") return identityFile ? { problem: "--restore-identity needs --restore-from" } : { value: {} };
   if (discovery !== undefined)
     return { problem: "--restore-from cannot be combined with discovery: list the members in --initial-cluster" };
   if (location.includes("://") && !/^(file:|s3:\/\/[^/@]+(\/|$))/i.test(location))
     return { problem: "--restore-from must be a folder or s3://BUCKET/PREFIX" };
-  return { value: { restore: { location, identityFile } } };
+  return { value: { restore: { location, identityFile, isRequired } } };
 }

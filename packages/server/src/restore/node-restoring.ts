@@ -9,6 +9,7 @@ import {
   type RestoreDeps,
   type RestorePlan,
   type RestoreVerdict,
+  requireBackup,
   type Staged,
   untilClusterIsGone,
 } from "@quorate/control";
@@ -58,6 +59,7 @@ class Restoring {
   readonly #call: BackupCall;
   /** The latest listing or restore. It never rejects. */
   #work: Promise<void> = Promise.resolve();
+  #hasFoundNoBackup = false;
 
   constructor(options: Options, dir: DataDir, deps: RestoringDeps) {
     this.#options = options;
@@ -80,7 +82,7 @@ class Restoring {
     const { staged } = this.#staging;
     if (verdict !== "install") {
       await this.#staging.remove();
-      if (verdict === "bootstrap") logger.info("starting without a restore", { "restore-from": this.#location });
+      if (verdict === "bootstrap") this.#logBootstrap();
       return verdict;
     }
     await this.#staging.install();
@@ -91,13 +93,21 @@ class Restoring {
     return "restored";
   }
 
+  #logBootstrap(): void {
+    const { logger } = this.#deps;
+    const fields = { "restore-from": this.#location };
+    if (!this.#hasFoundNoBackup) return logger.info("starting without a restore", fields);
+    const advice = "unless this cluster is new, check the location; --restore-required prevents such a start";
+    logger.warn("found no backup: starting an empty cluster", { ...fields, advice });
+  }
+
   get #location(): string {
     return this.#options.restore.location;
   }
 
   #depsOf({ id, clusterId, members }: ClusterPlan, runtime: JoinRuntime | undefined): RestoreDeps {
-    const { client, logger, backups } = this.#deps;
-    const findLatest = (tempDir: string) => backups.findLatest({ ...this.#options.restore, tempDir }, this.#call);
+    const { client, logger } = this.#deps;
+    const findLatest: RestoreDeps["findLatest"] = (done) => this.#start(this.#findLatest(), done);
     return {
       ...{ id, clusterId, members, logger, get: client.get, call: runtime?.call },
       now: () => performance.now(),
@@ -105,9 +115,17 @@ class Restoring {
       timers: nodeTimers,
       random: { below: (bound) => randomInt(bound) },
       staged: this.#staging.staged,
-      findLatest: (done) => this.#start(this.#staging.inWorkFolder(findLatest), done),
+      findLatest: this.#options.restore.isRequired === true ? requireBackup(findLatest) : findLatest,
       stage: (plan, done) => this.#start(this.#stage(plan), done),
     };
+  }
+
+  #findLatest(): ReturnType<BackupPort["findLatest"]> {
+    return this.#staging.inWorkFolder(async (tempDir) => {
+      const point = await this.#deps.backups.findLatest({ ...this.#options.restore, tempDir }, this.#call);
+      this.#hasFoundNoBackup = point === undefined;
+      return point;
+    });
   }
 
   async #stage(plan: RestorePlan): Promise<Staged> {
