@@ -25,6 +25,10 @@ export type RestoreRequest = {
   readonly skipHashCheck: boolean;
   /** Added to the revision; everything up to the result is marked as compacted. 0 does neither. */
   readonly bumpRevision: number;
+  /** Throws to refuse the restore. `base` is what the bump is added to, and `saved` is the revision of the data. */
+  readonly checkRevision?: (base: number, saved: number) => void;
+  /** The time of the restored state, for the history record. */
+  readonly savedMs?: number;
 };
 
 export type SnapshotCommand =

@@ -111,11 +111,19 @@ async function fill(dir: DataDir, plan: ClusterPlan, source: Source, { request, 
     const { isAuthEnabled, compactRevision } = contentsOf((bucket) => rowsOf(backend, bucket));
     // A compaction may have removed the rows of the last revisions. The bump counts from the last row, as in etcdutl.
     const revision = Math.max(replayed + request.bumpRevision, compactRevision, FIRST_REVISION);
+    request.checkRevision?.(replayed, Math.max(replayed, compactRevision));
     const data = addMembers(backend, plan, request.file);
     disarmAlarms(backend, progress);
     if (request.bumpRevision > 0) compactTo(backend, revision);
     await commit(backend);
-    await writeHistoryRecord(dir, { kind: "new", origin: "restore", since: new Date().toISOString(), revision });
+    const { savedMs } = request;
+    await writeHistoryRecord(dir, {
+      kind: "new",
+      origin: "restore",
+      since: new Date().toISOString(),
+      revision,
+      savedMs,
+    });
     writeLog(dir, plan, { data, metadata });
     const savedBytes = statSync(source.image).size + (source.replay?.bytes ?? 0);
     return { plan, revision, sizeBytes: backend.stats.sizeBytes, savedBytes, isAuthEnabled };

@@ -1,0 +1,38 @@
+/**
+ * Judges --bump-revision against the revisions that clients may have seen. The clock affects only the advice, so a
+ * number that is accepted for one member is accepted for the others. Does no I/O.
+ */
+import { startRevisionOf } from "@quorate/control";
+
+export type Bump = {
+  /** The value of --bump-revision, which is 0 without the flag. */
+  readonly bump: number;
+  /** The revision that the bump is added to. */
+  readonly base: number;
+  /** The highest revision that the cluster is known to have had, in any of its histories. */
+  readonly highestRevision: number;
+  readonly nowMs: number;
+};
+
+/** A number that was advised this recently is not questioned, so that the other members can be given it too. */
+const ADVICE_LASTS_MS = 24 * 60 * 60_000;
+
+/** Returns the warnings. @throws Error if the bump is too small. */
+export function checkBump({ bump, base, highestRevision, nowMs }: Bump): string[] {
+  // The clock's revision also exceeds those of a cluster that --restore-from began, and that no backup has seen.
+  const enough = startRevisionOf({ highestRevision }, nowMs) - base;
+  const remedy = `give every member --bump-revision ${enough} --mark-compacted`;
+  if (bump === 0) {
+    const change = highestRevision > base ? `goes back from ${highestRevision} to ${base}` : "is not raised";
+    return [
+      `Warning: the revision ${change}, so clients that have seen a later one can miss changes. Restart them, or ${remedy}.`,
+    ];
+  }
+  if (base + bump <= highestRevision)
+    throw new Error(
+      `--bump-revision ${bump} is too small: it gives revision ${base + bump}, but the cluster has reached revision ` +
+        `${highestRevision}, so resumed watches would hang; ${remedy}`,
+    );
+  if (base + bump >= startRevisionOf({ highestRevision: 0 }, nowMs - ADVICE_LASTS_MS)) return [];
+  return [`If --restore-from has restored the cluster since this data was saved, this bump is too small: ${remedy}.`];
+}
