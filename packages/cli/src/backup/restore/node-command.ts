@@ -3,7 +3,9 @@ import { formatTime } from "@quorate/backup";
 import { type Command, type Context, command } from "../../ctl/command.ts";
 import { usageError } from "../../ctl/failure.ts";
 import { type Flag, flagName, option, seconds, text, toggle, whole } from "../../ctl/values.ts";
+import { checkBump } from "../../snapshot/bump.ts";
 import { RESTORE_FLAGS, type RestoreRequest, readSnapshotCommand } from "../../snapshot/command.ts";
+import { highestRevisionIn } from "../../snapshot/node-highest-revision.ts";
 import { READ_FLAGS, type ReadFlags } from "../flags.ts";
 import { UNKNOWN_TTL_SECONDS } from "./node-lease-ttls.ts";
 import { restoreMember } from "./node-member.ts";
@@ -86,7 +88,11 @@ async function runForMember(
         `give all of them --time ${formatTime(flags.time.ms)}`,
     );
   const { keepHistory, unknownTtl } = flags;
-  await restoreMember(await Source.open(dir, flags, "all", out), { ...request, keepHistory, unknownTtl }, out);
+  const source = await Source.open(dir, flags, "all", out);
+  const revisions = { base: source.plan.revision, highestRevision: await highestRevisionIn(dir) };
+  const warnings = checkBump({ bump: request.bumpRevision, ...revisions, nowMs: Date.now() });
+  await restoreMember(source, { ...request, keepHistory, unknownTtl }, out);
+  for (const warning of warnings) out.note(warning);
 }
 
 function requestOf(values: Values): RestoreRequest {
