@@ -1,10 +1,11 @@
 /** The two calls of the server's backup port, on the code of `quorate backup restore`. */
-import { needsIdentity, openAccess, openBackups, scanHistories } from "@quorate/backup";
+import { type Catalog, formatTime, needsIdentity, openAccess, openBackups, scanHistories } from "@quorate/backup";
 import type { BackupAccess, ClusterPlan, MemberRestore } from "@quorate/server";
 import { UNKNOWN_TTL_SECONDS } from "../backup/restore/node-lease-ttls.ts";
 import { restoreMember } from "../backup/restore/node-member.ts";
 import { Source } from "../backup/restore/node-source.ts";
 import { Output } from "../ctl/output.ts";
+import { formatAge } from "./age.ts";
 import { type BackupPoint, choosePoint } from "./choose-point.ts";
 
 export type Log = (level: "info" | "warn", line: string) => void;
@@ -31,11 +32,18 @@ export async function restorePlan(request: MemberRestore, log: Log): Promise<Ids
   const out = loggedOutput(log);
   // In what was saved after the plan was made, members would find different users and TTLs.
   const source = Source.pinned(catalog, snapshot, plan.revision, out);
-  const member = { file: "", dataDir, walDir: undefined, cluster, skipHashCheck: false };
+  const savedMs = savedMsOf(catalog, source);
+  log("warn", `restoring the state of ${formatTime(savedMs)}, which is ${formatAge(savedMs, Date.now())} old`);
+  const member = { file: "", savedMs, dataDir, walDir: undefined, cluster, skipHashCheck: false };
   const options = { keepHistory: false, unknownTtl: UNKNOWN_TTL_SECONDS };
   const bumpRevision = plan.startRevision - plan.revision;
   const { id, clusterId } = (await restoreMember(source, { ...member, ...options, bumpRevision }, out)).plan;
   return { id, clusterId };
+}
+
+/** Returns when the backup last saw the restored revision or, if it has grown since the plan, the end of its file. */
+function savedMsOf({ ranges }: Catalog, { plan }: Source): number {
+  return (ranges.findLast(({ last }) => last === plan.revision) ?? plan.segments.at(-1))?.toMs ?? plan.snapshot.timeMs;
 }
 
 /** Logs the progress and the warnings. The other notes are advice for a restore by hand. */

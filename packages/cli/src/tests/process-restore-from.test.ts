@@ -6,20 +6,29 @@ import { describe, it } from "node:test";
 import { get, type LabMember, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { startMember } from "@quorate/server";
+import { Ctl } from "../testing/node-ctl.ts";
 import { backUp, logs, loseVolumes, placeCluster, read } from "../testing/node-restore-from.ts";
 
 describe("cli/process-restore-from", () => {
   it("waits beside a damaged backup, restores an intact one, and ignores the flag once it has data", async (t) => {
     const cluster = await placeCluster(t, 1);
     const [member] = cluster.members as [LabMember];
-    await cluster.boot(member);
+    const mistyped = join(cluster.root, "mistyped");
+    mkdirSync(mistyped);
+    await cluster.boot(member, [`--restore-from=${mistyped}`, "--restore-required"]);
+    await logs(member, /there is none, and --restore-required/);
+    await member.kill();
+    await cluster.boot(member, [`--restore-from=${mistyped}`]);
+    await logs(member, /"warn".*found no backup: starting an empty cluster/);
     await member.ready();
+    const startMs = Date.now();
     const { dataDir } = member.place;
     const [location, walDir] = [join(cluster.root, "backup"), join(cluster.root, "wal")];
-    const flags = [`--restore-from=${location}`, `--wal-dir=${walDir}`];
+    const flags = [`--restore-from=${location}`, "--restore-required", `--wal-dir=${walDir}`];
     const saved = await backUp(cluster, location, "a");
     await member.client.ok(KVService.put, put("a", "lost"));
     await loseVolumes([member]);
+    const lostMs = Date.now();
 
     const files = readdirSync(location, { recursive: true, encoding: "utf8" });
     const snapshot = join(location, files.find((name) => name.endsWith(".db"))!);
@@ -35,6 +44,8 @@ describe("cli/process-restore-from", () => {
 
     const { found, revision } = await read(member, "a");
     assert.deepEqual(found, ["a=saved"]);
+    const [, savedAt = ""] = /restoring the state of (\S+), which is \w+ old/.exec(member.log) ?? [];
+    assert.ok(startMs <= Date.parse(savedAt) && Date.parse(savedAt) <= lostMs, savedAt);
     assert.ok(revision >= saved + 1_000_000_000, String(revision));
     await assert.rejects(member.client.ok(KVService.range, get("a", { revision: saved })), /compacted/);
     assert.deepEqual(
@@ -48,6 +59,8 @@ describe("cli/process-restore-from", () => {
     rmSync(location, { recursive: true });
     await cluster.boot(member, flags);
     assert.deepEqual(await read(member, "a"), { found: ["a=new"], revision: revision + 1 });
+    const { out } = await new Ctl({}).run("status", `--endpoints=${member.clientUrl}`, "--command-timeout=60s");
+    assert.match(out, new RegExp(`^Restored at \\S+ to the state of ${savedAt}, which was \\w+ old`, "m"));
   });
 
   it("is refused in an embedded member", async () => {

@@ -78,6 +78,22 @@ export function isCatchingUpIn(metrics: string): boolean {
   return gaugeIn(metrics, "quorate_server_catching_up") === 1;
 }
 
+/** Says when --restore-from restored the cluster, and the time of the state that it restored. */
+export type Restored = { readonly atMs: number; readonly savedMs: number };
+
+export function restoredIn(metrics: string): Restored | undefined {
+  const timeIn = (name: string): number => new Date(Math.round(1_000 * (gaugeIn(metrics, name) ?? 0))).getTime();
+  const [atMs, savedMs] = [
+    timeIn("quorate_restore_timestamp_seconds"),
+    timeIn("quorate_restore_state_timestamp_seconds"),
+  ];
+  return atMs > 0 && savedMs > 0 ? { atMs, savedMs } : undefined;
+}
+
+export function isSupersededIn(metrics: string): boolean {
+  return gaugeIn(metrics, "quorate_history_superseded") === 1;
+}
+
 export function repairIn(metrics: string): MemberState["repair"] {
   const recent = gaugeIn(metrics, "quorate_repairs_recent");
   return recent === undefined

@@ -14,7 +14,16 @@ import {
 } from "@quorate/client";
 import { httpGet } from "../../node-http-get.ts";
 import { hasCode } from "../failure.ts";
-import { alarmsIn, type Identified, isCatchingUpIn, raftFactsOf, repairIn, stateOf } from "./member-state.ts";
+import {
+  alarmsIn,
+  type Identified,
+  isCatchingUpIn,
+  isSupersededIn,
+  raftFactsOf,
+  repairIn,
+  restoredIn,
+  stateOf,
+} from "./member-state.ts";
 import { advertisedUrls, type Direct, direct, givenUrls, statusOf } from "./members.ts";
 import { certificatesAt, clientCertificateOf, type Dialing } from "./node-certificates.ts";
 import type { Observed } from "./recovery.ts";
@@ -34,6 +43,15 @@ type Probe = {
 
 type Listing = { readonly db: Client; readonly members: readonly Member[] | undefined; readonly error: unknown };
 
+type Survey = {
+  readonly members: Listing["members"];
+  readonly probes: readonly Probe[];
+  /** These endpoints hold a history that the cluster has replaced, and are not among `probes`. */
+  readonly superseded: readonly Probe[];
+  /** Has an entry for each of `members`. */
+  readonly peerCertificates: readonly ObservedCertificate[][];
+};
+
 const DEFAULT_TIMEOUT_MS = 5_000;
 
 export async function observe(options: ConnectOptions): Promise<Observed> {
@@ -41,17 +59,15 @@ export async function observe(options: ConnectOptions): Promise<Observed> {
   const first = await listMembers({ ...options, timeoutMs });
   // A password login needs a leader. Members may still respond without one.
   const retriesAnonymously = first.members === undefined && options.user !== undefined && isConnected(first.db);
-  const { db, members, error } = retriesAnonymously
-    ? await listMembers({ ...options, timeoutMs, user: undefined, password: undefined })
-    : first;
+  const {
+    db,
+    members: firstMembers,
+    error,
+  } = retriesAnonymously ? await listMembers({ ...options, timeoutMs, user: undefined, password: undefined }) : first;
   const dialing = { tls: connectionOptionsOf(options.tls as TlsOptions | undefined), timeoutMs };
-  const urls = new Set([...(members ?? []).flatMap((member) => advertisedUrls(db, member)), ...givenUrls(db)]);
-  const [probes, peerCertificates] = await Promise.all([
-    Promise.all([...urls].map((url) => probe(db, url, dialing))),
-    Promise.all((members ?? []).map((member) => peerCertificatesOf(member, dialing))),
-  ]);
+  const { members, probes, superseded, peerCertificates } = await surveyCurrent(db, firstMembers, dialing);
   await resample(probes);
-  const clients = [first.db, db, ...probes.map(({ connection }) => connection.client)];
+  const clients = [first.db, db, ...[...probes, ...superseded].map(({ connection }) => connection.client)];
   await Promise.all(clients.map((client) => client.close({ force: true })));
   const refusal = [error, ...probes.map((one) => one.error)].find(isRefusal);
   const own = probes.filter(({ status }) => members?.some(({ id }) => id === status?.memberId) ?? status !== undefined);
@@ -70,8 +86,48 @@ export async function observe(options: ConnectOptions): Promise<Observed> {
     alarms: latest && alarmsIn(latest),
     authError: refusal === undefined ? undefined : messageOf(first.error ?? refusal),
     foreignEndpoints: probes.filter(isForeign).flatMap(({ url }) => (givenUrls(db).includes(url) ? [url] : [])),
+    supersededEndpoints: superseded.map(({ url }) => url),
+    restored: probes.flatMap((one) => (isForeign(one) ? [] : (restoredIn(one.metrics) ?? [])))[0],
     clientCertificate: clientCertificateOf(dialing.tls),
   };
+}
+
+/** Probes the members and the given endpoints, except those in `known`. */
+async function survey(
+  db: Client,
+  members: Survey["members"],
+  dialing: Dialing,
+  known: readonly Probe[] = [],
+): Promise<Survey> {
+  const urls = new Set([...(members ?? []).flatMap((member) => advertisedUrls(db, member)), ...givenUrls(db)]);
+  for (const { url } of known) urls.delete(url);
+  const [probes, peerCertificates] = await Promise.all([
+    Promise.all([...urls].map((url) => probe(db, url, dialing))),
+    Promise.all((members ?? []).map((member) => peerCertificatesOf(member, dialing))),
+  ]);
+  return { members, probes: [...known, ...probes], superseded: [], peerCertificates };
+}
+
+/** The list may be from a member on an old volume. If there is such a member, the history with a leader is surveyed. */
+async function surveyCurrent(db: Client, members: Survey["members"], dialing: Dialing): Promise<Survey> {
+  const first = await survey(db, members, dialing);
+  const led = first.probes.filter((one) => identify(one)?.state.hasLeader && !isSupersededIn(one.metrics));
+  const current = led.find((one) => identify(one)?.isLearner === false);
+  if (current === undefined || led.some(({ identity }) => differ(identity, current.identity))) return first;
+  // A member of release 0.2.0 does not notice that it is superseded, but may have the cluster ID of its successor.
+  const superseded = first.probes.filter(
+    ({ identity, metrics }) =>
+      differ(identity, current.identity) &&
+      (isSupersededIn(metrics) || identity.clusterId === current.identity.clusterId),
+  );
+  if (superseded.length === 0) return first;
+  const list = await current.connection.client.cluster.members({ serializable: true }).catch(() => undefined);
+  const second = await survey(db, list?.sort(byName), dialing, first.probes);
+  return { ...second, probes: second.probes.filter((one) => !superseded.includes(one)), superseded };
+}
+
+function byName(a: Member, b: Member): number {
+  return a.name < b.name ? -1 : 1;
 }
 
 function raftOf(members: readonly ObservedMember[], probes: readonly Probe[]): Pick<Observed, "raft" | "isOneHistory"> {
@@ -79,9 +135,13 @@ function raftOf(members: readonly ObservedMember[], probes: readonly Probe[]): P
     const id = identify(one)?.id;
     return id !== undefined && members.some((member) => member.id === id) ? [{ id, ...one }] : [];
   });
+  // A restored member has another ID than the one that an old volume lists for its URL.
+  const atListedUrls = probes.filter(({ url }) => members.some(({ endpoint }) => endpoint === url));
   return {
     raft: new Map(responding.map(({ id, status, metrics }) => [id, raftFactsOf(status, metrics)])),
-    isOneHistory: !responding.some((a) => responding.some((b) => differ(a.identity, b.identity))),
+    isOneHistory: !responding.some(
+      (a) => isSupersededIn(a.metrics) || atListedUrls.some((b) => differ(a.identity, b.identity)),
+    ),
   };
 }
 
@@ -96,7 +156,7 @@ async function listMembers(options: ConnectOptions): Promise<Listing> {
   });
   try {
     const members = await membersOf(db, hopeless.signal);
-    return { db, members: members.sort((a, b) => (a.name < b.name ? -1 : 1)), error: undefined };
+    return { db, members: members.sort(byName), error: undefined };
   } catch (error) {
     return { db, members: undefined, error };
   }

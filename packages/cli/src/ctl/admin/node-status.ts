@@ -2,11 +2,13 @@
 import { formatBytes, idToHex } from "@quorate/base";
 import { diagnose, lagOf, type Observations, type ObservedMember, type Problem } from "@quorate/client";
 import { printable, shellWord } from "@quorate/flags";
+import { formatAge } from "../../restore-from/age.ts";
 import { type Command, command } from "../command.ts";
 import { EXIT } from "../failure.ts";
 import type { Globals } from "../global-flags.ts";
 import type { Cell, Output } from "../output.ts";
 import { flagName } from "../values.ts";
+import type { Restored } from "./member-state.ts";
 import { observe } from "./node-observe.ts";
 import { type Advice, recoveryAdvice, recoveryOf } from "./recovery.ts";
 
@@ -32,9 +34,10 @@ export const status: Command = command({
     const problems = found.map((problem) =>
       recovery && problem.code === "NoLeader" ? { ...problem, advice: recoveryAdvice(recovery, cluster) } : problem,
     );
-    if (out.isJson) out.json({ ...jsonOf(cluster, problems), recovery });
+    if (out.isJson) out.json({ ...jsonOf(cluster, problems), recovery, restored: cluster.restored });
     else {
       printMembers(out, cluster);
+      if (cluster.restored !== undefined) out.line(describeRestore(cluster.restored));
       const flags = connectionFlags({ ...givenFlags, user: givenFlags.user && options.user });
       for (const problem of problems) printProblem(out, problem, flags);
       if (problems.length === 0) out.line("No problems found.");
@@ -69,6 +72,11 @@ function printMembers(out: Output, cluster: Observations): void {
   out.line(`Revision: ${revisionOf(cluster) ?? "unknown"}. Alarms: ${alarmText || "none"}.`);
   // Scripts get it with --json.
   if (out.isTerminal && cluster.historyId !== undefined) out.line(`History: ${idToHex(cluster.historyId)}.`);
+}
+
+function describeRestore({ atMs, savedMs }: Restored): string {
+  const [at, saved] = [atMs, savedMs].map((ms) => new Date(ms).toISOString());
+  return `Restored at ${at} to the state of ${saved}, which was ${formatAge(savedMs, atMs)} old.`;
 }
 
 function rowOf(member: ObservedMember, cluster: Observations): Cell[] {

@@ -2,13 +2,14 @@
 import { idToHex } from "@quorate/base";
 import type { Observations, ObservedMember, Problem } from "@quorate/client";
 import { planRecovery, type Recovery, rankSurvivors, type Survivor } from "@quorate/control";
-import type { RaftFacts } from "./member-state.ts";
+import type { RaftFacts, Restored } from "./member-state.ts";
 
 export type Observed = Observations & {
   /** Holds the raft state of each member that has responded, by its ID. */
   readonly raft: ReadonlyMap<bigint, RaftFacts>;
   /** Whether these members are of one cluster and one history. */
   readonly isOneHistory: boolean;
+  readonly restored: Restored | undefined;
 };
 
 /** `flags` are for a member's own command line, whose other flags are not known here. */
