@@ -12,9 +12,10 @@ import { formatStatus } from "./snapshot/status.ts";
 async function restore(request: RestoreRequest, progress: Progress): Promise<undefined> {
   const { bumpRevision: bump, file } = request;
   const backedUp = await highestRevisionBeside(file);
+  const warnings: string[] = [];
   const checkRevision = (lastRow: number, saved: number): void => {
     const revisions = { base: bump === 0 ? saved : lastRow, highestRevision: Math.max(backedUp, saved) };
-    for (const warning of checkBump({ bump, ...revisions, nowMs: Date.now() })) progress.say(warning);
+    warnings.push(...checkBump({ bump, ...revisions, nowMs: Date.now() }));
   };
   const { plan, revision, sizeBytes, savedBytes, isAuthEnabled } = await restoreSnapshot(
     { ...request, checkRevision },
@@ -24,6 +25,7 @@ async function restore(request: RestoreRequest, progress: Progress): Promise<und
   progress.say(`${describeAuth(isAuthEnabled)} Users and roles are those that were saved with these keys.`);
   progress.say("Leases start their TTL again, or the remaining TTL of their last checkpoint.");
   progress.say(describeSize(sizeBytes, savedBytes));
+  for (const warning of warnings) progress.say(warning);
 }
 
 await runCommand(async (argv, progress) => {
