@@ -8,7 +8,7 @@ import type { Caller, Confirmed } from "@quorate/host";
 import type { Machine } from "@quorate/machine";
 import type { Settled } from "@quorate/member";
 import type { WatchableStore, WatchStreamOptions } from "@quorate/mvcc";
-import type { ConfChange, InternalRaftRequestBody } from "@quorate/proto";
+import type { ConfChange, HistoryCopy, InternalRaftRequestBody } from "@quorate/proto";
 import type { SignedTokens } from "./auth/ports.ts";
 import type { ServiceObserver } from "./call/service-observer.ts";
 
@@ -59,6 +59,8 @@ export interface HistoryView {
   readonly hasStartedEmpty?: boolean;
   /** The member has no leader, and another history has taken over from its own, so its keys are outdated. */
   readonly isSuperseded?: boolean;
+  /** It began with a restore or a forced cluster. */
+  readonly copy?: HistoryCopy | undefined;
 }
 
 /** Whether a member serves clients. */

@@ -79,6 +79,7 @@ export class Maintenance {
       header,
       historyId,
       hasStartedEmpty: _hasStartedEmpty,
+      historyCopy: _historyCopy,
       leader,
       dbSizeQuota,
       downgradeInfo: _,

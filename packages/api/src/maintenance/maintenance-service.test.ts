@@ -89,6 +89,7 @@ describe("api/maintenance-service", () => {
       downgradeInfo: undefined,
       historyId: 0n,
       hasStartedEmpty: false,
+      historyCopy: undefined,
     });
   });
 

@@ -71,7 +71,8 @@ export class MaintenanceService {
         if (mustAwaitHistory(this.#server, history)) return failCall(call, "HistoryPending");
         const historyId = historyIdFor(this.#server, history);
         const hasStartedEmpty = historyId !== 0n && this.#server.history?.hasStartedEmpty === true;
-        call.respond({ ...this.#status(), historyId, hasStartedEmpty });
+        const historyCopy = historyId === 0n ? undefined : this.#server.history?.copy;
+        call.respond({ ...this.#status(), historyId, hasStartedEmpty, historyCopy });
       })
       .unary(MaintenanceMethods.defragment, METHODS.maintenance.defragment, (_request, call) => this.#defragment(call))
       .unary(MaintenanceMethods.hash, METHODS.maintenance.hash, (_request, call) => this.#hash(call))

@@ -639,6 +639,8 @@ export type StatusResponse = {
   historyId: bigint;
   /** Ours, like `history_id`: the history began with a bootstrap, not with a restore or a forced cluster. */
   hasStartedEmpty: boolean;
+  /** Ours, like `history_id`: set if the history began with a restore or a forced cluster. */
+  historyCopy: HistoryCopy | undefined;
 };
 
 /** A StatusResponse with defaults for what `init` leaves out. */
@@ -659,6 +661,7 @@ export function newStatusResponse(init: Partial<StatusResponse> = {}): StatusRes
     downgradeInfo: init.downgradeInfo,
     historyId: init.historyId ?? 0n,
     hasStartedEmpty: init.hasStartedEmpty ?? false,
+    historyCopy: init.historyCopy,
   };
 }
 
@@ -686,6 +689,10 @@ export function sizeStatusResponse(x: StatusResponse): number {
   }
   if (x.historyId !== 0n) size += 2 + sizeId(x.historyId);
   if (x.hasStartedEmpty) size += 3;
+  if (x.historyCopy !== undefined) {
+    const length = sizeHistoryCopy(x.historyCopy);
+    size += 2 + sizeNumber(length) + length;
+  }
   return size;
 }
 
@@ -753,9 +760,14 @@ export function writeStatusResponse(w: Writer, x: StatusResponse): void {
     w.number(8008);
     w.bool(x.hasStartedEmpty);
   }
+  if (x.historyCopy !== undefined) {
+    w.number(8082);
+    w.number(sizeHistoryCopy(x.historyCopy));
+    writeHistoryCopy(w, x.historyCopy);
+  }
 }
 
-const statusResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 1000, 1001];
+const statusResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 1000, 1001, 1010];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readStatusResponse(r: Reader): StatusResponse {
@@ -774,6 +786,7 @@ export function readStatusResponse(r: Reader): StatusResponse {
   let downgradeInfo: DowngradeInfo | undefined;
   let historyId = 0n;
   let hasStartedEmpty = false;
+  let historyCopy: HistoryCopy | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10: {
@@ -827,6 +840,12 @@ export function readStatusResponse(r: Reader): StatusResponse {
       case 8008:
         hasStartedEmpty = r.bool();
         break;
+      case 8082: {
+        const outer = r.enter();
+        historyCopy = readHistoryCopy(r);
+        r.leave(outer);
+        break;
+      }
       default:
         r.skip(tag, statusResponseNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
@@ -847,6 +866,7 @@ export function readStatusResponse(r: Reader): StatusResponse {
     downgradeInfo,
     historyId,
     hasStartedEmpty,
+    historyCopy,
   };
 }
 
@@ -860,6 +880,102 @@ export function encodeStatusResponse(x: StatusResponse): Uint8Array {
 /** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
 export function decodeStatusResponse(bytes: Uint8Array): StatusResponse {
   return readStatusResponse(new Reader(bytes));
+}
+
+/** Ours: says when a cluster was made from the data of another, so that a backup can recognize a fork. */
+export type HistoryCopy = {
+  /** The time is in ISO 8601. */
+  since: string;
+  /** After a restore from a backup, this names the history that was current there. */
+  history: string;
+  /** The log of that history ended at this time, by the clock of its writer. */
+  answeredMs: number;
+  /** The restore listed the backup at this time, by its own clock. */
+  seenMs: number;
+};
+
+/** A HistoryCopy with defaults for what `init` leaves out. */
+export function newHistoryCopy(init: Partial<HistoryCopy> = {}): HistoryCopy {
+  return {
+    since: init.since ?? "",
+    history: init.history ?? "",
+    answeredMs: init.answeredMs ?? 0,
+    seenMs: init.seenMs ?? 0,
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeHistoryCopy(x: HistoryCopy): number {
+  let size = 0;
+  if (x.since !== "") size += 1 + sizeString(x.since);
+  if (x.history !== "") size += 1 + sizeString(x.history);
+  if (x.answeredMs !== 0) size += 1 + sizeInt(x.answeredMs);
+  if (x.seenMs !== 0) size += 1 + sizeInt(x.seenMs);
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeHistoryCopy` bytes. */
+export function writeHistoryCopy(w: Writer, x: HistoryCopy): void {
+  if (x.since !== "") {
+    w.number(10);
+    w.string(x.since);
+  }
+  if (x.history !== "") {
+    w.number(18);
+    w.string(x.history);
+  }
+  if (x.answeredMs !== 0) {
+    w.number(24);
+    w.int(x.answeredMs);
+  }
+  if (x.seenMs !== 0) {
+    w.number(32);
+    w.int(x.seenMs);
+  }
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readHistoryCopy(r: Reader): HistoryCopy {
+  let since = "";
+  let history = "";
+  let answeredMs = 0;
+  let seenMs = 0;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10:
+        since = r.string();
+        break;
+      case 18:
+        history = r.string();
+        break;
+      case 24:
+        answeredMs = r.int();
+        break;
+      case 32:
+        seenMs = r.int();
+        break;
+      default:
+        r.skip(tag, 4);
+    }
+  }
+  return {
+    since,
+    history,
+    answeredMs,
+    seenMs,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeHistoryCopy(x: HistoryCopy): Uint8Array {
+  const bytes = new Uint8Array(sizeHistoryCopy(x));
+  writeHistoryCopy(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeHistoryCopy(bytes: Uint8Array): HistoryCopy {
+  return readHistoryCopy(new Reader(bytes));
 }
 
 export type DefragmentRequest = Record<never, never>;
