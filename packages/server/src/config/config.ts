@@ -45,6 +45,8 @@ export type RestoreConfig = {
   readonly identityFile: string | undefined;
   /** If the location has no backup, the members wait instead of starting an empty cluster. */
   readonly isRequired?: boolean;
+  /** Chooses among the histories of a backup that is in doubt. */
+  readonly history?: string;
 };
 
 /** A field for each row of flags-member.ts, and what is derived from several flags or has a type of its own. */

@@ -18,6 +18,7 @@ describe("server/config/restore", () => {
   for (const [line, message] of [
     ["--restore-required", /needs --restore-from/],
     ["--restore-identity=key", /needs --restore-from/],
+    ["--restore-history=0a1b2c3d", /needs --restore-from/],
     ["--restore-from=gs://b/p", /must be a folder or s3:/],
     ["--restore-from=s3:///p", /must be a folder or s3:/],
     ["--restore-from=b --discovery-srv=example.com", /cannot be combined with discovery/],
