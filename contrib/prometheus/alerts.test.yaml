@@ -294,6 +294,28 @@ tests:
               summary: The backup cannot save changes, take a snapshot, read the auth status or remove old files. Its log says why.
   - interval: 1m
     input_series:
+      - { series: "quorate_backup_fork", values: 0x4 1x5 }
+    alert_rule_test:
+      - { alertname: QuorateBackupFork, eval_time: 4m }
+      - alertname: QuorateBackupFork
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: The cluster is a copy of the one that the backup belongs to, and is not saved. Give it another location, or use --take-over.
+  - interval: 1m
+    input_series:
+      - { series: "quorate_backup_in_doubt", values: 0x4 1x5 }
+    alert_rule_test:
+      - { alertname: QuorateBackupInDoubt, eval_time: 4m }
+      - alertname: QuorateBackupInDoubt
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: Several clusters have written to the backup. Nothing is deleted, and --restore-from would wait. Its log says how to choose.
+  - interval: 1m
+    input_series:
       - { series: "quorate_backup_missing_revisions", values: 0x9 5x5 }
       - { series: "quorate_backup_damaged_files", values: 0x15 }
     alert_rule_test:

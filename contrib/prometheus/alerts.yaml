@@ -129,6 +129,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Changes were compacted before they were saved, or were too large to send, so some revisions cannot be restored.
+      - alert: QuorateBackupFork
+        expr: quorate_backup_fork == 1
+        labels: { severity: critical }
+        annotations:
+          summary: The cluster is a copy of the one that the backup belongs to, and is not saved. Give it another location, or use --take-over.
+      - alert: QuorateBackupInDoubt
+        expr: quorate_backup_in_doubt == 1
+        labels: { severity: critical }
+        annotations:
+          summary: Several clusters have written to the backup. Nothing is deleted, and --restore-from would wait. Its log says how to choose.
       - alert: QuorateBackupFilesLost
         expr: quorate_backup_missing_revisions > 0 or quorate_backup_damaged_files > 0
         labels: { severity: warning }

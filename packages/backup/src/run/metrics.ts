@@ -37,6 +37,8 @@ export type BackupStatus = {
   /** Since the start, like `failures`. */
   readonly gaps: number;
   readonly failures: Readonly<Record<Task, number>>;
+  /** A `fork` is not saved. In `doubt`, several clusters have current histories, and nothing is deleted. */
+  readonly conflict?: "fork" | "doubt" | undefined;
   /** Undefined if no restores are tested. */
   readonly verify?: VerifyStatus | undefined;
   /** Says whether the process is waiting while another one writes to the bucket. */
@@ -94,6 +96,8 @@ export function renderBackupMetrics(status: BackupStatus): string {
     .gauge("quorate_backup_missing_revisions", "Revisions whose files are missing.", status.missingRevisions)
     .gauge("quorate_backup_damaged_files", "Damaged files that this run has found.", status.damagedFiles)
     .gauge("quorate_backup_failing_tasks", "Tasks whose last attempt has failed.", status.failingTasks)
+    .gauge("quorate_backup_fork", "1 if the cluster is a fork, and is not saved.", Number(status.conflict === "fork"))
+    .gauge("quorate_backup_in_doubt", "1 if several clusters claim the backup.", Number(status.conflict === "doubt"))
     .counter("quorate_backup_gaps_total", "Changes that were compacted, or too large to send.", status.gaps)
     .family("quorate_backup_failures_total", "counter", "Failed attempts of changes, snapshot, retention or auth.");
   for (const [task, count] of Object.entries(status.failures)) metrics.sample(count, ["task", task]);
