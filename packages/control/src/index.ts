@@ -1,4 +1,17 @@
 /** Public surface of control: a member's operational decisions. */
+export {
+  chooseForRestore,
+  currentHistories,
+  LATE_UPLOAD_MS,
+  type Lineage,
+  lineageFromJson,
+  lineageToJson,
+  type SavedHistory,
+  type Sighting,
+  sourceOf,
+  standingOf,
+} from "./backup/lineage.ts";
+export { beginAfter, type ObservedCluster, Succession, type WriterVerdict } from "./backup/succession.ts";
 export { Controller } from "./controller.ts";
 export { CorruptionChecker } from "./corruption/checker.ts";
 export { type InitialCheck, type InitialMismatch, initialCheck } from "./corruption/initial-check.ts";

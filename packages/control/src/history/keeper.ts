@@ -136,6 +136,12 @@ export class HistoryKeeper implements HistoryView {
     return lead === server.memberId || (lead !== 0n && server.activeSince(lead) !== undefined);
   }
 
+  get copy(): HistoryView["copy"] {
+    const { history } = this.#label;
+    if (history.kind !== "known" || history.origin === "bootstrap" || history.origin === "upgrade") return undefined;
+    return { since: history.since, history: "", answeredMs: 0, seenMs: 0, ...history.source };
+  }
+
   get #lacksId(): boolean {
     return this.#label.history.kind !== "known";
   }
@@ -303,8 +309,8 @@ export class HistoryKeeper implements HistoryView {
       this.#hasGivenUp = replies.some(({ peer, report }) => typeof report !== "object" && isStarted(peer));
       if (this.#hasGivenUp) return;
     }
-    const { id, origin, since, revision, savedMs } = taken ?? this.#draw();
-    this.#set({ kind: "known", id, origin, since, revision, savedMs, holders: [] });
+    const { id, origin, since, revision, savedMs, source } = taken ?? this.#draw();
+    this.#set({ kind: "known", id, origin, since, revision, savedMs, ...(source && { source }), holders: [] });
     logger.info(`this member holds ${describeHistory(this.#label.history)}`, { "history-id": idToHex(id) });
   }
 

@@ -1,6 +1,7 @@
 /** What a data directory knows about the history that it holds, and the JSON of that. See docs/adr/0008. */
 import { crc32c, idFromHex, idToHex } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
+import { type Sighting, sightingFromJson } from "../backup/lineage.ts";
 import { fieldsOf, textsOf, wholeOf } from "../repair/json-fields.ts";
 
 /** `upgrade`: the cluster was already running, with etcd or an earlier release. */
@@ -10,12 +11,14 @@ export type HistoryOrigin = (typeof ORIGINS)[number];
 /** How and when a history began. */
 export type Beginning = {
   readonly origin: HistoryOrigin;
-  /** As ISO 8601. Only for messages: no decision depends on a clock. */
+  /** As ISO 8601. No decision of a member depends on it. */
   readonly since: string;
   /** The revision that a restore began with. */
   readonly revision?: number | undefined;
   /** The time of the state that --restore-from restored, in milliseconds since 1970. */
   readonly savedMs?: number | undefined;
+  /** Says which backup a restore came from, and how far that had come. */
+  readonly source?: Sighting | undefined;
 };
 
 export type KnownHistory = Beginning & {
@@ -44,8 +47,8 @@ export function forcedHistory(id: bigint, since: string): KnownHistory {
 
 export function historyToJson(record: HistoryRecord): Readonly<Record<string, unknown>> {
   if (record.kind === "learning" || record.kind === "unmarked") return { kind: record.kind };
-  const { kind, origin, since, revision, savedMs } = record;
-  const begun = { origin, since, revision, savedMs };
+  const { kind, origin, since, revision, savedMs, source } = record;
+  const begun = { origin, since, revision, savedMs, source };
   if (kind === "new") return { kind, ...begun };
   return { kind, id: idToHex(record.id), ...begun, holders: record.holders.map(idToHex) };
 }
@@ -57,8 +60,15 @@ export function historyFromJson(json: unknown): HistoryRecord | undefined {
   const origin = ORIGINS.find((known) => known === fields["origin"]);
   const since = String(fields["since"]);
   if (origin === undefined || !/^[\d:.TZ+-]{1,40}$/.test(since)) return undefined;
+  const source = sightingFromJson(fields["source"]);
   const savedMs = wholeOf(fields["savedMs"]);
-  const begun = { origin, since, revision: wholeOf(fields["revision"]) || undefined, ...(savedMs > 0 && { savedMs }) };
+  const begun = {
+    origin,
+    since,
+    revision: wholeOf(fields["revision"]) || undefined,
+    ...(savedMs > 0 && { savedMs }),
+    ...(source && { source }),
+  };
   if (kind === "new") return { kind, ...begun };
   const id = idFromHex(String(fields["id"]));
   if (kind !== "known" || !id) return undefined;

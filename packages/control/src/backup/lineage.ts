@@ -1,0 +1,156 @@
+/**
+ * Decides which of the histories at a backup's location is the current one. A history records which ones it has
+ * replaced, and when their clusters had last answered. One whose cluster answers after that is current again, and the
+ * location is then in doubt. See docs/adr/0012.
+ */
+import { idFromHex, idToHex } from "@quorate/base";
+import { fieldsOf, wholeOf } from "../repair/json-fields.ts";
+
+/** Says how far the log of a history had come when somebody listed it. */
+export type Sighting = {
+  readonly history: string;
+  /** When its cluster had last answered its writer, by the writer's clock. */
+  readonly answeredMs: number;
+  /** When it was listed, by the reader's clock. */
+  readonly seenMs: number;
+};
+
+export type Replaced = Sighting & {
+  readonly historyId: bigint | undefined;
+  /** An operator has ended the history with --take-over, so it never becomes current again. */
+  readonly isDismissed: boolean;
+};
+
+export type Lineage = {
+  /** Names the history that this one continues. */
+  readonly parent: string | undefined;
+  /** Includes what the parent had replaced, so that this outlasts the retention. The oldest is first. */
+  readonly replaced: readonly Replaced[];
+};
+
+/** Describes one history of a location. In every list of them the newest is first. */
+export type SavedHistory = {
+  readonly history: string;
+  /** Is 0 if it is not known. */
+  readonly clusterId: bigint;
+  readonly historyId?: bigint | undefined;
+  readonly peerUrls?: readonly string[] | undefined;
+  /** A first history has none, nor has one that 0.2.0 began. Such a history replaces all before it. */
+  readonly lineage?: Lineage | undefined;
+  /** The record of its cluster is lost. */
+  readonly isAnonymous?: boolean | undefined;
+  /** Gives the oldest revision that can be restored, if there is one. */
+  readonly firstRevision: number | undefined;
+  /** Is 0 while nothing has been saved. */
+  readonly lastRevision: number;
+  /** An idle cluster answers too. This is 0 without a log. */
+  readonly answeredMs: number;
+};
+
+/** A writer deletes files only while its history is the `sole` current one, and leaves one that has `ended`. */
+export type Standing = "sole" | "contested" | "ended";
+
+/** What a writer still uploads after the loss of its cluster extends the log by less than this. */
+export const LATE_UPLOAD_MS = 30_000;
+
+export function sightingOf({ history, answeredMs }: SavedHistory, seenMs: number): Sighting {
+  return { history, answeredMs, seenMs };
+}
+
+/**
+ * Whether a log that now ends at `answeredMs` shows an answer from after the sighting. Two clocks are compared only if
+ * the log has grown so little that a late upload could explain it.
+ */
+export function hasAnsweredSince(sighting: Sighting, answeredMs: number, lateMs: number = LATE_UPLOAD_MS): boolean {
+  if (answeredMs === 0) return false;
+  if (Math.abs(answeredMs - sighting.answeredMs) > lateMs) return true;
+  return sighting.answeredMs <= sighting.seenMs && sighting.seenMs < answeredMs;
+}
+
+/** Returns the histories that nothing has replaced. The location is in doubt if there are several. */
+export function currentHistories<H extends SavedHistory>(histories: readonly H[]): H[] {
+  return notReplaced(histories.filter(({ lastRevision }) => lastRevision > 0));
+}
+
+export function standingOf(own: string, histories: readonly SavedHistory[]): Standing {
+  const counted = histories.filter(({ history, lastRevision }) => lastRevision > 0 || history === own);
+  if (isDismissed(own, histories) || precedesUnrecorded(own, counted)) return "ended";
+  return notReplaced(counted).every(({ history }) => history === own) ? "sole" : "contested";
+}
+
+/** Returns the history and those that it continues. */
+export function ancestryOf<H extends SavedHistory>(last: H, histories: readonly H[]): H[] {
+  const ancestry = [last];
+  for (const earlier of histories.slice(histories.indexOf(last) + 1)) {
+    const { lineage } = ancestry.at(-1)!;
+    if (lineage === undefined || lineage.parent === earlier.history) ancestry.push(earlier);
+  }
+  return ancestry;
+}
+
+export type RestoreChoice<H> =
+  /** A restore uses the first of these that has a snapshot. There are none if nothing has been saved. */
+  | { readonly kind: "chosen"; readonly ancestry: readonly H[] }
+  | { readonly kind: "doubt" | "notCurrent"; readonly current: readonly H[] };
+
+/** A name that is no longer current is refused, because a flag may stay in a manifest until the next disaster. */
+export function chooseForRestore<H extends SavedHistory>(histories: readonly H[], name?: string): RestoreChoice<H> {
+  const current = currentHistories(histories);
+  if (name === undefined && current.length > 1) return { kind: "doubt", current };
+  const chosen = current.find(({ history }) => name === undefined || history === name);
+  if (chosen !== undefined) return { kind: "chosen", ancestry: ancestryOf(chosen, histories) };
+  return name === undefined ? { kind: "chosen", ancestry: [] } : { kind: "notCurrent", current };
+}
+
+/** Returns what a restored cluster remembers: the current history whose place it would take. */
+export function sourceOf(restored: string, histories: readonly SavedHistory[], nowMs: number): Sighting | undefined {
+  const current = currentHistories(histories);
+  const descends = (one: SavedHistory): boolean =>
+    ancestryOf(one, histories).some(({ history }) => history === restored);
+  const original = current.findLast(descends) ?? current[0];
+  return original && sightingOf(original, nowMs);
+}
+
+/** Returns all records of replaced histories, the oldest first. */
+export function replacedIn(histories: readonly SavedHistory[]): Replaced[] {
+  return histories.toReversed().flatMap(({ lineage }) => lineage?.replaced ?? []);
+}
+
+export function isDismissed(name: string, histories: readonly SavedHistory[]): boolean {
+  return replacedIn(histories).some((one) => one.history === name && one.isDismissed);
+}
+
+function notReplaced<H extends SavedHistory>(histories: readonly H[]): H[] {
+  const records = replacedIn(histories);
+  const isReplaced = ({ history, answeredMs }: H): boolean =>
+    records.some((one) => one.history === history && (one.isDismissed || !hasAnsweredSince(one, answeredMs)));
+  return histories.filter((one) => !isReplaced(one) && !precedesUnrecorded(one.history, histories));
+}
+
+/** Whether a later history has no lineage, and so replaces this one whatever its cluster does. */
+function precedesUnrecorded(name: string, histories: readonly SavedHistory[]): boolean {
+  const unrecorded = histories.findIndex(({ lineage }) => lineage === undefined);
+  return unrecorded >= 0 && unrecorded < histories.findIndex(({ history }) => history === name);
+}
+
+export function sightingFromJson(json: unknown): Sighting | undefined {
+  const { history, answeredMs, seenMs } = fieldsOf(json);
+  if (typeof history !== "string" || !/^\w{1,32}$/.test(history)) return undefined;
+  return { history, answeredMs: wholeOf(answeredMs), seenMs: wholeOf(seenMs) };
+}
+
+export function lineageToJson({ parent, replaced }: Lineage): object {
+  const hexOf = (id: bigint | undefined): string | undefined => (id === undefined ? undefined : idToHex(id));
+  return { parent, replaced: replaced.map((one) => ({ ...one, historyId: hexOf(one.historyId) })) };
+}
+
+/** A record that cannot be read replaces nothing, which leaves the location in doubt. */
+export function lineageFromJson(json: unknown): Lineage {
+  const { parent, replaced } = fieldsOf(json);
+  const records = (Array.isArray(replaced) ? replaced : []).flatMap((one: unknown) => {
+    const [sighting, fields] = [sightingFromJson(one), fieldsOf(one)];
+    const historyId = idFromHex(String(fields["historyId"]));
+    return sighting === undefined ? [] : { ...sighting, historyId, isDismissed: fields["isDismissed"] === true };
+  });
+  return { parent: typeof parent === "string" ? parent : undefined, replaced: records };
+}

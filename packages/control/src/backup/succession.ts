@@ -1,0 +1,197 @@
+/**
+ * Decides what a backup's writer may do with the cluster at its endpoints, before it takes a lock. A recovery uses the
+ * current history, so a fork, a stranger or a cluster that has lost its data must not begin one. See docs/adr/0012.
+ */
+import {
+  currentHistories,
+  hasAnsweredSince,
+  isDismissed,
+  LATE_UPLOAD_MS,
+  type Lineage,
+  type Replaced,
+  replacedIn,
+  type SavedHistory,
+  type Sighting,
+  sightingOf,
+  standingOf,
+} from "./lineage.ts";
+
+export type ObservedCluster = {
+  /** Is 0 if a proxy has left it out. */
+  readonly clusterId: bigint;
+  /** It must be read after the location was listed. */
+  readonly revision: number;
+  readonly peerUrls: readonly string[];
+  /** etcd and releases before 0.2.0 report neither of these two. */
+  readonly historyId?: bigint | undefined;
+  readonly hasStartedEmpty?: boolean | undefined;
+  /** Says when it was restored or forced, by a member's clock. */
+  readonly copiedMs?: number | undefined;
+  /** A cluster that was restored from a backup has this. */
+  readonly source?: Sighting | undefined;
+  /** Names an anonymous history whose last saved change the cluster has. */
+  readonly matches?: string | undefined;
+};
+
+export type WriterVerdict =
+  | { readonly kind: "continue"; readonly history: string }
+  /** The writer of the history `awaits` must have stopped or fallen silent first. */
+  | { readonly kind: "begin"; readonly lineage: Lineage; readonly awaits: string | undefined }
+  /** The cluster is a copy, and the cluster of the history `original` has answered since. */
+  | { readonly kind: "fork"; readonly original: string }
+  | { readonly kind: "dismissed" | "stranger" | "empty" };
+
+export type SuccessionOptions = {
+  readonly writeIntervalMs: number;
+  /** The value of --take-over counts only while it names the newest history, so it works once. */
+  readonly takeOver?: string | undefined;
+};
+
+/** A history inherits at most this many records. */
+const MAX_INHERITED = 64;
+/** Such a history replaces nothing, so the cluster is saved and the location is in doubt. */
+const BEGIN_BESIDE: WriterVerdict = { kind: "begin", lineage: { parent: undefined, replaced: [] }, awaits: undefined };
+
+type Situation = {
+  readonly cluster: ObservedCluster;
+  readonly histories: readonly SavedHistory[];
+  readonly nowMs: number;
+};
+
+/** Holds what one writer process has learned about the cluster at its endpoints. */
+export class Succession {
+  readonly #options: SuccessionOptions;
+  #cluster: ObservedCluster | undefined;
+  /** The cluster has the IDs of these histories, but not their data. */
+  readonly #diverged = new Set<string>();
+  /** Stands in for the source of a copy that has none. */
+  #firstSighting: Sighting | undefined;
+  #followed: string | undefined;
+
+  constructor(options: SuccessionOptions) {
+    this.#options = options;
+  }
+
+  /** Notes that this process has saved changes to the history. */
+  followed(history: string): void {
+    this.#followed = history;
+    this.#firstSighting = undefined;
+  }
+
+  /** Notes that the cluster turned out not to continue the history's log. */
+  diverged(history: string): void {
+    this.#diverged.add(history);
+  }
+
+  /** @param histories There is at least one. */
+  judge(cluster: ObservedCluster, histories: readonly SavedHistory[], nowMs: number): WriterVerdict {
+    if (this.#cluster !== undefined && !hasSameIds(cluster, this.#cluster)) {
+      this.#diverged.clear();
+      this.#firstSighting = undefined;
+    }
+    this.#cluster = cluster;
+    const situation = { cluster, histories, nowMs };
+    const candidates = histories.filter((one) => mayBeOwn(cluster, one));
+    for (const one of candidates) if (cluster.revision < one.lastRevision) this.#diverged.add(one.history);
+    const own = candidates.find(({ history }) => !this.#diverged.has(history));
+    if (this.#options.takeOver === histories[0]?.history) return takeOver(own, situation);
+    if (own !== undefined && own === candidates[0]) return resume(own, situation);
+    const verdict = this.#judgeNewcomer(candidates[0], situation);
+    // If a copy with the same IDs has begun a history, the original looks like a fork of that copy.
+    return verdict.kind === "fork" && own !== undefined ? resume(own, situation) : verdict;
+  }
+
+  /** @param namesake The newest history with the cluster's IDs, which the cluster does not continue. */
+  #judgeNewcomer(namesake: SavedHistory | undefined, situation: Situation): WriterVerdict {
+    const { cluster, histories } = situation;
+    const { historyId, source } = cluster;
+    // A copy of the volumes has the original's record, which says nothing about when it was copied.
+    if (historyId !== undefined && namesake?.historyId === historyId) return this.#judgeByWatching(namesake, situation);
+    const records = replacedIn(histories);
+    const removed = records.findLast((one) => historyId !== undefined && one.historyId === historyId);
+    if (removed !== undefined) return isDismissed(removed.history, histories) ? { kind: "dismissed" } : BEGIN_BESIDE;
+    const isFromHere = [...histories, ...records].some(({ history }) => history === source?.history);
+    return source !== undefined && isFromHere ? this.#judgeCopy(source, situation) : this.#judgeUnknown(situation);
+  }
+
+  /** Judges an etcd, a forced cluster, or one that was restored from a snapshot or from another location. */
+  #judgeUnknown(situation: Situation): WriterVerdict {
+    const { cluster, histories } = situation;
+    const current = currentHistories(histories);
+    const related = (one: SavedHistory): boolean => isRelated(cluster, one);
+    const followed = current.find(({ history }) => history === this.#followed);
+    const original = followed ?? current.findLast(related) ?? current[0] ?? histories[0]!;
+    if (original.isAnonymous === true && cluster.revision >= original.lastRevision) return BEGIN_BESIDE;
+    if (this.#followed === undefined && !histories.some(related)) return { kind: "stranger" };
+    if (hasLostItsData(situation)) return { kind: "empty" };
+    const isOutlived = followed === undefined && original.answeredMs > (cluster.copiedMs ?? Infinity);
+    return isOutlived ? { kind: "fork", original: original.history } : this.#judgeByWatching(original, situation);
+  }
+
+  #judgeByWatching(original: SavedHistory, situation: Situation): WriterVerdict {
+    this.#firstSighting ??= sightingOf(original, situation.nowMs);
+    return this.#judgeCopy(this.#firstSighting, situation);
+  }
+
+  #judgeCopy(source: Sighting, { histories, nowMs }: Situation): WriterVerdict {
+    const name = source.history;
+    if (isDismissed(name, histories)) return { kind: "dismissed" };
+    const known = [...histories, ...replacedIn(histories).reverse()].filter(({ history }) => history === name);
+    const id = known.find(({ historyId }) => historyId !== undefined)?.historyId;
+    // The original may have moved on to another history, as it does for new recipients.
+    const latest = histories.find(({ historyId }) => id !== undefined && historyId === id);
+    // If this process has seen the copy take the original's place, a late upload was its own, whatever the clocks say.
+    const sighting = this.#followed === name ? { ...source, seenMs: Infinity } : source;
+    const lateMs = LATE_UPLOAD_MS + this.#options.writeIntervalMs;
+    const isFork = [known[0], latest].some((one) => hasAnsweredSince(sighting, one?.answeredMs ?? 0, lateMs));
+    if (isFork) return { kind: "fork", original: name };
+    const original = histories.find(({ history }) => history === name);
+    return original === undefined ? BEGIN_BESIDE : beginAfter(original, nowMs);
+  }
+}
+
+/** Returns the verdict for a history that continues `parent`. It replaces no other current history. */
+export function beginAfter(parent: SavedHistory, nowMs: number): Extract<WriterVerdict, { readonly kind: "begin" }> {
+  const replaced = [...replacedIn([parent]).slice(-MAX_INHERITED), recordOf(parent, nowMs)];
+  return { kind: "begin", lineage: { parent: parent.history, replaced }, awaits: parent.history };
+}
+
+function resume(own: SavedHistory, { cluster, histories, nowMs }: Situation): WriterVerdict {
+  if (isDismissed(own.history, histories)) return { kind: "dismissed" };
+  // The lock of a history that 0.2.0 has replaced is also that of its replacement, so it may never become free.
+  if (standingOf(own.history, histories) === "ended") return { ...beginAfter(own, nowMs), awaits: undefined };
+  if (own.isAnonymous === true) return beginAfter({ ...own, historyId: cluster.historyId }, nowMs);
+  return { kind: "continue", history: own.history };
+}
+
+function takeOver(own: SavedHistory | undefined, { cluster, histories, nowMs }: Situation): WriterVerdict {
+  const inherited = replacedIn(currentHistories(histories)).slice(-MAX_INHERITED);
+  const records = [...inherited, ...histories.toReversed().map((one) => recordOf(one, nowMs))];
+  const replaced = [...new Map(records.map((one) => [one.history, { ...one, isDismissed: true }])).values()];
+  return { kind: "begin", lineage: { parent: own?.history ?? cluster.source?.history, replaced }, awaits: undefined };
+}
+
+function recordOf(history: SavedHistory, nowMs: number): Replaced {
+  return { ...sightingOf(history, nowMs), historyId: history.historyId, isDismissed: false };
+}
+
+function mayBeOwn(cluster: ObservedCluster, saved: SavedHistory): boolean {
+  if (cluster.source?.history === saved.history) return false;
+  return saved.isAnonymous === true ? cluster.matches === saved.history : hasSameIds(cluster, saved);
+}
+
+/** An ID that one side lacks counts as equal. */
+function hasSameIds(a: ObservedCluster, b: Pick<SavedHistory, "clusterId" | "historyId">): boolean {
+  const areEqual = (x: bigint | undefined, y: bigint | undefined): boolean => !x || !y || x === y;
+  return areEqual(a.clusterId, b.clusterId) && areEqual(a.historyId, b.historyId);
+}
+
+function isRelated({ clusterId, peerUrls }: ObservedCluster, saved: SavedHistory): boolean {
+  return (clusterId !== 0n && saved.clusterId === clusterId) || peerUrls.some((url) => saved.peerUrls?.includes(url));
+}
+
+/** etcd does not say how it began. If it is before all that the backup has, it was not restored from it. */
+function hasLostItsData({ cluster, histories }: Situation): boolean {
+  const firsts = histories.flatMap(({ firstRevision }) => firstRevision ?? []);
+  return firsts.length > 0 && (cluster.hasStartedEmpty ?? cluster.revision < Math.min(...firsts));
+}
