@@ -1,4 +1,5 @@
 /** The command line of `quorate snapshot`, with etcdutl's flags, defaults, errors and exit codes. Does no I/O. */
+import type { Sighting } from "@quorate/control";
 import {
   type Command,
   type EarlyExit,
@@ -29,6 +30,8 @@ export type RestoreRequest = {
   readonly checkRevision?: (base: number, saved: number) => void;
   /** The time of the restored state, for the history record. */
   readonly savedMs?: number;
+  /** A cluster that is restored from a backup remembers this. */
+  readonly source?: Sighting | undefined;
 };
 
 export type SnapshotCommand =

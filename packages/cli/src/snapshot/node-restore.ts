@@ -123,6 +123,7 @@ async function fill(dir: DataDir, plan: ClusterPlan, source: Source, { request, 
       since: new Date().toISOString(),
       revision,
       savedMs,
+      source: request.source,
     });
     writeLog(dir, plan, { data, metadata });
     const savedBytes = statSync(source.image).size + (source.replay?.bytes ?? 0);
