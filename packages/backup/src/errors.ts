@@ -12,6 +12,8 @@ export type BackupErrorCode =
   | "UnknownTime"
   /** The cluster is not the one whose changes the folder holds. */
   | "OtherHistory"
+  /** A later history has ended the one that is being written. */
+  | "Replaced"
   /** A recipient or identity is invalid, missing, or not that of the backup. */
   | "BadKey"
   /** Another process writes to the folder, or has taken over the bucket. */

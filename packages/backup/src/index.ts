@@ -11,6 +11,7 @@ export {
   type RestorePlan,
   withoutFiles,
 } from "./folder/catalog.ts";
+export { describeCurrent, describeDoubt } from "./folder/describe.ts";
 export type { Gap, Segment, Snapshot, Span } from "./folder/names.ts";
 export {
   chooseHistory,

@@ -1,4 +1,5 @@
 /** What the files of a folder can restore, and which of them a revision needs. It trusts their names. */
+import type { SavedHistory } from "@quorate/control";
 import type { Cipher } from "../age/node-keys.ts";
 import { BackupError } from "../errors.ts";
 import type { Store } from "../store/store.ts";
@@ -22,11 +23,12 @@ export type Files = Identity & {
 export type Range = { readonly first: number; readonly last: number; readonly fromMs: number; readonly toMs: number };
 
 /** All lists are in ascending order. */
-export type Catalog = Files & {
-  readonly ranges: readonly Range[];
-  /** Revisions after the oldest snapshot that are in no segment and in no recorded gap. */
-  readonly missing: readonly Span[];
-};
+export type Catalog = Files &
+  SavedHistory & {
+    readonly ranges: readonly Range[];
+    /** Revisions after the oldest snapshot that are in no segment and in no recorded gap. */
+    readonly missing: readonly Span[];
+  };
 
 /** The snapshot, and then the changes of the segments up to `revision`. */
 export type RestorePlan = {
@@ -41,7 +43,14 @@ export function catalogOf(files: Files): Catalog {
   const snapshots = files.snapshots.toSorted((a, b) => a.revision - b.revision || a.timeMs - b.timeMs);
   const segments = logOf(files.segments);
   const sorted = { ...files, snapshots, segments, gaps: files.gaps.toSorted((a, b) => a.after - b.after) };
-  return { ...sorted, ranges: rangesOf(sorted), missing: missingIn(sorted) };
+  return {
+    ...sorted,
+    ranges: rangesOf(sorted),
+    missing: missingIn(sorted),
+    firstRevision: snapshots[0]?.revision,
+    lastRevision: Math.max(snapshots.at(-1)?.revision ?? 0, segments.at(-1)?.last ?? 0, sorted.gaps.at(-1)?.last ?? 0),
+    answeredMs: segments.at(-1)?.toMs ?? 0,
+  };
 }
 
 /**

@@ -3,6 +3,7 @@
  * copy of the folder. Numbers are padded, so that a listing is in order.
  */
 import { idFromHex, idToHex } from "@quorate/base";
+import { type Lineage, lineageFromJson, lineageToJson } from "@quorate/control";
 import { BackupError } from "../errors.ts";
 
 /** Only an encrypted history has format 2, so earlier releases read all others. */
@@ -17,8 +18,11 @@ export type Identity = {
   readonly historyId?: bigint | undefined;
   /** The members' peer URLs identify the cluster after a restore, which changes its ID. */
   readonly peerUrls?: readonly string[] | undefined;
-  /** The age recipients of an encrypted history, sorted. */
+  /** The age recipients of an encrypted history, sorted. The list is empty if they are not known. */
   readonly recipients?: readonly string[] | undefined;
+  readonly lineage?: Lineage | undefined;
+  /** The identity is lost, and this one has only what the names of the files show. */
+  readonly isAnonymous?: boolean | undefined;
 };
 
 /** The revisions from `after + 1` to `last`. None if both are equal. */
@@ -115,10 +119,10 @@ export function parseName(name: string, bytes: number): NamedFile | undefined {
   }
 }
 
-export function encodeIdentity({ history, clusterId, historyId, peerUrls, recipients }: Identity): string {
+export function encodeIdentity({ history, clusterId, historyId, peerUrls, recipients, lineage }: Identity): string {
   const ids = { clusterId: idToHex(clusterId), historyId: historyId === undefined ? undefined : idToHex(historyId) };
   const format = recipients === undefined ? CLEAR_FORMAT : FORMAT;
-  return `${JSON.stringify({ format, history, ...ids, peerUrls, recipients })}\n`;
+  return `${JSON.stringify({ format, history, ...ids, peerUrls, recipients, lineage: lineage && lineageToJson(lineage) })}\n`;
 }
 
 /** @throws BackupError, which names `path`. */
@@ -135,7 +139,8 @@ export function decodeIdentity(text: string, path: string): Identity {
   if (!hasFormat || typeof history !== "string" || !/^[\da-f]{8}$/.test(history) || clusterId === undefined)
     throw new BackupError("Damaged", `${path} is damaged: it must have a format, a history and a clusterId`);
   const id = typeof historyId === "string" ? idFromHex(historyId) : undefined;
-  return { history, clusterId, historyId: id, peerUrls, recipients };
+  const lineage = lists["lineage"] === undefined ? undefined : lineageFromJson(lists["lineage"]);
+  return { history, clusterId, historyId: id, peerUrls, recipients, lineage };
 }
 
 function textsOf(json: unknown): string[] | undefined {

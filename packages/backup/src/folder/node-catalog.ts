@@ -4,8 +4,17 @@ import { BackupError } from "../errors.ts";
 import { readText } from "../store/node-open-store.ts";
 import type { Store } from "../store/store.ts";
 import { type Access, type Catalog, catalogOf, type Files } from "./catalog.ts";
-import { decodeIdentity, IDENTITY_NAME, type Identity, parseName, type Segment } from "./names.ts";
+import {
+  decodeIdentity,
+  IDENTITY_NAME,
+  type Identity,
+  isEncrypted,
+  objectOf,
+  parseName,
+  type Segment,
+} from "./names.ts";
 import { scanOpenSegment } from "./node-segment-file.ts";
+import { summaryName } from "./summary.ts";
 
 export type OpenFile = { readonly name: string; readonly sequence: number; readonly bytes: number };
 
@@ -45,9 +54,25 @@ export async function readIdentity(store: Store): Promise<Identity | undefined> 
   const path = store.pathOf(IDENTITY_NAME);
   const names = [...(await store.list()).keys()];
   const text = names.includes(IDENTITY_NAME) ? await readText(store, IDENTITY_NAME) : undefined;
-  if (text !== undefined) return decodeIdentity(text, path);
-  if (names.some(isBackupFile)) throw new BackupError("Missing", `${path} is missing`);
-  return undefined;
+  return text === undefined ? recoverIdentity(store, names) : decodeIdentity(text, path);
+}
+
+/** A lifecycle rule may have removed the identity. A summary has a copy, and the names suffice for a restore. */
+async function recoverIdentity(store: Store, names: readonly string[]): Promise<Identity | undefined> {
+  const files = names.flatMap((name) => parseName(name, 0) ?? []);
+  const withSnapshot = files.filter((file) => file.kind === "snapshot");
+  const [history, other] = new Set((withSnapshot.length > 0 ? withSnapshot : files).map((file) => file.history));
+  if (history === undefined) return undefined;
+  if (other !== undefined) {
+    const advice = `move the files of either ${history} or ${other} out of the folder`;
+    throw new BackupError("Missing", `${store.pathOf(IDENTITY_NAME)} is missing, and two backups are mixed: ${advice}`);
+  }
+  const snapshots = withSnapshot.map(({ snapshot }) => snapshot).sort((a, b) => b.timeMs - a.timeMs);
+  const summary = snapshots.map(({ name }) => summaryName(name)).find((name) => names.includes(name));
+  const copy = (summary && (await readText(store, summary))) ?? "";
+  if (summary !== undefined && objectOf(copy)["history"] === history)
+    return decodeIdentity(copy, store.pathOf(summary));
+  return { history, clusterId: 0n, recipients: snapshots.some(isEncrypted) ? [] : undefined, isAnonymous: true };
 }
 
 /** Throws the system's errors. */

@@ -2,7 +2,7 @@
  * Finds the histories at the location of a backup. The first is in the location itself, and each later one in a
  * numbered folder below it.
  */
-import { messageOf } from "@quorate/base";
+import { hasCode, messageOf } from "@quorate/base";
 import { readIdentityFile } from "../age/node-keys.ts";
 import { BackupError } from "../errors.ts";
 import { openStore } from "../store/node-open-store.ts";
@@ -33,14 +33,23 @@ export async function historyFolders(root: Store): Promise<HistoryFolder[]> {
   return numbers.sort((a, b) => b - a).map((number) => historyFolder(root, number));
 }
 
-/** Newest first. One that cannot be read is left out only if a newer one can be restored. */
-export async function scanHistories({ store: root, decrypt }: Access): Promise<Scan[]> {
-  const scans: Scan[] = [];
-  for (const { store } of await historyFolders(root)) {
+/**
+ * Newest first. One that cannot be read is left out only if a newer one can be restored.
+ * @param known A writer passes its own history, which is not listed again.
+ */
+export async function scanHistories(
+  { store: root, decrypt }: Access,
+  known?: Catalog,
+): Promise<(Scan & HistoryFolder)[]> {
+  const scans: (Scan & HistoryFolder)[] = [];
+  for (const { number, store } of await historyFolders(root)) {
     try {
-      const scan = await scanFolder({ store, decrypt });
-      if (scan !== undefined) scans.push(scan);
+      const scan =
+        known?.dir === store.location ? { catalog: known, damage: [] } : await scanFolder({ store, decrypt });
+      if (scan !== undefined) scans.push({ ...scan, number, store });
     } catch (error) {
+      // The retention has removed the folder meanwhile.
+      if (hasCode(error, "ENOENT") && !(await historyFolders(root)).some((one) => one.number === number)) continue;
       if (!(error instanceof BackupError && scans.some(({ catalog }) => catalog.ranges.length > 0))) throw error;
     }
   }

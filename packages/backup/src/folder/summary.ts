@@ -2,7 +2,7 @@
  * The summary of a snapshot that is encrypted or in a bucket: a small file beside it. With it the writer needs neither
  * the private key nor a download to know the snapshot's auth state, and no key to verify it.
  */
-import { objectOf } from "./names.ts";
+import { encodeIdentity, type Identity, objectOf } from "./names.ts";
 
 /** Every change to users, roles or passwords raises `revision`. Enabling auth does not. */
 export type AuthState = { readonly enabled: boolean; readonly revision: number };
@@ -14,8 +14,10 @@ export function summaryName(snapshotName: string): string {
   return `${snapshotName}.json`;
 }
 
-export function encodeSummary({ sha256, auth }: Summary): string {
-  return `${JSON.stringify({ sha256, authEnabled: auth.enabled, authRevision: auth.revision })}\n`;
+/** The summary also has the fields of `backup.json`, in case that file is lost. */
+export function encodeSummary({ sha256, auth }: Summary, identity: Identity): string {
+  const copy = objectOf(encodeIdentity(identity));
+  return `${JSON.stringify({ sha256, authEnabled: auth.enabled, authRevision: auth.revision, ...copy })}\n`;
 }
 
 /** Undefined if it is damaged. A restore does not need it. */

@@ -1,27 +1,38 @@
 /**
- * A running backup. It holds the lock of its location, continues the newest history there, and begins another when the
- * cluster was restored or the recipients have changed.
+ * A running backup. It asks control what its cluster may do at the location, and only then takes a lock. It continues
+ * the cluster's history, begins another after a restore or for new recipients, and saves nothing of a fork.
  */
 import { EventEmitter, once } from "node:events";
+import { existsSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, InvariantViolation, messageOf } from "@quorate/base";
 import type { Client } from "@quorate/client";
+import {
+  beginAfter,
+  currentHistories,
+  type ObservedCluster,
+  Succession,
+  standingOf,
+  type WriterVerdict,
+} from "@quorate/control";
 import { type Encryption, encryptionFor } from "../age/node-keys.ts";
 import { BackupError } from "../errors.ts";
+import type { Catalog } from "../folder/catalog.ts";
+import { describeDoubt } from "../folder/describe.ts";
 import { type HistoryFolder, historyFolder, historyFolders, scanHistories } from "../folder/node-histories.ts";
 import { openStore } from "../store/node-open-store.ts";
 import { type OpenStore, REFUSED } from "../store/store.ts";
+import { NEVER } from "./clock.ts";
 import { TaskFailures } from "./failures.ts";
 import { addCounters, type BackupStatus, NOT_STARTED } from "./metrics.ts";
+import { describeMismatch, describeRefusal, observeFor } from "./node-admission.ts";
 import { FolderWriter } from "./node-folder-writer.ts";
 import { HistoryBackup, type HistoryOptions } from "./node-history-backup.ts";
 import { removeHistory } from "./node-remove.ts";
 import { RestoreTest, type VerifyOptions } from "./node-restore-test.ts";
 import { type WriterLock, writerLock } from "./node-writer-lock.ts";
 import { now } from "./now.ts";
-import { observeCluster } from "./probe.ts";
-import { ADVICE, judgeSuccession } from "./succession.ts";
 
 export type BackupOptions = {
   /** With root's rights, if auth is enabled. The caller closes it. */
@@ -30,6 +41,8 @@ export type BackupOptions = {
   readonly dir: string;
   /** The age recipients; none for a backup in the clear. */
   readonly recipients?: readonly string[] | undefined;
+  /** If this names the newest history, the cluster gets the location, and all histories there end. */
+  readonly takeOver?: string | undefined;
   readonly snapshotIntervalMs?: number | undefined;
   /** A segment with changes is finished after this long. */
   readonly segmentIntervalMs?: number | undefined;
@@ -52,7 +65,7 @@ export type RunningBackup = {
   /** Saves what has been received, and returns `done`. */
   stop(): Promise<void>;
   status(): BackupStatus;
-  /** Resolves when this revision or a later one can be restored from the newest history. */
+  /** Resolves when this revision or a later one can be restored from the cluster's history. */
   saved(revision: number): Promise<void>;
 };
 
@@ -70,12 +83,27 @@ const STOP_MS = 10_000;
 const MAX_RETRY_MS = 5_000;
 /** Endpoints that alternate between two clusters must not cost a snapshot each second. */
 const MAX_HISTORY_PAUSE_MS = 5 * MINUTE_MS;
+/** Another cluster may appear at the endpoints of a fork. */
+const FORK_POLL_MS = 15_000;
+const FOLDER_POLL_MS = 1_000;
 const REFUSALS = [REFUSED, "AuthFailed", "Unauthenticated", "PermissionDenied"];
 
-/** Why a history cannot continue. */
-type HistoryChange = { readonly reason: string };
+type Found = HistoryFolder & { readonly catalog: Catalog };
+type Beginning = Extract<WriterVerdict, { readonly kind: "begin" }>;
 
-/** Resolves when a folder is locked, and before a bucket or the cluster is reached. @throws BackupError */
+type Step =
+  | { readonly kind: "continue"; readonly folder: HistoryFolder; readonly catalog?: Catalog }
+  | {
+      readonly kind: "begin";
+      readonly folder: HistoryFolder;
+      readonly awaited: Found | undefined;
+      readonly cluster: ObservedCluster;
+      readonly verdict: Beginning;
+      readonly reason: string;
+    }
+  | { readonly kind: "fork"; readonly folder?: undefined; readonly reason: string };
+
+/** Resolves at once for a bucket; for a folder, when it is locked or the backup must wait. @throws BackupError */
 export async function startBackup(options: BackupOptions): Promise<RunningBackup> {
   const encryption = await encryptionFor(options.recipients ?? [], options.report);
   const root = await openStore(options.dir);
@@ -86,12 +114,13 @@ export async function startBackup(options: BackupOptions): Promise<RunningBackup
 
 class Backup implements RunningBackup {
   readonly done: Promise<void>;
-  /** Resolves when the newest history has been read. */
+  /** Resolves when a history has been read, or the backup has to wait. */
   readonly opened: Promise<unknown>;
-  readonly #options: HistoryOptions & { readonly segmentIntervalMs: number };
+  readonly #options: Omit<HistoryOptions, "mayDelete"> & { readonly segmentIntervalMs: number };
   readonly #root: OpenStore;
   readonly #encryption: Encryption | undefined;
-  readonly #lock: WriterLock;
+  readonly #succession: Succession;
+  readonly #takeOver: string | undefined;
   readonly #test: RestoreTest | undefined;
   readonly #stop = new AbortController();
   /** Emits "change" when the status may have changed. */
@@ -101,7 +130,16 @@ class Backup implements RunningBackup {
   #current: HistoryBackup | undefined;
   /** Has the counters of the histories before `#current`. */
   #earlier = NOT_STARTED;
-  #hasFollowed = false;
+  readonly #beginnings = new TaskFailures(MAX_HISTORY_PAUSE_MS);
+  #begunMs = NEVER;
+  /** Holds the lock of the history that the process continues, or waits to continue. */
+  #lock: WriterLock | undefined;
+  #hasJudged = false;
+  /** Says why the last history could not continue. */
+  #ending: string | undefined;
+  #conflict: BackupStatus["conflict"];
+  /** A warning about a lasting state is logged once. */
+  #warning: string | undefined;
 
   constructor(options: BackupOptions, root: OpenStore, encryption: Encryption | undefined) {
     const { client, verify, progress, report = () => {} } = options;
@@ -119,7 +157,8 @@ class Backup implements RunningBackup {
     };
     this.#root = root;
     this.#encryption = encryption;
-    this.#lock = writerLock(root, this.#options);
+    this.#takeOver = options.takeOver;
+    this.#succession = new Succession({ writeIntervalMs: this.#options.flushIntervalMs, takeOver: options.takeOver });
     this.#test = verify && new RestoreTest(verify, { client, report, current: () => this.#current?.currentCatalog });
     this.opened = once(this.#events, "change");
     this.done = this.#run();
@@ -138,7 +177,9 @@ class Backup implements RunningBackup {
     const status = addCounters(this.#current?.status() ?? { ...NOT_STARTED, snapshotIntervalMs }, this.#earlier);
     const failingTasks = status.failingTasks + Number(this.#opening.isFailing);
     const failures = { ...status.failures, changes: status.failures.changes + this.#opening.total };
-    return { ...status, failingTasks, failures, verify: this.#test?.status, isStandby: this.#lock.isWaiting };
+    // A process that cannot reach the cluster could not take over, so it must not silence the alerts.
+    const isStandby = this.#lock?.isWaiting === true && !this.#opening.isFailing;
+    return { ...status, failingTasks, failures, conflict: this.#conflict, verify: this.#test?.status, isStandby };
   }
 
   async saved(revision: number): Promise<void> {
@@ -154,92 +195,184 @@ class Backup implements RunningBackup {
     const { signal } = this.#stop;
     const tests = this.#test?.run(signal);
     try {
-      while (!signal.aborted) await this.#holdLock();
+      while (!signal.aborted) await this.#carryOut(await this.#decide());
     } catch (error) {
       if (!signal.aborted || error instanceof BackupError) throw error;
     } finally {
       this.#stop.abort();
       await tests;
-      await this.#lock.release().catch((error: unknown) => this.#options.report(`Warning: ${messageOf(error)}`));
       this.#root.close();
     }
   }
 
-  /** Returns after a stop, or when another process has taken over the bucket. */
-  async #holdLock(): Promise<void> {
+  /** @throws BackupError `OtherHistory` or `BadKey` */
+  async #decide(): Promise<Step> {
+    const found = await this.#retry(() => this.#scan());
+    const [newest] = found;
+    if (newest === undefined) return { kind: "continue", folder: historyFolder(this.#root, 1) };
+    const histories = found.map(({ catalog }) => catalog);
+    const failures = this.#opening.total;
+    const cluster = await this.#retry(() => observeFor(histories, this.#options.client, this.#stop.signal), "cluster");
+    // The listing is stale after a wait for the cluster.
+    if (this.#opening.total > failures) return this.#decide();
+    this.#hasJudged = true;
+    const verdict = this.#succession.judge(cluster, histories, now().wallMs);
+    const named = (name: string | undefined): Found | undefined =>
+      found.find(({ catalog }) => catalog.history === name);
+    const begin = (next: Beginning, reason: string): Step => {
+      const folder = historyFolder(this.#root, newest.number + 1);
+      return { kind: "begin", folder, awaited: named(next.awaits), cluster, verdict: next, reason };
+    };
+    if (verdict.kind === "continue") {
+      const own = named(verdict.history)!;
+      const change = this.#changeOfRecipients(own.catalog);
+      if (change !== undefined) return begin(beginAfter(own.catalog, now().wallMs), change);
+      return { kind: "continue", folder: own, catalog: own.catalog };
+    }
+    const reason = this.#whyNot(cluster, newest.catalog);
+    if (verdict.kind === "begin") {
+      this.#changeOfRecipients(newest.catalog);
+      return begin(verdict, reason);
+    }
+    const refusal = describeRefusal(verdict, newest.catalog);
+    if (verdict.kind === "fork" || verdict.kind === "dismissed") return { kind: "fork", reason: refusal };
+    throw new BackupError("OtherHistory", `${reason}\n${refusal}`);
+  }
+
+  /** Returns why the cluster does not continue the newest history. */
+  #whyNot(cluster: ObservedCluster, newest: Catalog): string {
+    if (this.#takeOver === newest.history) return "--take-over gives the location to this cluster";
+    return describeMismatch(cluster, newest) ?? this.#ending ?? `the cluster does not continue ${newest.dir}`;
+  }
+
+  /** Taking the lock of a folder creates it, or says why it cannot be used. */
+  async #scan(): Promise<Found[]> {
+    const { kind, location } = this.#root;
+    if (kind === "folder" && !(existsSync(location) && statSync(location).isDirectory())) return [];
+    return scanHistories({ store: this.#root });
+  }
+
+  /** Returns after a stop, or when the next step must be decided. */
+  async #carryOut(step: Step): Promise<void> {
+    const { signal } = this.#stop;
+    this.#conflict = step.kind === "fork" ? "fork" : undefined;
+    if (step.kind === "fork") {
+      this.#warnOnce(step.reason);
+      return sleep(FORK_POLL_MS, undefined, { signal });
+    }
     try {
-      await this.#retry(() => this.#lock.acquire(this.#stop.signal));
-      await this.#saveHistories();
+      await this.#carryOutLocked(step);
     } catch (error) {
-      if (this.#root.kind === "folder" || !hasCode(error, "Locked")) throw error;
-      this.#options.report(`Warning: ${error.message}`);
+      // A copy waits for the writer of its original, also in a folder, to see whether it is a fork.
+      if (!hasCode(error, "Locked") || (this.#root.kind === "folder" && step.kind !== "begin")) throw error;
       this.#leaveHistory();
+      this.#warnOnce(error.message);
+      if (this.#root.kind === "folder") await sleep(FOLDER_POLL_MS, undefined, { signal });
     }
   }
 
-  async #saveHistories(): Promise<void> {
-    const { signal } = this.#stop;
-    const pauses = new TaskFailures(MAX_HISTORY_PAUSE_MS);
-    let folder = (await this.#retry(() => historyFolders(this.#root)))[0]!;
-    for (;;) {
-      const startMs = now().monotonicMs;
-      const change = await this.#saveHistory(folder);
-      if (change === undefined) return;
-      await this.#checkSuccession(change);
-      folder = historyFolder(this.#root, folder.number + 1);
-      this.#options.report(`Beginning a new history in ${folder.store.location}, because ${change.reason}`);
-      if (now().monotonicMs - startMs < MAX_HISTORY_PAUSE_MS)
-        await sleep(pauses.failed(change, now().monotonicMs).retryMs, undefined, { signal });
+  /** The location may change until the locks are held, so the step is decided again then. */
+  async #carryOutLocked(step: Exclude<Step, { readonly kind: "fork" }>): Promise<void> {
+    const own = this.#lockOf(step.folder, step.kind === "continue" ? step.catalog : undefined);
+    this.#lock = own;
+    const awaited = step.kind === "begin" ? step.awaited : undefined;
+    const locks = awaited === undefined ? [own] : [this.#lockOf(awaited, awaited.catalog), own];
+    const isSame = ({ kind, folder }: Step): boolean => kind === step.kind && folder?.number === step.folder.number;
+    const isWanted = async (): Promise<boolean> => isSame(await this.#decide());
+    try {
+      for (const lock of locks) if (!(await this.#retry(() => lock.acquire(this.#stop.signal, isWanted)))) return;
+      const confirmed = await this.#decide();
+      if (!isSame(confirmed)) return;
+      this.#warning = undefined;
+      const writer = await this.#openWriter(step.folder, own);
+      await (confirmed.kind === "begin" ? this.#begin(confirmed, writer) : this.#saveHistory(step.folder, writer));
+    } finally {
+      for (const lock of locks.reverse())
+        await lock.release().catch((error: unknown) => this.#options.report(`Warning: ${messageOf(error)}`));
     }
   }
 
-  /** Resolves after a stop, or to why the history cannot continue. */
-  async #saveHistory({ number, store }: HistoryFolder): Promise<HistoryChange | undefined> {
-    const { signal } = this.#stop;
+  /** A history that 0.2.0 began keeps the lock of the whole location, which is the only one that 0.2.0 knows. */
+  #lockOf({ store }: HistoryFolder, catalog: Catalog | undefined): WriterLock {
+    const isShared = catalog !== undefined && catalog.lineage === undefined;
+    return writerLock(isShared ? this.#root : store, this.#options, store);
+  }
+
+  #openWriter({ store }: HistoryFolder, lock: WriterLock): Promise<FolderWriter> {
     const tempDirs = [tmpdir(), "."];
-    const options = { ...this.#options, encryption: this.#encryption, tempDirs, checkLock: () => this.#lock.check() };
-    const writer = await this.#retry(() => FolderWriter.open(store, options));
-    const change = this.#changeOfRecipients(writer);
-    if (change !== undefined) {
-      this.#events.emit("change");
-      return change;
-    }
+    const options = { ...this.#options, encryption: this.#encryption, tempDirs, checkLock: () => lock.check() };
+    return this.#retry(() => FolderWriter.open(store, options));
+  }
+
+  /** Writes only the identity. The next step continues the new history. */
+  async #begin({ cluster, verdict, reason }: Step & { readonly kind: "begin" }, writer: FolderWriter): Promise<void> {
+    const { clusterId, historyId, peerUrls, revision } = cluster;
+    this.#options.report(`Beginning a new history in ${writer.dir}, because ${reason}`);
+    await this.#retry(() => writer.begin({ clusterId, historyId, peerUrls, lineage: verdict.lineage }, revision));
+    await writer.close();
+    const nowMs = now().monotonicMs;
+    const pauseMs = nowMs - this.#begunMs < MAX_HISTORY_PAUSE_MS ? this.#beginnings.failed(reason, nowMs).retryMs : 0;
+    this.#begunMs = nowMs;
+    await sleep(pauseMs, undefined, { signal: this.#stop.signal });
+  }
+
+  /** Resolves after a stop, or when the history cannot continue. */
+  async #saveHistory({ number }: HistoryFolder, writer: FolderWriter): Promise<void> {
     const removeEarlier = number === 1 ? undefined : () => this.#removeHistoriesBefore(number);
-    const backup = await this.#retry(() => HistoryBackup.start({ ...this.#options, removeEarlier }, writer, signal));
+    const options = { ...this.#options, removeEarlier, mayDelete: () => this.#review(writer) };
+    const backup = await this.#retry(() => HistoryBackup.start(options, writer, this.#stop.signal));
     this.#current = backup;
     this.#events.emit("change");
     try {
       await backup.done;
-      return undefined;
     } catch (error) {
-      if (!hasCode(error, "OtherHistory")) throw error;
+      const history = writer.catalog?.history ?? "";
+      if (backup.hasFollowed) this.#succession.followed(history);
+      if (hasCode(error, "OtherHistory")) this.#succession.diverged(history);
+      else if (!hasCode(error, "Replaced")) throw error;
+      this.#ending = messageOf(error);
       this.#leaveHistory();
-      return { reason: error.message };
     }
+  }
+
+  /** Resolves to whether the writer's history is the only current one. @throws BackupError `Replaced` */
+  async #review({ catalog: own, dir }: FolderWriter): Promise<boolean> {
+    const found = await scanHistories({ store: this.#root }, own).catch((cause: unknown) => {
+      // Damage in another history stops only the retention.
+      throw new Error(messageOf(cause), { cause });
+    });
+    const histories = found.map(({ catalog }) => catalog);
+    const standing = standingOf(own?.history ?? "", histories);
+    if (standing === "ended") throw new BackupError("Replaced", `a later history has replaced ${dir}`);
+    if (standing === "contested" && this.#conflict !== "doubt") {
+      const current = currentHistories(histories);
+      const rivals = histories.filter((one) => one.history === own?.history || current.includes(one));
+      const remedy = `nothing is deleted until the right cluster's backup runs with --take-over ${histories[0]?.history}`;
+      this.#options.report(`Warning: ${describeDoubt(rivals, remedy)}; this cluster's is ${own?.history}`);
+    }
+    this.#conflict = standing === "contested" ? "doubt" : undefined;
+    return standing === "sole";
+  }
+
+  #warnOnce(message: string): void {
+    if (message !== this.#warning) this.#options.report(`Warning: ${message}`);
+    this.#warning = message;
+    this.#events.emit("change");
   }
 
   #leaveHistory(): void {
     if (this.#current === undefined) return;
-    this.#hasFollowed ||= this.#current.hasFollowed;
     this.#earlier = addCounters(this.#current.status(), this.#earlier);
     this.#current = undefined;
   }
 
-  /** One history has one set of keys. @throws BackupError `BadKey` */
-  #changeOfRecipients({ catalog, dir }: FolderWriter): HistoryChange | undefined {
+  /** One history has one set of keys. Returns how the writer's differ. @throws BackupError `BadKey` */
+  #changeOfRecipients({ recipients: saved, dir }: Catalog): string | undefined {
     const recipients = this.#encryption?.recipients;
-    if (catalog === undefined || catalog.recipients?.join() === recipients?.join()) return undefined;
+    if (saved?.join() === recipients?.join()) return undefined;
     if (recipients === undefined)
       throw new BackupError("BadKey", `${dir} is encrypted: give --encrypt-to, or use a new location`);
-    return { reason: `${dir} is ${catalog.recipients ? "encrypted to other recipients" : "not encrypted"}` };
-  }
-
-  /** @throws BackupError `OtherHistory` */
-  async #checkSuccession({ reason }: HistoryChange): Promise<void> {
-    const cluster = await this.#retry(() => observeCluster(this.#options.client, this.#stop.signal), "cluster");
-    const histories = (await this.#retry(() => scanHistories({ store: this.#root }))).map(({ catalog }) => catalog);
-    const verdict = judgeSuccession({ ...cluster, isAtSameEndpoints: this.#hasFollowed }, histories);
-    if (verdict !== "successor") throw new BackupError("OtherHistory", `${reason}\n${ADVICE[verdict]}`);
+    return `${dir} is ${saved ? "encrypted to other recipients" : "not encrypted"}`;
   }
 
   async #removeHistoriesBefore(number: number): Promise<void> {
@@ -258,13 +391,15 @@ class Backup implements RunningBackup {
         if (this.#opening.isFailing) this.#opening.worked();
         return result;
       } catch (error) {
-        const isAtStart = this.#current === undefined && this.#earlier === NOT_STARTED;
+        const isAtStart =
+          this.#current === undefined && this.#earlier === NOT_STARTED && !(what === "cluster" && this.#hasJudged);
         const isRefusal = what === "folder" || REFUSALS.some((code) => hasCode(error, code));
         const isFatal = error instanceof BackupError || error instanceof InvariantViolation || (isAtStart && isRefusal);
         if (isFatal || signal.aborted) throw error;
         const { retryMs, shouldReport } = this.#opening.failed(error, now().monotonicMs);
         const message = `Warning: cannot use the ${what}, and will keep trying: ${messageOf(error)}`;
         if (shouldReport) this.#options.report(message);
+        this.#events.emit("change");
         await sleep(retryMs, undefined, { signal });
       }
     }

@@ -113,10 +113,15 @@ export class FolderWriter {
   }
 
   /** Makes an empty folder the backup of this cluster, with a log that starts after `revision`. */
-  begin(cluster: Pick<Identity, "clusterId" | "historyId" | "peerUrls">, revision: number): Promise<void> {
+  begin(cluster: Pick<Identity, "clusterId" | "historyId" | "peerUrls" | "lineage">, revision: number): Promise<void> {
     return this.#inTurn(async () => {
       const history = this.#finished?.history ?? randomBytes(4).toString("hex");
-      const identity = { ...cluster, history, recipients: this.#options.encryption?.recipients };
+      const identity = {
+        lineage: this.#finished?.lineage,
+        ...cluster,
+        history,
+        recipients: this.#options.encryption?.recipients,
+      };
       await this.#writeText(IDENTITY_NAME, encodeIdentity(identity));
       await this.#list(identity);
       this.#end = { revision, fingerprint: NO_FINGERPRINT };
@@ -178,7 +183,9 @@ export class FolderWriter {
     const name = snapshotName(this.#files, revision, timeMs);
     const { bytes, sha256 } = await staged.storeAs(name, signal);
     await this.#inTurn(async () => {
-      if (sha256 !== undefined) await this.#writeText(summaryName(name), encodeSummary({ sha256, auth }));
+      if (sha256 !== undefined) await this.#writeText(summaryName(name), encodeSummary({ sha256, auth }, this.#files));
+      // A lifecycle rule goes by age, so the identity must be no older than any snapshot.
+      if (this.store.kind === "bucket") await this.#writeText(IDENTITY_NAME, encodeIdentity(this.#files));
       const others = this.#files.snapshots.filter((snapshot) => snapshot.name !== name);
       this.#finished = catalogOf({ ...this.#files, snapshots: [...others, { name, bytes, revision, timeMs }] });
     });
@@ -245,9 +252,16 @@ export class FolderWriter {
   async #checkIdentity(): Promise<void> {
     if (this.#finished === undefined) return;
     const text = await readText(this.store, IDENTITY_NAME);
-    if (text === undefined) throw this.#removed();
+    if (text === undefined) return this.#replaceIdentity();
     if (decodeIdentity(text, this.store.pathOf(IDENTITY_NAME)).history !== this.#files.history)
       throw new BackupError("Locked", `another process has begun a backup in ${this.dir}`);
+  }
+
+  async #replaceIdentity(): Promise<void> {
+    const names = await this.store.list();
+    if (!namesOf(this.#files).some((name) => names.has(name))) throw this.#removed();
+    await this.#writeText(IDENTITY_NAME, encodeIdentity(this.#files));
+    this.#options.report(`Warning: something else has removed ${this.store.pathOf(IDENTITY_NAME)}; wrote it again`);
   }
 
   async #isRemoved(): Promise<boolean> {

@@ -297,7 +297,7 @@ class Follower {
 }
 
 /** A batch has whole revisions. */
-function changesOf({ events }: WatchBatch, receivedMs: number): Change[] {
+export function changesOf({ events }: WatchBatch, receivedMs: number): Change[] {
   const changes: (Change & { readonly events: ChangeEvent[] })[] = [];
   for (const event of events) {
     const last = changes.at(-1);

@@ -33,6 +33,8 @@ export type HistoryOptions = {
   readonly progress: ((message: string) => void) | undefined;
   /** The status may have changed. */
   readonly onChange: () => void;
+  /** Resolves to false while the location is in doubt. @throws BackupError `Replaced` if the history has ended. */
+  readonly mayDelete: () => Promise<boolean>;
   /** Called when this history alone covers the retention. */
   readonly removeEarlier?: (() => Promise<void>) | undefined;
 };
@@ -280,10 +282,14 @@ export class HistoryBackup {
     const { signal } = this.#stop;
     // Also while the disk is full. A new folder has nothing to remove.
     if (this.#folder.catalog !== undefined) {
+      // A copy may have the cluster's IDs, and only the comparison of the last saved change shows that.
+      await this.#until(() => this.#tasks.changes.hasWorked || this.#tasks.changes.isFailing);
       await this.#folder.sweep(signal);
       await this.#folder.refresh();
-      await this.#removeExpired(this.#folder.catalog);
-      await this.#removeEarlierHistories(this.#folder.catalog);
+      if (await this.#options.mayDelete()) {
+        await this.#removeExpired(this.#folder.catalog);
+        await this.#removeEarlierHistories(this.#folder.catalog);
+      }
       this.#tasks.retention.worked();
     }
     await sleep(Math.min(MINUTE_MS, Math.max(1_000, retentionMs)), undefined, { signal });
@@ -302,6 +308,8 @@ export class HistoryBackup {
   async #removeEarlierHistories(catalog: Catalog): Promise<void> {
     if (this.#removeEarlier === undefined || !coversRetention(catalog, this.#options, now().wallMs)) return;
     await this.#checkBase(catalog, catalog.snapshots[0]!);
+    // Verifying a snapshot takes long enough for the cluster of an earlier history to come back.
+    if (!(await this.#options.mayDelete())) return;
     await this.#removeEarlier();
     this.#removeEarlier = undefined;
   }

@@ -40,9 +40,8 @@ export async function finishOpenSegments({ access: { store }, history, open }: L
 }
 
 export async function findLogEnd(catalog: Catalog, report: Report): Promise<Recovered> {
-  const { access, segments, gaps, snapshots } = catalog;
+  const { access, segments, lastRevision: revision } = catalog;
   const segment = segments.at(-1);
-  const revision = Math.max(segment?.last ?? 0, gaps.at(-1)?.last ?? 0, snapshots.at(-1)?.revision ?? 0);
   if (segment === undefined) return { end: revision > 0 ? { revision, fingerprint: NO_FINGERPRINT } : undefined };
   let fingerprint = NO_FINGERPRINT;
   let markMs: number | undefined;

@@ -1,5 +1,5 @@
 /**
- * Keeps a second writer out of a location. A folder has a lock of the system. A bucket has `writer.json`, which a
+ * Keeps a second writer out of a history. A folder has a lock of the system. A bucket has `writer.json`, which a
  * second process replaces only after the backup has stood still. No clock is compared, and no conditional write is
  * needed: a writer that has lost the lock notices before its next write, and what both have written is valid.
  */
@@ -10,7 +10,6 @@ import { hasCode, messageOf } from "@quorate/base";
 import { lockDataDir } from "@quorate/storage";
 import { BackupError } from "../errors.ts";
 import { objectOf } from "../folder/names.ts";
-import { historyFolders } from "../folder/node-histories.ts";
 import { readText } from "../store/node-open-store.ts";
 import type { Store } from "../store/store.ts";
 import { IDLE_INTERVAL_MS } from "./marks.ts";
@@ -18,8 +17,11 @@ import { IDLE_INTERVAL_MS } from "./marks.ts";
 export interface WriterLock {
   /** Says whether `acquire` is waiting for another writer. */
   readonly isWaiting?: boolean;
-  /** For a bucket it waits for another writer. @throws BackupError `Locked` or `NotABackup` for a folder. */
-  acquire(signal: AbortSignal): Promise<void>;
+  /**
+   * For a bucket it waits for another writer, and resolves to false if the lock is no longer wanted by then.
+   * @throws BackupError `Locked` or `NotABackup` for a folder.
+   */
+  acquire(signal: AbortSignal, isWanted?: () => Promise<boolean>): Promise<boolean>;
   /** @throws BackupError `Locked` if another process has taken over. */
   check(): Promise<void>;
   release(): Promise<void>;
@@ -34,8 +36,9 @@ const LOCK_NAME = "writer.json";
 const POLL_MS = 1_000;
 const MAX_SILENCE_MS = 3_600_000;
 
-export function writerLock(root: Store, options: LockOptions): WriterLock {
-  return root.kind === "folder" ? folderLock(root.location) : new BucketLock(root, options);
+/** The lock is in `root`, and its holder writes to `watched`. */
+export function writerLock(root: Store, options: LockOptions, watched: Store = root): WriterLock {
+  return root.kind === "folder" ? folderLock(root.location) : new BucketLock(root, options, watched);
 }
 
 function folderLock(dir: string): WriterLock {
@@ -46,6 +49,7 @@ function folderLock(dir: string): WriterLock {
         if (hasCode(error, "Locked")) throw new BackupError("Locked", `${dir} is in use by another process`);
         throw new BackupError("NotABackup", messageOf(error).replace("a data directory", "a backup folder"), error);
       }));
+      return true;
     },
     async check() {},
     release: async () => release?.(),
@@ -55,17 +59,19 @@ function folderLock(dir: string): WriterLock {
 class BucketLock implements WriterLock {
   isWaiting = false;
   readonly #root: Store;
+  readonly #watched: Store;
   readonly #own: Holder;
   readonly #report: LockOptions["report"];
   #mayHold = false;
 
-  constructor(root: Store, { flushIntervalMs, report }: LockOptions) {
+  constructor(root: Store, { flushIntervalMs, report }: LockOptions, watched: Store) {
+    this.#watched = watched;
     this.#root = root;
     this.#own = { id: randomUUID(), host: hostname(), silenceMs: IDLE_INTERVAL_MS + 2 * flushIntervalMs };
     this.#report = report;
   }
 
-  async acquire(signal: AbortSignal): Promise<void> {
+  async acquire(signal: AbortSignal, isWanted?: () => Promise<boolean>): Promise<boolean> {
     let holder = await this.#otherHolder();
     if (holder !== undefined) {
       const name = `a process on ${JSON.stringify(holder.host)}`;
@@ -73,12 +79,18 @@ class BucketLock implements WriterLock {
     }
     this.isWaiting = true;
     try {
-      while (holder !== undefined && !(await this.#isSilent(holder, signal))) holder = await this.#otherHolder();
+      while (holder !== undefined) {
+        const silent = (await this.#isSilent(holder, signal)) ? holder : undefined;
+        if ((await isWanted?.()) === false) return false;
+        holder = await this.#otherHolder();
+        if (holder?.id === silent?.id) break;
+      }
     } finally {
       this.isWaiting = false;
     }
     this.#mayHold = true;
     await this.#root.write(LOCK_NAME, Buffer.from(`${JSON.stringify(this.#own)}\n`));
+    return true;
   }
 
   async check(): Promise<void> {
@@ -101,8 +113,7 @@ class BucketLock implements WriterLock {
   }
 
   async #newestFile(): Promise<string | undefined> {
-    const [{ store } = { store: this.#root }] = await historyFolders(this.#root);
-    const pieces = [...(await store.list()).keys()].filter((name) => name.startsWith("changes-"));
+    const pieces = [...(await this.#watched.list()).keys()].filter((name) => name.startsWith("changes-"));
     return pieces.sort().at(-1);
   }
 

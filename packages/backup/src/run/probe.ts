@@ -1,11 +1,11 @@
 /** The reads with which a backup observes its cluster, and the checks that the cluster is still the same one. */
 import { hasCode, idToHex } from "@quorate/base";
 import type { Client } from "@quorate/client";
+import type { ObservedCluster } from "@quorate/control";
 import { ClusterService, KVService, LeaseService, MaintenanceService, newRangeRequest } from "@quorate/proto";
 import { BackupError } from "../errors.ts";
 import type { Mark } from "../folder/block.ts";
 import { now } from "./now.ts";
-import type { ObservedCluster } from "./succession.ts";
 
 /** `clusterId` is 0 if a proxy has left it out. `monotonicMs` is when it was sent. */
 export type Probe = Mark & { readonly clusterId: bigint; readonly monotonicMs: number };
@@ -44,15 +44,15 @@ export async function peerUrlsOf(client: Client, signal: AbortSignal): Promise<s
   return urls.length === 0 ? undefined : urls.sort();
 }
 
-export async function observeCluster(
-  client: Client,
-  signal: AbortSignal,
-): Promise<Omit<ObservedCluster, "isAtSameEndpoints">> {
+export async function observeCluster(client: Client, signal: AbortSignal): Promise<ObservedCluster> {
   const { clusterId, revision } = await probe(client, signal);
   // With an ID in the request, a member that is about to get its own fails instead of reporting none.
   const status = await client.call(MaintenanceService.status, { history: { knownId: 1n } }, { signal });
-  const history = status.historyId ? { id: status.historyId, hasStartedEmpty: status.hasStartedEmpty } : undefined;
-  return { clusterId, revision, history, peerUrls: (await peerUrlsOf(client, signal)) ?? [] };
+  const cluster = { clusterId, revision, peerUrls: (await peerUrlsOf(client, signal)) ?? [] };
+  const { historyId, hasStartedEmpty, historyCopy: copy } = status;
+  if (historyId === 0n) return cluster;
+  const copiedMs = copy && Date.parse(copy.since);
+  return { ...cluster, historyId, hasStartedEmpty, copiedMs, source: copy?.history ? copy : undefined };
 }
 
 /** What the folder had when a probe was sent. */

@@ -155,7 +155,12 @@ describe("backup/node-folder", () => {
       problems: `${dir} lacks the file with revisions 3 to 5`,
     });
     rmSync(join(dir, "backup.json"));
-    await assert.rejects(readCatalog(dir), { code: "Missing", message: /backup\.json is missing/ });
+    assert.equal((await verified(dir)).ranges, "2-2 9-11");
+    writeFileSync(path.replace(/snapshot-\w+/, "snapshot-00000000"), "");
+    await assert.rejects(readCatalog(dir), {
+      code: "Missing",
+      message: /backup\.json is missing, and two backups are mixed/,
+    });
     await assert.rejects(openWriter(dir), { code: "Missing" });
   });
 

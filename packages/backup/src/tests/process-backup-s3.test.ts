@@ -84,7 +84,7 @@ describe("backup/s3", { skip: skipWithoutS3() }, () => {
   it("waits for the service at its start, and reports the age of what is in the bucket during an outage", async (t) => {
     relay.fault = () => "reset";
     const { backup, dir, reports } = await start(t, "outage");
-    await reports(/cannot use the bucket, and will keep trying: cannot read s3:\/\/backups\/outage\/writer.json/);
+    await reports(/cannot use the bucket, and will keep trying: cannot list s3:\/\/backups\/outage: /);
     assert.deepEqual([backup.status().ageMs, backup.status().failingTasks], [Infinity, 1]);
     relay.fault = () => undefined;
     const saved = await put();

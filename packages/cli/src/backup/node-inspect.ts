@@ -3,6 +3,7 @@
 import {
   type Catalog,
   chooseHistory,
+  describeDoubt,
   formatTime,
   openBackups,
   type Span,
@@ -10,6 +11,7 @@ import {
   verifyBackup,
 } from "@quorate/backup";
 import { formatBytes } from "@quorate/base";
+import { currentHistories } from "@quorate/control";
 import { type Command, command } from "../ctl/command.ts";
 import { EXIT } from "../ctl/failure.ts";
 import type { Cell, Output } from "../ctl/output.ts";
@@ -71,9 +73,12 @@ async function verifyRevision(out: Output, location: string, flags: ReadFlags & 
 function show(out: Output, catalog: Catalog, histories: readonly Catalog[], extra: object): void {
   const report = reportOf(catalog);
   const others = histories.filter(({ history }) => history !== catalog.history);
-  if (out.isJson) out.json({ ...report, otherHistories: others.map(reportOf), ...extra });
+  const current = currentHistories(histories);
+  const names = current.map(({ history }) => history);
+  if (out.isJson) out.json({ ...report, otherHistories: others.map(reportOf), currentHistories: names, ...extra });
   else out.table(["WHAT", "REVISIONS", "FROM", "TO", "SIZE"], rowsOf(report));
   if (others.length > 0) out.note(describeChoice(catalog, histories));
+  if (current.length > 1) out.note(`Warning: ${describeDoubt(current, "a restore must name one")}.`);
   const [foreign] = catalog.foreign;
   if (foreign !== undefined)
     out.note(`Warning: ignoring ${counted(catalog.foreign.length, "file")} of another backup, such as ${foreign}`);

@@ -48,6 +48,7 @@ export const run: Command = command({
       writeInterval,
     ),
     verifyInterval: option("DURATION", "test a restore this often; default 24h, and 0 for never", intervalOrNever),
+    takeOver: option("HISTORY", "give the location to this cluster, if HISTORY is still its newest history", text),
     listenMetrics: option("HOST:PORT", "serve /metrics and /livez there", address),
   },
   async run({ out, connectOptions, readTls, interruption }, _, flags) {
@@ -71,6 +72,7 @@ export const run: Command = command({
         dir,
         recipients,
         verify,
+        takeOver: flags.takeOver,
         flushIntervalMs: flags.writeInterval,
         retentionMs: flags.retention,
         snapshotIntervalMs: flags.snapshotInterval,

@@ -1,5 +1,6 @@
 /** Chooses what --restore-from restores. Nobody is watching, so it fails rather than pass over data. Does no I/O. */
-import { type Catalog, planRestore } from "@quorate/backup";
+import { type Catalog, describeCurrent, describeDoubt, planRestore } from "@quorate/backup";
+import { chooseForRestore } from "@quorate/control";
 import type { BackupPort } from "@quorate/server";
 
 export type BackupPoint = NonNullable<Awaited<ReturnType<BackupPort["findLatest"]>>>;
@@ -12,14 +13,19 @@ const FIRST_REVISION = 1;
 /**
  * Returns undefined if nothing has ever been saved.
  * @param histories Newest first.
- * @throws if the newest revision cannot be restored.
+ * @param name The value of --restore-history.
+ * @throws if the backup is in doubt, or the newest revision cannot be restored.
  */
-export function choosePoint(histories: readonly Catalog[], warn: (line: string) => void): BackupPoint | undefined {
-  const highestRevision = Math.max(FIRST_REVISION, ...histories.map(lastRevision));
-  for (const catalog of histories) {
+export function choosePoint(
+  histories: readonly Catalog[],
+  warn: (line: string) => void,
+  name?: string,
+): BackupPoint | undefined {
+  const highestRevision = Math.max(FIRST_REVISION, ...histories.map(({ lastRevision }) => lastRevision));
+  for (const catalog of candidatesOf(histories, name)) {
     const { dir, history, snapshots } = catalog;
     if (snapshots.length > 0) {
-      const { snapshot, revision } = planRestore(catalog, lastRevision(catalog));
+      const { snapshot, revision } = planRestore(catalog, catalog.lastRevision);
       return { history, snapshot: snapshot.name, revision, highestRevision };
     }
     if (!hasJustBegun(catalog)) throw new Error(`the snapshots of history ${history} are missing from ${dir}`);
@@ -29,8 +35,17 @@ export function choosePoint(histories: readonly Catalog[], warn: (line: string) 
   throw new Error(`${histories[0]!.dir} has changes but no snapshot; to start an empty cluster, use a new location`);
 }
 
-function lastRevision({ snapshots, segments, gaps }: Catalog): number {
-  return Math.max(snapshots.at(-1)?.revision ?? 0, segments.at(-1)?.last ?? 0, gaps.at(-1)?.last ?? 0);
+/** A history without files of its own is included, because they may have been lost. */
+function candidatesOf(histories: readonly Catalog[], name: string | undefined): Catalog[] {
+  const choice = chooseForRestore(histories, name);
+  if (choice.kind === "chosen")
+    return histories.filter((one) => one.lastRevision === 0 || choice.ancestry.includes(one));
+  if (choice.kind === "doubt")
+    throw new Error(describeDoubt(choice.current, "choose with --restore-history on all members"));
+  const current = describeCurrent(choice.current) || "none";
+  throw new Error(
+    `--restore-history ${name} is not a current history: remove or correct it. The backup has ${current}`,
+  );
 }
 
 function hasJustBegun({ segments, foreign }: Catalog): boolean {

@@ -1,5 +1,6 @@
 /** The two calls of the server's backup port, on the code of `quorate backup restore`. */
 import { type Catalog, formatTime, needsIdentity, openAccess, openBackups, scanHistories } from "@quorate/backup";
+import { sourceOf } from "@quorate/control";
 import type { BackupAccess, ClusterPlan, MemberRestore } from "@quorate/server";
 import { UNKNOWN_TTL_SECONDS } from "../backup/restore/node-lease-ttls.ts";
 import { restoreMember } from "../backup/restore/node-member.ts";
@@ -11,11 +12,14 @@ import { type BackupPoint, choosePoint } from "./choose-point.ts";
 export type Log = (level: "info" | "warn", line: string) => void;
 type Ids = Pick<ClusterPlan, "id" | "clusterId">;
 
-export async function findLatest({ location, identityFile }: BackupAccess, log: Log): Promise<BackupPoint | undefined> {
+export async function findLatest(
+  { location, identityFile, history }: BackupAccess,
+  log: Log,
+): Promise<BackupPoint | undefined> {
   const access = await openAccess(location, { identityFile });
   const scans = await scanHistories(access);
   const histories = scans.map(({ catalog }) => catalog);
-  const point = choosePoint(histories, (line) => log("warn", line));
+  const point = choosePoint(histories, (line) => log("warn", line), history);
   const chosen = scans.find(({ catalog }) => catalog.history === point?.history);
   // The catalog ends before the damage.
   if (chosen?.damage[0] !== undefined) throw chosen.damage[0];
@@ -26,12 +30,14 @@ export async function findLatest({ location, identityFile }: BackupAccess, log: 
 
 export async function restorePlan(request: MemberRestore, log: Log): Promise<Ids> {
   const { location, identityFile, plan, cluster, dataDir } = request;
-  const catalog = (await openBackups(location, { identityFile })).find(({ history }) => history === plan.history);
+  const histories = await openBackups(location, { identityFile });
+  const sighting = sourceOf(plan.history, histories, Date.now());
+  const catalog = histories.find(({ history }) => history === plan.history);
   const snapshot = catalog?.snapshots.find(({ name }) => name === plan.snapshot);
   if (catalog === undefined || snapshot === undefined) throw new Error(`${location} lacks ${plan.snapshot}`);
   const out = loggedOutput(log);
   // In what was saved after the plan was made, members would find different users and TTLs.
-  const source = Source.pinned(catalog, snapshot, plan.revision, out);
+  const source = Source.pinned(catalog, snapshot, { revision: plan.revision, sighting }, out);
   const savedMs = savedMsOf(catalog, source);
   log("warn", `restoring the state of ${formatTime(savedMs)}, which is ${formatAge(savedMs, Date.now())} old`);
   const member = { file: "", savedMs, dataDir, walDir: undefined, cluster, skipHashCheck: false };

@@ -30,6 +30,11 @@ describe("cli/restore-from/choose-point", () => {
     assert.deepEqual(await find(SAMPLE, KEY), [5, 5, 0]);
   });
 
+  it("needs no backup.json, and still knows that the backup is encrypted", async () => {
+    assert.deepEqual(await find(sampleWithout(/backup\.json/), KEY), [5, 5, 0]);
+    await assert.rejects(find(sampleWithout(/backup\.json/), undefined), /--restore-identity/);
+  });
+
   it("finds no backup in an empty folder, and fails on a missing one or without the identity", async () => {
     assert.deepEqual(await find(tempFolder(), KEY), [undefined, undefined, 0]);
     await assert.rejects(find(join(tempFolder(), "unmounted"), KEY), /ENOENT/);
@@ -56,7 +61,7 @@ describe("cli/restore-from/choose-point", () => {
   it("does not stop at a hole before the newest revision", async () => {
     const [newest] = await openBackups(SAMPLE);
     const beyond = { ...newest!.segments.at(-1)!, after: 7, last: 9 };
-    const holed = { ...newest!, segments: [...newest!.segments, beyond] };
+    const holed = { ...newest!, segments: [...newest!.segments, beyond], lastRevision: 9 };
     assert.throws(() => choosePoint([holed], () => {}), /cannot restore revision 9/);
   });
 });

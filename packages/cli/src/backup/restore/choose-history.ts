@@ -1,9 +1,13 @@
 /** Chooses the history of a restore, where a backup has several. They come newest first. Does no I/O. */
-import { type Catalog, describeSpan, formatTime } from "@quorate/backup";
+import { type Catalog, describeDoubt, describeSpan, formatTime } from "@quorate/backup";
+import { chooseForRestore } from "@quorate/control";
+import { Failure } from "../../ctl/failure.ts";
 
-/** The one that the cluster had at that time, or else the newest that can be restored. */
+/** The one that the cluster had at that time, or else the newest that can be restored. @throws Failure in doubt. */
 export function defaultHistory(histories: readonly Catalog[], timeMs: number | undefined): string | undefined {
-  const restorable = histories.filter(({ ranges }) => ranges.length > 0);
+  const choice = chooseForRestore(histories);
+  if (choice.kind !== "chosen") throw new Failure(describeDoubt(choice.current, "choose with --history"));
+  const restorable = choice.ancestry.filter(({ ranges }) => ranges.length > 0);
   const hadBegun = ({ ranges }: Catalog): boolean => timeMs === undefined || ranges[0]!.fromMs <= timeMs;
   return (restorable.find(hadBegun) ?? restorable.at(-1))?.history;
 }

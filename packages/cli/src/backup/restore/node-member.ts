@@ -67,7 +67,13 @@ function createMember(source: Source, request: Request, rows: MemberRows, out: P
   const data = [snapshot.name, revision, bumpRevision, ...(rows.writesAllKeys ? ["compacted"] : [])];
   const initialClusterToken = [cluster.initialClusterToken, ...data].join("/");
   return restoreSnapshot(
-    { ...request, file: source.snapshotFile, skipHashCheck: true, cluster: { ...cluster, initialClusterToken } },
+    {
+      ...request,
+      source: source.sighting,
+      file: source.snapshotFile,
+      skipHashCheck: true,
+      cluster: { ...cluster, initialClusterToken },
+    },
     { report: (what, done, total) => source.report(what, done, total), say: (line) => out.note(line) },
     rows,
   );

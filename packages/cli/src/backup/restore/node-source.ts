@@ -17,6 +17,7 @@ import {
   withoutFiles,
 } from "@quorate/backup";
 import { assert, formatBytes, hasCode } from "@quorate/base";
+import { type Sighting, sourceOf } from "@quorate/control";
 import { Failure, usageError } from "../../ctl/failure.ts";
 import type { Output } from "../../ctl/output.ts";
 import { identityFileOf, type ReadFlags } from "../flags.ts";
@@ -30,12 +31,16 @@ export type Target = { readonly revision: number | undefined; readonly time: Mom
 
 export type FetchOptions = { readonly tempDirs: readonly string[]; readonly skipHashCheck?: boolean };
 
-type Limits = { readonly timeMs?: number; readonly endsAtRevision?: boolean };
+type Details = { readonly sighting: Sighting | undefined; readonly timeMs?: number; readonly endsAtRevision?: boolean };
+
+type Pin = { readonly revision: number; readonly sighting: Sighting | undefined };
 
 export class Source {
   readonly plan: RestorePlan;
   /** The value of --time. */
   readonly timeMs: number | undefined;
+  /** A restored cluster remembers this, so that the backup can tell whether it is a fork. */
+  readonly sighting: Sighting | undefined;
   readonly #catalog: Catalog;
   readonly #out: Notes;
   readonly #endsAtRevision: boolean;
@@ -45,10 +50,11 @@ export class Source {
     catalog: Catalog,
     plan: RestorePlan,
     out: Notes,
-    { timeMs, endsAtRevision = false }: Limits = {},
+    { sighting, timeMs, endsAtRevision = false }: Details,
   ) {
     this.#endsAtRevision = endsAtRevision;
     this.plan = plan;
+    this.sighting = sighting;
     this.timeMs = timeMs;
     this.#catalog = catalog;
     this.#out = out;
@@ -61,23 +67,24 @@ export class Source {
     const histories = await openBackups(location, { identityFile: identityFileOf(flags) });
     const catalog = chooseHistory(location, histories, flags.history ?? defaultHistory(histories, time?.ms));
     if (histories.length > 1) out.note(describeChoice(catalog, histories));
+    const sighting = sourceOf(catalog.history, histories, Date.now());
     if (time === undefined) {
       const plan = planRestore(catalog, revision ?? newestRevision(catalog));
       if (revision === undefined)
         out.note(`The newest revision is ${plan.revision}, as of ${formatTime(catalog.ranges.at(-1)!.toMs)}.`);
-      return new Source(catalog, plan, out);
+      return new Source(catalog, plan, out, { sighting });
     }
     const found = await revisionAt(catalog, time.ms);
     const caveat = found.isExact ? "" : "; writes were in progress, and those of the 2 s before may be missing";
     out.note(`${formatTime(time.ms)} is revision ${found.revision}${caveat}.`);
     const plan = use === "keys" ? planRestore(catalog, found.revision) : planAsOf(catalog, found.revision, time.ms);
-    return new Source(catalog, plan, out, { timeMs: time.ms });
+    return new Source(catalog, plan, out, { sighting, timeMs: time.ms });
   }
 
   /** Sees nothing after the revision and the snapshot, so it is the same however the backup has grown. */
-  static pinned(catalog: Catalog, snapshot: Snapshot, revision: number, out: Notes): Source {
+  static pinned(catalog: Catalog, snapshot: Snapshot, { revision, sighting }: Pin, out: Notes): Source {
     const earlier = withoutSnapshots(catalog, catalog.snapshots.slice(catalog.snapshots.indexOf(snapshot) + 1));
-    return new Source(earlier, planRestore(earlier, revision), out, { endsAtRevision: true });
+    return new Source(earlier, planRestore(earlier, revision), out, { sighting, endsAtRevision: true });
   }
 
   /** The snapshots with the revision of the plan's, oldest first. Users, roles and leases change without a revision. */
@@ -199,6 +206,6 @@ function canRestore({ ranges }: Catalog, revision: number): boolean {
 }
 
 /** The newest that any file has, even if it cannot be restored: an older one must not take its place unnoticed. */
-function newestRevision({ snapshots, segments, gaps }: Catalog): number {
-  return Math.max(snapshots.at(-1)?.revision ?? 1, segments.at(-1)?.last ?? 1, gaps.at(-1)?.last ?? 1);
+function newestRevision({ lastRevision }: Catalog): number {
+  return Math.max(lastRevision, 1);
 }

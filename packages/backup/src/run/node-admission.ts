@@ -1,0 +1,73 @@
+/** Gathers the facts for control's verdict on a writer, and explains that verdict. It only reads. */
+import { hasCode, idToHex } from "@quorate/base";
+import type { Client } from "@quorate/client";
+import type { ObservedCluster, WriterVerdict } from "@quorate/control";
+import { fingerprintOf, NO_FINGERPRINT, shapeFingerprintOf } from "../folder/block.ts";
+import type { Catalog } from "../folder/catalog.ts";
+import { changesOf } from "./node-follower.ts";
+import { findLogEnd } from "./node-log-end.ts";
+import { isCompacted, observeCluster } from "./probe.ts";
+
+type Refusal = Exclude<WriterVerdict, { readonly kind: "continue" | "begin" }>;
+
+/** A comparison that takes longer is tried again. */
+const COMPARE_MS = 60_000;
+
+/** Observes the cluster, and compares it with the histories that do not say whose they are. */
+export async function observeFor(
+  histories: readonly Catalog[],
+  client: Client,
+  signal: AbortSignal,
+): Promise<ObservedCluster> {
+  const cluster = await observeCluster(client, signal);
+  for (const catalog of histories) {
+    const isPossible = catalog.isAnonymous === true && catalog.lastRevision <= cluster.revision;
+    if (isPossible && (await hasLastChange(catalog, client, signal))) return { ...cluster, matches: catalog.history };
+  }
+  return cluster;
+}
+
+async function hasLastChange(catalog: Catalog, client: Client, stop: AbortSignal): Promise<boolean> {
+  const { end } = await findLogEnd(catalog, () => {});
+  if (end === undefined || end.fingerprint === NO_FINGERPRINT) return false;
+  if (await isCompacted(client, end.revision - 1, stop)) return false;
+  const signal = AbortSignal.any([stop, AbortSignal.timeout(COMPARE_MS)]);
+  try {
+    for await (const batch of client.watch({ prefix: "", fromRevision: end.revision, signal }).batches()) {
+      const [change] = changesOf(batch, 0);
+      if (change === undefined) continue;
+      const fingerprint = catalog.recipients === undefined ? fingerprintOf(change) : shapeFingerprintOf(change);
+      return change.revision === end.revision && fingerprint === end.fingerprint;
+    }
+  } catch (error) {
+    if (hasCode(error, "Compacted")) return false;
+    throw error;
+  }
+  throw new Error(`the cluster has not sent revision ${end.revision}`);
+}
+
+/** Returns why the cluster does not continue the history, if its IDs or its revision show that. */
+export function describeMismatch(cluster: ObservedCluster, saved: Catalog): string | undefined {
+  const other = `${saved.dir} holds the history of another cluster: the cluster`;
+  if (saved.isAnonymous === true) return `${saved.dir} has lost the record of its cluster`;
+  if (cluster.clusterId && saved.clusterId && cluster.clusterId !== saved.clusterId)
+    return `${other}'s id is ${idToHex(cluster.clusterId)}, not ${idToHex(saved.clusterId)}`;
+  if (cluster.historyId && saved.historyId && cluster.historyId !== saved.historyId)
+    return `${other}'s history ID is ${idToHex(cluster.historyId)}, not ${idToHex(saved.historyId)}`;
+  if (cluster.revision >= saved.lastRevision) return undefined;
+  return `${other} is at revision ${cluster.revision}, but ${saved.lastRevision} has been saved`;
+}
+
+export function describeRefusal(refusal: Refusal, newest: Catalog): string {
+  const advice = `back it up to a new location, or give this one to it with --take-over ${newest.history}`;
+  switch (refusal.kind) {
+    case "fork":
+      return `this cluster is a fork, and is not saved: the cluster of history ${refusal.original} has answered since this copy was made; ${advice}`;
+    case "dismissed":
+      return `this cluster is a fork, and is not saved: the backup was given to another cluster; ${advice}`;
+    case "stranger":
+      return `Check the endpoints. If the cluster has moved, ${advice}.`;
+    case "empty":
+      return "The cluster seems to have started without its data. Restore it, or back it up to a new location.";
+  }
+}
