@@ -10,6 +10,7 @@ import type { Cluster } from "../run/cluster.ts";
 import { between, shuffled } from "../run/draw.ts";
 import { EventQueue } from "../world/event-queue.ts";
 import { runUntil } from "./branch.ts";
+import { runDrills } from "./drills.ts";
 import { BackupLocation } from "./restore-from-backup.ts";
 import { ModelCluster } from "./restore-from-cluster.ts";
 import { memberIdOf, RestoringMember, type Site } from "./restore-from-member.ts";
@@ -31,6 +32,7 @@ const MAX_UPLOAD_MS = 10_000;
 export function tryRestoreFrom(cluster: Cluster, disasters: number): true {
   cluster.trace(cluster.current[0]!, "member", `a cluster with --restore-from loses all volumes ${disasters} times`);
   runDisasters(cluster.randomOf("restore from"), cluster.roster.founders.length, disasters);
+  runDrills(cluster.randomOf("drills"));
   return true;
 }
 

@@ -1,4 +1,4 @@
-/** Bugs in the agreement of --restore-from. */
+/** Bugs in the agreement of --restore-from, and in the decisions about whose backup it is. */
 import type { Mutant } from "../mutant.ts";
 
 const hint = {
@@ -64,6 +64,70 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
     module: "control/dist/restore/join-guard.js",
     find: "ids === undefined ? onGone() : done(result)",
     replace: "done(result)",
+    hint,
+  },
+  {
+    name: "fork-begins-a-history",
+    bug: "A drill began a history as soon as production's writer had released its lock.",
+    expects: "C40 fork writes",
+    module: "control/dist/backup/succession.js",
+    find: "if (isFork)",
+    replace: "if (false)",
+    hint,
+  },
+  {
+    name: "fork-judged-by-two-clocks",
+    bug: "A drill whose clock was ahead took production's later answers for earlier ones.",
+    expects: "C40",
+    module: "control/dist/backup/lineage.js",
+    find: "Math.abs(answeredMs - sighting.answeredMs) > lateMs",
+    replace: "false",
+    hint,
+  },
+  {
+    name: "late-upload-makes-a-fork",
+    bug: "The last upload of a lost cluster made its restored successor a fork.",
+    expects: "C40 not saved",
+    module: "control/dist/backup/succession.js",
+    find: "LATE_UPLOAD_MS + this.#options.writeIntervalMs",
+    replace: "0",
+    hint,
+  },
+  {
+    name: "restore-forgets-its-backup",
+    bug: "A cluster that was restored on new peer URLs counted as a stranger.",
+    expects: "C40",
+    module: "control/dist/backup/succession.js",
+    find: "source !== undefined && isFromHere",
+    replace: "false",
+    hint,
+  },
+  {
+    name: "newest-history-is-default",
+    bug: "A restore took the newest history, although an earlier one's cluster had come back.",
+    expects: "C40 wrong default",
+    module: "control/dist/backup/lineage.js",
+    find: "current.length > 1",
+    replace: "false",
+    hint,
+  },
+  {
+    name: "retention-deletes-in-doubt",
+    bug: "A drill's retention removed the history that production was writing to.",
+    expects: "C40 deletes in doubt",
+    module: "control/dist/backup/lineage.js",
+    find: '? "sole" : "contested"',
+    replace: '? "sole" : "sole"',
+    hint,
+  },
+  {
+    name: "take-over-works-again",
+    bug: "A drill that had copied --take-over from production's manifest got the backup.",
+    expects: "C40",
+    module: "control/dist/backup/succession.js",
+    find: "this.#options.takeOver === histories[0]?.history",
+    replace:
+      "this.#options.takeOver !== undefined && (own === undefined || this.#options.takeOver === histories[0]?.history)",
     hint,
   },
 ];
