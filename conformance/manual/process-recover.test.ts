@@ -192,6 +192,17 @@ test "$(quorate get config/mode)" = fast`,
   );
 
   outage(
+    "Drills and forks",
+    (drill) => `
+boot
+${BACK_UP}
+quorate backup list "$BACKUP" --json > before.json
+${drill}
+quorate backup list "$BACKUP" --json | cmp - before.json`,
+    "bucket",
+  );
+
+  outage(
     "Keys were deleted by mistake",
     (fromHistory, fromBackup) => `
 boot
