@@ -10,7 +10,7 @@ type Ended = { readonly code: number | null; readonly signal: string | null; rea
 
 /** A process around a member that `body` makes: `end` settles its end, `stop` is what a signal calls. */
 function start(body: string): { readonly child: ChildProcess; readonly ended: Promise<Ended> } {
-  const program = `import { failOnUncaught, runToEnd } from ${RUN};
+  const program = `import { exitOnSignals, failOnUncaught, runToEnd } from ${RUN};
     import { openLog } from ${LOG};
     const log = openLog({ level: "info", format: "json", outputs: ["stderr"] });
     const host = { log, exit: (code) => process.exit(code) };
@@ -19,8 +19,9 @@ function start(body: string): { readonly child: ChildProcess; readonly ended: Pr
     let end;
     const ended = new Promise((resolve) => { end = resolve; });
     let stop = () => {};
+    const signals = exitOnSignals(host);
     ${body}
-    const running = runToEnd({ ended, stop: () => stop() }, host);
+    const running = runToEnd({ ended, stop: () => stop() }, host, signals);
     process.stdout.write("up");
     await running;`;
   const child = spawn(process.execPath, ["--input-type=module", "-e", program], { stdio: ["ignore", "pipe", "pipe"] });
@@ -61,6 +62,12 @@ describe("cli/node-run", { concurrency: 2 }, () => {
       assert.match(outcome.err, new RegExp(`"signal":"${word}"`));
     });
   }
+
+  it("keeps a signal that arrives in the last turn of the start", { timeout: 60_000 }, async (t) => {
+    const { child, ended } = start(`stop = () => end({ kind: "stopped" }); process.kill(process.pid, "SIGTERM");`);
+    t.after(() => child.kill("SIGKILL"));
+    assert.equal((await ended).signal, "SIGTERM");
+  });
 
   it("exits at once on a second signal", async () => {
     const { child, ended } = start(`stop = () => process.stdout.write("stopping");`);

@@ -42,6 +42,7 @@ async function main(): Promise<void> {
   const logger = log.logger.from(CALLER);
   const host: ProcessHost = { log, exit: (code) => process.exit(code) };
   failOnUncaught(host);
+  const signals = exitOnSignals(host);
   // A listener keeps Node from opening its inspector for anyone who may send signals.
   process.on("SIGUSR1", () => {});
   const logNotice = ({ level, line, fields }: Notice): void => logger[level](line, fields);
@@ -53,7 +54,6 @@ async function main(): Promise<void> {
     isLogged = true;
     logNotice(startLine(version));
   };
-  const started = exitOnSignals(host);
   tuneMemory();
   try {
     const starting = startServer(config, { logger: log.logger, claimed, backups: backupPort }).then((running) => {
@@ -68,9 +68,8 @@ async function main(): Promise<void> {
     logger.fatal("failed to start quorate", { error: messageOf(error) });
     process.exit(EXIT_FAILED);
   }
-  started();
   optimizeSooner();
-  await runToEnd(server, host);
+  await runToEnd(server, host, signals);
 }
 
 /** Logs an error to standard error, in the default format, before the configured log is open. */

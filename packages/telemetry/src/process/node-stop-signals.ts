@@ -1,0 +1,28 @@
+/**
+ * Handles SIGINT and SIGTERM for the whole life of a server process. The handlers are never replaced, because Node
+ * drops a pending signal when its last listener is removed. They also cover the start, which can wait indefinitely,
+ * because process 1 of a container ignores signals that it does not handle.
+ */
+const SIGNALS = ["SIGINT", "SIGTERM"] as const;
+
+type Listener = (signal: (typeof SIGNALS)[number]) => void;
+
+export class StopSignals {
+  #stop: Listener | undefined;
+
+  /** @param end Ends the process at once. It gets every signal that does not begin a graceful stop. */
+  constructor(end: Listener) {
+    for (const signal of SIGNALS) {
+      process.on(signal, () => {
+        const listener = this.#stop ?? end;
+        this.#stop = undefined;
+        listener(signal);
+      });
+    }
+  }
+
+  /** Makes the next signal begin a graceful stop. */
+  onNext(stop: Listener): void {
+    this.#stop = stop;
+  }
+}
