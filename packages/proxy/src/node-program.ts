@@ -1,7 +1,7 @@
 /** Runs the gateway or the gRPC proxy, from its parsed command line to the signal that stops it. */
 import { messageOf, unreachable } from "@quorate/base";
 import { errorText, redactCommandLine } from "@quorate/flags";
-import { endBySignal, notifySystemd, openLog, type StructuredLogger } from "@quorate/telemetry";
+import { endBySignal, notifySystemd, openLog, StopSignals, type StructuredLogger } from "@quorate/telemetry";
 import type { StartCommand } from "./start-command.ts";
 
 export type RunningProxy = {
@@ -31,9 +31,11 @@ export async function runProxy<R>(command: StartCommand<R>, { caller, start, exi
     case "start": {
       const log = openLog({ level: command.logLevel ?? "info", format: "json", outputs: ["stderr"] });
       const logger = log.logger.from(caller);
+      const signals = new StopSignals((signal) => endBySignal(signal, exit));
       logger.info("Running: ", { args: redactCommandLine(process.argv.slice(1)) });
       try {
-        endOnSignals(await notifySystemd(start(command.request, logger), { logger, env: process.env }), exit);
+        const { stop } = await notifySystemd(start(command.request, logger), { logger, env: process.env });
+        if (stop !== undefined) signals.onNext((signal) => void stop().finally(() => endBySignal(signal, exit)));
       } catch (error) {
         fail(messageOf(error));
         exit(EXIT_FAILED);
@@ -42,19 +44,6 @@ export async function runProxy<R>(command: StartCommand<R>, { caller, start, exi
     }
     default:
       unreachable(command);
-  }
-}
-
-/** The first signal stops gracefully, a second one at once. */
-function endOnSignals({ stop = () => Promise.resolve() }: RunningProxy, exit: (code: number) => never): void {
-  let isStopping = false;
-  for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    const end = (): void => endBySignal(signal, exit);
-    process.on(signal, () => {
-      if (isStopping) return end();
-      isStopping = true;
-      void stop().finally(end);
-    });
   }
 }
 
