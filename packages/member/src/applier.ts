@@ -12,6 +12,7 @@ import {
 } from "@quorate/machine";
 import { type Budget, WRITE_UNITS } from "@quorate/mvcc";
 import {
+  AlarmType,
   type ConfChange,
   type Entry,
   EntryType,
@@ -23,6 +24,7 @@ import { confChangeOfEntry } from "@quorate/raft";
 import type { Effects } from "./events.ts";
 import type { MemberFigures } from "./member-options.ts";
 import type { Proposals } from "./proposals.ts";
+import { QuotaRefusals } from "./quota-refusals.ts";
 
 /** The budget of one step, in mvcc's units: about 1,000 small puts. A turn must take only a few milliseconds. */
 const APPLY_BUDGET = 50_000;
@@ -44,6 +46,8 @@ export type ApplyEvent =
   | { readonly kind: "emptyEntry"; readonly term: number }
   /** A write found this member's quota exceeded. */
   | { readonly kind: "overQuota" }
+  /** An alarm may have been raised or disarmed. */
+  | { readonly kind: "alarm" }
   /** All of a batch is applied: its responses go to raft. */
   | { readonly kind: "batchApplied"; readonly responses: readonly Message[] };
 
@@ -63,6 +67,7 @@ export class Applier<W> {
   /** The state may be partial, so nothing more is applied or committed. */
   isFrozen = false;
   readonly #proposals: Proposals<W>;
+  readonly #refusals: QuotaRefusals<W>;
   readonly #options: ApplyOptions;
   readonly #figures: MemberFigures | undefined;
   #state: ReplicatedState;
@@ -78,6 +83,7 @@ export class Applier<W> {
     { index, term }: Position,
   ) {
     this.#proposals = proposals;
+    this.#refusals = new QuotaRefusals(proposals);
     this.#figures = figures;
     // Queried while each entry is applied: a record of the results would have to be filled for each entry too.
     this.#options = {
@@ -200,6 +206,10 @@ export class Applier<W> {
     if (data === undefined || data.length === 0) return { kind: "emptyEntry", term };
     const kind = this.#state.machine.lastRequest;
     if (kind !== undefined) this.#figures?.requestApplied?.(kind, outcome.kind === "failed" ? outcome.code : undefined);
+    if (overQuota && outcome.kind === "failed" && !this.#hasNoSpaceAlarm) {
+      this.#refusals.hold(requestId, outcome);
+      return OVER_QUOTA;
+    }
     const waiter = requestId === 0n ? undefined : this.#proposals.take(requestId);
     if (waiter !== undefined) {
       assert(outcome.kind !== "skipped", "raft hands out each entry once");
@@ -207,7 +217,13 @@ export class Applier<W> {
       waiters.push(waiter);
       settled.push(outcome);
     }
-    return overQuota ? OVER_QUOTA : undefined;
+    if (kind !== "alarm") return overQuota ? OVER_QUOTA : undefined;
+    if (this.#hasNoSpaceAlarm) this.failures += this.#refusals.release({ waiters, settled });
+    return { kind: "alarm" };
+  }
+
+  get #hasNoSpaceAlarm(): boolean {
+    return this.#state.machine.parts.alarms.has(AlarmType.NOSPACE);
   }
 
   #applyChange(entry: Entry, budget: Budget): ApplyEvent {

@@ -68,7 +68,7 @@ export class Duties {
 
   tick(parts: MachineParts, nowMs: number, raft: { readonly isLeader: boolean; readonly hasLeader: boolean }): Duty[] {
     const duties: (Duty | undefined)[] = [];
-    if (raft.hasLeader) duties.push(this.#publish(parts, nowMs), this.#raiseAlarm(parts, nowMs));
+    if (raft.hasLeader) duties.push(this.#publish(parts, nowMs), this.raiseAlarm(parts, nowMs));
     const revision = this.#compaction.tick(nowMs, parts.store.currentRev, raft.isLeader);
     if (revision !== undefined) duties.push(propose({ kind: "compaction", value: { revision, physical: false } }));
     if (raft.isLeader) {
@@ -157,11 +157,13 @@ export class Duties {
     return propose({ kind: "alarm", value: newAlarmRequest({ ...stale, action: AlarmAction.DEACTIVATE }) });
   }
 
-  #raiseAlarm({ alarms }: MachineParts, nowMs: number): Duty | undefined {
+  /** After `overQuota`, proposes this member's NOSPACE alarm until a call finds it raised. */
+  raiseAlarm({ alarms }: MachineParts, nowMs: number): Duty | undefined {
     if (!this.#isOverQuota) return undefined;
     const { id } = this.#options;
     if (alarms.list(AlarmType.NOSPACE).some(({ memberID }) => memberID === id)) {
       this.#isOverQuota = false;
+      this.#alarmMs = -REPEAT_MS;
       return undefined;
     }
     if (nowMs - this.#alarmMs < REPEAT_MS) return undefined;

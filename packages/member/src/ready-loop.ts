@@ -141,7 +141,10 @@ export class ReadyLoop<W> {
       case "emptyEntry":
         return this.#emptyEntryApplied(event.term);
       case "overQuota":
-        return duties.overQuota();
+        duties.overQuota();
+        return this.#raiseAlarm();
+      case "alarm":
+        return this.#raiseAlarm();
       case "confChange": {
         const { change, outcome } = event;
         confChanges.applied(change, outcome, applier.machine.parts.cluster, this.#effects);
@@ -150,6 +153,13 @@ export class ReadyLoop<W> {
         return;
       }
     }
+  }
+
+  /** Refused writes wait for the NOSPACE alarm, so it is not left to the next tick. */
+  #raiseAlarm(): void {
+    const { duties, applier, raft } = this.#parts;
+    const duty = raft.takesProposals ? duties.raiseAlarm(applier.machine.parts, this.#nowMs) : undefined;
+    if (duty !== undefined) this.perform(duty);
   }
 
   /** A leader starts the leases once its term's first entry is applied: it then knows all earlier grants. */

@@ -126,9 +126,10 @@ const GOOD: Readonly<Record<string, (builder: HistoryBuilder) => void>> = {
     s.get("a");
   },
   "NOSPACE for a write that was applied": (s) => {
-    s.call(put("a", "3")).commit().refuse(REFUSALS.noSpace);
+    const applied = s.call(put("a", "3")).commit();
     s.get("a");
     s.append({ kind: "alarm", value: { action: AlarmAction.ACTIVATE, memberID: 1n, alarm: AlarmType.NOSPACE } });
+    applied.refuse(REFUSALS.noSpace);
     s.do(put("a", "4"));
     s.do(grant(7n));
     s.do(del("a"));

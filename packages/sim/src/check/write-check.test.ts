@@ -39,6 +39,7 @@ const BAD: Anomalies = {
     "a put that is refused for a lease, and done": (s) => s.call(put("a", "3")).commit().refuse(REFUSALS.leaseNotFound),
   },
   "C1 wrong refusal": {
+    "NOSPACE for an applied write before the alarm": (s) => s.call(put("a", "3")).commit().refuse(REFUSALS.noSpace),
     "a delete that is refused though it was done and found nothing": (s) =>
       s.call(del("zz")).commit().refuse(REFUSALS.keyNotFound),
     "a write that is refused for another reason than the log's": (s) =>

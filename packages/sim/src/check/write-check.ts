@@ -5,7 +5,13 @@
 
 import { equalBytes } from "@quorate/base";
 import { LEARNER_LEASE_SECONDS } from "@quorate/control";
-import { encodeInternalRaftRequest, type InternalRaftRequestBody, newInternalRaftRequest } from "@quorate/proto";
+import {
+  AlarmAction,
+  AlarmType,
+  encodeInternalRaftRequest,
+  type InternalRaftRequestBody,
+  newInternalRaftRequest,
+} from "@quorate/proto";
 import type { Answer, Call } from "../history/history.ts";
 import { queueKeyOf } from "../history/service-call.ts";
 import { bodyOf } from "../history/txn-parts.ts";
@@ -112,6 +118,8 @@ export class WriteChecker {
       // As in etcd, a member that is over its own quota applies the entry, but returns NOSPACE to its client.
       if (changed && message !== REFUSALS.noSpace)
         findings.about(at, "refused write took effect", `${refused}but ${entry} did it.`);
+      else if (changed && !this.#followsNoSpaceAlarm(at))
+        findings.about(at, "wrong refusal", `${refused}but no NOSPACE alarm had been committed.`);
       else if (answer.kind === "refused" && KNOWN_REFUSALS.has(message) && answer.text !== message)
         findings.about(at, "wrong refusal", `${refused}but ${entry} results in "${answer.text}".`);
       else if (answer.kind !== "refused" && APPLY_ERRORS.has(message))
@@ -120,6 +128,15 @@ export class WriteChecker {
     if (entries.length > 0 || history.operations[at]!.call.kind === "txn" || !APPLY_ERRORS.has(message)) return;
     const text = `${refused}which only applying it can detect, but none of its proposals is in the log.`;
     findings.about(at, "refusal without an entry", text);
+  }
+
+  #followsNoSpaceAlarm(at: number): boolean {
+    const { history, replay } = this.#run;
+    const { returned } = history.operations[at]!;
+    return replay.log.some(({ body, committed }) => {
+      if (body?.kind !== "alarm" || returned === undefined || !isBefore(committed, returned)) return false;
+      return body.value.action === AlarmAction.ACTIVATE && body.value.alarm === AlarmType.NOSPACE;
+    });
   }
 
   #difference(call: Call, answer: Answer, { answer: expected, revision }: ModelResult): Difference | undefined {
