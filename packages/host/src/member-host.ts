@@ -133,6 +133,12 @@ export class MemberHost<B extends HostBackend, I> {
     if (!this.#hasFailed) this.member.commitApplied();
   }
 
+  /** Call it once the commit of `commitApplied` has finished. Closing the log waits for the snapshot. */
+  saveLastSnapshot(): void {
+    const snapshot = this.#hasFailed ? undefined : this.member.lastSnapshot();
+    if (snapshot !== undefined) this.#ports.log.saveSnapshot(snapshot, () => {});
+  }
+
   /** Stops at once and silently: nothing that was scheduled runs. */
   halt(): void {
     this.#hasFailed = true;

@@ -31,6 +31,7 @@ import type { Work } from "./kv/work.ts";
 import type { Lessor } from "./lease/lessor.ts";
 import { revokedKeys } from "./lease/revoked-keys.ts";
 import type { Cluster, ConfChangeOutcome } from "./membership/cluster.ts";
+import { isOlder } from "./membership/version.ts";
 import { clusterBehavior } from "./membership/version-table.ts";
 import { fitsQuota, putsOnlyNested, quotaCost } from "./quota.ts";
 import { UnknownEntryError, unknownRequest } from "./unknown-entry.ts";
@@ -74,6 +75,7 @@ export class Machine {
   readonly #budget: Budget = { left: 0 };
   #underWay: UnderWay | undefined = undefined;
   #lastRequest: InternalRaftRequestBody["kind"] | undefined = undefined;
+  #downgradeIndex = 0;
 
   /** @param appliedIndex the entry up to which the backend behind `parts` holds everything. */
   constructor(parts: MachineParts, appliedIndex: number) {
@@ -89,6 +91,11 @@ export class Machine {
   /** The kind of the request that was applied last, for metrics; undefined for a v2 request. */
   get lastRequest(): InternalRaftRequestBody["kind"] | undefined {
     return this.#lastRequest;
+  }
+
+  /** The index of the last entry that has lowered the cluster version since this machine was opened, or 0. */
+  get downgradeIndex(): number {
+    return this.#downgradeIndex;
   }
 
   /** The owners of what was applied, for reading. */
@@ -244,6 +251,7 @@ export class Machine {
       case "alarm":
         return { kind: "alarm", revision: store.currentRev, alarms: alarms.apply(body.value) };
       case "clusterVersionSet":
+        if (isOlder(body.value.ver, cluster.version)) this.#downgradeIndex = index;
         cluster.setVersion(body.value.ver);
         break;
       case "clusterMemberAttrSet":

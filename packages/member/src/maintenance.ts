@@ -1,11 +1,11 @@
 /** The periodic work at the end of a step: backend commits, raft snapshots, and the slices of a compaction. */
 import type { HostBackend } from "@quorate/base";
-import type { ConfState, SnapshotMetadata } from "@quorate/proto";
+import type { ConfState, Snapshot, SnapshotMetadata } from "@quorate/proto";
 import type { Applier } from "./applier.ts";
 import { BackendCommits } from "./backend-commits.ts";
 import { CompactionSchedule } from "./compaction-schedule.ts";
 import type { Effects } from "./events.ts";
-import { logLimits, type MemberOptions } from "./member-options.ts";
+import { logLimits, type MemberOptions, type MemberStart } from "./member-options.ts";
 import type { RaftDriver } from "./raft-driver.ts";
 import { SnapshotPolicy } from "./snapshots.ts";
 import { v2Document } from "./v2-document.ts";
@@ -17,13 +17,13 @@ export class Maintenance {
   readonly #raft: RaftDriver;
   readonly #minCompactionCommit: number;
 
-  /** @param snapshotIndex of the newest snapshot on disk, 0 for none. */
-  constructor(options: MemberOptions, snapshotIndex: number, raft: RaftDriver, backendBytes: () => number) {
+  constructor(options: MemberOptions, start: MemberStart, raft: RaftDriver, backendBytes: () => number) {
     this.#raft = raft;
     this.#minCompactionCommit = options.compactionBatchRows / 2;
     this.#commits = new BackendCommits(options, backendBytes);
     this.#compaction = new CompactionSchedule(options);
-    this.#snapshots = new SnapshotPolicy(logLimits(options), snapshotIndex);
+    this.#snapshots = new SnapshotPolicy(logLimits(options), start.snapshotIndex);
+    if (start.mayHaveDowngraded === true) this.#snapshots.downgraded(start.machine.appliedIndex);
   }
 
   /** Returns the duration of a compaction that ended in this step. */
@@ -34,6 +34,7 @@ export class Maintenance {
     const { index, term, backend, machine } = applier;
     this.#commits.step(backend, { index, term }, nowMs);
     const { store, cluster } = machine.parts;
+    this.#snapshots.downgraded(machine.downgradeIndex);
     // A snapshot of term 1 marks a restored member, and would make peers refuse a founder that starts late.
     const isDue = term > 1 && this.#snapshots.isDue(index, this.#raft.bytesSinceSnapshot);
     if (isDue) {
@@ -45,6 +46,14 @@ export class Maintenance {
     const commit = (): boolean =>
       backend.bufferedChanges < this.#minCompactionCommit || this.#commits.start(backend, { index, term }, nowMs);
     return this.#compaction.step(store, nowMs, effects, commit);
+  }
+
+  /** Returns the snapshot that a downgrade still needs when the member stops, if the backend has committed enough. */
+  lastSnapshot<W>(applier: Applier<W>, confState: ConfState): Snapshot | undefined {
+    const { index, term, backend, machine, isInstalling, isMidEntry } = applier;
+    if (!this.#snapshots.lacksDowngrade || isInstalling || isMidEntry || term <= 1) return undefined;
+    this.#snapshots.capture({ index, term }, confState, v2Document(machine.parts.cluster));
+    return this.#snapshots.takeSavable(backend.committed);
   }
 
   commitStartedMs(backend: HostBackend): number | undefined {

@@ -67,6 +67,8 @@ export type MemberStart = {
   readonly backend: HostBackend;
   /** The newest raft snapshot on disk; 0 for none. */
   readonly snapshotIndex: number;
+  /** The cluster version may have fallen since the newest snapshot. */
+  readonly mayHaveDowngraded?: boolean;
   readonly confState: ConfState;
   /** The founding members, if this start bootstraps the cluster. */
   readonly bootstrap: readonly Peer[] | undefined;

@@ -14,7 +14,7 @@
  */
 import type { HostBackend } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
-import type { ConfState, Entry } from "@quorate/proto";
+import type { ConfState, Entry, Snapshot } from "@quorate/proto";
 import { type EntryId, NONE, type Status } from "@quorate/raft";
 import { type Append, type Effects, type MemberEvent, newEffects } from "./events.ts";
 import type { MemberOptions, MemberPorts, MemberStart } from "./member-options.ts";
@@ -189,6 +189,12 @@ export class Member<W> {
     const { isInstalling, isMidEntry, backend, index, term } = this.#parts.applier;
     if (isInstalling || isMidEntry) return;
     if (index > backend.committed.index || backend.bufferedChanges > 0) backend.startCommit({ index, term });
+  }
+
+  /** After the last commit: returns a snapshot that must be saved before an older etcd can use the log. */
+  lastSnapshot(): Snapshot | undefined {
+    const { maintenance, applier } = this.#parts;
+    return maintenance.lastSnapshot(applier, this.confState);
   }
 
   #take(event: MemberEvent<W>, nowMs: number, effects: Effects<W>): void {

@@ -4,6 +4,9 @@
  * image of the backend as of the moment of sending.
  *
  *   enough entries or bytes applied -> captured -> backend committed that far -> file saved -> log compacted
+ *
+ * A snapshot is also due when the cluster version falls, as in etcd. At its start etcd replays the versions that follow
+ * the last snapshot, and panics at one that is newer than itself.
  */
 import { type AppliedPosition, assert } from "@quorate/base";
 import { type ConfState, newSnapshot, newSnapshotMetadata, type Snapshot, type SnapshotMetadata } from "@quorate/proto";
@@ -20,6 +23,7 @@ export class SnapshotPolicy {
   #lastIndex: number;
   #captured: Snapshot | undefined;
   #isSaving = false;
+  #downgradeIndex = 0;
 
   /** @param lastIndex of the newest snapshot on disk, 0 for none. */
   constructor(options: SnapshotPolicyOptions, lastIndex: number) {
@@ -27,9 +31,20 @@ export class SnapshotPolicy {
     this.#lastIndex = lastIndex;
   }
 
+  /** Notes that the cluster version fell at or before the applied `index`. */
+  downgraded(index: number): void {
+    this.#downgradeIndex = Math.max(this.#downgradeIndex, index);
+  }
+
+  /** Whether the cluster version has fallen since the last snapshot that is saved or being saved. */
+  get lacksDowngrade(): boolean {
+    return this.#downgradeIndex > this.#lastIndex;
+  }
+
   /** True if a snapshot is due at the applied `index`, which is `bytes` after the last one. */
   isDue(index: number, bytes: number): boolean {
     if (this.#captured !== undefined || this.#isSaving) return false;
+    if (this.lacksDowngrade) return true;
     const count = index - this.#lastIndex;
     return count >= this.#options.snapshotCount || (count > 0 && bytes >= this.#options.snapshotBytes);
   }
@@ -46,6 +61,7 @@ export class SnapshotPolicy {
     if (captured === undefined || committed.index < captured.metadata.index) return undefined;
     this.#captured = undefined;
     this.#isSaving = true;
+    this.#lastIndex = captured.metadata.index;
     return captured;
   }
 

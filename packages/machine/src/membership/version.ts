@@ -21,6 +21,12 @@ export function compareMinor(a: Version, b: Version): number {
   return a.major === b.major ? a.minor - b.minor : a.major - b.major;
 }
 
+/** Whether both texts are versions, and the first has a lower minor version. */
+export function isOlder(text: string, than: string | undefined): boolean {
+  const [a, b] = [parseVersion(text), parseVersion(than ?? "")];
+  return a !== undefined && b !== undefined && compareMinor(a, b) < 0;
+}
+
 /** True where a member of this version may run in a cluster of that one: never in a newer one. */
 export function mayServe(server: Version, cluster: Version): boolean {
   return compareMinor(cluster, server) <= 0;
