@@ -310,7 +310,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     const isIdle = (): Promise<boolean> => Promise.race([backend.commitsFinished().then(() => true), timeout]);
     if (!(await isIdle())) return;
     this.host.commitApplied();
-    await isIdle();
+    if (await isIdle()) this.host.saveLastSnapshot();
   }
 
   #endOnFullDisk(error: unknown): void {
