@@ -163,6 +163,7 @@ describe("control/controller: defragmentation", () => {
     ["a leader", { hasLeader: false }, { hasLeader: true }],
     ["a peer's claim", { peerResponse: responseOf({ claimsDefrag: true }) }, { peerResponse: responseOf({}) }],
     ["a silent peer, but not for etcd", { peerResponse: undefined }, etcd],
+    ["a silent voter, but not for a learner", { peerResponse: undefined }, { isPeerLearner: true }],
     ["a peer with an unreadable status", { peerResponse: { status: 200, body: bytesFromLatin1("null") } }, etcd],
   ];
   for (const [name, blocked, cleared] of obstacles) {

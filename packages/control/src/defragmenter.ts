@@ -1,10 +1,10 @@
 /**
- * Runs this member's defragmentations, and starts automatic ones on one member at a time.
+ * Runs this member's defragmentations, and starts automatic ones on one voter at a time.
  *
- * A member first shows a claim in its status, then reads the status of every other member, and starts only if none
- * shows a claim. Of two members, the one that claims later always sees the other's claim. This needs neither a
- * coordinator nor a clock, and a claim ends with its process. A member that does not respond may be defragmenting, so
- * it blocks the others.
+ * A member first shows a claim in its status, then reads the status of every other voter, and starts only if none
+ * shows a claim. Of two voters, the one that claims later always sees the other's claim. This needs neither a
+ * coordinator nor a clock, and a claim ends with its process. A voter that does not respond may be defragmenting, so
+ * it blocks the others. Nobody waits for a learner, because a slow one delays no quorum.
  */
 import { idToHex, messageOf } from "@quorate/base";
 import { type DefragOptions, DefragPolicy } from "./defrag-policy.ts";
@@ -51,7 +51,7 @@ export class Defragmenter {
     // The list of members must be at least as new as the claim. A member that is added later knows this one, and sees
     // the claim.
     cluster.catchUp((isCurrent) => {
-      if (isCurrent) this.#checkPeers(cluster.peers().map(({ id }) => id));
+      if (isCurrent) this.#checkPeers([]);
       else this.#postpone("no contact with a leader");
     });
   }
@@ -86,7 +86,9 @@ export class Defragmenter {
     return this.#policy.observe(backend.size(), now(), backend.needsSpace?.());
   }
 
-  #checkPeers([id, ...rest]: readonly bigint[]): void {
+  /** Reads the membership again after each response, because a learner may be promoted meanwhile. */
+  #checkPeers(asked: readonly bigint[]): void {
+    const id = this.#deps.cluster.peers().find((peer) => !peer.isLearner && !asked.includes(peer.id))?.id;
     if (!this.#isDue()) this.#state = "idle";
     else if (id === undefined) this.#run();
     else {
@@ -94,7 +96,7 @@ export class Defragmenter {
         const status = parseStatus(response);
         if (status === undefined) this.#postpone(`member ${idToHex(id)} does not respond`);
         else if (status.claimsDefrag) this.#postpone("waiting for another member");
-        else this.#checkPeers(rest);
+        else this.#checkPeers([...asked, id]);
       });
     }
   }

@@ -105,21 +105,21 @@ export class CorruptionChecker {
     check(newest, 1);
   }
 
-  /** Acts if a hash differs. Calls back with true if every member had a hash to compare. */
+  /** Acts if a hash differs. Calls back with true if the comparison was complete. */
   #compare(own: HashResult, done: (isComplete: boolean) => void): void {
     // If no key is left, the hash depends on how far a member has compacted.
     if (!own.isComparable) return done(false);
     const { server, logger } = this.#deps;
     compareHashes(this.#deps, own, HASH_TIMEOUT_MS, (comparison) => {
       const { revision, hashes, isComplete } = comparison;
-      const corrupt = corruptMembers(hashes, server.machine.parts.cluster.members.size);
+      const corrupt = corruptMembers(hashes, server.machine.parts.cluster.list());
       if (corrupt.length === 0) {
         if (isComplete && hashes.size > 1) logger.info("successfully checked hash on whole cluster", { revision });
       } else if (![...hashes.keys()].every((id) => this.#mixed.kinds.kindOf(id) === "quorate")) {
         // Some versions of etcd keep a wrong hash of a compaction that a restart interrupted.
         this.#mixed.checkSoon();
         return done(false);
-      } else if (corrupt.includes(WHOLE_CLUSTER) && !isComplete) {
+      } else if (corrupt.includes(WHOLE_CLUSTER) && !comparison.hasAllVoters) {
         logger.error("found hash mismatch, but too few members respond to tell whose data is wrong", { revision });
       } else if (server.raft.isLeader) {
         return this.#blame(corrupt, comparison, revisionToAsk(own), () => done(isComplete));

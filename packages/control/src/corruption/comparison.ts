@@ -15,7 +15,8 @@ export type Comparison = {
   readonly revision: number;
   /** Holds the hash of each member that has a comparable one, including this member. */
   readonly hashes: MemberHashes;
-  /** Every member has one. */
+  readonly hasAllVoters: boolean;
+  /** Every voter and every connected learner has a hash. */
   readonly isComplete: boolean;
   /** The longest time that a peer took. */
   readonly slowestMs: number;
@@ -44,8 +45,14 @@ export function compareHashes(
   assert(revision > 0, "0 means the latest revision, which differs between members");
   const members = server.machine.parts.cluster.list();
   const hashes = new Map([[server.memberId, own.hash]]);
+  const finish = (slowestMs: number): void => {
+    const missing = members.filter(({ id }) => !hashes.has(id));
+    const hasAllVoters = missing.every(({ isLearner }) => isLearner);
+    const isComplete = hasAllVoters && missing.every(({ id }) => server.activeSince(id) === undefined);
+    done({ revision, hashes, hasAllVoters, isComplete, slowestMs });
+  };
   const next = ([peer, ...rest]: readonly ClusterMember[], slowestMs: number): void => {
-    if (peer === undefined) return done({ revision, hashes, isComplete: hashes.size === members.length, slowestMs });
+    if (peer === undefined) return finish(slowestMs);
     if (peer.id === server.memberId || server.activeSince(peer.id) === undefined) return next(rest, slowestMs);
     const startedMs = server.now();
     requestMatchingHash({ get, clusterId: server.clusterId, timeoutMs }, own, peer.peerUrls, (hash) => {

@@ -90,7 +90,7 @@ function judge(
   done: (mismatch: InitialMismatch | undefined) => void,
 ): void {
   const { extent, memberId, members, logger } = check;
-  const blamed = corruptMembers(hashes, new Set([memberId, ...members.map(({ id }) => id)]).size);
+  const blamed = corruptMembers(hashes, members);
   if ((extent === "full" && check.repairs !== true) || blamed.includes(WHOLE_CLUSTER)) return done(mismatch);
   const isBlamed = blamed.includes(memberId);
   if (!isBlamed) logger.warn("this member's data equals a majority's", { corrupt: blamed.map(idToHex) });

@@ -126,9 +126,9 @@ export class MixedChecker {
         logger.warn("found the same data now", describeMismatch(server, found));
         return this.#endRound();
       }
-      const corrupt = corruptMembers(hashes, server.machine.parts.cluster.members.size);
-      // A connected member that had no hash may still decide whose data is right.
-      if (corrupt.includes(WHOLE_CLUSTER) && hashes.size < this.#connectedCount && attempt < MAX_ATTEMPTS)
+      const corrupt = corruptMembers(hashes, server.machine.parts.cluster.list());
+      // A connected voter that had no hash may still decide whose data is right.
+      if (corrupt.includes(WHOLE_CLUSTER) && this.#lacksConnectedVoter(hashes) && attempt < MAX_ATTEMPTS)
         return this.#retry(found.hashes, attempt);
       raiseAlarms(this.#deps, corrupt, { ...found, hashes }, (isRaised) => {
         if (!isRaised) this.checkSoon();
@@ -187,10 +187,9 @@ export class MixedChecker {
     });
   }
 
-  /** Includes this member. */
-  get #connectedCount(): number {
+  #lacksConnectedVoter(hashes: MemberHashes): boolean {
     const { server } = this.#deps;
-    const ids = [...server.machine.parts.cluster.members.keys()];
-    return ids.filter((id) => id === server.memberId || server.activeSince(id) !== undefined).length;
+    const voters = server.machine.parts.cluster.list().filter(({ isLearner }) => !isLearner);
+    return voters.some(({ id }) => !hashes.has(id) && server.activeSince(id) !== undefined);
   }
 }

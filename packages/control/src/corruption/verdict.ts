@@ -1,4 +1,5 @@
 /** Decides from the members' hashes at one revision whose data is corrupt. */
+import type { Peer } from "../ports.ts";
 
 /** By member id. */
 export type MemberHashes = ReadonlyMap<bigint, number>;
@@ -6,11 +7,16 @@ export type MemberHashes = ReadonlyMap<bigint, number>;
 /** The member id of an alarm for which no single member can be blamed, as in etcd. */
 export const WHOLE_CLUSTER = 0n;
 
-/** Returns the members that differ from a majority of all members, or the whole cluster if no hash has a majority. */
-export function corruptMembers(hashes: MemberHashes, memberCount: number): readonly bigint[] {
+/**
+ * Returns the members that differ from a majority of the voters, or the whole cluster if no hash has one. A sole voter
+ * needs a learner that agrees: otherwise its data may be the wrong one, and would replace the only good copy.
+ */
+export function corruptMembers(hashes: MemberHashes, members: readonly Peer[]): readonly bigint[] {
   const found = [...hashes.values()];
   if (areSame(hashes)) return [];
-  const right = found.find((hash) => 2 * found.filter((other) => other === hash).length > memberCount);
+  const votes = members.filter(({ isLearner }) => !isLearner).map(({ id }) => hashes.get(id));
+  const count = (among: typeof votes, hash: number): number => among.filter((other) => other === hash).length;
+  const right = found.find((hash) => 2 * count(votes, hash) > votes.length && count(found, hash) > 1);
   if (right === undefined) return [WHOLE_CLUSTER];
   return [...hashes].filter(([, hash]) => hash !== right).map(([id]) => id);
 }

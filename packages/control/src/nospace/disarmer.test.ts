@@ -10,18 +10,20 @@ function reporting(isWellBelowQuota: boolean): PeerResponse {
   return { status: 200, body: encodeUtf8(JSON.stringify({ isWellBelowQuota, allowsDisarming: true })) };
 }
 
-/** Member 1 leads, with a quota of 100 bytes. Member 3 has never started. */
+/** Member 1 leads, with a quota of 100 bytes. Member 3 has never started, and member 4 is a learner. */
 class Leader {
   readonly alarms = new Alarms(new MemoryBackend());
   readonly size = { sizeBytes: 0, sizeInUseBytes: 0 };
   readonly #disarmer: NoSpaceDisarmer;
   peer: PeerResponse | undefined = reporting(true);
+  learner: PeerResponse | undefined = undefined;
   requests = 0;
   #nowMs = 0;
   #tick = (): void => {};
 
   constructor() {
     const members = [newMember({ id: 1n, name: "a" }), newMember({ id: 2n, name: "b" }), newMember({ id: 3n })];
+    members.push(newMember({ id: 4n, name: "d", isLearner: true }));
     const server = {
       memberId: 1n,
       machine: { parts: { alarms: this.alarms, cluster: { list: () => members }, auth: {} } },
@@ -40,7 +42,7 @@ class Leader {
     };
     const requestSpace: NoSpaceDeps["requestSpace"] = (id, done) => {
       this.requests++;
-      done(id === 2n ? this.peer : undefined);
+      done(id === 2n ? this.peer : id === 4n ? this.learner : undefined);
     };
     this.#disarmer = new NoSpaceDisarmer(true, { server, timers: { every }, requestSpace, logger: silentLogger });
     this.#disarmer.start();
@@ -78,7 +80,7 @@ describe("control/nospace/disarmer", () => {
     assert.equal(leader.raise(100, 70).run(), 10);
   });
 
-  it("needs the word of every member that has started, without interruption", () => {
+  it("needs the word of every voter that has started, without interruption", () => {
     assert.equal(new Leader().raise(100, 71).run(), undefined);
     for (const peer of [reporting(false), undefined, { status: 404, body: encodeUtf8("") }]) {
       const leader = new Leader().raise(100, 3);
@@ -88,6 +90,15 @@ describe("control/nospace/disarmer", () => {
       leader.peer = reporting(true);
       assert.equal(leader.run(), 10);
     }
+  });
+
+  it("waits for a full learner only while it responds and an alarm names it", () => {
+    const leader = new Leader();
+    leader.learner = reporting(false);
+    assert.equal(leader.raise(100, 3).run(), 10);
+    assert.equal(leader.raise(3, 3, 4n).run(), undefined);
+    leader.learner = undefined;
+    assert.equal(leader.run(), 20);
   });
 
   it("leaves an alarm that no quota has caused, also beside one that it disarms", () => {

@@ -1,7 +1,8 @@
 /**
- * Disarms the NOSPACE alarm once every member has been well below its own quota for a while. The leader decides, and
- * needs the word of every member that has ever started. Without an alarm, nothing is sent. A wrong decision is
- * harmless, because the next write that does not fit raises the alarm again.
+ * Disarms the NOSPACE alarm once every voter has been well below its own quota for a while. The leader decides, and
+ * needs a report from every voter that has ever started. A learner counts only while it responds and an alarm names it.
+ * Without an alarm, nothing is sent. A wrong decision is harmless, because the next write that does not fit raises the
+ * alarm again.
  */
 import type { EtcdServer } from "@quorate/api";
 import { type Cancel, idToHex, type Timers } from "@quorate/base";
@@ -94,15 +95,19 @@ export class NoSpaceDisarmer {
 
   #tick(): void {
     if (this.#isPolling) return;
-    if (this.#alarmed.length === 0) {
+    const alarmed = this.#alarmed;
+    if (alarmed.length === 0) {
       this.#clearSinceMs = undefined;
       this.#loggedObstacle = undefined;
       return;
     }
     const { server, requestSpace } = this.#deps;
+    const members = server.machine.parts.cluster
+      .list()
+      .filter(({ id, isLearner }) => !isLearner || alarmed.includes(id));
     this.#isPolling = true;
     gather<ClusterMember, MemberReply>(
-      server.machine.parts.cluster.list().filter(({ id }) => this.#isOn || id === server.memberId),
+      members.filter(({ id }) => this.#isOn || id === server.memberId),
       (member, done) => {
         if (member.id === server.memberId) done({ member, reply: this.report });
         else requestSpace(member.id, (response) => done({ member, reply: parseSpaceReply(response) }));
@@ -120,7 +125,8 @@ export class NoSpaceDisarmer {
     if (alarmed.length === 0) return;
     // An alarm that names no member is an operator's. Those of removed members are disarmed elsewhere.
     const ended = replies.filter(
-      ({ member, reply }) => alarmed.includes(member.id) && typeof reply === "object" && !reply.isRaisedByHand,
+      ({ member, reply }) =>
+        alarmed.includes(member.id) && (typeof reply === "object" ? !reply.isRaisedByHand : member.isLearner),
     );
     const obstacle =
       replies.map(obstacleIn).find(Boolean) ?? (ended.length === 0 ? "it was raised by hand" : undefined);
@@ -142,7 +148,7 @@ export class NoSpaceDisarmer {
   /** If the proposal is lost, later polls still find the alarm. */
   #disarm(memberID: bigint): void {
     const { server, logger } = this.#deps;
-    logger.info("disarming the NOSPACE alarm: every member is well below its quota", { from: idToHex(memberID) });
+    logger.info("disarming the NOSPACE alarm: every voter is well below its quota", { from: idToHex(memberID) });
     const value = newAlarmRequest({ action: AlarmAction.DEACTIVATE, memberID, alarm: AlarmType.NOSPACE });
     server.propose(server.machine.parts.auth.ofMembers, { kind: "alarm", value }, () => {});
   }
@@ -151,7 +157,7 @@ export class NoSpaceDisarmer {
 function obstacleIn({ member, reply }: MemberReply): string | undefined {
   const who = `member ${member.name === "" ? "" : `${member.name} `}(${idToHex(member.id)})`;
   // One that has never started has no data, and may never come.
-  if (reply === "silent") return isStarted(member) ? `${who} does not respond` : undefined;
+  if (reply === "silent") return isStarted(member) && !member.isLearner ? `${who} does not respond` : undefined;
   if (reply === "unsupported") return `${who} runs etcd or an earlier release: disarm it with \`quorate alarm disarm\``;
   if (!reply.allowsDisarming) return `${who} has --auto-disarm-nospace=false`;
   return reply.isWellBelowQuota

@@ -10,10 +10,10 @@ import { type CheckerDeps, compareHashes, describeMismatch } from "../corruption
 import { HASH_TIMEOUT_MS } from "../corruption/peer-hash.ts";
 import { corruptMembers, WHOLE_CLUSTER } from "../corruption/verdict.ts";
 import type { HistoryLabel } from "../history/label.ts";
-import type { PeerAddress } from "../lost-disk/guard.ts";
 import { fieldsOf, wholeOf } from "./json-fields.ts";
 import {
   CHECK_PATH,
+  type ListedMember,
   REPAIR_PATH,
   type RepairHttpRequest,
   type RepairHttpResponse,
@@ -107,7 +107,7 @@ export class RepairMonitor {
         if (own.kind === "failed" || !own.isComparable) return finish(false, 0);
         compareHashes(this.#deps, { ...own, revision: own.hashRevision }, HASH_TIMEOUT_MS, (comparison) => {
           finish(comparison.isComplete);
-          const corrupt = corruptMembers(comparison.hashes, machine.parts.cluster.members.size);
+          const corrupt = corruptMembers(comparison.hashes, machine.parts.cluster.list());
           if (server.machine !== machine || !corrupt.includes(server.memberId)) return;
           logger.error("this member's data differs from a majority's", describeMismatch(server, comparison));
           this.#begin({ cause: "divergence", reason: divergenceReason(server.memberId, comparison.revision) });
@@ -132,16 +132,16 @@ export class RepairMonitor {
     return ACCEPTED;
   }
 
-  get #peers(): PeerAddress[] {
+  get #peers(): ListedMember[] {
     return this.#members.filter(({ id }) => id !== this.#deps.server.memberId);
   }
 
-  get #members(): PeerAddress[] {
+  get #members(): ListedMember[] {
     const { machine, memberId } = this.#deps.server;
     const served = machine.parts.cluster
       .list()
       .filter(({ id, clientUrls }) => id === memberId || clientUrls.length > 0);
-    return served.map(({ id, peerUrls }) => ({ id, peerUrls }));
+    return served.map(({ id, peerUrls, isLearner }) => ({ id, peerUrls, isLearner }));
   }
 
   get #health(): RepairState["health"] {
@@ -187,7 +187,9 @@ export class RepairMonitor {
     const { server, get, history } = this.#deps;
     if (this.#isStopped || this.#damaged !== server.machine) return;
     askPeers({ get, clusterId: server.clusterId, label: history() }, this.#peers, (peers) => {
-      const isTaken = peers.some(({ reply }) => typeof reply === "object" && reply.health === "repairing");
+      const isTaken = peers.some(
+        ({ isLearner, reply }) => !isLearner && typeof reply === "object" && reply.health === "repairing",
+      );
       if (!isTaken && mayHaveSource(peers)) this.#begin({ cause: "damage", reason: messageOf(error) }, error);
       else this.#cancelWait = server.timers.after(server.limits.electionTimeoutMs, () => this.#awaitSource(error));
     });

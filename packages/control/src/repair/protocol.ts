@@ -26,6 +26,9 @@ const REPAIR_TERM = 1;
 /** `damaged`: it still runs, but its data is known or alleged to be wrong. */
 const HEALTH = ["healthy", "damaged", "repairing"] as const;
 
+/** Release 0.2.0 does not say which members are learners, so all that it lists count as voters. */
+export type ListedMember = PeerAddress & { readonly isLearner: boolean };
+
 export type RepairState = {
   readonly clusterId: bigint;
   readonly id: bigint;
@@ -39,7 +42,7 @@ export type RepairState = {
   readonly storedIndex: number;
   readonly sizeBytes: number;
   /** Lists the members that have ever served; the others have no data to compare. */
-  readonly members: readonly PeerAddress[];
+  readonly members: readonly ListedMember[];
 };
 
 /** `unsupported`: etcd, or an earlier release. */
@@ -138,6 +141,7 @@ function parseState(json: string | undefined): RepairState | undefined {
     members: listed.map(fieldsOf).map((member) => ({
       id: idFromHex(String(member["id"])) ?? 0n,
       peerUrls: textsOf(member["peerUrls"]),
+      isLearner: member["isLearner"] === true,
     })),
   };
 }

@@ -4,7 +4,7 @@
  */
 import { gather } from "../gather.ts";
 import type { PeerAddress } from "../lost-disk/guard.ts";
-import { type Asker, CHECK_PATH, post } from "./protocol.ts";
+import { type Asker, CHECK_PATH, type ListedMember, post } from "./protocol.ts";
 import { askPeers, type PeerReply } from "./source.ts";
 
 /** `undecided`: a blamed member does not respond, as when it has just stopped for its repair. */
@@ -16,13 +16,14 @@ export function remedyFor(blamed: readonly bigint[], peers: readonly PeerReply[]
   if (peers.some(({ reply }) => reply === "unsupported")) return "alarm";
   const replies = peers.filter(({ id }) => blamed.includes(id)).map(({ reply }) => reply);
   if (replies.some((reply) => typeof reply === "object" && !reply.repairsDivergence)) return "alarm";
-  return peers.some(({ reply }) => reply === "silent") ? "undecided" : "repair";
+  const awaited = peers.filter(({ id, isLearner }) => !isLearner || blamed.includes(id));
+  return awaited.some(({ reply }) => reply === "silent") ? "undecided" : "repair";
 }
 
 /** Chooses the remedy. If it is a repair, asks the blamed peers to compare their data at `revision`. */
 export function refer(
   asker: Asker,
-  { blamed, peers, revision }: { blamed: readonly bigint[]; peers: readonly PeerAddress[]; revision: number },
+  { blamed, peers, revision }: { blamed: readonly bigint[]; peers: readonly ListedMember[]; revision: number },
   done: (remedy: Remedy) => void,
 ): void {
   askPeers(asker, peers, (replies) => {

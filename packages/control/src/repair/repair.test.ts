@@ -6,6 +6,8 @@ import { remedyFor } from "./referral.ts";
 import { isTrusted } from "./source.ts";
 import { hardStateWith } from "./stored-log.ts";
 
+const opinionOf = (word) => ({ isLearner: word.startsWith("learner:"), opinion: word.replace("learner:", "") });
+
 describe("control/repair/source", () => {
   for (const [opinions, expected] of [
     ["agrees", true],
@@ -18,9 +20,15 @@ describe("control/repair/source", () => {
     ["agrees agrees agrees differs", true],
     ["agrees agrees damaged unknown", false],
     ["agrees agrees damaged damaged", true],
+    ["agrees agrees learner:unknown", true],
+    ["agrees damaged learner:unknown", true],
+    ["agrees damaged learner:differs", false],
+    ["agrees differs learner:agrees learner:agrees", false],
+    ["learner:agrees", true],
+    ["learner:agrees learner:unknown", false],
   ]) {
     it(`${expected ? "trusts" : "rejects"} a candidate with: ${opinions}`, () =>
-      assert.equal(isTrusted(opinions.split(" ")), expected));
+      assert.equal(isTrusted(opinions.split(" ").map(opinionOf)), expected));
   }
 });
 

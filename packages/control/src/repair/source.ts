@@ -1,6 +1,6 @@
 /**
  * Finds the member from which a repair may copy. A copy of wrong data would give that data a majority, and the good
- * members would then be repaired in turn. So a source must either agree with a majority of all members, or be the best
+ * members would then be repaired in turn. So a source must either agree with a majority of the voters, or be the best
  * that is left: every other member agrees with it or reports that its own data is bad.
  */
 import { idToHex } from "@quorate/base";
@@ -8,7 +8,14 @@ import { requestMatchingHash, requestPeerHash } from "../corruption/peer-hash.ts
 import { gather } from "../gather.ts";
 import { describeHistory } from "../history/record.ts";
 import type { PeerAddress } from "../lost-disk/guard.ts";
-import { type Asker, isHealthy, type RepairState, requestState, type StateReply } from "./protocol.ts";
+import {
+  type Asker,
+  isHealthy,
+  type ListedMember,
+  type RepairState,
+  requestState,
+  type StateReply,
+} from "./protocol.ts";
 
 /** Longer than any member needs to hash a database of the largest size. */
 const HASH_TIMEOUT_MS = 120_000;
@@ -16,7 +23,7 @@ const HASH_TIMEOUT_MS = 120_000;
 /** How a peer's data relates to a candidate's. The candidate itself agrees. */
 export type Opinion = "agrees" | "differs" | "damaged" | "unknown";
 
-export type PeerReply = PeerAddress & { readonly reply: StateReply };
+export type PeerReply = ListedMember & { readonly reply: StateReply };
 
 export type Search = Required<Asker> & {
   /** Identifies the member that needs the repair. */
@@ -32,25 +39,31 @@ export type Found =
   /** @param isFinal Waiting will not help. */
   | { readonly kind: "none"; readonly why: string; readonly isFinal: boolean };
 
-/** @param opinions One for each member except the one that needs the repair. */
-export function isTrusted(opinions: readonly Opinion[]): boolean {
-  const agreeing = opinions.filter((opinion) => opinion === "agrees").length;
-  if (2 * agreeing > opinions.length + 1) return true;
-  return agreeing > 0 && opinions.every((opinion) => opinion === "agrees" || opinion === "damaged");
+type PeerOpinion = { readonly isLearner: boolean; readonly opinion: Opinion };
+
+/** @param opinions One for each member except the one that needs the repair, which counts as a voter that differs. */
+export function isTrusted(opinions: readonly PeerOpinion[]): boolean {
+  const votes = opinions.filter(({ isLearner }) => !isLearner);
+  const agreeing = votes.filter(({ opinion }) => opinion === "agrees").length;
+  if (2 * agreeing > votes.length + 1) return true;
+  // A silent learner matters only if no voter has good data.
+  const counted = opinions.filter(({ isLearner, opinion }) => !(isLearner && opinion === "unknown" && agreeing > 0));
+  const sound = counted.filter(({ opinion }) => opinion !== "damaged");
+  return sound.length > 0 && sound.every(({ opinion }) => opinion === "agrees");
 }
 
 /** Whether there will be a source if the hashes agree. */
 export function mayHaveSource(peers: readonly PeerReply[]): boolean {
-  const hopes = peers.map(({ reply }) => opinionWithoutHash(reply) ?? "agrees");
+  const hopes = peers.map(({ isLearner, reply }) => ({ isLearner, opinion: opinionWithoutHash(reply) ?? "agrees" }));
   return peers.some(({ reply }) => isHealthy(reply)) && isTrusted(hopes);
 }
 
-export function askPeers(asker: Asker, peers: readonly PeerAddress[], done: (replies: PeerReply[]) => void): void {
-  gather<PeerAddress, PeerReply>(
+export function askPeers(asker: Asker, peers: readonly ListedMember[], done: (replies: PeerReply[]) => void): void {
+  gather<ListedMember, PeerReply>(
     peers,
-    ({ id, peerUrls }, replied) =>
+    ({ id, peerUrls, isLearner }, replied) =>
       requestState(asker, peerUrls, (reply) =>
-        replied({ id, peerUrls, reply: typeof reply === "object" && reply.id !== id ? "silent" : reply }),
+        replied({ id, peerUrls, isLearner, reply: typeof reply === "object" && reply.id !== id ? "silent" : reply }),
       ),
     done,
   );
@@ -112,7 +125,7 @@ function collectOpinions(
   { get, clusterId }: Asker,
   candidate: PeerAddress,
   peers: readonly PeerReply[],
-  done: (opinions: Opinion[]) => void,
+  done: (opinions: PeerOpinion[]) => void,
 ): void {
   const request = { get, clusterId, timeoutMs: HASH_TIMEOUT_MS };
   requestPeerHash({ ...request, revision: 0 }, candidate.peerUrls, (own) => {
@@ -124,7 +137,7 @@ function collectOpinions(
         answered(hash === undefined ? "unknown" : hash === own.hash ? "agrees" : "differs"),
       );
     };
-    gather(peers, ask, done);
+    gather(peers, (peer, replied) => ask(peer, (opinion) => replied({ isLearner: peer.isLearner, opinion })), done);
   });
 }
 

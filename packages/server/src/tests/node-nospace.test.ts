@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { compactAll, LabCluster, type LabMember, put } from "@quorate/harness";
-import { AlarmAction, AlarmType, KVService, MaintenanceService, newAlarmRequest } from "@quorate/proto";
+import { AlarmAction, AlarmType, ClusterService, KVService, MaintenanceService, newAlarmRequest } from "@quorate/proto";
+import { startLearner } from "../testing/node-learner.ts";
 
 /** Far less than automatic defragmentation otherwise waits for. */
 const QUOTA = `--quota-backend-bytes=${4 * 1024 * 1024}`;
@@ -27,7 +28,7 @@ async function fillAndCompact(cluster: LabCluster): Promise<void> {
 function disarmed(cluster: LabCluster): Promise<true> {
   const isClear = ({ running }: LabMember): boolean =>
     running.kind === "inside" && !running.server.member.machine.parts.alarms.isAnyRaised;
-  return cluster.wait("the alarm is gone", () => cluster.members.every(isClear) || undefined);
+  return cluster.wait("the alarm is gone", () => cluster.running.every(isClear) || undefined);
 }
 
 describe("server/nospace", { concurrency: true }, () => {
@@ -64,5 +65,22 @@ describe("server/nospace", { concurrency: true }, () => {
     await member.client.ok(MaintenanceService.alarm, request);
     await member.logged("it was raised by hand");
     assert.deepEqual(await alarmsOf(member), [memberID]);
+  });
+});
+
+// This runs afterwards, because more members in one process would starve each other on a busy machine.
+describe("server/nospace: learners", () => {
+  it("waits for no learner that is down or has never started, even if an alarm names it", async (t) => {
+    const flags = [QUOTA, "--max-learners=2", "--strict-reconfig-check=false"];
+    const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1, flags });
+    const { client } = cluster.members[0]!;
+    const learner = await startLearner(cluster);
+    const memberID = (await learner.ready()).header!.memberId;
+    await learner.stop();
+    await client.ok(ClusterService.memberAdd, { peerURLs: [(await cluster.place()).peerUrl], isLearner: true });
+    await fillAndCompact(cluster);
+    await client.ok(MaintenanceService.alarm, { action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.NOSPACE });
+    await disarmed(cluster);
+    await client.ok(KVService.put, put("a", "1"));
   });
 });

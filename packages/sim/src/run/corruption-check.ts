@@ -28,7 +28,7 @@ type Divergence = {
   readonly member: SimMember;
   state: "hidden" | "detected" | "restored";
   /** At the time of the fault. */
-  readonly memberCount: number;
+  readonly voterCount: number;
   readonly membershipChanges: number;
 };
 
@@ -66,10 +66,10 @@ export class CorruptionCheck {
     const revision = member.backend.alterRow(row);
     if (revision === undefined) return false;
     const { configuration, counts } = this.#cluster;
-    const memberCount = configuration.voters.size + configuration.learners.size;
+    const voterCount = configuration.voters.size;
     // A change that is under way counts as one after the fault.
     const membershipChanges = this.#cluster.isChanging ? -1 : counts.membershipChanges;
-    this.#divergence = { member, state: "hidden", memberCount, membershipChanges };
+    this.#divergence = { member, state: "hidden", voterCount, membershipChanges };
     this.#cluster.trace(member, "damage", `its row at revision ${revision} changes silently`, "divergence");
     return true;
   }
@@ -116,11 +116,11 @@ export class CorruptionCheck {
     server.propose(server.machine.parts.auth.ofMembers, { kind: "alarm", value }, () => {});
   }
 
-  /** The whole cluster is blamed if no majority is known: with two members, during a change, or beside an etcd. */
-  #mayBlame(id: bigint, { member, memberCount, membershipChanges }: Divergence): boolean {
+  /** The whole cluster is blamed if no majority is known: with up to two voters, in a change, or beside an etcd. */
+  #mayBlame(id: bigint, { member, voterCount, membershipChanges }: Divergence): boolean {
     const { counts, configuration } = this.#cluster;
     const hasChanged = counts.membershipChanges !== membershipChanges;
-    if (id === WHOLE_CLUSTER) return memberCount <= 2 || hasChanged || this.#hasMetEtcd;
+    if (id === WHOLE_CLUSTER) return voterCount <= 2 || hasChanged || this.#hasMetEtcd;
     // A member that is removed during a comparison may leave the one that diverged as the majority.
     return id === member.id || !(configuration.voters.has(id) || configuration.learners.has(id));
   }
@@ -172,12 +172,12 @@ export class CorruptionCheck {
   }
 
   /**
-   * All members are connected and at one revision (with an etcd, an uncompacted one), some of them run the checks, and
-   * this member's hash differs.
+   * All voters and running learners are connected and at one revision (with an etcd, an uncompacted one), some of them
+   * run the checks, and this member's hash differs.
    */
   #isVisible(diverged: SimMember): boolean {
     const { configuration, roster, network, leader } = this.#cluster;
-    const ids = [...configuration.voters, ...configuration.learners];
+    const ids = [...configuration.voters, ...[...configuration.learners].filter((id) => roster.byId(id)?.isUp)];
     const members = ids.flatMap((id) => roster.byId(id) ?? []);
     const hashes = members.flatMap(({ id, running }) => {
       const isReachable = running?.clock.isPaused === false && ids.every((to) => id === to || network.isOpen(id, to));

@@ -1,11 +1,17 @@
-/** Checks that no two members of the cluster defragment automatically at the same time. */
+/** Checks that no two voters of the cluster defragment automatically at the same time. */
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import type { Running, SimMember } from "../member/sim-member.ts";
 
+type Run = {
+  /** A defragmentation ends with the process that started it. */
+  readonly running: Running | undefined;
+  /** The member took these for learners when it began. It may not have applied a promotion yet. */
+  readonly learners: readonly bigint[];
+};
+
 export class DefragCheck {
   readonly #isMember: (id: bigint) => boolean;
-  /** Members that are defragmenting, each with the process that started it: a defragmentation ends with its process. */
-  readonly #active = new Map<SimMember, Running | undefined>();
+  readonly #active = new Map<SimMember, Run>();
 
   constructor(isMember: (id: bigint) => boolean) {
     this.#isMember = isMember;
@@ -13,14 +19,16 @@ export class DefragCheck {
 
   /** Returns the function that reports the end. @throws RuleBroken */
   begin(member: SimMember): () => void {
-    for (const [other, running] of this.#active) {
-      if (other.running !== running || !this.#isMember(other.id) || !this.#isMember(member.id)) continue;
+    const learners = member.running?.host.member.confState.learners ?? [];
+    for (const [other, run] of this.#active) {
+      if (other.running !== run.running || !this.#isMember(other.id) || !this.#isMember(member.id)) continue;
+      if (learners.includes(other.id) || run.learners.includes(member.id)) continue;
       throw new RuleBroken(
         "C14 concurrent defragmentation",
         `${member.lane} starts an automatic defragmentation while ${other.lane} runs one`,
       );
     }
-    this.#active.set(member, member.running);
+    this.#active.set(member, { running: member.running, learners });
     return () => void this.#active.delete(member);
   }
 }

@@ -1,6 +1,6 @@
 /**
  * The fault `damageBackend`, the restarts around control's repair, and rule C25: a member does not copy from one that
- * has diverged while another has the right data, and it is repaired if the rest of the cluster is healthy. The raft
+ * has diverged while a voter has the right data, and it is repaired if the rest of the cluster is healthy. The raft
  * checker verifies that a repair loses no vote and no entry.
  */
 import { idToHex, messageOf } from "@quorate/base";
@@ -42,13 +42,15 @@ export type RepairsDeps = {
   readonly observer: MemberObserver;
 };
 
+/** The members are listed as they were when a repair process started. Those that are damaged later are added. */
+type PeersDuringRepair = { diverged: SimMember[]; damaged: Set<SimMember>; learners: ReadonlySet<bigint> };
+
 export class Repairs {
   readonly #cluster: Cluster;
   readonly #settings: MemberSettings;
   readonly #deps: RepairsDeps;
   readonly #records = new Map<SimMember, RepairRecord>();
-  /** For each repair process, the members that had diverged when it started, and those damaged then or since. */
-  readonly #peersDuring = new WeakMap<RepairProcess, { diverged: SimMember[]; damaged: Set<SimMember> }>();
+  readonly #peersDuring = new WeakMap<RepairProcess, PeersDuringRepair>();
   #health: { readonly isHealthy: boolean; readonly sinceMs: number } | undefined;
 
   constructor(cluster: Cluster, settings: MemberSettings, deps: RepairsDeps) {
@@ -195,6 +197,7 @@ export class Repairs {
     member.repairing = process;
     this.#peersDuring.set(process, {
       diverged: current.filter(({ backend }) => backend.alteredKey !== undefined),
+      learners: new Set(current.flatMap(({ running }) => running?.host.member.confState.learners ?? [])),
       damaged: new Set(current.filter((other) => this.needsRepair(other))),
     });
     const { injected } = member.disk;
@@ -223,10 +226,10 @@ export class Repairs {
 
   #checkSource(member: SimMember, process: RepairProcess, source: SimMember): void {
     this.#cluster.histories.checkCopy(member, source);
-    const { diverged = [], damaged } = this.#peersDuring.get(process) ?? {};
+    const { diverged = [], damaged, learners } = this.#peersDuring.get(process) ?? {};
     if (!diverged.includes(source) || !hasOtherHash(source)) return;
-    const good = listedBy(source).find(({ id, clientUrls }) => {
-      const other = this.#cluster.roster.byId(id);
+    const good = listedBy(source).find(({ id, clientUrls, isLearner }) => {
+      const other = isLearner || learners?.has(id) ? undefined : this.#cluster.roster.byId(id);
       return other !== undefined && other !== source && clientUrls.length > 0 && damaged?.has(other) === false;
     });
     if (good === undefined) return;
@@ -234,10 +237,11 @@ export class Repairs {
     violate(this.#cluster, "C25 bad source", sentence);
   }
 
-  /** All others run, are connected and have the right data, and one that can be a source leads them. */
+  /** All other voters and all running learners are connected and have the right data, and a possible source leads. */
   #isHealthy(waiting: readonly SimMember[]): boolean {
     const { configuration, roster, network, leader, isChanging } = this.#cluster;
-    const ids = [...configuration.voters, ...configuration.learners];
+    const isPresent = (id: bigint): boolean => roster.byId(id)?.isUp === true || waiting.some((one) => one.id === id);
+    const ids = [...configuration.voters, ...[...configuration.learners].filter(isPresent)];
     const isSound = (member: SimMember | undefined): boolean =>
       member !== undefined &&
       ids.every((to) => to === member.id || network.isOpen(member.id, to)) &&
