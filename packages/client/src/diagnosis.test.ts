@@ -189,3 +189,10 @@ describe("client/diagnosis", () => {
     assert.equal(lagOf(member(2, { appliedIndex: 9_001 }), cluster({})), 0);
   });
 });
+
+it("client/diagnosis: names the missing member for which the cluster waits", () => {
+  const lastAdvice = (third: ObservedMember) => diagnose(cluster(withThird(third)))[0]!.advice.at(-1)!.text;
+  assert.match(lastAdvice(dead(3)), /until m3 responds.*cluster version.*history ID.*defragmentation.*NOSPACE$/);
+  assert.match(lastAdvice({ ...dead(3), isLearner: true }), /until m3 responds.*cluster version.*history ID$/);
+  assert.match(lastAdvice({ ...dead(3), isLearner: true, name: "", endpoint: undefined }), /until a3 .*version$/);
+});

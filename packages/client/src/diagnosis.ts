@@ -214,14 +214,19 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
       : [];
   if (state === undefined && endpoint === undefined) {
     const start = { text: `Start it with --initial-cluster-state existing and the peer URL ${peerUrls.join(",")}` };
-    const advice = [start, ...command("Or, if it was added by mistake, remove it", "remove")];
+    const advice = [
+      start,
+      ...command("Or, if it was added by mistake, remove it", "remove"),
+      ...waitingFor(member, cluster),
+    ];
     return [{ code: "MemberNotStarted", severity: "error", summary: `${label} was added but has not started`, advice }];
   }
   if (state === undefined) {
     const summary = `${label} cannot be reached: ${member.error}`;
     const urls = member.isAskedByPeer === true ? `its peer URL ${peerUrls.join(",")}` : endpoint;
     const check = { text: `Start it if it is down. If it is running, read its log and check the path to ${urls}` };
-    const advice = [check, ...command("Only if its data is lost, remove it, and then add a new member", "remove")];
+    const remove = command("Only if its data is lost, remove it, and then add a new member", "remove");
+    const advice = [check, ...remove, ...waitingFor(member, cluster)];
     return [{ code: "MemberUnreachable", severity: "error", summary, advice }];
   }
   if (state.repair?.isInProgress === true) return [];
@@ -247,6 +252,17 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
   if (!member.isLearner || lag === undefined) return [];
   const summary = `${label} is a learner that has caught up; it does not vote`;
   return [{ code: "Learner", severity: "warning", summary, advice: command("Make it a voter", "promote") }];
+}
+
+/** Says what a cluster that otherwise works cannot do without this member. */
+function waitingFor(member: ObservedMember, cluster: Observations): Step[] {
+  if (!cluster.hasMemberList || !hasLeader(cluster)) return [];
+  const hasStarted = member.endpoint !== undefined;
+  const waiting = ["changing the cluster version"];
+  if (hasStarted) waiting.push("drawing a missing history ID");
+  if (!member.isLearner) waiting.push("automatic defragmentation");
+  if (!member.isLearner && hasStarted) waiting.push("the automatic end of NOSPACE");
+  return [{ text: `On hold until ${labelOf(member)} responds or is removed: ${waiting.join(", ")}` }];
 }
 
 function checkCorruption(cluster: Observations): Problem[] {
