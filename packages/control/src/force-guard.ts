@@ -52,7 +52,7 @@ export function checkForcedStart(
   );
 }
 
-function membersInLog(log: ForcedStart["log"]): MemberList {
+export function membersInLog(log: ForcedStart["log"]): MemberList {
   const { voters, learners } = membershipAfter(log.snapshot?.metadata.confState, log.entries);
   const urls = urlsInLog(log);
   return [...voters, ...learners].map((id) =>
