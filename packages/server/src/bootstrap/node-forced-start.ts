@@ -1,35 +1,110 @@
 /**
- * Runs control's check of --force-new-cluster on a data directory, without changing it. Owns `member/forced-index`,
+ * Runs control's checks of --force-new-cluster on a data directory, without changing it. Owns `member/forced-index`,
  * which exists while the latest start had the flag, and so tells a flag that was left in place from a new one.
  */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { messageOf, StartError, silentLogger } from "@quorate/base";
-import { checkForcedStart, IGNORE_QUORUM_FLAG } from "@quorate/control";
+import {
+  checkForcedStart,
+  checkRivals,
+  forceClaimPath,
+  hasStateToForce,
+  IGNORE_QUORUM_FLAG,
+  LEARNING,
+  membersInLog,
+} from "@quorate/control";
 import { textsOf } from "@quorate/flags";
+import type { ClusterMember } from "@quorate/machine";
 import { decodeWalMetadata } from "@quorate/proto";
 import { createNodeDisk, type DataDir, readStoredLog } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { Config } from "../config/config.ts";
 import { findEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
-import type { PeerClient } from "../peers/node-peer-client.ts";
+import { type JoiningDeps, servingPeers } from "../join/node-joining.ts";
+import type { FirstStart } from "../member/node-open-member.ts";
 import { readHistoryRecord } from "./node-history-file.ts";
 
-/** For a locked directory that has a log. @throws StartError `BadCluster`, `BadData` */
-export async function verifyForcedStart(options: Config, dir: DataDir, client: PeerClient): Promise<void> {
-  if (options.forceNewClusterIgnoreQuorum) return;
-  const log = readLog(dir);
+type Log = ReturnType<typeof readStoredLog>;
+
+/** Tells the peers that this member is forcing a cluster. Release it just before the member listens for them. */
+export type ForceClaim = { readonly release: () => Promise<void> };
+
+const NO_CLAIM: ForceClaim = { release: () => Promise.resolve() };
+
+/**
+ * Checks a locked directory that has a log. Returns undefined if the log is empty.
+ * @throws StartError `BadCluster`, `BadData`
+ */
+export async function verifyForcedStart(
+  options: Config,
+  dir: DataDir,
+  deps: JoiningDeps,
+): Promise<ForceClaim | undefined> {
+  const log = readLog(options, dir);
+  if (log === undefined) return NO_CLAIM;
   const { nodeId: memberId, clusterId } = decodeWalMetadata(log.metadata);
+  if (!hasStateToForce(memberId, log)) return undefined;
+  if (options.forceNewClusterIgnoreQuorum) return NO_CLAIM;
   const label = { clusterId, memberId, history: await readHistoryRecord(dir, silentLogger) };
+  const ofEtcd = findEtcdBackend(dir)?.members ?? [];
   const otherUrls = [
-    ...(findEtcdBackend(dir)?.members ?? []).flatMap(({ id, peerUrls }) => (id === memberId ? [] : peerUrls)),
+    ...ofEtcd.flatMap(({ id, peerUrls }) => (id === memberId ? [] : peerUrls)),
     ...[...options.initialCluster].flatMap(([name, urls]) => (name === options.name ? [] : textsOf(urls))),
   ];
   const start = { label, log, otherUrls, forcedIndex: readForcedIndex(dir) };
-  const refusal = await new Promise<StartError | undefined>((done) => checkForcedStart(start, client.get, done));
-  if (refusal !== undefined) throw refusal;
+  const { get } = deps.client;
+  await verify((done) => checkForcedStart(start, get, done));
+  const claim = await showClaim(options, forceClaimPath(clusterId, memberId), deps);
+  try {
+    await verify((done) => checkRivals({ label, members: [...membersInLog(log), ...ofEtcd], get, after }, done));
+  } catch (error) {
+    await claim.release();
+    throw error;
+  }
+  return claim;
 }
 
-/** Call once a process has started its member. @param forcedIndex The end of its log; undefined without the flag. */
+/**
+ * A member without data ignores the flag, as in etcd.
+ * @throws StartError `BadCluster` if it would bootstrap an empty cluster beside a survivor.
+ */
+export async function verifyIgnoredFlag(
+  options: Config,
+  { first, peers }: { readonly first: FirstStart | undefined; readonly peers: readonly ClusterMember[] },
+  { client: { get }, logger }: JoiningDeps,
+): Promise<void> {
+  if (first?.bootstrap !== undefined && !options.forceNewClusterIgnoreQuorum) {
+    const label = { clusterId: first.clusterId, memberId: first.id, history: LEARNING };
+    await verify((done) => checkRivals({ label, members: peers, get, after }, done));
+  }
+  logger.warn("ignoring --force-new-cluster: this member has started without data; remove the flag before a restart");
+}
+
+/** This timer keeps the process alive, because nothing else may be open yet. */
+function after(ms: number, wake: () => void): void {
+  setTimeout(wake, ms);
+}
+
+function verify(check: (done: (refusal: StartError | undefined) => void) => void): Promise<void> {
+  return new Promise((resolve, reject) => check((refusal) => (refusal === undefined ? resolve() : reject(refusal))));
+}
+
+function showClaim(options: Config, claimPath: string, deps: JoiningDeps): Promise<ForceClaim> {
+  return new Promise((resolve, reject) => {
+    const untilReleased = (): Promise<void> =>
+      new Promise((end) => {
+        const release = (): Promise<void> => {
+          end();
+          return closed;
+        };
+        resolve({ release });
+      });
+    const closed = servingPeers(options, deps, (path) => (path === claimPath ? "" : undefined), untilReleased);
+    closed.catch(reject);
+  });
+}
+
+/** @param forcedIndex The end of the forced log, 0 if the flag was ignored, and undefined without the flag. */
 export function recordStart(dir: DataDir, forcedIndex: number | undefined, logger: StructuredLogger): void {
   if (forcedIndex === readForcedIndex(dir)) return;
   try {
@@ -41,11 +116,12 @@ export function recordStart(dir: DataDir, forcedIndex: number | undefined, logge
   }
 }
 
-/** This reads old segments too, which a start does not need. */
-function readLog(dir: DataDir): ReturnType<typeof readStoredLog> {
+/** This reads old segments too, which a start does not need. Returns undefined if the start may do without. */
+function readLog(options: Config, dir: DataDir): Log | undefined {
   try {
     return readStoredLog(dir);
   } catch (error) {
+    if (options.forceNewClusterIgnoreQuorum) return undefined;
     const advice = `--force-new-cluster cannot check that the quorum is lost; ${IGNORE_QUORUM_FLAG} skips the check`;
     throw new StartError("BadData", `${messageOf(error)}; ${advice}`, error);
   }
@@ -53,7 +129,8 @@ function readLog(dir: DataDir): ReturnType<typeof readStoredLog> {
 
 function readForcedIndex(dir: DataDir): number | undefined {
   try {
-    return Number.parseInt(readFileSync(pathOf(dir), "latin1"), 10) || undefined;
+    const index = Number.parseInt(readFileSync(pathOf(dir), "latin1"), 10);
+    return Number.isNaN(index) ? undefined : index;
   } catch {
     return undefined;
   }

@@ -33,7 +33,7 @@ import { restoreOrJoin } from "../restore/node-restoring.ts";
 import { Staging } from "../restore/node-staging.ts";
 import { planFirstStart, planJoining } from "./node-cluster-plan.ts";
 import { checkDataDir, foreignFilesIn, permissionProblem } from "./node-data-checks.ts";
-import { verifyForcedStart } from "./node-forced-start.ts";
+import { type ForceClaim, recordStart, verifyForcedStart, verifyIgnoredFlag } from "./node-forced-start.ts";
 import { checkWalHistory, removeHistoryRecord, writeHistoryRecord } from "./node-history-file.ts";
 import { askClusterVersion, askMembers } from "./node-join.ts";
 import { verifyFirstStart } from "./node-lost-disk.ts";
@@ -49,6 +49,8 @@ export type StartPlan = {
   readonly peers: readonly ClusterMember[];
   /** The version to advertise; undefined if it depends on the cluster version in our backend. */
   readonly version: string | undefined;
+  /** It is present if --force-new-cluster takes effect. Releasing the lock releases it too. */
+  readonly forced?: ForceClaim;
 };
 
 type StartDeps = JoiningDeps & {
@@ -83,7 +85,12 @@ export async function planStart(
     for (const path of paths) await locks.take(path);
     // Another process may have started and exited there since the first look.
     if (hasLogIn(dir) !== hadLog) plan = await planFor(options, dir, deps);
-    if (options.forceNewCluster && hasLogIn(dir)) await verifyForcedStart(options, dir, deps.client);
+    // A directory that this start has restored counts as empty.
+    const mayForce = options.forceNewCluster && hadLog && hasLogIn(dir);
+    const forced = mayForce ? await verifyForcedStart(options, dir, deps) : undefined;
+    locks.claim = forced;
+    const ignoresFlag = options.forceNewCluster && forced === undefined;
+    if (ignoresFlag) await verifyIgnoredFlag(options, plan, deps);
     const problem = permissionProblem(dir);
     if (problem !== undefined) deps.logger.warn("check file permission", { error: problem });
     for (const filename of foreignFilesIn(dir)) {
@@ -91,17 +98,19 @@ export async function planStart(
     }
     // Foreign files do not prevent a start.
     mkdirSync(`${dir.root}/member`, { recursive: true, mode: 0o700 });
+    if (ignoresFlag) recordStart(dir, 0, deps.logger);
     if (plan.first !== undefined && !hasLogIn(dir)) await beginHistory(dir, plan.first);
-    else if (!options.forceNewCluster) await checkWalHistory(dir);
-    return { ...plan, lock: locks };
+    else if (forced === undefined) await checkWalHistory(dir);
+    return { ...plan, ...(forced && { forced }), lock: locks };
   } catch (error) {
     await locks.release();
     throw error;
   }
 }
 
-/** The locks on the data directory and on a separate WAL directory, as one. */
+/** The locks on the data directory and on a separate WAL directory, and the claim of a forced start, as one. */
 class DirectoryLocks implements DataDirLock {
+  claim: ForceClaim | undefined;
   readonly #locks = new Map<string, DataDirLock>();
 
   async take(path: string): Promise<void> {
@@ -109,6 +118,7 @@ class DirectoryLocks implements DataDirLock {
   }
 
   readonly release = async (): Promise<void> => {
+    await this.claim?.release();
     for (const lock of this.#locks.values()) await lock.release();
     this.#locks.clear();
   };

@@ -1,0 +1,84 @@
+/**
+ * Keeps several members that all have --force-new-cluster from becoming several clusters. A member first shows a claim
+ * on its peer port, and continues only if no peer shows a claim or already runs a forced cluster. Of two members that
+ * reach each other, the one that claims later sees the other. Both may be refused.
+ *
+ *     GET /quorate/forcing/CLUSTER/MEMBER   200 while that member is starting with the flag
+ */
+import { idToHex, StartError } from "@quorate/base";
+import type { ClusterMember } from "@quorate/machine";
+import { IGNORE_QUORUM_FLAG } from "./force-guard.ts";
+import { gather } from "./gather.ts";
+import type { HistoryLabel } from "./history/label.ts";
+import { type HistoryReply, survey } from "./history/survey.ts";
+import type { PeerGet } from "./ports.ts";
+import { request } from "./repair/protocol.ts";
+
+/** A peer's port is closed for a moment between its claim and its service, so it is asked again after this time. */
+const REPEAT_MS = 500;
+
+export type RivalSearch = {
+  readonly label: HistoryLabel;
+  /** The list may include the starting member. */
+  readonly members: readonly ClusterMember[];
+  readonly get: PeerGet;
+  readonly after: (ms: number, wake: () => void) => void;
+};
+
+type Verdict = (refusal: StartError | undefined) => void;
+
+export function forceClaimPath(clusterId: bigint, memberId: bigint): string {
+  return `/quorate/forcing/${idToHex(clusterId)}/${idToHex(memberId)}`;
+}
+
+/** Calls back with the reason to exit, or with undefined if no peer forces a cluster. */
+export function checkRivals(search: RivalSearch, done: Verdict): void {
+  const members = search.members.filter(({ id }) => id !== search.label.memberId);
+  if (members.length === 0) return done(undefined);
+  const round = (ended: Verdict): void =>
+    gather<typeof findForced, StartError | undefined>(
+      [findForced, findClaim],
+      (find, found) => find({ ...search, members }, found),
+      (refusals) => ended(refusals.find(Boolean)),
+    );
+  // A refused member keeps its claim for both rounds, so that the others see it too, and chance picks no survivor.
+  round((first) => search.after(REPEAT_MS, () => round((second) => done(second ?? first))));
+}
+
+function findClaim({ label, members, get }: RivalSearch, done: Verdict): void {
+  gather<ClusterMember, boolean>(
+    members,
+    ({ id, peerUrls }, replied) =>
+      request({ get }, peerUrls, { path: forceClaimPath(label.clusterId, id) }, (reply) =>
+        replied(reply?.status === 200),
+      ),
+    (claims) => {
+      const rival = members[claims.indexOf(true)];
+      const advice = "Give it only to the best survivor, which `quorate status` names while they run without it";
+      done(rival && refusal(rival, `is starting with the flag too. ${advice}`));
+    },
+  );
+}
+
+function findForced({ label, members, get }: RivalSearch, done: Verdict): void {
+  survey({ label, members, dataDir: "", isBlank: false }, get, false, (replies) => {
+    const rival = replies.find((reply) => hasForced(label, reply))?.peer;
+    const advice = "To run with it, start this member on an empty directory with --join. To give it up, stop it first";
+    done(rival && refusal(rival, `has already forced a new cluster. ${advice}`));
+  });
+}
+
+function hasForced(own: HistoryLabel, { report }: HistoryReply): boolean {
+  if (typeof report !== "object" || report.label.clusterId !== own.clusterId) return false;
+  const { history } = report.label;
+  if (history.kind !== "known" || history.origin !== "force-new-cluster") return false;
+  return own.history.kind !== "known" || own.history.id !== history.id;
+}
+
+function refusal({ id, peerUrls }: ClusterMember, what: string): StartError {
+  return new StartError(
+    "BadCluster",
+    `--force-new-cluster is refused: member ${idToHex(id)} at ${peerUrls.join(",")} ${what}. ` +
+      `If they must become separate clusters, add ${IGNORE_QUORUM_FLAG}`,
+  );
+}
