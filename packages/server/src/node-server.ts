@@ -66,7 +66,7 @@ const CLOCK_STEP_HEARTBEATS = 3;
  */
 export async function openServer(
   options: Config,
-  deps: ServerDeps & Pick<OpenDeps, "journal" | "audit">,
+  deps: ServerDeps & Pick<OpenDeps, "journal" | "audit"> & { readonly onForced: () => void },
 ): Promise<RunningServer> {
   const recentLines = options.log.level === "debug" ? new RecentLogs(deps.logger, Date.now) : undefined;
   const { logger } = recentLines ?? deps;
@@ -81,7 +81,8 @@ export async function openServer(
     // If a repair is still pending, the operator has chosen to use the data as it is.
     deps.journal.cancel();
     const { claimed, journal, audit } = deps;
-    const server = new QuorateServer(options, {
+    const effective = { ...options, forceNewCluster: plan.forced !== undefined };
+    const server = new QuorateServer(effective, {
       dir,
       logger,
       recentLines,
@@ -93,6 +94,7 @@ export async function openServer(
       audit,
     });
     await server.open(plan);
+    if (effective.forceNewCluster) deps.onForced();
     promoteIfJoining(options, dir, server, logger);
     return server;
   } catch (error) {
@@ -170,7 +172,7 @@ class QuorateServer implements RunningServer {
   }
 
   /** Opens everything, storage first and ports last. On failure it closes what it opened and throws. */
-  async open({ first, peers, version: planned }: StartPlan): Promise<void> {
+  async open({ first, peers, version: planned, forced }: StartPlan): Promise<void> {
     try {
       const opened = await this.#openMember(first);
       this.#opened = opened;
@@ -190,6 +192,7 @@ class QuorateServer implements RunningServer {
       const methods = enableGrpcGateway ? this.#services?.served : undefined;
       const isAuthEnabled = (): boolean => this.member.machine.parts.auth.isEnabled;
       const optional = { methods, hasProfiles, traces: this.#traces, isAuthEnabled };
+      await forced?.release();
       await this.#ports.listen(this.#member.peerPort, this.#health, optional);
       // Last, so that a failed start leaves etcd's file as it was.
       await this.#member.etcdCopy.start();

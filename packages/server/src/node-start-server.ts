@@ -44,6 +44,7 @@ class RepairingServer implements RunningServer {
   #config: Config;
   #current: RunningServer | undefined;
   #exit: Exit | undefined;
+  #wasForced = false;
   #resolveReady: () => void = () => {};
   #resolveEnded: (end: ServerEnd) => void = () => {};
 
@@ -78,9 +79,11 @@ class RepairingServer implements RunningServer {
   async open(): Promise<void> {
     const { pending } = this.#deps.journal.record;
     await this.#open(pending && this.#mayRepair ? new RepairNeeded(pending) : undefined);
-    const forcedIndex = this.#config.forceNewCluster ? this.#current?.member.raft.logBounds.last : undefined;
-    recordStart(dataDirOf(this.#config), forcedIndex, this.#deps.logger);
-    if (this.#config.forceNewCluster) this.#deps.audit?.recordOwn("Member.ForceNewCluster");
+    const forcedIndex = this.#wasForced ? this.#current?.member.raft.logBounds.last : undefined;
+    // A start that has ignored the flag is recorded already.
+    if (this.#wasForced || !this.#config.forceNewCluster)
+      recordStart(dataDirOf(this.#config), forcedIndex, this.#deps.logger);
+    if (this.#wasForced) this.#deps.audit?.recordOwn("Member.ForceNewCluster");
     // The flag is meant for one start. A later one would remove the members that have been added since.
     this.#config = { ...this.#config, forceNewCluster: false };
   }
@@ -92,11 +95,14 @@ class RepairingServer implements RunningServer {
 
   /** @param failure Why the last server ended. @throws it, unless a repair is the remedy. */
   async #open(failure: unknown): Promise<void> {
+    const onForced = (): void => {
+      this.#wasForced = true;
+    };
     for (let error = failure; ; ) {
       if (error !== undefined) await this.#repair(error);
       if (this.#exit !== undefined) return this.#resolveEnded({ kind: "stopped" });
       try {
-        return this.#follow(await openServer(this.#config, this.#deps));
+        return this.#follow(await openServer(this.#config, { ...this.#deps, onForced }));
       } catch (thrown) {
         error = thrown;
       }

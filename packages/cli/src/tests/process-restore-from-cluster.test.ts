@@ -59,8 +59,10 @@ describe("cli/process-restore-from-cluster", () => {
     // The backup has never seen this cluster.
     await first.client.ok(KVService.put, put("a", "unsaved"));
     await loseVolumes(members);
-    for (const member of members) await cluster.boot(member, flags);
+    // Members that were empty at their start ignore this flag, and so stay one cluster.
+    for (const member of members) await cluster.boot(member, [...flags, "--force-new-cluster"]);
     assert.ok((await restoredRevision(members)) > revision + 1);
+    await cluster.leader();
   });
 
   it("waits for a member with other flags", async (t) => {
