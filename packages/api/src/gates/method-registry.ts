@@ -140,6 +140,7 @@ export class MethodRegistry {
   pollLeader(): void {
     this.leaderGate.poll();
     this.#servingGate.update();
+    if (this.#server.history?.isSuperseded === true) this.#streams.endAll("NoLeader");
   }
 
   /** Settles the calls that waited for the member. If it is behind, watches and keep-alives must move to another. */

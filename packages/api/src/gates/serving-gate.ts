@@ -32,7 +32,17 @@ export class ServingGate {
   }
 
   get #state(): ServingState {
-    return this.#server.serving?.state ?? "serving";
+    return this.#isSuperseded ? "waiting" : (this.#server.serving?.state ?? "serving");
+  }
+
+  /** A member on an old volume serves no keys, but still says what it is, so that `status` can give advice. */
+  get #isSuperseded(): boolean {
+    return this.#server.history?.isSuperseded === true;
+  }
+
+  /** Whether the member will not serve soon, so that a call is better off at another one. */
+  get #isHopeless(): boolean {
+    return this.#isStopped || this.#isSuperseded || this.#state === "behind";
   }
 
   passes(exemption: Exemption): boolean {
@@ -45,10 +55,10 @@ export class ServingGate {
   hold(call: GatedCall, exemption: Exemption, serve: () => void): void {
     const wait = (): void => {
       if (this.passes(exemption)) return serve();
-      if (this.#isStopped || this.#state === "behind" || this.#held.length >= MAX_HELD_CALLS) return this.#refuse(call);
+      if (this.#isHopeless || this.#held.length >= MAX_HELD_CALLS) return this.#refuse(call);
       this.#held.push({ call, exemption, serve, untilMs: this.#server.now() + this.#server.limits.requestTimeoutMs });
     };
-    if (call.client.wantsLeader && this.#state !== "behind") this.#leaderGate.admit(call, false, wait);
+    if (call.client.wantsLeader && !this.#isHopeless) this.#leaderGate.admit(call, false, wait);
     else wait();
   }
 
@@ -60,7 +70,7 @@ export class ServingGate {
     for (const held of this.#held.splice(0)) {
       const { call, exemption, untilMs, serve } = held;
       const passes = this.passes(exemption);
-      const mayWait = !passes && !call.isFinished && nowMs < untilMs && this.#state !== "behind";
+      const mayWait = !passes && !call.isFinished && nowMs < untilMs && !this.#isHopeless;
       if (mayWait || --releases < 0) this.#held.push(held);
       else if (passes && !call.isFinished) serve();
       else this.#refuse(call);
@@ -75,6 +85,7 @@ export class ServingGate {
 
   #refuse(call: GatedCall): void {
     if (this.#isStopped) failCall(call, "Stopped");
+    else if (this.#isSuperseded) failCall(call, "NoLeader");
     else if (this.#state !== "behind") failCall(call, this.#server.raft.lead === 0n ? "NoLeader" : "CatchingUp");
     else if (call.client.origin?.front === "grpc") call.fail(StatusCode.Unavailable, NOT_SENT);
     else failCall(call, "CatchingUp");

@@ -43,7 +43,6 @@ import type { EtcdServer, ReadPace, Settled } from "../etcd-server.ts";
 import type { MethodDefinition, MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
 import { KvEncoder, sizeRead } from "./encoding.ts";
-import { refusesLocalRead } from "./local-read.ts";
 import { ResponseRows, respondInParts } from "./long-response.ts";
 import { awaitPhysicalCompaction } from "./physical-compaction.ts";
 import { decodePut, PlainPut } from "./plain-put.ts";
@@ -94,7 +93,6 @@ export class KvService {
 
   #range(request: RangeRequest, call: RangeCall): void {
     if (!passes(call, () => checkRange(request))) return;
-    if (request.serializable && refusesLocalRead(this.#server, call)) return;
     if (request.serializable) return this.#readRange(request, call);
     this.#server.confirmRead((failure) => {
       if (failure !== undefined) failCall(call, failure);
@@ -173,9 +171,7 @@ export class KvService {
   #decodedTxn(request: TxnRequest, call: TxnCall): void {
     if (!passes(call, () => checkTxn(request, this.#server.limits.maxTxnOps))) return;
     const isReadOnly = isReadOnlyTxn(request);
-    const isLocal = isReadOnly && isSerializableTxn(request);
-    if (isLocal && refusesLocalRead(this.#server, call)) return;
-    if (isLocal) return this.#readTxn(request, call);
+    if (isReadOnly && isSerializableTxn(request)) return this.#readTxn(request, call);
     if (!isReadOnly && !readsRevisions(request) && this.#denial(request, call) === undefined) {
       return this.#proposeTxn(request, call);
     }

@@ -11,7 +11,6 @@ import { faultOf } from "../call/checks.ts";
 import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { KvEncoder } from "./encoding.ts";
-import { refusesLocalRead } from "./local-read.ts";
 import { type KvReads, mayRange } from "./reads.ts";
 
 /** Keys of the first piece. */
@@ -53,7 +52,6 @@ export class RangeStreams {
     const left = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
     const progress: Progress = { request, key: request.key, left, ask: FIRST_KEYS, first: undefined };
     call.onDrain = () => this.#send(progress, call);
-    if (request.serializable && refusesLocalRead(this.#server, call)) return;
     if (request.serializable) return this.#send(progress, call);
     this.#server.confirmRead((failure) => {
       if (failure !== undefined) failCall(call, failure);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { get, type LabMember, put, restoreFlags } from "@quorate/harness";
-import { KVService, newTxnRequest } from "@quorate/proto";
+import { KVService, MaintenanceService, newTxnRequest, WatchService } from "@quorate/proto";
 import { Ctl } from "../testing/node-ctl.ts";
 import { logs, loseVolumes, placeCluster, read } from "../testing/node-restore-from.ts";
 
@@ -69,6 +69,8 @@ describe("cli/process-old-volume", () => {
     );
     const txn = newTxnRequest({ success: [{ request: { kind: "requestRange", value: LOCAL_READ } }] });
     await assert.rejects(old.client.ok(KVService.txn, txn), /no leader/);
+    for (const stream of [old.client.stream(WatchService.watch), old.client.listen(MaintenanceService.snapshot, {})])
+      assert.match((await stream.ended).message, /no leader/);
     for (const path of ["/livez", "/health?serializable=true"])
       assert.equal((await fetch(old.clientUrl + path)).status, 200);
     await assertAdvice(old, forced);
