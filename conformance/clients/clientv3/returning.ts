@@ -58,8 +58,8 @@ async function returnUnderLoad(cluster: LabCluster, absent: LabMember, program: 
   const endpoints = cluster.clientUrls.join();
   const [report] = await runProgram({ program, endpoints, group: "returning", onAsk }).finally(() => {
     tally.isOver = true;
-    return Promise.all(writers);
   });
+  await Promise.all(writers);
   const { faults } = tally;
   if (report?.saw === undefined) faults.push(`clientv3: ${report?.failed}`);
   if (!absent.process.output().includes("applied snapshot")) faults.push("the member needed no snapshot");

@@ -1,5 +1,5 @@
 /**
- * Rule C34: a member that returns serves nothing older than its start unless it lacks a leader, and members that fall
+ * Rule C33: a member that returns serves nothing older than its start unless it lacks a leader, and members that fall
  * behind send their clients away only while most voters serve.
  */
 import type { ServingState } from "@quorate/api";
@@ -80,7 +80,7 @@ export class ServingCheck {
   /** The member's own code is on the stack, and would take an exception for a failure of its process. */
   #violate(what: string, sentence: string): void {
     this.#cluster.queue.after(0, () => {
-      throw new RuleBroken(`C34 ${what}`, sentence);
+      throw new RuleBroken(`C33 ${what}`, sentence);
     });
   }
 }

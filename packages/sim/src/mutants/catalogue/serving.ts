@@ -7,7 +7,7 @@ export const SERVING_MUTANTS: readonly Mutant[] = [
   {
     name: "serves-without-read-index",
     bug: "A member that returned served as soon as it knew a leader.",
-    expects: "C34 old data",
+    expects: "C33 old data",
     module: POLICY,
     find: "this.#deps.member.confirmRead(",
     replace: "((done) => done(undefined))(",
@@ -15,7 +15,7 @@ export const SERVING_MUTANTS: readonly Mutant[] = [
   {
     name: "stays-open-when-leader-returns",
     bug: "A member that had started without a leader continued to serve old data when one appeared.",
-    expects: "C34 old data",
+    expects: "C33 old data",
     module: POLICY,
     find: 'if (this.#state === "leaderless")',
     replace: "if (false)",
@@ -23,7 +23,7 @@ export const SERVING_MUTANTS: readonly Mutant[] = [
   {
     name: "new-member-serves-empty-store",
     bug: "A member that had joined and found no leader said that existing keys do not exist.",
-    expects: "C34 old data",
+    expects: "C33 old data",
     module: POLICY,
     find: "return !beganEmpty ||",
     replace: "return true ||",
@@ -31,7 +31,7 @@ export const SERVING_MUTANTS: readonly Mutant[] = [
   {
     name: "all-followers-close",
     bug: "Each follower that lagged sent its clients away, whatever the others did.",
-    expects: "C34 availability",
+    expects: "C33 availability",
     module: POLICY,
     find: "hasMajority && this.#close()",
     replace: "this.#close()",
