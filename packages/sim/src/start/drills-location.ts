@@ -59,7 +59,9 @@ export class CheckedLocation implements DrillLocation {
       this.#dismissed.delete(cluster);
       [this.chosen, this.#takenOverMs] = [undefined, this.nowMs];
     } else if (copy !== undefined && !this.#begun.has(cluster)) {
-      if (this.#hasAnswered(copy.original, copy.atMs + this.#marginMs))
+      // A history may have been removed with answers that passed for a late upload, so two margins add up.
+      const margins = this.histories.some((one) => one.cluster === copy.original && one.lastRevision > 0) ? 1 : 2;
+      if (this.#hasAnswered(copy.original, copy.atMs + margins * this.#marginMs))
         throw new RuleBroken("C40 fork writes", `${nameOf(cluster)} begins a history beside ${nameOf(copy.original)}`);
       this.#succeededMs.set(copy.original, this.nowMs);
     }
