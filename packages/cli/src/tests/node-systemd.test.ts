@@ -40,7 +40,9 @@ describe("cli/node-systemd", () => {
     ["a name", () => `@quorate-${process.pid}`],
   ] as const)
     it(`is notified at ${kind} when a member is ready and when it stops`, { skip }, async (t) => {
-      const heard = await listen(t, address());
+      const all = await listen(t, address());
+      // On a busy machine the start is long enough to ask for more time.
+      const heard = () => all().filter((word) => !word.startsWith("EXTEND_TIMEOUT_USEC="));
       const place = { name: "m", clientPort: await freePort(), peerPort: await freePort() };
       const member = new LabMember({ ...place, dataDir: join(root, kind) }, "spawned");
       process.env["NOTIFY_SOCKET"] = address();

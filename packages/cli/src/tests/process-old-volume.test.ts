@@ -69,8 +69,10 @@ describe("cli/process-old-volume", () => {
     );
     const txn = newTxnRequest({ success: [{ request: { kind: "requestRange", value: LOCAL_READ } }] });
     await assert.rejects(old.client.ok(KVService.txn, txn), /no leader/);
-    for (const stream of [old.client.stream(WatchService.watch), old.client.listen(MaintenanceService.snapshot, {})])
-      assert.match((await stream.ended).message, /no leader/);
+    const snapshot = old.client.stream(MaintenanceService.snapshot);
+    snapshot.call.send({});
+    for (const { ended } of [snapshot, old.client.stream(WatchService.watch)])
+      assert.match((await ended).message, /no leader/);
     for (const path of ["/livez", "/health?serializable=true"])
       assert.equal((await fetch(old.clientUrl + path)).status, 200);
     await assertAdvice(old, forced);

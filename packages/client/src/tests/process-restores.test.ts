@@ -28,6 +28,7 @@ const SETTINGS: readonly Setting[] = [
   { name: "Quorate, copied files", copiesFiles: true },
   ...ETCD_RELEASES.filter(({ minor }) => minor !== "3.6").map((etcd) => ({ name: `etcd ${etcd.minor}`, ...etcd })),
 ];
+const LOST_WRITES = 30;
 const USER: ClientOptions = { user: "ann", password: "secret", namespace: "app/" };
 
 async function addUsers({ auth }: Client): Promise<void> {
@@ -67,6 +68,8 @@ async function beforeBackup(db: Client) {
 async function afterBackup(db: Client, { first, second }: Awaited<ReturnType<typeof beforeBackup>>) {
   // The first write of the new history gets the same revision.
   await db.put("counter", "lost");
+  // Without an ID only a lower revision shows the restore, so the client's own later writes must not make up for it.
+  for (let i = 0; i < LOST_WRITES; i++) await db.put("padding", "");
   await first.release();
   await db.put("view/a", "lost");
   await db.put("view/lost", "lost");
@@ -109,7 +112,7 @@ for (const { name, minor = "quorate", program, skip = false, copiesFiles = false
       await cluster.restore(async (root) => {
         await root.put("app/counter", "restored");
         // With an ID, it makes no difference that the revision is higher than ever.
-        for (let i = 0; hasNewId && i < 20; i++) await root.put("other", "");
+        for (let i = 0; hasNewId && i < LOST_WRITES + 20; i++) await root.put("other", "");
       });
     }
 

@@ -56,9 +56,13 @@ describe("sim/client/recipes", () => {
     const puts = Array.from({ length: model.revision }, (_, i) => model.changesOf(i + 1))
       .flat()
       .flatMap(({ key, kv }) => (kv !== undefined && key.startsWith(EXPIRING_PREFIX) ? { key, kv } : []));
+    // The profile stalls its connections, and a client leaves a lease to expire if it cannot ask for its keys.
+    const abandoned = history.operations.map(
+      ({ call, answer }) => call.kind === "leaseTimeToLive" && answer?.kind === "unknown" && call.request.ID,
+    );
     const replaced = puts
       .flatMap(({ key, kv }) => model.valueAt(key, kv.modRevision - 1)?.lease ?? [])
-      .filter((lease) => puts.filter(({ kv }) => kv.lease === lease).length === 1);
+      .filter((lease) => !abandoned.includes(lease) && puts.filter(({ kv }) => kv.lease === lease).length === 1);
     assert.ok(replaced.length > 10, `${replaced.length} leases`);
     assert.deepEqual(
       replaced.filter((lease) => !revoked.has(lease)),

@@ -63,7 +63,7 @@ function runOnce(profile: Profile, hasTrouble: boolean, ms: number, more: Partia
 
 /** Many watchers, and fewer requests. */
 const MANY_WATCHERS = { watchers: 15, rate: 60 };
-const RESET_EVERY_MS = 150;
+const RESET_EVERY_MS = 120;
 /** The workload's client numbers are below this. */
 const FINAL_WRITE_CLIENT = 9_000_000;
 const RUNS = new Map<string, Ran>();
@@ -121,7 +121,8 @@ describe("sim/client/workload", () => {
 
   test("with fewer operations of each client, or without watchers, the others begin as they did", () => {
     const firsts = (options: Partial<WorkloadOptions>): unknown[] => {
-      const { asked } = runOnce("uniform", false, 2_000, options);
+      // The first call must outlast the election, or it is never sent.
+      const { asked } = runOnce("uniform", false, 2_000, { ...options, timeoutMs: 5_000 });
       const clients = Array.from({ length: OPTIONS.clients }, (_, i) => i + 1);
       return clients.map((n) => asked.find(({ client }) => client === n)?.call);
     };
