@@ -185,7 +185,7 @@ export const QUORATE = [
     "true",
     "Give up leadership when much slower than the peers, or to a preferred member.",
   ],
-  ["auto-disarm-nospace", "bool", "true", "Disarm the NOSPACE alarm once every member is well below its quota."],
+  ["auto-disarm-nospace", "bool", "true", "Disarm the NOSPACE alarm once every voter is well below its quota."],
   ["auto-repair", "bool", "true", "Replace a damaged or diverged backend with the state of a healthy member."],
   [
     "dashboard",

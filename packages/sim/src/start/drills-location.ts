@@ -62,7 +62,7 @@ export class CheckedLocation implements DrillLocation {
       // A history may have been removed with answers that passed for a late upload, so two margins add up.
       const margins = this.histories.some((one) => one.cluster === copy.original && one.lastRevision > 0) ? 1 : 2;
       if (this.#hasAnswered(copy.original, copy.atMs + margins * this.#marginMs))
-        throw new RuleBroken("C40 fork writes", `${nameOf(cluster)} begins a history beside ${nameOf(copy.original)}`);
+        throw new RuleBroken("C34 fork writes", `${nameOf(cluster)} begins a history beside ${nameOf(copy.original)}`);
       this.#succeededMs.set(copy.original, this.nowMs);
     }
     this.add(cluster, lineage);
@@ -76,7 +76,7 @@ export class CheckedLocation implements DrillLocation {
   }
 
   removeBefore(history: DrillHistory): void {
-    this.checkAlone(history, "C40 deletes in doubt");
+    this.checkAlone(history, "C34 deletes in doubt");
     this.histories.length = this.histories.indexOf(history) + 1;
   }
 
@@ -85,7 +85,7 @@ export class CheckedLocation implements DrillLocation {
     if (this.#dismissed.has(cluster)) return;
     const isNewCopy = copy !== undefined && !this.#answeredMs.has(cluster);
     if (isNewCopy && (this.#hasAnswered(copy.original, copy.atMs) || this.#takenOverMs >= copy.atMs)) return;
-    throw new RuleBroken("C40 not saved", `${nameOf(cluster)} is refused as ${kind}, although it is no fork`);
+    throw new RuleBroken("C34 not saved", `${nameOf(cluster)} is refused as ${kind}, although it is no fork`);
   }
 
   /** Checks that every other cluster with saved data was dismissed, or has been silent since a copy succeeded it. */

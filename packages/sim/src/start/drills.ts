@@ -1,6 +1,6 @@
 /**
  * The second half of the fault `restoreFrom`: copies of a cluster are started for drills and share its backup, while
- * writers restart, clocks differ, and real disasters happen. Checks rule C40: a backup belongs to one cluster.
+ * writers restart, clocks differ, and real disasters happen. Checks rule C34: a backup belongs to one cluster.
  */
 import type { Prng } from "@quorate/base";
 import { chooseForRestore, sourceOf } from "@quorate/control";
@@ -73,7 +73,7 @@ class DrillSite {
     if (this.#default()?.cluster === production) return;
     this.#giveToProduction();
     if (this.#default()?.cluster !== production)
-      throw new RuleBroken("C40 doubt stays", "--take-over does not end the doubt");
+      throw new RuleBroken("C34 doubt stays", "--take-over does not end the doubt");
   }
 
   get #productionWriters(): DrillWriter[] {
@@ -99,7 +99,7 @@ class DrillSite {
   #default(name?: string): DrillHistory | undefined {
     const choice = chooseForRestore(this.#location.histories, name);
     const chosen = choice.kind === "chosen" ? choice.ancestry[0] : undefined;
-    if (chosen !== undefined && name === undefined) this.#location.checkAlone(chosen, "C40 wrong default");
+    if (chosen !== undefined && name === undefined) this.#location.checkAlone(chosen, "C34 wrong default");
     return chosen;
   }
 
@@ -123,7 +123,7 @@ class DrillSite {
       history = this.#default(this.#restoreHistory);
     } else if ((this.#default(this.#restoreHistory) ?? history) !== history)
       throw new RuleBroken(
-        "C40 stale flag",
+        "C34 stale flag",
         `--restore-history ${this.#restoreHistory} passes over ${history.history}`,
       );
     if (history === undefined) return;
@@ -148,7 +148,7 @@ class DrillSite {
     for (const writer of this.#productionWriters) writer.start();
     this.#run(SETTLE_STEPS);
     if (wasClear && wasCurrent && this.#default()?.cluster !== production)
-      throw new RuleBroken("C40 not saved", "a recovery from a real disaster needs a flag");
+      throw new RuleBroken("C34 not saved", "a recovery from a real disaster needs a flag");
   }
 
   #restore({ history, cluster: original, lastRevision: revision }: DrillHistory): DrillCluster {

@@ -69,7 +69,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
   {
     name: "fork-begins-a-history",
     bug: "A drill began a history as soon as production's writer had released its lock.",
-    expects: "C40 fork writes",
+    expects: "C34 fork writes",
     module: "control/dist/backup/succession.js",
     find: "if (isFork)",
     replace: "if (false)",
@@ -78,7 +78,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
   {
     name: "fork-judged-by-two-clocks",
     bug: "A drill whose clock was ahead took production's later answers for earlier ones.",
-    expects: "C40",
+    expects: "C34",
     module: "control/dist/backup/lineage.js",
     find: "Math.abs(answeredMs - sighting.answeredMs) > lateMs",
     replace: "false",
@@ -87,7 +87,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
   {
     name: "late-upload-makes-a-fork",
     bug: "The last upload of a lost cluster made its restored successor a fork.",
-    expects: "C40 not saved",
+    expects: "C34 not saved",
     module: "control/dist/backup/succession.js",
     find: "LATE_UPLOAD_MS + this.#options.writeIntervalMs",
     replace: "0",
@@ -96,7 +96,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
   {
     name: "restore-forgets-its-backup",
     bug: "A cluster that was restored on new peer URLs counted as a stranger.",
-    expects: "C40",
+    expects: "C34",
     module: "control/dist/backup/succession.js",
     find: "source !== undefined && isFromHere",
     replace: "false",
@@ -105,7 +105,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
   {
     name: "newest-history-is-default",
     bug: "A restore took the newest history, although an earlier one's cluster had come back.",
-    expects: "C40 wrong default",
+    expects: "C34 wrong default",
     module: "control/dist/backup/lineage.js",
     find: "current.length > 1",
     replace: "false",
@@ -114,7 +114,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
   {
     name: "retention-deletes-in-doubt",
     bug: "A drill's retention removed the history that production was writing to.",
-    expects: "C40 deletes in doubt",
+    expects: "C34 deletes in doubt",
     module: "control/dist/backup/lineage.js",
     find: '? "sole" : "contested"',
     replace: '? "sole" : "sole"',
@@ -123,7 +123,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
   {
     name: "take-over-works-again",
     bug: "A drill that had copied --take-over from production's manifest got the backup.",
-    expects: "C40",
+    expects: "C34",
     module: "control/dist/backup/succession.js",
     find: "this.#options.takeOver === histories[0]?.history",
     replace:
