@@ -49,6 +49,7 @@ export function catalogOf(files: Files): Catalog {
     missing: missingIn(sorted),
     firstRevision: snapshots[0]?.revision,
     lastRevision: Math.max(snapshots.at(-1)?.revision ?? 0, segments.at(-1)?.last ?? 0, sorted.gaps.at(-1)?.last ?? 0),
+    firstSavedMs: Math.min(snapshots[0]?.timeMs ?? Infinity, segments[0]?.fromMs ?? Infinity),
     answeredMs: segments.at(-1)?.toMs ?? 0,
   };
 }

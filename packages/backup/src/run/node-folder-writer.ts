@@ -185,7 +185,7 @@ export class FolderWriter {
     await this.#inTurn(async () => {
       if (sha256 !== undefined) await this.#writeText(summaryName(name), encodeSummary({ sha256, auth }, this.#files));
       // A lifecycle rule goes by age, so the identity must be no older than any snapshot.
-      if (this.store.kind === "bucket") await this.#writeText(IDENTITY_NAME, encodeIdentity(this.#files));
+      await this.#writeText(IDENTITY_NAME, encodeIdentity(this.#files));
       const others = this.#files.snapshots.filter((snapshot) => snapshot.name !== name);
       this.#finished = catalogOf({ ...this.#files, snapshots: [...others, { name, bytes, revision, timeMs }] });
     });

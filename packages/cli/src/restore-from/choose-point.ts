@@ -26,10 +26,12 @@ export function choosePoint(
     const { dir, history, snapshots } = catalog;
     if (snapshots.length > 0) {
       const { snapshot, revision } = planRestore(catalog, catalog.lastRevision);
+      if (catalog.isAnonymous === true)
+        warn(`${dir} has lost its backup.json, so it is unknown which cluster wrote it`);
       return { history, snapshot: snapshot.name, revision, highestRevision };
     }
     if (!hasJustBegun(catalog)) throw new Error(`the snapshots of history ${history} are missing from ${dir}`);
-    warn(`history ${history} in ${dir} ended before its first snapshot, so its changes cannot be restored`);
+    warn(`history ${history} in ${dir} has no snapshot, so its changes cannot be restored`);
   }
   if (highestRevision === FIRST_REVISION) return undefined;
   throw new Error(`${histories[0]!.dir} has changes but no snapshot; to start an empty cluster, use a new location`);

@@ -1,6 +1,6 @@
 /** Drills, moved clusters and lost files, with the installed commands and clusters of one member. */
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { openAccess, openBackups } from "@quorate/backup";
@@ -157,6 +157,21 @@ describe("cli/process-backup-forks", () => {
     for (const name of ["backup.json", "writer.json"]) await store.remove(name);
     assert.equal(await save(production, "running"), history);
     await production.cluster.wait("the identity is back", () => existsSync(identity) || undefined);
+  });
+
+  it("stays in doubt if backup.json expires, which in a folder too is no older than the snapshots", async (t) => {
+    const place = folder();
+    const production = await start(t, place);
+    await saveOnce(t, production, "before");
+    await saveOnce(t, await start(t, place, production), "drill");
+    await saveOnce(t, production, "after");
+    const drills = join(place.dir, "history-0002");
+    const timeOf = (name) => statSync(join(drills, name)).mtimeMs;
+    assert.ok(timeOf("backup.json") >= timeOf(readdirSync(drills).find((name) => name.endsWith(".db"))));
+    rmSync(join(drills, "backup.json"));
+    await logs((await start(t, place)).member, /the backup is in doubt/);
+    const { historyId } = (await openBackups(place.url)).at(-1);
+    await assertServes(await start(t, place, undefined, `--restore-history=${historyId.toString(16)}`), "after");
   });
 
   it("recognizes its cluster by the last change if no copy of backup.json is left", async (t) => {

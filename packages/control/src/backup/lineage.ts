@@ -43,6 +43,8 @@ export type SavedHistory = {
   readonly firstRevision: number | undefined;
   /** Is 0 while nothing has been saved. */
   readonly lastRevision: number;
+  /** The time of its oldest file. */
+  readonly firstSavedMs?: number | undefined;
   /** An idle cluster answers too. This is 0 without a log. */
   readonly answeredMs: number;
 };
@@ -97,7 +99,10 @@ export type RestoreChoice<H> =
 export function chooseForRestore<H extends SavedHistory>(histories: readonly H[], name?: string): RestoreChoice<H> {
   const current = currentHistories(histories);
   if (name === undefined && current.length > 1) return { kind: "doubt", current };
-  const chosen = current.find(({ history }) => name === undefined || history === name);
+  // Members log the history ID, and messages show it beside the name, so either selects a history.
+  const chosen = current.find(({ history, historyId }) =>
+    [undefined, history, idToHex(historyId ?? 0n)].includes(name),
+  );
   if (chosen !== undefined) return { kind: "chosen", ancestry: ancestryOf(chosen, histories) };
   return name === undefined ? { kind: "chosen", ancestry: [] } : { kind: "notCurrent", current };
 }
@@ -127,10 +132,15 @@ function notReplaced<H extends SavedHistory>(histories: readonly H[]): H[] {
   return histories.filter((one) => !isReplaced(one) && !precedesUnrecorded(one.history, histories));
 }
 
-/** Whether a later history has no lineage, and so replaces this one whatever its cluster does. */
+/**
+ * Whether a later history has no lineage, and so replaces this one. One that has only lost its lineage may be a drill's,
+ * so it does not replace a history that was saved beside it.
+ */
 function precedesUnrecorded(name: string, histories: readonly SavedHistory[]): boolean {
-  const unrecorded = histories.findIndex(({ lineage }) => lineage === undefined);
-  return unrecorded >= 0 && unrecorded < histories.findIndex(({ history }) => history === name);
+  const at = histories.findIndex(({ history }) => history === name);
+  const replaces = ({ lineage, isAnonymous, firstSavedMs = Infinity }: SavedHistory): boolean =>
+    lineage === undefined && !(isAnonymous === true && histories[at]!.answeredMs > firstSavedMs);
+  return at > 0 && histories.slice(0, at).some(replaces);
 }
 
 export function sightingFromJson(json: unknown): Sighting | undefined {

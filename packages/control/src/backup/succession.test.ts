@@ -73,6 +73,14 @@ describe("control/backup/succession", () => {
     assert.equal(outcome(OWN, [{ ...SAVED, history: "drill", historyId: 9n }, SAVED]), "new,drill");
   });
 
+  it("stays in doubt if a history that another has outlived loses its record", () => {
+    const current = (firstSavedMs) =>
+      currentHistories([{ ...SAVED, history: "b", isAnonymous: true, firstSavedMs }, SAVED]).map(
+        ({ history }) => history,
+      );
+    assert.deepEqual([current(899_000), current(901_000)], [["b", "a"], ["b"]]);
+  });
+
   it("replaces an anonymous history only with a cluster that has its last change", () => {
     const histories = [{ ...SAVED, clusterId: 0n, historyId: undefined, peerUrls: undefined, isAnonymous: true }];
     const outcomes = [{ ...OWN, matches: "a" }, OWN, OTHER].map((cluster) => outcome(cluster, histories));
