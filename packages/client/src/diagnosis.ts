@@ -183,7 +183,12 @@ function checkAccess({ authError, foreignEndpoints }: Observations): Problem[] {
       code: "ForeignEndpoint",
       severity: "error",
       summary: `${endpoint} belongs to another cluster`,
-      advice: [{ text: "Remove it from the endpoints: a client that uses both clusters splits its data" }],
+      advice: [
+        { text: "Remove it from the endpoints: a client that uses both clusters splits its data" },
+        {
+          text: "If both were one cluster before a restore or a forced start, stop the members of the one that you do not want, and keep their directories",
+        },
+      ],
     }),
   );
   if (authError === undefined) return problems;
@@ -224,7 +229,9 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
   if (state === undefined) {
     const summary = `${label} cannot be reached: ${member.error}`;
     const urls = member.isAskedByPeer === true ? `its peer URL ${peerUrls.join(",")}` : endpoint;
-    const check = { text: `Start it if it is down. If it is running, read its log and check the path to ${urls}` };
+    const check = {
+      text: `Start it if it is down; if it exits, its log says why. If it is running, read its log and check the path to ${urls}`,
+    };
     const remove = command("Only if its data is lost, remove it, and then add a new member", "remove");
     const advice = [check, ...remove, ...waitingFor(member, cluster)];
     return [{ code: "MemberUnreachable", severity: "error", summary, advice }];

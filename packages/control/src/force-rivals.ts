@@ -63,7 +63,9 @@ function findClaim({ label, members, get }: RivalSearch, done: Verdict): void {
 function findForced({ label, members, get }: RivalSearch, done: Verdict): void {
   survey({ label, members, dataDir: "", isBlank: false }, get, false, (replies) => {
     const rival = replies.find((reply) => hasForced(label, reply))?.peer;
-    const advice = "To run with it, start this member on an empty directory with --join. To give it up, stop it first";
+    const advice =
+      "Keep this directory: it may have writes that the forced member lacks. " +
+      "To run with that member, start this one on an empty directory with --join. To give that one up, stop it first";
     done(rival && refusal(rival, `has already forced a new cluster. ${advice}`));
   });
 }

@@ -1,5 +1,6 @@
 /** Public surface of control: a member's operational decisions. */
 export {
+  ancestryOf,
   chooseForRestore,
   currentHistories,
   LATE_UPLOAD_MS,

@@ -99,7 +99,7 @@ describe("cli/process-restore-from-cluster", () => {
     const port = await freePort();
     for (const member of members)
       await cluster.boot(member, [...flags, `--listen-metrics-urls=http://127.0.0.1:${port}`]);
-    for (const member of members) await logs(member, /cannot list the backup: .*ENOENT/);
+    for (const member of members) await logs(member, /cannot use the backup: .*ENOENT/);
     // With this port taken, the first member that has its data exits.
     const squatter = createServer().listen(port, "127.0.0.1").unref();
     t.after(() => squatter.close());

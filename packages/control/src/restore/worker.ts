@@ -53,7 +53,7 @@ export class RestoreWorker {
     if (!this.#begin("is listing the backup")) return undefined;
     this.#deps.findLatest((result) => {
       this.#doing = undefined;
-      if (result.error !== undefined) return this.fail(attempt, `cannot list the backup: ${result.error}`);
+      if (result.error !== undefined) return this.fail(attempt, `cannot use the backup: ${result.error}`);
       this.#listing = { attempt, point: result.value };
       this.#problem = undefined;
     });

@@ -159,7 +159,8 @@ export class ServingPolicy {
       if (takesLong && !isLeader) this.#enter("behind", "catching up with the leader; refusing clients until then");
     } else if (this.#isLeaderless && appliedIndex >= commitIndex) {
       this.#ticksWithLeader = 0;
-      if (this.#hasEverCaughtUp) this.#enter("leaderless", "there is no leader; serving data that may be old");
+      if (this.#hasEverCaughtUp)
+        this.#enter("leaderless", "there is no leader; accepting clients, although the data may be old");
       else this.#enter("waiting", "there is no leader, and this member has never caught up; serving no keys");
     }
   }

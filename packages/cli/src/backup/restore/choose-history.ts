@@ -1,6 +1,6 @@
 /** Chooses the history of a restore, where a backup has several. They come newest first. Does no I/O. */
 import { type Catalog, describeDoubt, describeSpan, formatTime } from "@quorate/backup";
-import { chooseForRestore } from "@quorate/control";
+import { ancestryOf, chooseForRestore } from "@quorate/control";
 import { Failure } from "../../ctl/failure.ts";
 
 /** The one that the cluster had at that time, or else the newest that can be restored. @throws Failure in doubt. */
@@ -14,7 +14,13 @@ export function defaultHistory(histories: readonly Catalog[], timeMs: number | u
 
 /** A revision may be in several histories, so the user must see which one is used. */
 export function describeChoice(chosen: Catalog, histories: readonly Catalog[]): string {
-  const others = histories.filter((one) => one.history !== chosen.history).map((one) => `\n  ${describeHistory(one)}`);
+  const ancestry = ancestryOf(histories.find(({ history }) => history === chosen.history) ?? chosen, histories);
+  const others = histories
+    .filter((one) => one.history !== chosen.history)
+    .map(
+      (one) =>
+        `\n  ${describeHistory(one)}${ancestry.includes(one) ? "" : `, which ${chosen.history} does not continue`}`,
+    );
   return `This is the history ${describeHistory(chosen)}. --history chooses another:${others.join("")}`;
 }
 
