@@ -32,8 +32,8 @@ if (!Number.isFinite(minutes) || minutes <= 0) {
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const calls = { served: 0, failed: 0 };
 
-async function repeat(untilMs: number, call: () => Promise<Answered<unknown>>): Promise<void> {
-  while (performance.now() < untilMs) {
+async function repeat(isOver: () => boolean, call: () => Promise<Answered<unknown>>): Promise<void> {
+  while (!isOver()) {
     const { response } = await call();
     calls[response === undefined ? "failed" : "served"]++;
     if (response === undefined) await delay(REST_AFTER_FAILURE_MS);
@@ -47,10 +47,17 @@ function overload(member: LabMember, untilMs: number): Promise<unknown> {
   return LabClient.with(member.place.clientPort, (client) => {
     const write = (): Promise<Answered<unknown>> => client.call(KVService.put, put(`k${key++ % KEYS}`, VALUE));
     const read = (): Promise<Answered<unknown>> => client.call(KVService.range, count);
-    return Promise.all(
-      Array.from({ length: WRITERS + READERS }, (_, i) => repeat(untilMs, i < WRITERS ? write : read)),
-    );
+    const isOver = (): boolean => client.isClosing || performance.now() >= untilMs;
+    return Promise.all(Array.from({ length: WRITERS + READERS }, (_, i) => repeat(isOver, i < WRITERS ? write : read)));
   });
+}
+
+/** A member that falls far behind closes its connections, and must get the load again when it opens. */
+async function keepOverloading(member: LabMember, untilMs: number): Promise<void> {
+  while (performance.now() < untilMs) {
+    await overload(member, untilMs);
+    while (performance.now() < untilMs && (await member.status()) === undefined) await delay(REST_AFTER_FAILURE_MS);
+  }
 }
 
 const cluster = await LabCluster.start({ mode: "spawned", size: 3, flags: FLAGS });
@@ -59,11 +66,13 @@ try {
   const firstTerm = await termNow();
   const untilMs = performance.now() + minutes * MINUTE_MS;
   const connections = cluster.members.flatMap((member) => Array<LabMember>(CONNECTIONS).fill(member));
-  await Promise.all(connections.map((member) => overload(member, untilMs)));
+  await Promise.all(connections.map((member) => keepOverloading(member, untilMs)));
   const terms = (await termNow()) - firstTerm;
   const transfers = await automaticTransfers(cluster.members);
   print(`${calls.served} calls served and ${calls.failed} failed in ${minutes} min`);
   print(`${transfers} automatic transfers, ${terms - transfers} other elections`);
+  const closings = cluster.members.flatMap(({ log }) => log.match(/far behind the leader/g) ?? []).length;
+  print(`${closings} times a member sent its clients away`);
   if (transfers > MAX_TRANSFERS * Math.ceil(minutes / WINDOW_MINUTES) || calls.served === 0) process.exitCode = 1;
 } finally {
   await cluster.stop();
