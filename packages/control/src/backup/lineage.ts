@@ -133,7 +133,7 @@ function notReplaced<H extends SavedHistory>(histories: readonly H[]): H[] {
 }
 
 /**
- * Whether a later history has no lineage, and so replaces this one. One that has only lost its lineage may be a drill's,
+ * Whether a later history has no lineage, and so replaces this one. One that has lost its lineage may be a drill's,
  * so it does not replace a history that was saved beside it.
  */
 function precedesUnrecorded(name: string, histories: readonly SavedHistory[]): boolean {

@@ -5,7 +5,7 @@ import { encodeUtf8 } from "@quorate/proto";
 import { LEARNING, UNMARKED } from "../history/record.ts";
 import { ServingPolicy } from "./policy.ts";
 
-/** Policies whose first member leads. One entry is committed in each tick, and a member applies it unless it is stuck. */
+/** The first member leads. One entry is committed in each tick, and a member applies it unless it is stuck. */
 function clusterOf(size, { history = UNMARKED, lead = 1n, name = "m" } = {}) {
   const voters = Array.from({ length: size }, (_, i) => BigInt(i + 1));
   const cluster = { committed: 0, requests: 0, responses: [] };
