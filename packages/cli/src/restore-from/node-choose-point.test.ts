@@ -31,7 +31,7 @@ describe("cli/restore-from/choose-point", () => {
   });
 
   it("needs no backup.json, and still knows that the backup is encrypted", async () => {
-    assert.deepEqual(await find(sampleWithout(/backup\.json/), KEY), [5, 5, 0]);
+    assert.deepEqual(await find(sampleWithout(/backup\.json/), KEY), [5, 5, 1]);
     await assert.rejects(find(sampleWithout(/backup\.json/), undefined), /--restore-identity/);
   });
 
