@@ -15,6 +15,7 @@ export {
 export { beginAfter, type ObservedCluster, Succession, type WriterVerdict } from "./backup/succession.ts";
 export { Controller } from "./controller.ts";
 export { CorruptionChecker } from "./corruption/checker.ts";
+export { DIGESTS_PATH, type DigestReport, digestReportOf } from "./corruption/digest-report.ts";
 export { type InitialCheck, type InitialMismatch, initialCheck } from "./corruption/initial-check.ts";
 export { WHOLE_CLUSTER } from "./corruption/verdict.ts";
 export { DEFAULT_DEFRAG_OPTIONS, type DefragOptions } from "./defrag-policy.ts";

@@ -1,16 +1,19 @@
 /**
- * Removes what a compaction has made unreadable, in slices. Rows are hashed and deleted in one pass in revision order,
- * which is their order in the backend: a commit then rewrites a few adjacent pages, not pages all over the file.
- * Readers cannot see its progress, because they may not ask for what it removes. After a restart it starts again.
+ * Removes what a compaction has made unreadable, in slices. It reads only the rows that go, for the digest. They are
+ * deleted in revision order, which is their order in the backend: a commit then rewrites few pages, and a tombstone
+ * never goes before the put that it hides. Readers cannot see its progress, because they may not ask for what it
+ * removes. After a restart it starts again.
  *
- *     schedule(R) --> index: mark --> rows up to R: hash, delete --> index: drop revisions
+ *     schedule(R) --> [all rows up to R: etcd's hash] --> index: list rows --> remove them --> index: drop revisions
  *                 --> finishedCompactRev = R --> next R, if one is scheduled
  */
 import { assert } from "@quorate/base";
+import type { Budget } from "./budget.ts";
 import { CompactionHashes, RowHasher } from "./hash.ts";
 import { ObsoleteRows } from "./obsolete-rows.ts";
 import { encodeRevision } from "./revision.ts";
-import { RowWalk } from "./row-walk.ts";
+import { removeRow } from "./row.ts";
+import { rowCost } from "./row-walk.ts";
 import { META_FINISHED_COMPACT } from "./schema.ts";
 import type { StoreState } from "./store-state.ts";
 
@@ -20,24 +23,24 @@ type Job = {
   readonly before: number;
   /** False if this member has removed other rows than its peers: its hash would wrongly indicate corruption. */
   readonly isHashed: boolean;
+  /** The digest of the rows written until the request. A compaction that a restart interrupted has none. */
+  readonly written: number | undefined;
 };
 
-type Phase =
-  | {
-      readonly kind: "rows";
-      readonly rev: number;
-      readonly rows: RowWalk;
-      readonly obsolete: ObsoleteRows;
-      readonly hasher: RowHasher | undefined;
-    }
-  | { readonly kind: "index"; readonly rev: number; readonly from: string };
+type Run = Job & {
+  readonly hasher: RowHasher;
+  readonly obsolete: ObsoleteRows;
+  phase: "hash" | "list" | "remove" | "drop";
+};
 
 export class Compaction {
   readonly hashes: CompactionHashes = new CompactionHashes();
-  /** Rows and keys visited so far. */
+  /** Whether compactions compute etcd's hash, which takes a read of every row. */
+  isHashing = true;
+  /** The work done so far, in rows. */
   visits = 0;
   readonly #state: StoreState;
-  #running: Phase | undefined = undefined;
+  #running: Run | undefined = undefined;
   #next: Job | undefined = undefined;
   #finished: number;
 
@@ -54,82 +57,83 @@ export class Compaction {
     return this.#finished;
   }
 
-  /** Compacts to `rev` after the current walk; of several waiting requests only the last counts. */
+  /** Compacts to `rev` after the running compaction; of several waiting requests only the last counts. */
   schedule(rev: number, before: number): void {
-    if (this.#running === undefined) this.#begin({ rev, before, isHashed: true });
-    else this.#next = { rev, before, isHashed: this.#next === undefined };
+    const job = { rev, before, isHashed: this.#next === undefined, written: this.#state.digest.written };
+    if (this.#running === undefined) this.#begin(job);
+    else this.#next = job;
   }
 
   /** Resumes a compaction that a restart interrupted. */
   resume(rev: number): void {
-    this.#begin({ rev, before: this.#finished, isHashed: false });
+    this.#begin({ rev, before: this.#finished, isHashed: false, written: undefined });
   }
 
-  /** Visits up to `budget` rows or keys. Returns true when nothing is left to do. */
-  step(budget: number): boolean {
-    assert(budget > 0, "a slice does something");
-    const phase = this.#running;
-    if (phase === undefined) return true;
+  /** Does the work of up to this many rows. Returns true when nothing is left to do. */
+  step(rows: number): boolean {
+    assert(rows > 0, "a slice does something");
+    const run = this.#running;
+    if (run === undefined) return true;
     const { holds, reads, counts } = this.#state;
     // A hash or a read in progress needs what this would remove.
-    if (holds > 0 || reads.isAnyBefore(phase.rev)) return false;
-    const slice = (): boolean => this.#slice(phase, budget);
-    return counts.timeCompaction === undefined ? slice() : counts.timeCompaction(phase.kind, slice);
+    if (holds > 0 || reads.isAnyBefore(run.rev)) return false;
+    const budget = { left: rows };
+    const slice = (): void => this.#slice(run, budget);
+    if (counts.timeCompaction === undefined) slice();
+    else counts.timeCompaction(run.phase === "list" || run.phase === "drop" ? "index" : "rows", slice);
+    this.visits += Math.ceil(rows - budget.left);
+    return !this.pending;
   }
 
-  #slice(phase: Phase, budget: number): boolean {
-    const { rev } = phase;
-    if (phase.kind === "rows") {
-      if (this.#deleteRows(phase, budget)) this.#running = { kind: "index", rev, from: "" };
-      return false;
+  #slice(run: Run, budget: Budget): void {
+    switch (run.phase) {
+      case "hash":
+        if (!this.isHashing || this.#hash(run, budget)) run.phase = "list";
+        return;
+      case "list":
+        if (run.obsolete.list(budget)) run.phase = "remove";
+        return;
+      case "remove":
+        if (this.#remove(run.obsolete, budget)) run.phase = run.obsolete.isAllListed ? "drop" : "list";
+        return;
+      case "drop":
+        if (run.obsolete.drop(budget)) this.#finish(run);
     }
-    this.visits += budget;
-    const from = this.#state.index.compact(rev, phase.from, budget);
-    if (from === undefined) return this.#finish(rev);
-    this.#running = { kind: "index", rev, from };
-    return false;
   }
 
-  /** Returns true after the last row. */
-  #deleteRows({ rows, obsolete, hasher }: Extract<Phase, { kind: "rows" }>, budget: number): boolean {
-    if (hasher?.prepare(budget) === false || !obsolete.prepare(budget)) {
-      this.visits += budget;
-      return false;
-    }
-    const { backend, counts } = this.#state;
-    const deleted: Uint8Array[] = [];
-    const isDone = rows.step(budget, (key, row) => {
-      this.visits++;
-      const isObsolete = obsolete.has(key, row);
-      hasher?.add(key, row, !isObsolete);
-      if (isObsolete) deleted.push(key);
-    });
-    for (const key of deleted) backend.delete("key", key);
-    counts.compactedKeysTotal += deleted.length;
-    if (isDone && hasher !== undefined) this.hashes.add(hasher.result());
+  /** Returns true when the hash is complete. */
+  #hash({ hasher }: Run, budget: Budget): boolean {
+    const isDone = hasher.step(budget.left);
+    budget.left = 0;
+    if (isDone) this.hashes.add(hasher.result());
     return isDone;
   }
 
-  #begin({ rev, before, isHashed }: Job): void {
-    const { backend, index } = this.#state;
-    const hasher = isHashed ? new RowHasher(index, { rev, compactRev: before, forCompaction: true }) : undefined;
+  /** Returns true after the last listed row. A row is gone already if an interrupted compaction removed it. */
+  #remove({ listed }: ObsoleteRows, budget: Budget): boolean {
+    while (listed.size > 0 && budget.left > 0) {
+      const row = removeRow(this.#state, listed.pop());
+      budget.left -= row === undefined ? 1 : rowCost(row);
+      if (row !== undefined) this.#state.counts.compactedKeysTotal++;
+    }
+    return listed.size === 0;
+  }
+
+  #begin(job: Job): void {
     this.#running = {
-      kind: "rows",
-      rev,
-      rows: new RowWalk(backend, rev),
-      obsolete: new ObsoleteRows(index, rev),
-      hasher,
+      ...job,
+      hasher: new RowHasher(this.#state, { rev: job.rev, compactRev: job.before, forCompaction: true }),
+      obsolete: new ObsoleteRows(this.#state.index, job.rev),
+      phase: job.isHashed && this.isHashing ? "hash" : "list",
     };
   }
 
-  #finish(rev: number): boolean {
+  #finish({ rev, written }: Run): void {
     this.#state.backend.put("meta", META_FINISHED_COMPACT, encodeRevision({ main: rev, sub: 0 }));
+    if (written !== undefined) this.#state.digest.compacted(rev, written);
     this.#finished = rev;
     this.#running = undefined;
-    const next = this.#next;
+    if (this.#next !== undefined) this.#begin(this.#next);
     this.#next = undefined;
-    if (next === undefined) return true;
-    this.#begin(next);
-    return false;
   }
 }

@@ -65,14 +65,12 @@ export class CompactionHashes {
 export class HashRun {
   readonly #state: StoreState;
   readonly #hasher: RowHasher;
-  readonly #rows: RowWalk;
   #result: HashResult | undefined = undefined;
   #open = true;
 
   constructor(state: StoreState, scope: HashScope) {
     this.#state = state;
-    this.#hasher = new RowHasher(state.index, scope);
-    this.#rows = new RowWalk(state.backend, scope.rev);
+    this.#hasher = new RowHasher(state, scope);
     state.holds++;
   }
 
@@ -89,8 +87,7 @@ export class HashRun {
     assert(budget > 0, "a slice does something");
     if (this.#result !== undefined) return true;
     assert(this.#open, "the run is not closed");
-    if (!this.#hasher.prepare(budget)) return false;
-    if (!this.#rows.step(budget, (key, row) => this.#hasher.add(key, row))) return false;
+    if (!this.#hasher.step(budget)) return false;
     this.#result = this.#hasher.result();
     this.close();
     return true;
@@ -116,9 +113,10 @@ export class HashRun {
   }
 }
 
-/** Computes the hash from rows that its caller reads, in revision order. */
+/** Computes the hash in slices. Its owner keeps rows from being removed meanwhile. */
 export class RowHasher {
   readonly #index: TreeIndex;
+  readonly #rows: RowWalk;
   readonly #scope: HashScope;
   #hash: number = crc32c(BUCKET_NAME);
   /** Whether a reader at `rev` sees any key at all. */
@@ -128,13 +126,22 @@ export class RowHasher {
   /** Where the search for a visible key continues; undefined once it is over. */
   #keyCursor: string | undefined = "";
 
-  constructor(index: TreeIndex, scope: HashScope) {
+  constructor({ backend, index }: StoreState, scope: HashScope) {
+    this.#rows = new RowWalk(backend, scope.rev);
     this.#index = index;
     this.#scope = scope;
   }
 
+  /** Reads up to `budget` keys or rows. Returns true when the hash is complete. */
+  step(budget: number): boolean {
+    if (!this.#prepare(budget)) return false;
+    return this.#rows.step(budget, (key, row) => {
+      if (this.#counts(key, row)) this.#hash = crc32c(row, crc32c(key, this.#hash));
+    });
+  }
+
   /** Returns true if rows can be added. Otherwise it has used the budget on keys of the index. */
-  prepare(budget: number): boolean {
+  #prepare(budget: number): boolean {
     if (this.#keyCursor === undefined) return true;
     const { rev, forCompaction } = this.#scope;
     let left = budget;
@@ -147,18 +154,13 @@ export class RowHasher {
     return false;
   }
 
-  /** @param isKept by a compaction at `rev`, if the caller knows; that saves a search of the index. */
-  add(key: Uint8Array, row: Uint8Array, isKept?: boolean): void {
-    if (this.#counts(key, row, isKept)) this.#hash = crc32c(row, crc32c(key, this.#hash));
-  }
-
   result(): HashResult {
     const { rev, compactRev } = this.#scope;
     const isComparable = this.#anySeen || compactRev < 0;
     return { hash: this.#hash, compactRevision: compactRev, revision: rev, isComparable };
   }
 
-  #counts(key: Uint8Array, row: Uint8Array, isKept: boolean | undefined): boolean {
+  #counts(key: Uint8Array, row: Uint8Array): boolean {
     const main = mainOf(key);
     const { rev, compactRev } = this.#scope;
     if (main > compactRev) return true;
@@ -167,7 +169,6 @@ export class RowHasher {
     // etcd skips nothing where nothing is kept.
     if (!this.#anySeen && !this.#keepsDeletion) return true;
     if (tombstone) return false;
-    if (isKept !== undefined) return isKept;
     const revisions = revisionsOfRow(this.#index, row);
     if (revisions === undefined) return false;
     const visible = revisions.find(rev);

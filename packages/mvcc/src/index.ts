@@ -7,6 +7,7 @@ export { type CheckpointSource, readCheckpoint, writeCheckpoint } from "./checkp
 export { CheckpointPolicy } from "./checkpoint-policy.ts";
 export { newStoreCounts, type StoreCounts } from "./counts.ts";
 export type { Deletion } from "./deletion.ts";
+export type { CompactionDigest } from "./digest.ts";
 export { MvccError, type MvccErrorCode } from "./errors.ts";
 export { EventBatch, WatchEvent } from "./event.ts";
 export { type HashResult, HashRun } from "./hash.ts";
@@ -22,10 +23,10 @@ export { RangeRun, type RowSink, readableRevision } from "./range-run.ts";
 export { type RangeUsage, storedBytes } from "./range-usage.ts";
 export { openStore, Restore } from "./restore.ts";
 export { decodeRevision, encodeRevision, isTombstone, type Revision } from "./revision.ts";
-export { RowCheck } from "./row-check.ts";
 export { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT } from "./schema.ts";
 export { Selection } from "./selection.ts";
 export type { Store } from "./store.ts";
+export type { ScanStep } from "./store-scan.ts";
 export type { CommitListener } from "./store-state.ts";
 export { type CatchUpLimits, DEFAULT_CATCH_UP_LIMITS } from "./watch-catch-up.ts";
 export {

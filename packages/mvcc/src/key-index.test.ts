@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { withSeed } from "@quorate/testkit";
+import { ObsoleteRows } from "./obsolete-rows.ts";
 import { TreeIndex } from "./tree-index.ts";
 
 /** An index with a single key. */
@@ -46,7 +47,7 @@ function mainSeenAt(index: OneKey, rev: number): number | undefined {
 }
 
 function compact(index: OneKey, rev: number): boolean {
-  index.tree.compact(rev, "", 1);
+  new ObsoleteRows(index.tree, rev).drop({ left: 1 });
   return index.tree.size === 1;
 }
 

@@ -13,6 +13,8 @@
  * Invariant: revisions rise; the first of a generation needs no mark, because what follows a tombstone begins a new
  * one. This is a read-only view of a page (revision-list.ts). Its methods may be called only until the index changes.
  */
+
+import type { KeyBuffer } from "./pages/key-buffer.ts";
 import type { Page } from "./pages/page.ts";
 import { CREATED, mainField, markField, readCount, readField, VERSION } from "./revision-list.ts";
 
@@ -26,10 +28,14 @@ export class KeyIndex {
   readonly created: number;
   /** Puts since the key was created; 0 if it is deleted. */
   readonly version: number;
+  readonly #leaf: Page;
+  readonly #slot: number;
   readonly #view: DataView;
   readonly #list: number;
 
   constructor(leaf: Page, slot: number) {
+    this.#leaf = leaf;
+    this.#slot = slot;
     this.#view = leaf.view;
     this.#list = leaf.valueAt(slot);
     this.length = readCount(this.#view, this.#list);
@@ -37,6 +43,10 @@ export class KeyIndex {
     this.modSub = this.subAt(this.length - 1);
     this.created = readField(this.#view, this.#list, CREATED);
     this.version = readField(this.#view, this.#list, VERSION);
+  }
+
+  readKey(into: KeyBuffer): KeyBuffer {
+    return this.#leaf.readKey(this.#slot, into);
   }
 
   /** Main revision of change `at`, counted from the oldest kept. */

@@ -3,6 +3,8 @@ import { latin1FromBytes } from "@quorate/base";
 
 /** Keys are latin1 strings, which sort as their bytes do. */
 export interface LeaseAttachments {
+  /** The object to which this one passes the attachments on, if there is one. */
+  readonly attachments?: LeaseAttachments;
   /** Attaches `key` to `lease` instead of its previous one. 0n detaches it. */
   setLease(key: string, lease: bigint): void;
   /** Attaches the key `bytes[start, end)` to `lease` as `setLease` does, without making a string. */

@@ -27,6 +27,12 @@ export class LeaseIndex implements LeaseAttachments {
     return this.byKey.seekLatin1(key) ? leaseAt(this.byKey.leaf, this.byKey.slot) : 0n;
   }
 
+  /** Returns the lease of the key `bytes[start, end)`, or 0n. */
+  leaseOfBytes(bytes: Uint8Array, start: number, end: number): bigint {
+    const { byKey } = this;
+    return byKey.size > 0 && byKey.seek(bytes, start, end) ? leaseAt(byKey.leaf, byKey.slot) : 0n;
+  }
+
   /** A live view of the keys of a lease, in byte order. */
   keysOf(lease: bigint): ReadonlySet<string> {
     return new AttachedKeys(this.#byLease, lease);

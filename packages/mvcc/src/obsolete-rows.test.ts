@@ -1,34 +1,43 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1 } from "@quorate/base";
-import { encodeKeyValue, newKeyValue } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
 import { ObsoleteRows } from "./obsolete-rows.ts";
-import { encodeRevision } from "./revision.ts";
 import { TreeIndex } from "./tree-index.ts";
 
+const byRevision = (a, b) => a.main - b.main || a.sub - b.sub;
+
 describe("mvcc/obsolete-rows", () => {
-  for (const [puts, hotShare] of [
-    [2_000, 0],
-    [110_000, 0.99],
-  ] as const) {
-    it(`names exactly the overwritten ones of ${puts} puts, with ${hotShare} of them on one key`, () => {
+  for (const [puts, hotShare, maxListed] of [
+    [2_000, 0, 2_000],
+    [2_000, 0.5, 97],
+    [110_000, 0.99, 50_000],
+  ]) {
+    it(`lists the overwritten ones of ${puts} puts, with ${hotShare} of them on one key, in sorted rounds`, () => {
       withSeed("obsolete-rows", ({ prng }) => {
         const index = new TreeIndex();
         const history = Array.from({ length: puts }, (_, i) => ({
           key: prng.chance(hotShare) ? "hot" : `k${prng.below(500)}`,
-          main: 2 ** 32 - 1_000 + i,
-          sub: prng.below(300),
+          main: 2 ** 32 - 100 + Math.floor(i / 4),
+          sub: (i % 4) * 100,
         }));
         for (const { key, main, sub } of history) index.put(key, main, sub);
         const compacted = history.slice(0, -100);
+        const rev = compacted.at(-1).main;
         const newest = new Map(compacted.map((put) => [put.key, put]));
-        const obsolete = new ObsoleteRows(index, compacted.at(-1)!.main);
-        while (!obsolete.prepare(7));
-        for (const put of compacted) {
-          const row = encodeKeyValue(newKeyValue({ key: bytesFromLatin1(put.key) }));
-          assert.equal(obsolete.has(encodeRevision(put), row), newest.get(put.key) !== put);
+        const obsolete = new ObsoleteRows(index, rev, maxListed);
+        const rounds = [];
+        while (!obsolete.isAllListed) {
+          while (!obsolete.list({ left: 1 }));
+          assert.ok(obsolete.listed.size <= maxListed);
+          const round = Array.from({ length: obsolete.listed.size }, () => obsolete.listed.pop());
+          assert.deepEqual(round, round.toSorted(byRevision));
+          rounds.push(round);
         }
+        const overwritten = compacted.filter((put) => put.main < rev && newest.get(put.key) !== put);
+        assert.deepEqual(
+          rounds.flat().sort(byRevision),
+          overwritten.map(({ main, sub }) => ({ main, sub, tombstone: false })),
+        );
       });
     });
   }

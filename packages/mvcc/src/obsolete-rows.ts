@@ -1,70 +1,115 @@
 /**
- * Tells which rows a compaction removes. Rows arrive in revision order, which is random in the index, so a search for
- * each would miss the cache several times. Instead one pass over the index marks revisions as kept or dropped, in a
- * table that is addressed by revision. Revisions can share a cell; only then is the index searched.
+ * The index's part in a compaction: it lists the rows that go, and afterwards drops their revisions. Only a key with
+ * history (several revisions, or a tombstone) can lose any. Leaves with such keys are marked, and others are skipped.
+ * Budgets count rows here; work in the index costs fractions of a row.
  */
-import type { KeyIndex } from "./key-index.ts";
-import { mainOf, subOf } from "./revision.ts";
-import { revisionsOfRow } from "./row-walk.ts";
+import type { Budget } from "./budget.ts";
+import { KeyIndex } from "./key-index.ts";
+import type { Page } from "./pages/page.ts";
+import { keyAt, type PageTree } from "./pages/page-tree.ts";
+import { RevisionHeap } from "./revision-heap.ts";
+import { dropRevisions, hasHistory } from "./revision-list.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
-const KEPT = 1;
-const DROPPED = 2;
-const CELLS_PER_KEY = 4;
-const MAX_CELLS_LOG2 = 27;
-/** Cells between main revisions: more than the changes of a usual transaction, and odd, so that all cells are used. */
-const STRIDE = 129;
-/** Marking a longer history would hold the event loop. */
-const MAX_MARKED_REVISIONS = 100_000;
-/** This many marks cost as much as a key. */
-const MARKS_PER_KEY_LOG2 = 5;
+const COST = { leaf: 1 / 128, key: 1 / 256, history: 1 / 16, revision: 1 / 64 } as const;
+/** This many rows take 16 MiB. A larger compaction lists and removes its rows in several rounds. */
+const MAX_LISTED_ROWS = 1 << 20;
 
 export class ObsoleteRows {
-  readonly #index: TreeIndex;
+  /** The rows that are listed and not removed yet. Those of one key are listed oldest first. */
+  readonly listed: RevisionHeap = new RevisionHeap();
+  readonly #pages: PageTree;
   readonly #rev: number;
-  readonly #cells: Uint8Array;
-  /** Applies to every cell: `DROPPED` once a history was too long to mark. */
-  #assumed = 0;
-  #cursor: string | undefined = "";
+  readonly #maxListed: number;
+  /** The key at which each pass continues; undefined after its last key. */
+  #listFrom: string | undefined = "";
+  #dropFrom: string | undefined = "";
+  /** How many revisions of the key `#listFrom` are listed already. */
+  #listedOfKey = 0;
 
-  constructor(index: TreeIndex, rev: number) {
-    this.#index = index;
+  constructor(index: TreeIndex, rev: number, maxListed: number = MAX_LISTED_ROWS) {
+    this.#pages = index.pages;
     this.#rev = rev;
-    this.#cells = new Uint8Array(1 << Math.min(MAX_CELLS_LOG2, 32 - Math.clz32(index.size * CELLS_PER_KEY)));
+    this.#maxListed = maxListed;
   }
 
-  /** Returns true if `has` can be called. Otherwise it has used the budget on keys of the index. */
-  prepare(budget: number): boolean {
-    if (this.#cursor === undefined) return true;
-    let left = budget;
-    this.#cursor = this.#index.walk(this.#cursor, undefined, (key) => {
-      if (left <= 0) return false;
-      left -= 1 + (key.length >>> MARKS_PER_KEY_LOG2);
-      this.#mark(key);
-      return true;
-    });
-    return false;
+  get isAllListed(): boolean {
+    return this.#listFrom === undefined;
   }
 
-  /** Whether the compaction removes this row, which is not newer than its revision. */
-  has(key: Uint8Array, row: Uint8Array): boolean {
-    const main = mainOf(key);
-    const sub = subOf(key);
-    const marks = this.#cells[this.#cellOf(main, sub)]! | this.#assumed;
-    if (marks !== (KEPT | DROPPED)) return marks === DROPPED;
-    const revisions = revisionsOfRow(this.#index, row);
-    return revisions !== undefined && revisions.indexOf(main, sub) < revisions.droppedBy(this.#rev);
+  /** Adds rows to `listed`. Returns true when it is full or has the last row. */
+  list(budget: Budget): boolean {
+    if (this.#listFrom === undefined) return true;
+    this.#pages.seekLatin1(this.#listFrom);
+    let { slot } = this.#pages;
+    for (let leaf: Page | undefined = this.#pages.leaf; leaf !== undefined; leaf = leaf.next, slot = 0) {
+      const end = budget.left > 0 ? this.#listLeaf(leaf, slot, budget) : slot;
+      if (end === leaf.count) continue;
+      this.#listFrom = keyAt(leaf, end);
+      return this.listed.size === this.#maxListed;
+    }
+    this.#listFrom = undefined;
+    return true;
   }
 
-  #mark(key: KeyIndex): void {
+  /** Drops the revisions of the removed rows from the index. Returns true after the last. */
+  drop(budget: Budget): boolean {
+    while (this.#dropFrom !== undefined && budget.left > 0) this.#dropFrom = this.#dropInLeaf(this.#dropFrom, budget);
+    return this.#dropFrom === undefined;
+  }
+
+  /** Returns the slot at which to continue. */
+  #listLeaf(leaf: Page, from: number, budget: Budget): number {
+    budget.left -= COST.leaf;
+    if (!leaf.isMarked) return leaf.count;
+    if (from === 0) leaf.isMarked = false;
+    for (let slot = from; slot < leaf.count; slot++) {
+      budget.left -= COST.key;
+      if (!hasHistory(leaf, slot)) continue;
+      leaf.isMarked = true;
+      if (!this.#listKey(new KeyIndex(leaf, slot), budget)) return slot;
+    }
+    return leaf.count;
+  }
+
+  /** Returns false if it has stopped before the key's last obsolete revision. */
+  #listKey(key: KeyIndex, budget: Budget): boolean {
+    budget.left -= COST.history;
     const dropped = key.droppedBy(this.#rev);
-    const isTooLong = dropped > MAX_MARKED_REVISIONS;
-    if (isTooLong) this.#assumed = DROPPED;
-    for (let at = isTooLong ? dropped : 0; at < key.length && key.mainAt(at) <= this.#rev; at++)
-      this.#cells[this.#cellOf(key.mainAt(at), key.subAt(at))]! |= at < dropped ? DROPPED : KEPT;
+    const allowed = Math.min(Math.max(1, budget.left / COST.revision), this.#maxListed - this.listed.size);
+    const end = Math.min(dropped, this.#listedOfKey + Math.floor(allowed));
+    for (let at = this.#listedOfKey; at < end; at++)
+      this.listed.push(key.mainAt(at), key.subAt(at), key.tombstoneAt(at));
+    budget.left -= (end - this.#listedOfKey) * COST.revision;
+    this.#listedOfKey = end === dropped ? 0 : end;
+    return end === dropped;
   }
 
-  #cellOf(main: number, sub: number): number {
-    return (Math.imul(main, STRIDE) + sub) & (this.#cells.length - 1);
+  /** Works on the next marked leaf, and returns the key at which to continue. */
+  #dropInLeaf(from: string, budget: Budget): string | undefined {
+    this.#pages.seekLatin1(from);
+    let { leaf, slot } = this.#pages;
+    while (!leaf.isMarked || slot === leaf.count) {
+      if (leaf.next === undefined) return undefined;
+      leaf = leaf.next;
+      slot = 0;
+      budget.left -= COST.leaf;
+      if (budget.left <= 0) return keyAt(leaf, 0);
+    }
+    if (slot === 0) leaf.isMarked = false;
+    return this.#pages.prune(keyAt(leaf, slot), leaf.count - slot, (page, at) => this.#dropOfKey(page, at, budget));
+  }
+
+  /** Returns false if the key leaves the index. */
+  #dropOfKey(leaf: Page, slot: number, budget: Budget): boolean {
+    budget.left -= COST.key;
+    if (!hasHistory(leaf, slot)) return true;
+    budget.left -= COST.history;
+    const key = new KeyIndex(leaf, slot);
+    const dropped = key.droppedBy(this.#rev);
+    if (dropped === key.length) return false;
+    if (dropped > 0) dropRevisions(leaf, slot, dropped);
+    leaf.isMarked ||= hasHistory(leaf, slot);
+    return true;
   }
 }

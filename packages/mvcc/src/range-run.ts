@@ -5,11 +5,11 @@
  *     walk the index --each living key--> filter --in key order--> read its row --> sink
  *                                               \--any other-----> Selection --best first--> read its row --> sink
  *
- * Rows are read lazily: sorting by revision needs only the index.
+ * Rows are read lazily: sorting by revision needs only the index, and so does a keys-only range of current rows.
  */
 import { compareBytes, EMPTY_BYTES } from "@quorate/base";
 import { decodeKeyValue, encodeKeyValue, SortOrder, SortTarget } from "@quorate/proto";
-import { type Budget, LOOK_UNITS, rowUnits } from "./budget.ts";
+import { type Budget, builtRowUnits, LOOK_UNITS, rowUnits } from "./budget.ts";
 import { compacted, futureRev } from "./errors.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { type KeyRange, keyRange } from "./key-range.ts";
@@ -130,10 +130,12 @@ export class RangeRun {
     }
     this.#passed++;
     if (this.#selection === undefined) {
-      if (this.#passed <= this.#limit) this.#give(main, sub, budget);
+      if (this.#passed <= this.#limit) this.#give(this.#build(key, at, budget) ?? this.#read(main, sub, budget));
       return;
     }
-    this.#selection.add(this.#orderOf(key, at, budget), main, sub);
+    // Beyond the limit most candidates lose, so it is cheaper to read the rows of those that win.
+    const built = this.#passed <= this.#limit ? this.#build(key, at, budget) : undefined;
+    this.#selection.add(this.#orderOf(key, at, budget), main, sub, built);
     budget.left -= LOOK_UNITS;
   }
 
@@ -142,14 +144,26 @@ export class RangeRun {
     while (budget.left > 0) {
       const next = selection.next();
       if (next === undefined) return true;
-      this.#give(next.main, next.sub, budget);
+      budget.left -= LOOK_UNITS;
+      this.#give(next.row ?? this.#read(next.main, next.sub, budget));
     }
     return false;
   }
 
-  #give(main: number, sub: number, budget: Budget): void {
+  /** Returns the row for the response if it need not be read. */
+  #build(key: KeyIndex, at: number, budget: Budget): Uint8Array | undefined {
+    const row = this.#query.keysOnly ? this.#view.rows.valueless.build(key, at) : undefined;
+    if (row !== undefined) budget.left -= builtRowUnits(row);
+    return row;
+  }
+
+  #read(main: number, sub: number, budget: Budget): Uint8Array {
     const row = this.#rowAt(main, sub, budget);
-    this.#sink.push(this.#query.keysOnly ? withoutValue(row) : row);
+    return this.#query.keysOnly ? withoutValue(row) : row;
+  }
+
+  #give(row: Uint8Array): void {
+    this.#sink.push(row);
     if (this.#query.maxBytes !== undefined) this.#limitBytes(row.length, this.#query.maxBytes);
   }
 

@@ -5,6 +5,7 @@
  */
 import { assert, type Backend, type RowScan } from "@quorate/base";
 import { newStoreCounts, type StoreCounts } from "./counts.ts";
+import { StoreDigest } from "./digest.ts";
 import { emptyIndexes, type Indexes } from "./indexes.ts";
 import { type LeaseAttachments, noLeases, setLeaseOfBytes } from "./lease-attachments.ts";
 import { ReadHolds } from "./read-holds.ts";
@@ -76,12 +77,17 @@ export class Restore {
     setLeaseOfBytes(this.#leases, row, keyStart, keyEnd, lease);
   }
 
+  get #tracksLeases(): boolean {
+    return (this.#leases.attachments ?? this.#leases) === this.#indexes.leases;
+  }
+
   #open(): void {
     const finished = readCompaction(this.#backend, META_FINISHED_COMPACT);
     const compactRev = Math.max(finished, readCompaction(this.#backend, META_SCHEDULED_COMPACT));
     const state = {
       backend: this.#backend,
-      rows: new RowReader(this.#backend),
+      rows: new RowReader(this.#backend, this.#tracksLeases ? this.#indexes.leases : undefined),
+      digest: new StoreDigest(this.#indexes.keys.size === 0),
       slab: newRowSlab(),
       index: this.#indexes.keys,
       openedWith: this.#indexes,

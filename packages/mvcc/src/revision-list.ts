@@ -29,6 +29,11 @@ export function readField(view: DataView, list: number, field: number): number {
     : view.getUint32(list + offsetOf(field, false), true);
 }
 
+/** Whether a compaction can remove anything of this key: it has several revisions, or it is deleted. */
+export function hasHistory(leaf: Page, slot: number): boolean {
+  return leaf.weightAt(slot) === 0 || readCount(leaf.view, leaf.valueAt(slot)) > 1;
+}
+
 /** Inserts an empty list at the tree's cursor. */
 export function insertList(tree: PageTree): void {
   tree.insert(listBytes(1, false));

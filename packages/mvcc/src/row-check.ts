@@ -1,8 +1,8 @@
 /**
- * Compares the backend's rows with indexes that came from a checkpoint: a sample before they are used, and all rows in
+ * Compares the backend's rows with the indexes: a sample before a checkpoint is used, and all rows in
  * the background. The backend verifies each row's checksum as it is read.
  */
-import { type BackendReader, latin1FromBytes } from "@quorate/base";
+import type { BackendReader } from "@quorate/base";
 import { MvccError } from "./errors.ts";
 import type { Indexes } from "./indexes.ts";
 import { isTombstone, mainOf, subOf } from "./revision.ts";
@@ -11,6 +11,12 @@ import { RowWalk } from "./row-walk.ts";
 
 const SAMPLES = 128;
 const SAMPLE_ROWS = 4;
+
+/** A row that is only `compatible` is rightly indexed with another version or lease than it names. */
+type Match = "equal" | "compatible" | "different";
+
+/** @param isDescribed False for a key's newest row if the indexes do not hold its version and its lease. */
+type Checked = (key: Uint8Array, row: Uint8Array, isDescribed: boolean) => void;
 
 export class RowCheck {
   readonly #backend: BackendReader;
@@ -24,8 +30,8 @@ export class RowCheck {
   }
 
   /** Checks the next `budget` rows while the store is in use. True after the last. @throws MvccError `Corrupt`. */
-  step(budget: number): boolean {
-    return this.#rows.step(budget, (key, row) => this.#check(key, row, true));
+  step(budget: number, checked: Checked = () => {}): boolean {
+    return this.#rows.step(budget, (key, row) => checked(key, row, this.#check(key, row, true) === "equal"));
   }
 
   /** Checks rows that are spread over all revisions, before newer rows are replayed. @throws MvccError `Corrupt`. */
@@ -35,21 +41,24 @@ export class RowCheck {
       new RowWalk(this.#backend, revision, rev).step(SAMPLE_ROWS, (key, row) => this.#check(key, row, false));
   }
 
-  #check(key: Uint8Array, row: Uint8Array, checksLease: boolean): void {
-    if (this.#matches(key, row, checksLease)) return;
+  #check(key: Uint8Array, row: Uint8Array, checksLease: boolean): Match {
+    const match = this.#match(key, row, checksLease);
+    if (match !== "different") return match;
     throw new MvccError("Corrupt", `the row at revision ${mainOf(key)}/${subOf(key)} does not match the index`);
   }
 
-  #matches(key: Uint8Array, row: Uint8Array, checksLease: boolean): boolean {
+  #match(key: Uint8Array, row: Uint8Array, checksLease: boolean): Match {
     const { keys, leases } = this.#indexes;
     const { keyStart, keyEnd, created, version, lease } = readRowHead(row);
     const revisions = keys.getBytes(row, keyStart, keyEnd);
     const at = revisions?.indexOf(mainOf(key), subOf(key)) ?? -1;
-    if (revisions === undefined || at < 0 || revisions.tombstoneAt(at) !== isTombstone(key)) return false;
-    if (at < revisions.length - 1 || isTombstone(key)) return true;
-    if (revisions.created !== created || revisions.version !== Math.max(1, version)) return false;
-    if (!checksLease || leases.byKey.size === 0) return true;
+    if (revisions === undefined || at < 0 || revisions.tombstoneAt(at) !== isTombstone(key)) return "different";
+    if (at < revisions.length - 1 || isTombstone(key)) return "equal";
+    if (revisions.created !== created || revisions.version !== Math.max(1, version)) return "different";
+    const attached = checksLease ? leases.leaseOfBytes(row, keyStart, keyEnd) : lease;
     // A key whose row names an unknown lease is attached to none.
-    return [0n, lease].includes(leases.leaseOf(latin1FromBytes(row, keyStart, keyEnd)));
+    if (attached !== lease) return attached === 0n ? "compatible" : "different";
+    // The row of a revision bump has no version, but it has no key either, so no range returns it.
+    return (version > 0 && created > 0) || keyStart === keyEnd ? "equal" : "compatible";
   }
 }

@@ -4,7 +4,9 @@
  */
 import { type Backend, SerialMap, Slab } from "@quorate/base";
 import { MvccError } from "./errors.ts";
+import type { LeaseIndex } from "./lease-index.ts";
 import { REVISION_BYTES, writeRevision } from "./revision.ts";
+import { ValuelessRows } from "./valueless-rows.ts";
 
 /** At this size the whole cache is cleared; rows that are still read come back. */
 const MAX_BYTES = 8 * 1024 * 1024;
@@ -20,6 +22,7 @@ const SLAB_BYTES = 32 * 1024;
 const SUBS = 129;
 
 export class RowReader {
+  readonly valueless: ValuelessRows;
   readonly #backend: Backend;
   readonly #slab = new Slab(SLAB_BYTES);
   #rows = new SerialMap<Uint8Array>();
@@ -27,7 +30,8 @@ export class RowReader {
   /** Holds the key of the row that is looked up. It can be reused, because no backend keeps it. */
   readonly #key = new Uint8Array(REVISION_BYTES);
 
-  constructor(backend: Backend) {
+  constructor(backend: Backend, leases?: LeaseIndex) {
+    this.valueless = new ValuelessRows(leases);
     this.#backend = backend;
   }
 

@@ -8,6 +8,11 @@ import type { TreeIndex } from "./tree-index.ts";
 /** Every 4 KiB of a row count as another row. */
 const ROW_BYTES_LOG2 = 12;
 
+/** How many rows of a budget this one takes. */
+export function rowCost(row: Uint8Array): number {
+  return 1 + (row.length >>> ROW_BYTES_LOG2);
+}
+
 export class RowWalk {
   readonly #backend: BackendReader;
   readonly #lastRev: number;
@@ -30,7 +35,7 @@ export class RowWalk {
         isDone = false;
         return false;
       }
-      left -= 1 + (row.length >>> ROW_BYTES_LOG2);
+      left -= rowCost(row);
       visit(key, row);
       return true;
     });

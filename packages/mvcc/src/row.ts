@@ -4,6 +4,7 @@
  */
 import { type Backend, latin1FromBytes, Slab } from "@quorate/base";
 import { type KeyValue, sizeId, sizeKeyValue, sizeNumber, Writer, writeKeyValue } from "@quorate/proto";
+import { rowDigest, type StoreDigest } from "./digest.ts";
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 import { type RowHead, readRowHead } from "./row-head.ts";
 
@@ -22,6 +23,7 @@ const TOMBSTONE = new Uint8Array(TOMBSTONE_BYTES);
 const SCRATCH_BYTES = 2 * 1024 * 1024;
 const MAX_KEPT_VIEW_BYTES = 2048;
 const SCRATCH = new Uint8Array(SCRATCH_BYTES);
+const SCRATCH_WORDS = new DataView(SCRATCH.buffer);
 const SCRATCH_WRITER = new Writer(SCRATCH);
 /** The first bytes of SCRATCH, by their number. */
 const SCRATCH_VIEWS: (Uint8Array | undefined)[] = new Array<Uint8Array | undefined>(MAX_KEPT_VIEW_BYTES + 1).fill(
@@ -29,16 +31,16 @@ const SCRATCH_VIEWS: (Uint8Array | undefined)[] = new Array<Uint8Array | undefin
 );
 
 /** Where rows are put, and the memory of those that are also handed on. */
-export type RowStore = { readonly backend: Backend; readonly slab: Slab };
+export type RowStore = { readonly backend: Backend; readonly digest: StoreDigest; readonly slab: Slab };
 
 /** Where a change goes. */
 export type RowPlace = { readonly main: number; readonly sub: number; readonly tombstone: boolean };
 
 /** Stores a change and returns its row. */
-export function putRow({ backend, slab }: RowStore, { main, sub, tombstone }: RowPlace, kv: KeyValue): Uint8Array {
-  const row = slab.allocate(sizeKeyValue(kv));
+export function putRow(store: RowStore, { main, sub, tombstone }: RowPlace, kv: KeyValue): Uint8Array {
+  const row = store.slab.allocate(sizeKeyValue(kv));
   writeKeyValue(new Writer(row), kv);
-  putBytes(backend, tombstone ? TOMBSTONE : REVISION, main, sub, row);
+  putBytes(store, tombstone ? TOMBSTONE : REVISION, main, sub, row);
   return row;
 }
 
@@ -51,7 +53,7 @@ export function putRowUnseen(store: RowStore, place: RowPlace, kv: KeyValue): vo
   }
   SCRATCH_WRITER.pos = 0;
   writeKeyValue(SCRATCH_WRITER, kv);
-  putBytes(store.backend, place.tombstone ? TOMBSTONE : REVISION, place.main, place.sub, scratchOf(size));
+  putBytes(store, place.tombstone ? TOMBSTONE : REVISION, place.main, place.sub, scratchOf(size));
 }
 
 /** Where the key and the value of a put are in a log entry. The key is not empty. */
@@ -101,8 +103,8 @@ export function encodePlainRow(
 }
 
 /** Stores the encoded row of a put. */
-export function putEncodedRow(backend: Backend, main: number, sub: number, row: Uint8Array): void {
-  putBytes(backend, REVISION, main, sub, row);
+export function putEncodedRow(store: RowStore, main: number, sub: number, row: Uint8Array): void {
+  putBytes(store, REVISION, main, sub, row);
 }
 
 /** Bytes that key, value and lease take in a row. */
@@ -134,9 +136,22 @@ function scratchOf(size: number): Uint8Array {
   return view;
 }
 
-function putBytes(backend: Backend, key: Uint8Array, main: number, sub: number, row: Uint8Array): void {
+function putBytes({ backend, digest }: RowStore, key: Uint8Array, main: number, sub: number, row: Uint8Array): void {
   writeRevision(key, main, sub);
   backend.put("key", key, row);
+  const isInScratch = row.length <= MAX_KEPT_VIEW_BYTES && row === SCRATCH_VIEWS[row.length];
+  digest.add(rowDigest(main, sub, row, isInScratch ? SCRATCH_WORDS : undefined));
+}
+
+/** Removes a row and returns it, if it exists. */
+export function removeRow({ backend, digest }: RowStore, { main, sub, tombstone }: RowPlace): Uint8Array | undefined {
+  const key = tombstone ? TOMBSTONE : REVISION;
+  writeRevision(key, main, sub);
+  const row = backend.get("key", key);
+  if (row === undefined) return undefined;
+  digest.remove(main, sub, row);
+  backend.delete("key", key);
+  return row;
 }
 
 /** The key of a row. */

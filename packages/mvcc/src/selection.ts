@@ -9,7 +9,12 @@
 /** A sort of so many takes less than a millisecond. */
 const RUN_ROWS = 4_096;
 
-type Place<Order> = { readonly order: Order; readonly main: number; readonly sub: number };
+type Place<Order> = {
+  readonly order: Order;
+  readonly main: number;
+  readonly sub: number;
+  readonly row: Uint8Array | undefined;
+};
 /** A sorted run, and where in it the next row is. */
 type Head<Order> = { readonly run: readonly Place<Order>[]; readonly number: number; at: number };
 
@@ -32,9 +37,10 @@ export class Selection<Order> {
     this.#runRows = runRows;
   }
 
-  add(order: Order, main: number, sub: number): void {
+  /** @param row if the caller has it already. */
+  add(order: Order, main: number, sub: number, row?: Uint8Array): void {
     if (this.#last !== undefined && this.#compare(order, this.#last.order) >= 0) return;
-    this.#open.push({ order, main, sub });
+    this.#open.push({ order, main, sub, row });
     if (this.#open.length === this.#runRows) this.#closeRun();
   }
 

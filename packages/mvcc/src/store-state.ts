@@ -2,6 +2,7 @@
 import type { Backend, Slab } from "@quorate/base";
 import type { Change } from "./change.ts";
 import type { StoreCounts } from "./counts.ts";
+import type { StoreDigest } from "./digest.ts";
 import type { Indexes } from "./indexes.ts";
 import type { LeaseAttachments } from "./lease-attachments.ts";
 import type { RangeUsage } from "./range-usage.ts";
@@ -23,6 +24,7 @@ export interface CommitListener {
 export type StoreState = {
   readonly backend: Backend;
   readonly rows: RowReader;
+  readonly digest: StoreDigest;
   readonly slab: Slab;
   readonly index: TreeIndex;
   readonly openedWith: Indexes;

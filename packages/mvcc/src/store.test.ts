@@ -194,13 +194,11 @@ describe("mvcc/store", () => {
     const backend = new MemoryBackend();
     const store = openStore(backend);
     for (const key of "dbcaadcbbacd") putKey(store, key, "1");
-    const deletes = t.mock.method(backend, "delete");
+    const deleted = [];
+    t.mock.method(backend, "delete", (_bucket, key) => deleted.push(key[7]));
     store.compact(store.currentRev);
     while (!store.stepCompaction(3));
-    assert.deepEqual(
-      deletes.mock.calls.map((call) => call.arguments[1][7]),
-      [2, 3, 4, 5, 6, 7, 8, 9],
-    );
+    assert.deepEqual(deleted, [2, 3, 4, 5, 6, 7, 8, 9]);
   });
 
   it("never gives a revision out twice, though the last ones were compacted away", () => {
@@ -221,7 +219,7 @@ describe("mvcc/store", () => {
     let store = openStore(backend);
     for (let i = 0; i < 50; i++) putKey(store, `k${i % 5}`, `${i}`);
     store.compact(40);
-    while (store.index.get("k0")!.length > 5) store.stepCompaction(3);
+    while (backend.get("key", encodeRevision({ main: 20, sub: 0 })) !== undefined) store.stepCompaction(3);
     backend.commit({ index: 1, term: 1 });
     backend = backend.crash(false);
     store = openStore(backend);

@@ -6,6 +6,7 @@
 import { assert, type Backend } from "@quorate/base";
 import type { ChangeFilter } from "./change.ts";
 import { Compaction } from "./compaction.ts";
+import type { CompactionDigest } from "./digest.ts";
 import { compacted, futureRev } from "./errors.ts";
 import { type HashResult, HashRun } from "./hash.ts";
 import type { Indexes } from "./indexes.ts";
@@ -17,11 +18,13 @@ import { RangeUsage } from "./range-usage.ts";
 import { encodeRevision } from "./revision.ts";
 import type { RowReader } from "./row-reader.ts";
 import { META_SCHEDULED_COMPACT } from "./schema.ts";
+import { StoreScan } from "./store-scan.ts";
 import type { CommitListener, StoreState } from "./store-state.ts";
 import type { TreeIndex } from "./tree-index.ts";
 import { WriteTxn } from "./write-txn.ts";
 
 export class Store implements ReadView {
+  readonly scan: StoreScan;
   readonly #state: StoreState;
   readonly #compaction: Compaction;
   #filter: ChangeFilter | undefined = undefined;
@@ -29,6 +32,8 @@ export class Store implements ReadView {
   /** Created by `Restore`. @param finishedCompact how far rows are compacted; resumes if below `state.compactRev`. */
   constructor(state: StoreState, finishedCompact: number) {
     this.#state = state;
+    this.scan = new StoreScan(state);
+    if (state.index.size === 0) state.rows.valueless.trustIndex();
     this.#compaction = new Compaction(state, finishedCompact);
     if (finishedCompact < state.compactRev) this.#compaction.resume(state.compactRev);
   }
@@ -126,7 +131,7 @@ export class Store implements ReadView {
     return this.#compaction.pending;
   }
 
-  /** Rows and keys that compactions have visited. */
+  /** The work that compactions have done, in rows. */
   get compactionVisits(): number {
     return this.#compaction.visits;
   }
@@ -141,7 +146,17 @@ export class Store implements ReadView {
     return this.#compaction.hashes.list();
   }
 
-  /** Visits up to `budget` rows or keys. True when nothing is left to do. */
+  /** Sets whether compactions read all rows for `compactionHashes`, as they do at first. It affects a running one. */
+  hashCompactions(isOn: boolean): void {
+    this.#compaction.isHashing = isOn;
+  }
+
+  /** The digests of the last compactions, oldest first. There are none until `scan` has read the stored rows. */
+  get compactionDigests(): readonly CompactionDigest[] {
+    return this.#state.digest.list();
+  }
+
+  /** Does the work of up to `budget` rows. True when nothing is left to do. */
   stepCompaction(budget: number): boolean {
     return this.#compaction.step(budget);
   }

@@ -3,6 +3,7 @@ import { describe, it } from "node:test";
 import type { Prng } from "@quorate/base";
 import { withSeed } from "@quorate/testkit";
 import { type KeyRange, OPEN_END } from "./key-range.ts";
+import { ObsoleteRows } from "./obsolete-rows.ts";
 import { TreeIndex } from "./tree-index.ts";
 
 const KEYS = 400;
@@ -87,5 +88,5 @@ describe("mvcc/tree-index", () => {
 });
 
 function compact(index: TreeIndex, rev: number): void {
-  for (let from: string | undefined = ""; from !== undefined; ) from = index.compact(rev, from, 7);
+  for (const obsolete = new ObsoleteRows(index, rev); !obsolete.drop({ left: 1 }); );
 }

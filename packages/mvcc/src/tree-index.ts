@@ -7,13 +7,13 @@ import { KeyIndex } from "./key-index.ts";
 import { type KeyRange, OPEN_END } from "./key-range.ts";
 import { PagePool } from "./pages/page-pool.ts";
 import { keyAt, PageTree } from "./pages/page-tree.ts";
-import { appendRevision, dropRevisions, insertList } from "./revision-list.ts";
+import { appendRevision, insertList } from "./revision-list.ts";
 
 /** What a put did to its key. `previousMain` is 0 if the key did not exist. */
 export type PutRecord = { created: number; version: number; previousMain: number; previousSub: number };
 
 export class TreeIndex {
-  /** A living key weighs 1, a deleted one 0. Public for checkpoints. */
+  /** A living key weighs 1, a deleted one 0. A leaf is marked if a compaction may have work in it. */
   readonly pages: PageTree;
   readonly #pool: PagePool;
   readonly #lastPut: PutRecord = { created: 0, version: 0, previousMain: 0, previousSub: 0 };
@@ -108,17 +108,6 @@ export class TreeIndex {
     if (this.pages.seekLatin1(key)) this.pages.remove();
   }
 
-  /** Drops what a compaction at `rev` removes from up to `limit` keys. Returns the key at which to continue. */
-  compact(rev: number, from: string, limit: number): string | undefined {
-    return this.pages.prune(from, limit, (leaf, slot) => {
-      const key = new KeyIndex(leaf, slot);
-      const dropped = key.droppedBy(rev);
-      if (dropped === key.length) return false;
-      if (dropped > 0) dropRevisions(leaf, slot, dropped);
-      return true;
-    });
-  }
-
   /** Counts the keys in an interval at `rev`; undefined if that takes a visit to each. */
   countNow({ from, to, single }: KeyRange, rev: number): number | undefined {
     if (single || rev < this.#newestMain) return undefined;
@@ -156,6 +145,7 @@ export class TreeIndex {
     else assert(known.precedes(main, sub), "revisions of a key rise");
     appendRevision(this.pages, main, sub, created, version);
     this.pages.setWeight(version > 0 ? 1 : 0);
+    if (known !== undefined || version === 0) this.pages.leaf.isMarked = true;
     this.#newestMain = Math.max(this.#newestMain, main);
     this.#changes++;
   }

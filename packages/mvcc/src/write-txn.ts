@@ -118,6 +118,8 @@ export class WriteTxn implements ReadView {
     const kv = { key: put.key, createRevision: created, modRevision: main, version, value, lease };
     this.#store({ main, sub, tombstone: false }, name, kv);
     leases.setLease(name, lease);
+    // The lease that an imported row names may not exist.
+    if (put.ignoreLease && this.#state.openedWith.leases.leaseOf(name) !== lease) rows.valueless.distrustIndex();
     this.#operations++;
     counts.putTotal++;
     counts.putSizeBytesTotal += put.key.length + value.length;
@@ -126,7 +128,7 @@ export class WriteTxn implements ReadView {
 
   /** `put` for a key and a value inside `bytes`, which are not kept. Returns the previous row if `prevKv` is set. */
   putBytes(bytes: Uint8Array, put: PutSpans, prevKv: boolean): Uint8Array | undefined {
-    const { backend, slab, rows, index, leases, counts } = this.#state;
+    const { slab, rows, index, leases, counts } = this.#state;
     const { keyStart, keyEnd } = put;
     if (this.#state.usages !== undefined)
       this.#changing(latin1FromBytes(bytes, keyStart, keyEnd), put.valueEnd - put.valueStart);
@@ -136,7 +138,7 @@ export class WriteTxn implements ReadView {
     const record = index.putBytes(bytes, keyStart, keyEnd, main, sub);
     const { previousMain, previousSub } = record;
     const row = encodePlainRow(bytes, put, main, record, changes === undefined ? undefined : slab);
-    putEncodedRow(backend, main, sub, row);
+    putEncodedRow(this.#state, main, sub, row);
     setLeaseOfBytes(leases, bytes, keyStart, keyEnd, put.lease);
     if (changes !== undefined) {
       const replaced =

@@ -1,8 +1,8 @@
 /**
  * etcd's periodic and compaction hash checks. The leader compares a hash of its data with those of its peers at the
  * same revision, and blames every member that differs from the majority, itself included. Such a member repairs itself
- * if it can. Otherwise the CORRUPT alarm stops all writes until an operator has replaced it. A compaction hashes the
- * rows that it reads anyway, so comparing those hashes costs almost nothing.
+ * if it can. Otherwise the CORRUPT alarm stops all writes until an operator has replaced it. After compactions, members
+ * compare their digests instead if all have them, so that a compaction need not read every row.
  */
 import { hashKv } from "@quorate/api";
 import { type Cancel, idToHex, messageOf } from "@quorate/base";
@@ -10,9 +10,13 @@ import type { HashResult } from "@quorate/mvcc";
 import type { RepairMonitor } from "../repair/monitor.ts";
 import { refer } from "../repair/referral.ts";
 import { type CheckerDeps, type Comparison, compareHashes, describeMismatch, raiseAlarms } from "./comparison.ts";
+import { DigestCheck } from "./digest-check.ts";
 import { MixedChecker, type MixedPace } from "./mixed-checker.ts";
 import { HASH_TIMEOUT_MS, revisionToAsk } from "./peer-hash.ts";
 import { corruptMembers, WHOLE_CLUSTER } from "./verdict.ts";
+
+/** A store up to this size is hashed in a moment, so its HashKV at a compacted revision stays exactly as in etcd. */
+const ALWAYS_HASHED_BYTES = 4 * 1024 * 1024;
 
 export type CorruptionCheckerOptions = {
   /** Between two comparisons of all data; 0 turns them off. */
@@ -20,6 +24,8 @@ export type CorruptionCheckerOptions = {
   /** Between two comparisons of compaction hashes; 0 turns them off. */
   readonly compactionIntervalMs: number;
   readonly mixedPace?: MixedPace;
+  /** Replaces `ALWAYS_HASHED_BYTES`. */
+  readonly alwaysHashedBytes?: number;
   /** Without it, every mismatch raises the alarm. */
   readonly repair?: Pick<RepairMonitor, "mode" | "check">;
 };
@@ -40,16 +46,29 @@ export class CorruptionChecker {
   constructor(options: CorruptionCheckerOptions, deps: CheckerDeps) {
     // After a stop the store may be closed, so a check that waits for a peer never continues.
     this.#deps = { ...deps, get: (request, done) => deps.get(request, (reply) => this.#isStopped || done(reply)) };
-    this.#mixed = new MixedChecker(this.#deps, options.mixedPace);
+    const { alwaysHashedBytes = ALWAYS_HASHED_BYTES } = options;
+    this.#mixed = new MixedChecker(this.#deps, () => this.#chooseHashing(alwaysHashedBytes), options.mixedPace);
+    const digests = new DigestCheck(this.#deps, (comparison, revision, done) =>
+      this.#judge(comparison, revision, done),
+    );
     this.#repair = options.repair;
     this.#repeat(options.intervalMs, (done) => this.#periodicCheck(done));
-    this.#repeat(options.compactionIntervalMs, (done) => this.#compactHashCheck(done));
+    this.#repeat(options.compactionIntervalMs, (done) =>
+      this.#mixed.kinds.lacksDigests ? this.#compactHashCheck(done) : digests.run(done),
+    );
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#mixed.stop();
     for (const cancel of this.#timers) cancel();
+  }
+
+  #chooseHashing(alwaysHashedBytes: number): void {
+    const { machine, backendSize } = this.#deps.server;
+    machine.parts.store.hashCompactions(
+      this.#mixed.kinds.lacksDigests || backendSize.sizeInUseBytes <= alwaysHashedBytes,
+    );
   }
 
   #repeat(intervalMs: number, check: (done: () => void) => void): void {
@@ -109,23 +128,26 @@ export class CorruptionChecker {
   #compare(own: HashResult, done: (isComplete: boolean) => void): void {
     // If no key is left, the hash depends on how far a member has compacted.
     if (!own.isComparable) return done(false);
+    compareHashes(this.#deps, own, HASH_TIMEOUT_MS, (comparison) => this.#judge(comparison, revisionToAsk(own), done));
+  }
+
+  /** Acts if a hash differs. @param asked The revision at which blamed members can repeat the comparison. */
+  #judge(comparison: Comparison, asked: number, done: (isComplete: boolean) => void): void {
     const { server, logger } = this.#deps;
-    compareHashes(this.#deps, own, HASH_TIMEOUT_MS, (comparison) => {
-      const { revision, hashes, isComplete } = comparison;
-      const corrupt = corruptMembers(hashes, server.machine.parts.cluster.list());
-      if (corrupt.length === 0) {
-        if (isComplete && hashes.size > 1) logger.info("successfully checked hash on whole cluster", { revision });
-      } else if (![...hashes.keys()].every((id) => this.#mixed.kinds.kindOf(id) === "quorate")) {
-        // Some versions of etcd keep a wrong hash of a compaction that a restart interrupted.
-        this.#mixed.checkSoon();
-        return done(false);
-      } else if (corrupt.includes(WHOLE_CLUSTER) && !comparison.hasAllVoters) {
-        logger.error("found hash mismatch, but too few members respond to tell whose data is wrong", { revision });
-      } else if (server.raft.isLeader) {
-        return this.#blame(corrupt, comparison, revisionToAsk(own), () => done(isComplete));
-      }
-      done(isComplete);
-    });
+    const { revision, hashes, isComplete } = comparison;
+    const corrupt = corruptMembers(hashes, server.machine.parts.cluster.list());
+    if (corrupt.length === 0) {
+      if (isComplete && hashes.size > 1) logger.info("successfully checked hash on whole cluster", { revision });
+    } else if (![...hashes.keys()].every((id) => this.#mixed.kinds.kindOf(id) === "quorate")) {
+      // Some versions of etcd keep a wrong hash of a compaction that a restart interrupted.
+      this.#mixed.checkSoon();
+      return done(false);
+    } else if (corrupt.includes(WHOLE_CLUSTER) && !comparison.hasAllVoters) {
+      logger.error("found hash mismatch, but too few members respond to tell whose data is wrong", { revision });
+    } else if (server.raft.isLeader) {
+      return this.#blame(corrupt, comparison, asked, () => done(isComplete));
+    }
+    done(isComplete);
   }
 
   /** @param revision At which the blamed members can repeat the comparison. */

@@ -1,12 +1,19 @@
 /** The steps that the checks of a running member share: collecting the peers' hashes, and raising the CORRUPT alarm. */
-import type { EtcdServer } from "@quorate/api";
+import { type EtcdServer, type HashKvResult, hashKv } from "@quorate/api";
 import { assert, idToHex } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
 import type { HashResult } from "@quorate/mvcc";
 import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
 import { gather } from "../gather.ts";
 import type { Log, LogFields, PeerGet } from "../ports.ts";
-import { requestMatchingHash } from "./peer-hash.ts";
+import {
+  LONGEST_HASH_MS,
+  matchingHash,
+  type PeerHash,
+  requestMatchingHash,
+  requestPeerHash,
+  revisionToAsk,
+} from "./peer-hash.ts";
 import { type MemberHashes, WHOLE_CLUSTER } from "./verdict.ts";
 
 export type CheckerDeps = { readonly server: EtcdServer; readonly get: PeerGet; readonly logger: Log };
@@ -27,6 +34,9 @@ export type Mismatch = Pick<Comparison, "revision" | "hashes"> & {
   readonly kindOf?: (id: bigint) => string | undefined;
 };
 
+/** A peer that has not reached the revision is asked this often, with this pause. */
+const BEHIND = { attempts: 5, pauseMs: 200 } as const;
+
 const REPLACE =
   "stop the corrupt member, remove it from the cluster, disarm the alarm, and add the member again with an empty " +
   "data directory; keep the old one until the cluster is healthy";
@@ -45,14 +55,8 @@ export function compareHashes(
   assert(revision > 0, "0 means the latest revision, which differs between members");
   const members = server.machine.parts.cluster.list();
   const hashes = new Map([[server.memberId, own.hash]]);
-  const finish = (slowestMs: number): void => {
-    const missing = members.filter(({ id }) => !hashes.has(id));
-    const hasAllVoters = missing.every(({ isLearner }) => isLearner);
-    const isComplete = hasAllVoters && missing.every(({ id }) => server.activeSince(id) === undefined);
-    done({ revision, hashes, hasAllVoters, isComplete, slowestMs });
-  };
   const next = ([peer, ...rest]: readonly ClusterMember[], slowestMs: number): void => {
-    if (peer === undefined) return finish(slowestMs);
+    if (peer === undefined) return done({ revision, hashes, ...coverageOf(server, hashes), slowestMs });
     if (peer.id === server.memberId || server.activeSince(peer.id) === undefined) return next(rest, slowestMs);
     const startedMs = server.now();
     requestMatchingHash({ get, clusterId: server.clusterId, timeoutMs }, own, peer.peerUrls, (hash) => {
@@ -61,6 +65,71 @@ export function compareHashes(
     });
   };
   next(members, 0);
+}
+
+/**
+ * Has all members hash their data at the same time, so that no compaction comes between them however long it takes.
+ * Calls back with undefined if this member has no comparable hash. @param wanted A revision, or 0 for the current one.
+ */
+export function hashTogether(
+  deps: CheckerDeps,
+  wanted: number,
+  done: (comparison: Comparison | undefined) => void,
+  failed: (error: unknown) => void,
+): void {
+  const { server } = deps;
+  const { currentRev, compactRev } = server.machine.parts.store;
+  const asked = wanted || revisionToAsk({ revision: currentRev, compactRevision: compactRev });
+  const peers = connectedPeers(server);
+  const startedMs = server.now();
+  const found: { own?: HashKvResult; theirs?: readonly PeerHash[] } = {};
+  const finish = (part: typeof found): void => {
+    const { own, theirs } = Object.assign(found, part);
+    if (own === undefined || theirs === undefined) return;
+    if (own.kind === "failed" || !own.isComparable) return done(undefined);
+    const hashes = new Map([[server.memberId, own.hash]]);
+    for (const [i, peer] of theirs.entries()) {
+      const hash = matchingHash({ ...own, revision: own.hashRevision }, asked, peer);
+      if (hash !== undefined) hashes.set(peers[i]!.id, hash);
+    }
+    done({ revision: own.hashRevision, hashes, ...coverageOf(server, hashes), slowestMs: server.now() - startedMs });
+  };
+  hashKv(server, asked, (own) => finish({ own }), failed);
+  gather<ClusterMember, PeerHash>(
+    peers,
+    ({ peerUrls }, hashed) => awaitPeerHash(deps, asked, peerUrls, hashed),
+    (theirs) => finish({ theirs }),
+  );
+}
+
+function awaitPeerHash(
+  { server, get }: CheckerDeps,
+  revision: number,
+  urls: readonly string[],
+  done: (hash: PeerHash) => void,
+): void {
+  const ask = (attempt: number): void =>
+    requestPeerHash({ get, clusterId: server.clusterId, revision, timeoutMs: LONGEST_HASH_MS }, urls, (hash) => {
+      if (hash.kind !== "behind" || attempt === BEHIND.attempts) done(hash);
+      else server.timers.after(BEHIND.pauseMs, () => ask(attempt + 1));
+    });
+  ask(1);
+}
+
+export function connectedPeers(server: EtcdServer): ClusterMember[] {
+  return server.machine.parts.cluster
+    .list()
+    .filter(({ id }) => id !== server.memberId && server.activeSince(id) !== undefined);
+}
+
+/** Tells how much of the cluster the compared members are. */
+export function coverageOf(
+  server: EtcdServer,
+  compared: Pick<ReadonlySet<bigint>, "has">,
+): Pick<Comparison, "hasAllVoters" | "isComplete"> {
+  const missing = server.machine.parts.cluster.list().filter(({ id }) => !compared.has(id));
+  const hasAllVoters = missing.every(({ isLearner }) => isLearner);
+  return { hasAllVoters, isComplete: hasAllVoters && missing.every(({ id }) => server.activeSince(id) === undefined) };
 }
 
 /** Logs the mismatch and proposes the alarms that are not active yet. Calls back with false if a proposal failed. */

@@ -35,6 +35,7 @@ export class MixedChecker {
   readonly kinds: PeerKinds;
   readonly #deps: CheckerDeps;
   readonly #pace: MixedPace;
+  readonly #polled: () => void;
   #cancel: Cancel | undefined;
   #isStopped = false;
   #dueMs = 0;
@@ -48,8 +49,9 @@ export class MixedChecker {
   /** All members have had the same data at this revision since `sinceMs`. */
   #unchanged: { readonly revision: number; readonly sinceMs: number; dueMs: number } | undefined;
 
-  /** Starts checking. Each round ends by scheduling the next poll. */
-  constructor(deps: CheckerDeps, pace: MixedPace = DEFAULT_PACE) {
+  /** Starts checking. Each round ends by scheduling the next poll. @param polled is called at each poll. */
+  constructor(deps: CheckerDeps, polled: () => void, pace: MixedPace = DEFAULT_PACE) {
+    this.#polled = polled;
     this.#deps = deps;
     this.#pace = pace;
     this.kinds = new PeerKinds(deps);
@@ -90,6 +92,7 @@ export class MixedChecker {
 
   #poll(): void {
     const { server, logger } = this.#deps;
+    this.#polled();
     const wasMixed = this.kinds.isMixed;
     this.kinds.refresh((hasChanged) => {
       const { isMixed, isFirst } = this.kinds;

@@ -7,6 +7,8 @@ import type { PeerGet } from "../ports.ts";
 export const CONNECT_MS = 500;
 /** The peer has to read all its data. This is etcd's timeout for any request. */
 export const HASH_TIMEOUT_MS = 7_000;
+/** No member needs longer to hash a database of the largest size. */
+export const LONGEST_HASH_MS = 120_000;
 
 export type HashRequest = {
   readonly get: PeerGet;
@@ -60,11 +62,14 @@ export function requestMatchingHash(
   done: (hash: number | undefined) => void,
 ): void {
   const revision = revisionToAsk(scope);
-  requestPeerHash({ ...request, revision }, urls, (theirs) => {
-    // A different compaction leaves different rows, so that peer cannot be compared until it has caught up.
-    const isMatch = theirs.kind === "hashed" && theirs.compactRevision === scope.compactRevision;
-    done(isMatch && (revision > 0 || theirs.revision === scope.revision) ? theirs.hash : undefined);
-  });
+  requestPeerHash({ ...request, revision }, urls, (theirs) => done(matchingHash(scope, revision, theirs)));
+}
+
+/** Returns a peer's hash if it covers the same rows. @param revision The one that the peer was asked for. */
+export function matchingHash(scope: HashScope, revision: number, theirs: PeerHash): number | undefined {
+  // A different compaction leaves different rows, so that peer cannot be compared until it has caught up.
+  const isMatch = theirs.kind === "hashed" && theirs.compactRevision === scope.compactRevision;
+  return isMatch && (revision > 0 || theirs.revision === scope.revision) ? theirs.hash : undefined;
 }
 
 export function parsePeerHash(status: number, body: string): PeerHash {

@@ -7,10 +7,16 @@ import type { ClusterMember } from "@quorate/machine";
 import { gather } from "../gather.ts";
 import { PROGRESS_REPORT_PATH, parseProgressReport } from "../lost-disk/peer-acks.ts";
 import type { CheckerDeps } from "./comparison.ts";
+import { requestDigests } from "./digest-report.ts";
 import { CONNECT_MS } from "./peer-hash.ts";
 
 type MemberKind = "quorate" | "etcd";
-type Known = { readonly id: bigint; readonly kind: MemberKind; readonly activeSince: number };
+type Known = {
+  readonly id: bigint;
+  readonly kind: MemberKind;
+  readonly hasDigests: boolean;
+  readonly activeSince: number;
+};
 
 const TIMEOUT_MS = 2_000;
 
@@ -48,6 +54,11 @@ export class PeerKinds {
     return this.#known.some(({ kind }) => kind === "etcd");
   }
 
+  /** Whether the cluster has a member without digests, even one that is down: an etcd, or Quorate up to 0.2. */
+  get lacksDigests(): boolean {
+    return this.#known.some(({ hasDigests }) => !hasDigests);
+  }
+
   /** Whether this member has the lowest id of the running Quorate members. They all reach the same result. */
   get isFirst(): boolean {
     const { server } = this.#deps;
@@ -69,7 +80,10 @@ export class PeerKinds {
       get({ url, path, connectMs: CONNECT_MS, timeoutMs: TIMEOUT_MS }, (response) => {
         if (response === undefined) return next(rest);
         const isQuorate = response.status === 200 && parseProgressReport(latin1FromBytes(response.body)) !== undefined;
-        done({ id, kind: isQuorate ? "quorate" : "etcd", activeSince });
+        if (!isQuorate) return done({ id, kind: "etcd", hasDigests: false, activeSince });
+        requestDigests(this.#deps, [url], (reply) =>
+          done(reply === "silent" ? before : { id, kind: "quorate", hasDigests: reply !== "unsupported", activeSince }),
+        );
       });
     };
     next(peerUrls);

@@ -2,12 +2,11 @@
  * A running member's part in repairs: it decides when the member stops for its own, and serves the peer endpoints for
  * those of the others. The repair itself is in procedure.ts.
  */
-import { type EtcdServer, hashKv } from "@quorate/api";
+import type { EtcdServer } from "@quorate/api";
 import { type Cancel, type HostBackend, idFromHex, idToHex, messageOf } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
 import { AlarmType, decodeUtf8, type Message } from "@quorate/proto";
-import { type CheckerDeps, compareHashes, describeMismatch } from "../corruption/comparison.ts";
-import { HASH_TIMEOUT_MS } from "../corruption/peer-hash.ts";
+import { type CheckerDeps, type Comparison, describeMismatch, hashTogether } from "../corruption/comparison.ts";
 import { corruptMembers, WHOLE_CLUSTER } from "../corruption/verdict.ts";
 import type { HistoryLabel } from "../history/label.ts";
 import { fieldsOf, wholeOf } from "./json-fields.ts";
@@ -100,21 +99,15 @@ export class RepairMonitor {
       if (this.#isChecking)
         this.#cancelCheck = timers.after(limits.electionTimeoutMs, () => this.#check(next, attempt + 1));
     };
-    hashKv(
-      server,
-      revision,
-      (own) => {
-        if (own.kind === "failed" || !own.isComparable) return finish(false, 0);
-        compareHashes(this.#deps, { ...own, revision: own.hashRevision }, HASH_TIMEOUT_MS, (comparison) => {
-          finish(comparison.isComplete);
-          const corrupt = corruptMembers(comparison.hashes, machine.parts.cluster.list());
-          if (server.machine !== machine || !corrupt.includes(server.memberId)) return;
-          logger.error("this member's data differs from a majority's", describeMismatch(server, comparison));
-          this.#begin({ cause: "divergence", reason: divergenceReason(server.memberId, comparison.revision) });
-        });
-      },
-      () => finish(true),
-    );
+    const compared = (comparison: Comparison | undefined): void => {
+      if (comparison === undefined) return finish(false, 0);
+      finish(comparison.isComplete);
+      const corrupt = corruptMembers(comparison.hashes, machine.parts.cluster.list());
+      if (server.machine !== machine || !corrupt.includes(server.memberId)) return;
+      logger.error("this member's data differs from a majority's", describeMismatch(server, comparison));
+      this.#begin({ cause: "divergence", reason: divergenceReason(server.memberId, comparison.revision) });
+    };
+    hashTogether(this.#deps, revision, compared, () => finish(true));
   }
 
   serve({ method, path, body }: RepairHttpRequest): RepairHttpResponse {

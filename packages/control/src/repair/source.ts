@@ -4,7 +4,7 @@
  * that is left: every other member agrees with it or reports that its own data is bad.
  */
 import { idToHex } from "@quorate/base";
-import { requestMatchingHash, requestPeerHash } from "../corruption/peer-hash.ts";
+import { LONGEST_HASH_MS, requestMatchingHash, requestPeerHash } from "../corruption/peer-hash.ts";
 import { gather } from "../gather.ts";
 import { describeHistory } from "../history/record.ts";
 import type { PeerAddress } from "../lost-disk/guard.ts";
@@ -16,9 +16,6 @@ import {
   requestState,
   type StateReply,
 } from "./protocol.ts";
-
-/** Longer than any member needs to hash a database of the largest size. */
-const HASH_TIMEOUT_MS = 120_000;
 
 /** How a peer's data relates to a candidate's. The candidate itself agrees. */
 export type Opinion = "agrees" | "differs" | "damaged" | "unknown";
@@ -127,7 +124,7 @@ function collectOpinions(
   peers: readonly PeerReply[],
   done: (opinions: PeerOpinion[]) => void,
 ): void {
-  const request = { get, clusterId, timeoutMs: HASH_TIMEOUT_MS };
+  const request = { get, clusterId, timeoutMs: LONGEST_HASH_MS };
   requestPeerHash({ ...request, revision: 0 }, candidate.peerUrls, (own) => {
     if (own.kind !== "hashed") return done([]);
     const ask = ({ id, peerUrls, reply }: PeerReply, answered: (opinion: Opinion) => void): void => {

@@ -3,6 +3,7 @@
  * messages. Each callback is called exactly once, synchronously or later: the server puts a deadline on each.
  */
 import type {
+  DigestReport,
   MemberStatus,
   PeerProgressReport,
   RepairHttpRequest,
@@ -92,6 +93,7 @@ export interface HandledServer {
   memberStatus?(): MemberStatus;
   /** What the leader needs to disarm the NOSPACE alarm. */
   spaceReport?(): SpaceReport;
+  digestReport?(): DigestReport;
   /** Serves the peer endpoints of repair. */
   serveRepair?(request: RepairHttpRequest): RepairHttpResponse | undefined;
   /** Serves the peer endpoint at which members compare their histories. */

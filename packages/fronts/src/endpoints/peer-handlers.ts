@@ -5,6 +5,7 @@
 import type { LeaseKeeper, LeaseResult } from "@quorate/api";
 import { idFromHex, idToHex, UINT64_MAX } from "@quorate/base";
 import {
+  DIGESTS_PATH,
   formatProgressReport,
   HISTORY_PATH,
   PROGRESS_REPORT_PATH,
@@ -56,6 +57,7 @@ export type PeerHandledServer = Pick<
   | "members"
   | "memberStatus"
   | "spaceReport"
+  | "digestReport"
   | "serveRepair"
   | "serveHistory"
   | "shortDisk"
@@ -77,6 +79,7 @@ export function peerHandlers(server: PeerHandledServer): Handler {
       ["/leases", leasesHandler(server)],
       ["/leases/internal", leasesInternalHandler(server)],
       [SPACE_PATH, getOnly((_request, respond) => respond(json(200, JSON.stringify(server.spaceReport?.() ?? {}))))],
+      [DIGESTS_PATH, getOnly((_request, respond) => respond(json(200, JSON.stringify(server.digestReport?.() ?? {}))))],
       ["/downgrade/enabled", downgradeHandler(server)],
       [STATUS_PATH, getOnly((_request, respond) => respond(json(200, JSON.stringify(server.memberStatus?.() ?? {}))))],
     ]),

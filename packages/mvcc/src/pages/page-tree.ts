@@ -229,6 +229,7 @@ export class PageTree {
     const right = copyRecords(this.#pool, page, rightFrom, count);
     right.weight = page.weight - page.weightBefore(rightFrom);
     right.children = children?.splice(rightFrom);
+    right.isMarked = page.isMarked;
     page.replaceWith(this.#pool, copyRecords(this.#pool, page, 0, point));
     page.weight -= right.weight;
     this.#addSibling(level, right);
@@ -273,6 +274,7 @@ export class PageTree {
     const right = siblings[child]!;
     if (!tryMerge(this.#pool, left, right)) return false;
     left.weight += right.weight;
+    left.isMarked ||= right.isMarked;
     this.#removeChild(this.#leafLevel - 1, child);
     return true;
   }

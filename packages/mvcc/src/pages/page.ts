@@ -32,6 +32,8 @@ export class Page {
   /** In a leaf: its neighbours. */
   previous: Page | undefined = undefined;
   next: Page | undefined = undefined;
+  /** A hint that the tree's user sets and clears on leaves. Records of a marked leaf move only to marked leaves. */
+  isMarked = true;
   #chunk: Chunk;
   #base: number;
   /** Offset of the lowest record. */

@@ -1,10 +1,33 @@
 /** Shorthands for tests that write to a store and watch it. Keys and values are latin1 strings. */
-import { bytesFromLatin1, MemoryBackend } from "@quorate/base";
+import { type BucketName, bytesFromLatin1, MemoryBackend } from "@quorate/base";
 import { keyRange } from "../key-range.ts";
 import { openStore } from "../restore.ts";
 import type { Store } from "../store.ts";
+import type { ScanStep } from "../store-scan.ts";
 import type { WatchCreate, WatchReply, WatchStream } from "../watch-stream.ts";
 import { WatchableStore } from "../watchable-store.ts";
+
+/** Counts the rows that are read from the bucket `key`. */
+export class CountingBackend extends MemoryBackend {
+  rowsRead = 0;
+
+  override get(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
+    if (bucket === "key") this.rowsRead++;
+    return super.get(bucket, key);
+  }
+
+  override range(...[bucket, from, to, visit]: Parameters<MemoryBackend["range"]>): void {
+    super.range(bucket, from, to, (key, value) => {
+      if (bucket === "key") this.rowsRead++;
+      return visit(key, value);
+    });
+  }
+}
+
+/** Runs the store's scan to its end, if one is due at this time. */
+export function scanAll(store: Store, nowMs: number): ScanStep {
+  return store.scan.step(Number.POSITIVE_INFINITY, nowMs);
+}
 
 /** Puts a key in its own transaction, and returns the store's revision. */
 export function putKey(store: Store, key: string, value: string, lease = 0n): number {

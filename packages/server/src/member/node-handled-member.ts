@@ -11,6 +11,7 @@ import {
   statusOf,
 } from "@quorate/api";
 import { idToHex } from "@quorate/base";
+import { digestReportOf } from "@quorate/control";
 import { type HandledServer, type HashedRevision, leaseHandlersOf, type RaftStatus } from "@quorate/fronts";
 import { formatVersion, memberBehavior, parseVersion, storageVersionOf } from "@quorate/machine";
 import { AlarmType, alarmTypeName } from "@quorate/proto";
@@ -65,6 +66,7 @@ export function handledMember(
       leadership: server.leadership.policy.report(),
       serving: server.serving.report,
     }),
+    digestReport: () => digestReportOf(server),
     spaceReport: () => server.noSpace.report,
     serveRepair: (request) => server.repairMonitor.serve(request),
     serveHistory: (request, respond) => server.history.serve(request, respond),

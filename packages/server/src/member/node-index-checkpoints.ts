@@ -10,7 +10,7 @@ import { dirname, join } from "node:path";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { messageOf } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
-import { CheckpointPolicy, type Indexes, RowCheck, readCheckpoint, writeCheckpoint } from "@quorate/mvcc";
+import { CheckpointPolicy, type Indexes, readCheckpoint, type ScanStep, writeCheckpoint } from "@quorate/mvcc";
 import { type LmdbBackend, openFileSource } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 
@@ -54,7 +54,10 @@ export type IndexCheckpointsDeps = {
     readonly machine: Machine;
     readonly isStopped: boolean;
     fail(error: unknown): void;
+    noteFailure(error: unknown): void;
   };
+  /** Compares this member's data with that of the others, and repairs it if it differs. */
+  readonly compare: () => void;
   /** Whether the disk can take this many more bytes. */
   readonly hasSpace: (bytes: number) => boolean;
   readonly logger: StructuredLogger;
@@ -159,32 +162,50 @@ export class IndexCheckpoints {
     }
   }
 
-  /**
-   * Reads the rows that the start skipped. After a mismatch the next start reads them all, and either succeeds or names
-   * the damage.
-   */
+  /** Verifies the backend, and then runs the scans of each store that the member has, until it stops. */
   async #checkRows(): Promise<void> {
     const { host, logger } = this.#deps;
-    const { backend, machine } = host;
-    const { openedWith } = machine.parts.store;
+    const { backend } = host;
     // First, because LMDB may crash on a damaged page.
     const stopped = once(this.#stopping.signal, "abort").then(() => false);
     this.#isVerified = await Promise.race([backend.verify(), stopped]);
-    if (!this.#isVerified) return;
-    logger.info("verified the backend", { path: backend.file });
-    if (openedWith.revision < 0) return;
-    const check = new RowCheck(backend, openedWith);
-    try {
-      while ((await this.#rest(REST_FACTOR * CHECK_SLICE_MS)) && this.#isCurrent(machine)) {
-        for (const untilMs = performance.now() + CHECK_SLICE_MS; performance.now() < untilMs; )
-          if (check.step(CHECK_ROWS)) return logger.info("checked all rows of the backend", { path: backend.file });
+    if (this.#isVerified) logger.info("verified the backend", { path: backend.file });
+    while (this.#isCurrent(host.machine) && !this.#stopping.signal.aborted) {
+      try {
+        await this.#rest(this.#scanSlice() === "scanning" ? REST_FACTOR * CHECK_SLICE_MS : POLL_MS);
+      } catch (error) {
+        await this.#scanFailed(error);
       }
-    } catch (cause) {
-      this.#isAbandoned = true;
-      const path = checkpointPath(backend.file);
-      await removeQuietly(path);
-      host.fail(new Error(`${messageOf(cause)} (removed ${path}; the next start rebuilds the index)`, { cause }));
     }
+  }
+
+  #scanSlice(): ScanStep {
+    const { host, logger, compare } = this.#deps;
+    const { scan } = host.machine.parts.store;
+    const nowMs = performance.now();
+    let step: ScanStep;
+    do step = scan.step(CHECK_ROWS, nowMs);
+    while (step === "scanning" && performance.now() < nowMs + CHECK_SLICE_MS);
+    if (step === "intact") logger.info("checked all rows of the backend", { path: host.backend.file });
+    if (step === "changed") {
+      logger.error("the rows of the backend are not those that were written", { path: host.backend.file });
+      compare();
+    }
+    return step;
+  }
+
+  /** An unchecked checkpoint may be at fault. Without it, the next start either succeeds or names the damage. */
+  async #scanFailed(cause: unknown): Promise<void> {
+    const { host, logger } = this.#deps;
+    const { scan, openedWith } = host.machine.parts.store;
+    if (scan.hasCompleted || openedWith.revision < 0) {
+      logger.error("checking the rows of the backend failed", { path: host.backend.file, error: messageOf(cause) });
+      return host.noteFailure(cause);
+    }
+    this.#isAbandoned = true;
+    const path = checkpointPath(host.backend.file);
+    await removeQuietly(path);
+    host.fail(new Error(`${messageOf(cause)} (removed ${path}; the next start rebuilds the index)`, { cause }));
   }
 
   #isCurrent(machine: Machine): boolean {

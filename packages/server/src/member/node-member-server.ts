@@ -121,6 +121,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       logger: deps.logger,
     });
     this.#checkpoints = new IndexCheckpoints({
+      compare: () => this.repairMonitor.check(0),
       host: this.host,
       hasSpace: (bytes) => (this.disk.freeBytes ?? Infinity) > bytes + 2 * LOW_DISK_BYTES,
       logger: deps.logger,

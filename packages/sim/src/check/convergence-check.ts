@@ -3,7 +3,7 @@
  * the state machine. Replaying the log must also reproduce a live member's state.
  */
 import { BUCKETS, type BucketName, compareBytes, equalBytes } from "@quorate/base";
-import { decodeRevision, isTombstone } from "@quorate/mvcc";
+import { type CompactionDigest, decodeRevision, isTombstone } from "@quorate/mvcc";
 import { newViolation, type Violation } from "../history/history.ts";
 import type { Row, Rows } from "./convergence-dump.ts";
 import { showBytes } from "./describe.ts";
@@ -16,6 +16,7 @@ export type MemberDump = {
   readonly name: string;
   readonly appliedIndex: number;
   readonly hashKv: { readonly hash: number; readonly revision: number; readonly compactRevision: number };
+  readonly digests?: readonly CompactionDigest[];
   readonly rows: Rows;
 };
 
@@ -28,7 +29,7 @@ export function checkConvergence(dumps: readonly MemberDump[]): Violation[] {
     if (first === undefined) firsts.set(dump.appliedIndex, dump);
     else violations.push(...compare(first, dump, "C6 members differ"));
   }
-  violations.push(...compareHashes(dumps));
+  violations.push(...compareHashes(dumps), ...compareDigests(dumps));
   return violations;
 }
 
@@ -94,6 +95,16 @@ function compareHashes(dumps: readonly MemberDump[]): Violation[] {
     else if (!sameHash(first, dump)) violations.push(newViolation("C6 hash", hashSentence(first, dump)));
   }
   return violations;
+}
+
+/** The digests of one compaction must be equal, whenever each member compacted, restarted or got a snapshot. */
+function compareDigests(dumps: readonly MemberDump[]): Violation[] {
+  const all = dumps.flatMap(({ name, digests = [] }) => digests.map((digest) => ({ name, ...digest })));
+  return all.flatMap(({ name, compactRevision, digest }) => {
+    const first = all.find((other) => other.compactRevision === compactRevision)!;
+    const sentence = `${first.name} and ${name} have different digests of the compaction at ${compactRevision}`;
+    return first.digest === digest ? [] : newViolation("C6 hash", sentence);
+  });
 }
 
 function sameHash({ hashKv: a }: MemberDump, { hashKv: b }: MemberDump): boolean {

@@ -2,13 +2,15 @@
  * The index checkpoint of a simulated member. It is written a page at a time while the store changes, survives the
  * process, and is loaded at the next start.
  */
-import { concatBytes, type Timers } from "@quorate/base";
+import { assert, concatBytes, type Timers } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
-import { CheckpointPolicy, type Indexes, MvccError, RowCheck, readCheckpoint, writeCheckpoint } from "@quorate/mvcc";
+import { CheckpointPolicy, type Indexes, MvccError, readCheckpoint, writeCheckpoint } from "@quorate/mvcc";
 import type { SimBackend } from "./sim-backend.ts";
 
 const STEP_MS = 100;
 const CHECK_ROWS = 20;
+/** This replaces the day between two scans of all rows. */
+const SCAN_REST_MS = 3_000;
 /** Less than a page, so that each is a frame. */
 const FRAME_BYTES = 64;
 
@@ -29,8 +31,12 @@ export function loadCheckpoint(backend: SimBackend): Indexes | undefined {
 /** Checks rows and writes checkpoints for as long as the process runs. */
 export function startCheckpoints(host: Host, timers: Timers): void {
   const work = maintain(host);
+  let nowMs = 0;
   timers.every(STEP_MS, () => {
     try {
+      nowMs += STEP_MS;
+      const step = host.machine.parts.store.scan.step(CHECK_ROWS, nowMs, SCAN_REST_MS);
+      assert(step !== "changed" || host.backend.alteredKey !== undefined, "the digest is the sum of the rows");
       work.next();
     } catch (error) {
       host.fail(error);
@@ -42,10 +48,8 @@ function* maintain(host: Host): Generator<void, void, void> {
   for (;;) {
     const { backend, machine } = host;
     const { store } = machine.parts;
-    const check = new RowCheck(backend, store.openedWith);
     const policy = new CheckpointPolicy(store, 1);
-    for (let isChecked = false; host.machine === machine; yield) {
-      if (!isChecked) isChecked = check.step(CHECK_ROWS);
+    for (; host.machine === machine; yield) {
       if (policy.isDue(backend.liveBytes)) yield* save(host, policy.begin());
     }
   }

@@ -1,7 +1,7 @@
 /** HTTP requests to the peer port of another simulated member. */
 import type { PeerResponse } from "@quorate/api";
 import { EMPTY_BYTES, idToHex } from "@quorate/base";
-import { type PeerGet, PROGRESS_REPORT_PATH } from "@quorate/control";
+import { DIGESTS_PATH, type PeerGet, PROGRESS_REPORT_PATH } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 
 export type PeerRequest = {
@@ -33,7 +33,7 @@ export function peerGetOf(
     const peer = members().find(({ peerUrls }) => peerUrls.includes(url));
     if (peer === undefined) return done(undefined);
     requestPeer(peer.id, { method: method ?? "GET", path, contentType: "", body }, (response) => {
-      const isMissing = path.startsWith(PROGRESS_REPORT_PATH) && isEtcd(peer.id);
+      const isMissing = (path === DIGESTS_PATH || path.startsWith(PROGRESS_REPORT_PATH)) && isEtcd(peer.id);
       done(response && { headers, body: response.body, status: isMissing ? 404 : response.status });
     });
   };

@@ -60,5 +60,5 @@ export function startCorruptionChecks(
     (error) => fail(messageOf(error)),
   );
   const compactionIntervalMs = COMPACTION_SHARE * intervalMs;
-  new CorruptionChecker({ intervalMs, compactionIntervalMs, repair }, { ...ports, server });
+  new CorruptionChecker({ intervalMs, compactionIntervalMs, repair, alwaysHashedBytes: 0 }, { ...ports, server });
 }

@@ -20,6 +20,7 @@ import type { CallHeaders } from "@quorate/client";
 import {
   type Controller,
   clusterPortOf,
+  digestReportOf,
   type HistoryKeeper,
   type LeaderPolicy,
   type NoSpaceDisarmer,
@@ -294,6 +295,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       }),
       promote: (id, _token, done) =>
         promoteMember(this, id, (code) => done(code === undefined ? { kind: "promoted" } : { kind: "failed", code })),
+      digestReport: () => digestReportOf(this),
       spaceReport: () => this.#noSpace.report,
       progressReportOn: this.#deps.progressReportOn,
       hashKv: (revision, done) =>

@@ -46,6 +46,7 @@ function dump(name: string, machine: Machine, backend: SimBackend): MemberDump {
     name,
     appliedIndex: machine.appliedIndex,
     hashKv: { hash, revision, compactRevision },
+    digests: store.compactionDigests,
     rows: dumpOf(backend),
   };
 }

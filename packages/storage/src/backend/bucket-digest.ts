@@ -5,7 +5,7 @@
  *
  *     "digest:BUCKET\0" -> format (4) | digest (4) | rows (8) | transaction (8) | zeros | CRC-32C (4)   little-endian
  */
-import { type BucketName, bytesFromLatin1, crc32c } from "@quorate/base";
+import { type BucketName, bytesFromLatin1, crc32c, mixHash } from "@quorate/base";
 import { TREE_BYTES } from "./lmdb-layout.ts";
 
 const FORMAT = 3;
@@ -27,15 +27,8 @@ export class Digest {
   /** Adds (1) or removes (-1) the row with this `rowHash`. */
   update(hash: number, sign: 1 | -1): void {
     this.rows += sign;
-    this.sum = (this.sum + sign * mix(hash)) | 0;
+    this.sum = (this.sum + sign * mixHash(hash)) | 0;
   }
-}
-
-/** CRCs are linear, so those of similar keys could cancel each other in a sum. */
-function mix(hash: number): number {
-  const first = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
-  const second = Math.imul(first ^ (first >>> 13), 0xc2b2ae35);
-  return second ^ (second >>> 16);
 }
 
 export function digestName(bucket: BucketName): string {

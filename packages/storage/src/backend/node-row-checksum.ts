@@ -22,7 +22,7 @@ export function rowChecksum(bucket: number, key: Uint8Array, value: Uint8Array):
 
 /**
  * What a row adds to its bucket's digest. A revision's value never changes, so in bucket `key` the key identifies the
- * row, and a compaction need not read what it removes. Elsewhere an older value of the same key must be told from the
+ * row, and the writer need not read what it removes. Elsewhere an older value of the same key must be told from the
  * newest.
  */
 export function rowHash(bucket: number, key: Uint8Array, value: Uint8Array): number {

@@ -12,6 +12,15 @@ export const CORRUPTION_AND_FULL_DISK_MUTANTS: readonly Mutant[] = [
     hint: { favour: ["crash"], only: [], voters: 3, member: { corruptCheckMs: 500, autoCompactionMs: 2_000 } },
   },
   {
+    name: "digest-depends-on-progress",
+    bug: "A compaction's digest included the writes that the member applied while it compacted.",
+    expects: "C6 equal digests",
+    module: "mvcc/dist/digest.js",
+    find: "digest: written - this.#removed",
+    replace: "digest: this.#written - this.#removed",
+    hint: { voters: 3, member: { autoCompactionMs: 2_000 } },
+  },
+  {
     name: "trusts-own-hash",
     bug: "The comparing member assumed that its own hash was right, so a corrupt leader blamed its followers.",
     expects: "C15 the alarm names the member that diverged",

@@ -122,6 +122,14 @@ export const KEYSPACE_MUTANTS: readonly Mutant[] = [
     replace: "case CompareResult.GREATER: return order >= 0;",
   },
   {
+    name: "keys-only-ignores-revision",
+    bug: "A keys-only range at an older revision took each key's newest version and lease from the index.",
+    expects: "C3 historic reads equal the state at their revision",
+    module: "mvcc/dist/valueless-rows.js",
+    find: " || at !== key.length - 1",
+    replace: "",
+  },
+  {
     name: "range-more-at-limit",
     bug: "A range that ended exactly at its limit set `more`; etcd's own model does not cover limits.",
     expects: "C1 every response matches the model",

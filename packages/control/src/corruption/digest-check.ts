@@ -1,0 +1,107 @@
+/**
+ * Compares the digests of the members' compactions, which takes one small request to each peer. A different digest is
+ * only a suspicion: all members then compute etcd's hash, and only that can lead to a repair or an alarm.
+ */
+import { idToHex, messageOf } from "@quorate/base";
+import { AlarmType } from "@quorate/proto";
+import { gather } from "../gather.ts";
+import { type CheckerDeps, type Comparison, connectedPeers, coverageOf, hashTogether } from "./comparison.ts";
+import { type DigestReport, digestReportOf, requestDigests } from "./digest-report.ts";
+import { areSame } from "./verdict.ts";
+
+/** While a mismatch lasts, the pause between two hashes is this many times as long as one took. */
+const PAUSE_FACTOR = 10;
+
+/** Acts on hashes that differ. @param revision At which the blamed members can repeat the comparison. */
+type Judge = (comparison: Comparison, revision: number, done: () => void) => void;
+
+/** How a peer's digest relates to this member's, at the newest compaction that both have. */
+type Match = {
+  readonly id: bigint;
+  /** The peer's current revision. */
+  readonly revision: number;
+  readonly compactRevision: number;
+  /** It is 0 for equal data. Otherwise it stays the same for as long as the same rows differ. */
+  readonly difference: number;
+};
+
+export class DigestCheck {
+  readonly #deps: CheckerDeps;
+  readonly #judge: Judge;
+  /** The newest compactions for which a check, and a successful one, have been logged. */
+  readonly #logged = { checked: -1, equal: -1 };
+  /** A hash reads all data, so these differences are not examined again until `untilMs`. */
+  #examined: { readonly differences: string; readonly untilMs: number } | undefined;
+
+  constructor(deps: CheckerDeps, judge: Judge) {
+    this.#deps = deps;
+    this.#judge = judge;
+  }
+
+  run(done: () => void): void {
+    const { server } = this.#deps;
+    const own = digestReportOf(server);
+    const newest = own.compactions.at(-1)?.compactRevision;
+    if (newest === undefined || server.machine.parts.alarms.has(AlarmType.CORRUPT)) return done();
+    gather(
+      connectedPeers(server),
+      ({ id, peerUrls }, found: (match: Match | undefined) => void) =>
+        requestDigests(this.#deps, peerUrls, (reply) =>
+          found(typeof reply === "object" ? matchOf(id, own, reply) : undefined),
+        ),
+      (results) => {
+        const matches = results.filter((match) => match !== undefined);
+        if (matches.some(({ difference }) => difference !== 0)) return this.#confirm(matches, done);
+        this.#log(matches, newest);
+        done();
+      },
+    );
+  }
+
+  /** Logs etcd's two lines, each once for a compaction. */
+  #log(matches: readonly Match[], revision: number): void {
+    const { server, logger } = this.#deps;
+    const equal = matches.filter(({ compactRevision }) => compactRevision === revision).map(({ id }) => id);
+    const { isComplete } = coverageOf(server, new Set([server.memberId, ...equal]));
+    if (isComplete && equal.length > 0 && this.#logged.equal < revision) {
+      this.#logged.equal = revision;
+      logger.info("successfully checked hash on whole cluster", { revision });
+    }
+    if (this.#logged.checked < revision)
+      logger.info("finished compaction hash check", { "number-of-hashes-checked": 1 });
+    this.#logged.checked = revision;
+  }
+
+  #confirm(matches: readonly Match[], done: () => void): void {
+    const { server, logger } = this.#deps;
+    const differences = matches.map(({ id, difference }) => `${idToHex(id)}: ${difference}`).join(", ");
+    if (this.#examined?.differences === differences && server.now() < this.#examined.untilMs) return done();
+    logger.warn("found different digests; comparing hashes of all data", { differences });
+    const { currentRev, compactRev } = server.machine.parts.store;
+    // A member that has missed a write may never reach this member's revision.
+    const common = Math.min(currentRev, ...matches.map(({ revision }) => revision));
+    const revision = common > compactRev ? common : 0;
+    const compared = (comparison: Comparison | undefined): void => {
+      if (comparison === undefined) return done();
+      const isSame = areSame(comparison.hashes);
+      const isRefuted = isSame && matches.every(({ id }) => comparison.hashes.has(id));
+      const pauseMs = isRefuted ? Number.POSITIVE_INFINITY : PAUSE_FACTOR * comparison.slowestMs;
+      this.#examined = { differences, untilMs: server.now() + pauseMs };
+      if (isRefuted) logger.warn("the members have the same data despite their digests", { differences });
+      if (isSame) done();
+      else this.#judge(comparison, revision, done);
+    };
+    hashTogether(this.#deps, revision, compared, (error) => {
+      logger.warn("the check for corruption failed", { error: messageOf(error) });
+      done();
+    });
+  }
+}
+
+function matchOf(id: bigint, own: DigestReport, { revision, compactions }: DigestReport): Match | undefined {
+  for (const { compactRevision, digest } of own.compactions.toReversed()) {
+    const theirs = compactions.find((other) => other.compactRevision === compactRevision);
+    if (theirs !== undefined) return { id, revision, compactRevision, difference: (theirs.digest - digest) >>> 0 };
+  }
+  return undefined;
+}

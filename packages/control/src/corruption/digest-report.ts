@@ -1,0 +1,42 @@
+/** The peer endpoint at which a member reports the digests of its last compactions. etcd and Quorate 0.2 lack it. */
+import type { EtcdServer } from "@quorate/api";
+import { idToHex } from "@quorate/base";
+import type { CompactionDigest } from "@quorate/mvcc";
+import { decodeUtf8 } from "@quorate/proto";
+import { fieldsOf, wholeOf } from "../repair/json-fields.ts";
+import { request } from "../repair/protocol.ts";
+import type { CheckerDeps } from "./comparison.ts";
+
+export const DIGESTS_PATH = "/quorate/digests";
+
+export type DigestReport = {
+  /** The cluster's ID in hexadecimal. */
+  readonly clusterId: string;
+  /** The member's current revision. */
+  readonly revision: number;
+  readonly compactions: readonly CompactionDigest[];
+};
+
+export function digestReportOf({ clusterId, machine }: Pick<EtcdServer, "clusterId" | "machine">): DigestReport {
+  const { currentRev, compactionDigests } = machine.parts.store;
+  return { clusterId: idToHex(clusterId), revision: currentRev, compactions: compactionDigests };
+}
+
+/** Asks a peer for its report. A member of another cluster counts as silent. */
+export function requestDigests(
+  deps: CheckerDeps,
+  urls: readonly string[],
+  done: (reply: DigestReport | "unsupported" | "silent") => void,
+): void {
+  request(deps, urls, { path: DIGESTS_PATH }, (response) => {
+    if (response?.status === 404) return done("unsupported");
+    const { clusterId, revision, compactions } = fieldsOf(response?.status === 200 && decodeUtf8(response.body));
+    if (clusterId !== idToHex(deps.server.clusterId) || !Array.isArray(compactions)) return done("silent");
+    done({ clusterId, revision: wholeOf(revision), compactions: compactions.map(parseDigest) });
+  });
+}
+
+function parseDigest(value: unknown): CompactionDigest {
+  const { compactRevision, digest } = fieldsOf(value);
+  return { compactRevision: wholeOf(compactRevision), digest: wholeOf(digest) };
+}

@@ -1,0 +1,94 @@
+/**
+ * The digest with which Quorate members compare their data: the sum of a hash of each row, modulo 2^32. A write adds
+ * its rows and a compaction subtracts those that it removes, so neither reads any other row.
+ *
+ *     digest of a compaction = rows at the opening + rows written until its request - rows removed until its end
+ *
+ * The first term comes from a scan of the rows. Nothing is stored, so no other program can leave a stale digest behind.
+ * Members exchange digests: a change to `rowDigest` needs a new peer endpoint.
+ */
+import { crc32c, crc32cOfView, mixHash } from "@quorate/base";
+
+/** Covers the rows that were written until a compaction was requested, except those that it removes. */
+export type CompactionDigest = { readonly compactRevision: number; readonly digest: number };
+
+const MAX_REMEMBERED = 10;
+
+/** What a row adds to the digest. @param view starts at the row's first byte, and is faster to read. */
+export function rowDigest(main: number, sub: number, row: Uint8Array, view?: DataView): number {
+  const seed = mixHash(main | 0) ^ sub;
+  return mixHash(view === undefined ? crc32c(row, seed) : crc32cOfView(view, seed, 0, row.length));
+}
+
+/** A recount of the rows that existed when it began. `main` and `sub` name the last row that it has read. */
+type Recount = { readonly lastRev: number; sum: number; main: number; sub: number };
+
+export class StoreDigest {
+  /** The sum of the rows with which the store was opened. It is undefined until a scan has read them. */
+  #opened: number | undefined;
+  #written = 0;
+  #removed = 0;
+  #recount: Recount | undefined = undefined;
+  /** These digests lack the term `#opened`. */
+  readonly #compactions: CompactionDigest[] = [];
+
+  constructor(isEmpty: boolean) {
+    this.#opened = isEmpty ? 0 : undefined;
+  }
+
+  /** The sum of the rows written since the opening. */
+  get written(): number {
+    return this.#written;
+  }
+
+  /** The digests of the last compactions, oldest first. There are none until the first scan has ended. */
+  list(): CompactionDigest[] {
+    const opened = this.#opened;
+    if (opened === undefined) return [];
+    return this.#compactions.map(({ compactRevision, digest }) => ({
+      compactRevision,
+      digest: (opened + digest) >>> 0,
+    }));
+  }
+
+  add(digest: number): void {
+    this.#written = (this.#written + digest) | 0;
+  }
+
+  remove(main: number, sub: number, row: Uint8Array): void {
+    const digest = rowDigest(main, sub, row);
+    this.#removed = (this.#removed + digest) | 0;
+    const recount = this.#recount;
+    if (recount === undefined || main > recount.lastRev) return;
+    const isUnread = main > recount.main || (main === recount.main && sub > recount.sub);
+    if (isUnread) recount.sum = (recount.sum + digest) | 0;
+  }
+
+  /** Records that a compaction has removed its last row. @param written as it was when the compaction was requested. */
+  compacted(compactRevision: number, written: number): void {
+    this.#compactions.push({ compactRevision, digest: written - this.#removed });
+    if (this.#compactions.length > MAX_REMEMBERED) this.#compactions.shift();
+  }
+
+  /** Begins to compute the digest anew. @param lastRev the store's revision. No transaction may be open. */
+  beginRecount(lastRev: number): void {
+    this.#recount = { lastRev, sum: (this.#removed - this.#written) | 0, main: -1, sub: 0 };
+  }
+
+  /** Takes the next row of the recount, in revision order. */
+  recount(main: number, sub: number, row: Uint8Array): void {
+    const recount = this.#recount!;
+    recount.sum = (recount.sum + rowDigest(main, sub, row)) | 0;
+    recount.main = main;
+    recount.sub = sub;
+  }
+
+  /** Adopts the result of the recount. Returns false if the stored rows are not those that were written. */
+  endRecount(): boolean {
+    const { sum } = this.#recount!;
+    const isSame = (this.#opened ?? sum) === sum;
+    this.#opened = sum;
+    this.#recount = undefined;
+    return isSame;
+  }
+}
