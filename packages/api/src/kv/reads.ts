@@ -16,8 +16,13 @@ import type { EtcdServer, ReadPace } from "../etcd-server.ts";
 import { FairQueue, type Sender } from "./fair-queue.ts";
 
 const DEFAULT_PACE: ReadPace = { turnUnits: 40_000, sliceUnits: 5_000 };
-/** The time limit for the slices of a turn, in case rows are slower than expected. */
-const SLICES_MS = 2;
+/**
+ * The slices of a turn take as long as the member's other work took since the last ones, within these limits. So a
+ * small request, which needs several turns, waits little in each, and a busy member still advances its long reads.
+ */
+const SLICES_MS = { least: 0.15, most: 2 } as const;
+/** After its first slice a read is known to be long, and its slices are no longer than this. */
+const LATER_SLICE_UNITS = 1_000;
 /** The number of concurrent long reads. */
 const MAX_ROTATION = 64;
 /** This many slots are kept for clients that have none, and as many again for such connections. */
@@ -49,6 +54,7 @@ export class KvReads {
   readonly #pace: ReadPace;
   #turnLeft: number;
   #isWaking = false;
+  #yieldedMs = 0;
 
   constructor(server: EtcdServer, pace: ReadPace = DEFAULT_PACE) {
     this.#server = server;
@@ -90,20 +96,22 @@ export class KvReads {
   #wakeNextTurn(): void {
     if (this.#isWaking) return;
     this.#isWaking = true;
+    this.#yieldedMs = this.#server.now();
     this.#server.timers.nextTurn(() => this.#turn());
   }
 
   #turn(): void {
     this.#isWaking = false;
     this.#turnLeft = this.#pace.turnUnits;
-    const untilMs = this.#server.now() + SLICES_MS;
-    while (this.#turnLeft > this.#pace.turnUnits / 2 && this.#server.now() < untilMs) {
+    const nowMs = this.#server.now();
+    const untilMs = nowMs + Math.min(SLICES_MS.most, Math.max(SLICES_MS.least, nowMs - this.#yieldedMs));
+    do {
       const next = this.#line.shift(this.#hasSlot);
       if (next !== undefined) this.#rotation.push(next);
       const read = this.#rotation.shift();
       if (read === undefined) return;
       if (!this.#step(read)) this.#rotation.push(read);
-    }
+    } while (this.#turnLeft > this.#pace.turnUnits / 2 && this.#server.now() < untilMs);
     this.#wakeNextTurn();
   }
 
@@ -122,7 +130,11 @@ export class KvReads {
       read.release?.();
       Object.assign(read, { store, work: undefined, release: undefined });
     }
-    const units = Math.min(this.#pace.sliceUnits, this.#turnLeft);
+    const units = Math.min(
+      this.#pace.sliceUnits,
+      this.#turnLeft,
+      read.work === undefined ? Infinity : LATER_SLICE_UNITS,
+    );
     this.budget.left = units;
     this.budget.tally = call.account;
     let state: ReadState = "failed";
