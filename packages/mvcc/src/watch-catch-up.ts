@@ -17,7 +17,7 @@ export const DEFAULT_CATCH_UP_LIMITS: CatchUpLimits = {
   watchers: 512,
   revisions: 1000,
   rows: 1000,
-  bytes: 256 * 1024,
+  bytes: 1024 * 1024,
 };
 
 /** Encoded events that one slice queues: no more than go to sockets in a turn, or they would pile up. */

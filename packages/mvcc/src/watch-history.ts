@@ -19,9 +19,9 @@ export type PageLimits = { readonly revisions: number; readonly rows: number; re
 const LARGE_REVISION = 1_000;
 const MAX_PAGES = 8;
 /** Limits the bytes of the rows in all kept pages; the newest page is kept however long it is. */
-const MAX_KEPT_BYTES = 4 * 1024 * 1024;
-/** Intervals of which a page keeps the responses. */
-const MAX_KEPT_INTERVALS = 16;
+const MAX_KEPT_BYTES = 8 * 1024 * 1024;
+/** The responses that a page keeps hold its events at most this many times over. Each interval adds one event. */
+const MAX_KEPT_COPIES = 4;
 
 export class WatchHistory {
   readonly #slab: Slab;
@@ -70,6 +70,7 @@ export class HistoryPage {
   #byKey: readonly WatchEvent[] | undefined = undefined;
   /** By interval. */
   readonly #responses = new Map<string, SharedResponses | undefined>();
+  #keptEvents = 0;
 
   constructor(first: number, last: number, events: readonly WatchEvent[]) {
     this.first = first;
@@ -92,7 +93,11 @@ export class HistoryPage {
     if (responses === undefined && !this.#responses.has(name)) {
       const events = this.#within(range);
       responses = events.length === 0 ? undefined : new SharedResponses(events);
-      if (this.#responses.size === MAX_KEPT_INTERVALS) this.#responses.clear();
+      if (this.#keptEvents >= MAX_KEPT_COPIES * this.#events.length) {
+        this.#responses.clear();
+        this.#keptEvents = 0;
+      }
+      this.#keptEvents += events.length + 1;
       this.#responses.set(name, responses);
     }
     return responses?.of(watcher) ?? [];
