@@ -2,7 +2,7 @@
 import { closeSync, openSync, writeSync } from "node:fs";
 import { performance } from "node:perf_hooks";
 import { importImage, type LmdbBackend, mapSizeForQuota } from "@quorate/storage";
-import { atLeast, atMost, type Result } from "./measure.ts";
+import { figure, type Result } from "./measure.ts";
 
 const MEGA = 1e6;
 const MS_PER_SECOND = 1_000;
@@ -38,10 +38,10 @@ export async function benchBridge(backend: LmdbBackend, dir: string): Promise<Re
   const megabytes = exported.value / MEGA;
   const { rows } = imported.value;
   return [
-    atLeast("backend/export", (megabytes / exported.ms) * MS_PER_SECOND, "MB/s", 80),
-    atMost("backend/export-loop-ms-per-100-mb", (exported.loopMs / megabytes) * 100, "ms", 150),
-    atLeast("backend/hash", (megabytes / hashed.ms) * MS_PER_SECOND, "MB/s", 150),
-    atLeast("backend/import", (rows / imported.ms) * MS_PER_SECOND, "rows/s", 200_000),
-    atLeast("backend/defragment", (rows / copied.ms) * MS_PER_SECOND, "rows/s", 150_000),
+    figure("backend/export", (megabytes / exported.ms) * MS_PER_SECOND, "MB/s"),
+    figure("backend/export-loop-ms-per-100-mb", (exported.loopMs / megabytes) * 100, "ms"),
+    figure("backend/hash", (megabytes / hashed.ms) * MS_PER_SECOND, "MB/s"),
+    figure("backend/import", (rows / imported.ms) * MS_PER_SECOND, "rows/s"),
+    figure("backend/defragment", (rows / copied.ms) * MS_PER_SECOND, "rows/s"),
   ];
 }

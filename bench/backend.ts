@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type LmdbBackend, mapSizeForQuota, openLmdbBackend } from "@quorate/storage";
 import { benchBridge } from "./backend-bridge.ts";
-import { atMost, percentile, type Result } from "./measure.ts";
+import { figure, percentile, type Result } from "./measure.ts";
 
 const ROWS = 1_000_000;
 const ROWS_PER_COMMIT = 10_000;
@@ -84,13 +84,13 @@ export async function benchBackend(): Promise<Result[]> {
     const bridge = await benchBridge(backend, dir);
     await backend.close();
     return [
-      atMost("backend/put", (putMs * MICROS_PER_MS) / ROWS, "us", 2),
-      atMost("backend/commit-10k-changes-p50", percentile(commitMs, 0.5), "ms", 50),
-      atMost("backend/commit-10k-changes-p99", percentile(commitMs, 0.99), "ms", 100),
-      atMost("backend/get", (getMs * MICROS_PER_MS) / GETS, "us", 3),
-      atMost("backend/scan-per-row", (scanMs * MICROS_PER_MS) / rows, "us", 2),
-      atMost("backend/open-1m-rows", openMs, "ms", 500),
-      atMost("backend/bytes-per-300-byte-row", sizeBytes / ROWS, "B", 360),
+      figure("backend/put", (putMs * MICROS_PER_MS) / ROWS, "us"),
+      figure("backend/commit-10k-changes-p50", percentile(commitMs, 0.5), "ms"),
+      figure("backend/commit-10k-changes-p99", percentile(commitMs, 0.99), "ms"),
+      figure("backend/get", (getMs * MICROS_PER_MS) / GETS, "us"),
+      figure("backend/scan-per-row", (scanMs * MICROS_PER_MS) / rows, "us"),
+      figure("backend/open-1m-rows", openMs, "ms"),
+      figure("backend/bytes-per-300-byte-row", sizeBytes / ROWS, "B"),
       ...bridge,
     ];
   } finally {

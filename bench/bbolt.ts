@@ -1,6 +1,6 @@
 /** A snapshot of the backend as a bbolt image: planned, written, and read again. Content like etcd's key bucket: revisions, small values. */
 import { BboltImage, type BucketPairs, bytesSource, encodeImage, type Pair, planImage } from "@quorate/storage";
-import { atLeast, medianSeconds, type Result } from "./measure.ts";
+import { figure, medianSeconds, type Result } from "./measure.ts";
 
 const PAIRS = 100_000;
 const KEY_BYTES = 17;
@@ -43,8 +43,8 @@ export function benchBbolt(): Result[] {
   const megabytes = plan.byteLength / MEGA;
   const planSeconds = medianSeconds(() => void planImage([{ name: NAME, pairs: sizes() }]));
   return [
-    atLeast("bbolt/plan", megabytes / planSeconds, "MB/s", 1_000),
-    atLeast("bbolt/write", megabytes / medianSeconds(write), "MB/s", 200),
-    atLeast("bbolt/read", megabytes / medianSeconds(read), "MB/s", 200),
+    figure("bbolt/plan", megabytes / planSeconds, "MB/s"),
+    figure("bbolt/write", megabytes / medianSeconds(write), "MB/s"),
+    figure("bbolt/read", megabytes / medianSeconds(read), "MB/s"),
   ];
 }

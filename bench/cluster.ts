@@ -5,7 +5,7 @@
 import { connect, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { ProcessCluster } from "@quorate/testkit";
-import { atLeast, atMost, percentile, type Result } from "./measure.ts";
+import { figure, percentile, type Result } from "./measure.ts";
 
 const CONNECTIONS = 100;
 const VALUE_BYTES = 256;
@@ -28,10 +28,10 @@ export async function benchCluster(): Promise<Result[]> {
     const after = await status();
     const perSync = (after.wal.entries - before.wal.entries) / (after.wal.fsyncs - before.wal.fsyncs);
     return [
-      atLeast("cluster/put-100-connections", many.count / (many.elapsedMs / 1000), "PUT/s", 10_000),
-      atLeast("cluster/proposals-per-fsync", perSync, "", 10),
-      atMost("cluster/put-1-connection-p50", percentile(single.latenciesMs, 0.5), "ms", 2),
-      atMost("cluster/put-100-connections-p99", percentile(many.latenciesMs, 0.99), "ms", 50),
+      figure("cluster/put-100-connections", many.count / (many.elapsedMs / 1000), "PUT/s"),
+      figure("cluster/proposals-per-fsync", perSync, ""),
+      figure("cluster/put-1-connection-p50", percentile(single.latenciesMs, 0.5), "ms"),
+      figure("cluster/put-100-connections-p99", percentile(many.latenciesMs, 0.99), "ms"),
     ];
   } finally {
     await cluster.stop();

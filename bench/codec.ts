@@ -30,7 +30,7 @@ import {
 } from "@quorate/proto";
 import { createMsgAppV2Decoder, createMsgAppV2Encoder, OutputBuffer } from "@quorate/rafthttp";
 import { encodeBatch, WalEncoder } from "@quorate/storage";
-import { atLeast, medianSeconds, type Result, timed } from "./measure.ts";
+import { figure, medianSeconds, type Result, timed } from "./measure.ts";
 
 const ENTRIES = 64;
 const VALUE_BYTES = 256;
@@ -89,17 +89,17 @@ function benchRequests(): Result[] {
   const room = new Uint8Array(sizeRangeResponse(range));
   const requestRoom = new Uint8Array(sizeInternalRaftRequest(request));
   return [
-    timed("codec/put-decode", REPEAT_SHORT, 300, () => decodePutRequest(putBytes)),
-    timed("codec/raft-put-round-trip", REPEAT_SHORT, 1_000, () => {
+    timed("codec/put-decode", REPEAT_SHORT, () => decodePutRequest(putBytes)),
+    timed("codec/raft-put-round-trip", REPEAT_SHORT, () => {
       sizeInternalRaftRequest(request);
       writeInternalRaftRequest(new Writer(requestRoom), request);
       decodeInternalRaftRequest(requestRoom);
     }),
-    timed("codec/range-100-encode", REPEAT, 30_000, () => {
+    timed("codec/range-100-encode", REPEAT, () => {
       sizeRangeResponse(range);
       writeRangeResponse(new Writer(room), range);
     }),
-    timed("codec/range-100-decode", REPEAT, 40_000, () => decodeRangeResponse(rangeBytes)),
+    timed("codec/range-100-decode", REPEAT, () => decodeRangeResponse(rangeBytes)),
   ];
 }
 
@@ -113,25 +113,22 @@ export function benchCodec(): Result[] {
   const wal = new WalEncoder(0);
   return [
     ...benchRequests(),
-    atLeast(
+    figure(
       "codec/message-encode",
       perSecond(bytes.length, () => encodeMessage(m)),
       "MB/s",
-      300,
     ),
-    atLeast(
+    figure(
       "codec/message-decode",
       perSecond(bytes.length, () => decodeMessage(bytes)),
       "MB/s",
-      300,
     ),
-    atLeast(
+    figure(
       "codec/msgapp-stream-decode",
       perSecond(frame.length, () => createMsgAppV2Decoder({ local: 1n, remote: 2n }).push(frame)),
       "MB/s",
-      300,
     ),
-    atLeast(
+    figure(
       "wal/encode",
       perSecond(batch.bytes.length, () => {
         encodeBatch(undefined, m.entries, true);
@@ -139,7 +136,6 @@ export function benchCodec(): Result[] {
         wal.take();
       }),
       "MB/s",
-      300,
     ),
   ];
 }

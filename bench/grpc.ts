@@ -5,17 +5,13 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { bytesMethod, GrpcClient, GrpcServer, Router, StatusCode, Turn } from "@quorate/grpc";
-import { atLeast, atMost, type Result } from "./measure.ts";
+import { figure, type Result } from "./measure.ts";
 
 const CONNECTIONS = 100;
 const STREAMS = 10;
 const PAYLOAD_BYTES = 256;
 const WARM_UP_CALLS = 100_000;
 const MEASURED_CALLS = 400_000;
-const LIMIT_MICROS = 5;
-/** Without the kernel's share: two system calls a connection and turn. */
-const LIMIT_USER_MICROS = 3;
-const LEAST_CALLS_PER_SECOND = 50_000;
 const GRACE_MS = 1_000;
 const CLIENT_ARGUMENT = "--grpc-bench-client";
 
@@ -42,9 +38,9 @@ export async function benchGrpc(): Promise<Result[]> {
   const micros = user + after.cpu.system - before.cpu.system;
   const perSecond = (MEASURED_CALLS * 1_000) / (after.at - before.at);
   return [
-    atMost("grpc/server-cpu-per-unary-call", micros / MEASURED_CALLS, "us", LIMIT_MICROS),
-    atMost("grpc/server-user-cpu-per-unary-call", user / MEASURED_CALLS, "us", LIMIT_USER_MICROS),
-    atLeast("grpc/unary-calls", perSecond, "calls/s", LEAST_CALLS_PER_SECOND),
+    figure("grpc/server-cpu-per-unary-call", micros / MEASURED_CALLS, "us"),
+    figure("grpc/server-user-cpu-per-unary-call", user / MEASURED_CALLS, "us"),
+    figure("grpc/unary-calls", perSecond, "calls/s"),
   ];
 }
 

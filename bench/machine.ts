@@ -13,7 +13,7 @@ import {
   newRequestHeader,
   newTxnRequest,
 } from "@quorate/proto";
-import { atMost, medianSeconds, type Result } from "./measure.ts";
+import { figure, medianSeconds, type Result } from "./measure.ts";
 
 const ENTRIES = 20_000;
 const KEYS = 10_000;
@@ -60,14 +60,13 @@ export function benchMachine(): Result[] {
     lessor.promote(1000);
   });
   return [
-    atMost("machine/promote-100k-leases", promote * 1000, "ms", 50),
-    atMost(
+    figure("machine/promote-100k-leases", promote * 1000, "ms"),
+    figure(
       "machine/apply-put-256",
       microsPerEntry((i) => ({ kind: "put", value: newPutRequest({ key: keyOf(i), value: VALUE }) })),
       "us",
-      6,
     ),
-    atMost("machine/apply-txn-compare-put", microsPerEntry(txnOf), "us", 10),
-    atMost("machine/lease-renew", (renew / LEASES) * MICRO, "us", 1),
+    figure("machine/apply-txn-compare-put", microsPerEntry(txnOf), "us"),
+    figure("machine/lease-renew", (renew / LEASES) * MICRO, "us"),
   ];
 }

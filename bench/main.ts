@@ -57,8 +57,8 @@ if (first === ALONE) {
 
 function printTable(results: readonly Result[]): void {
   process.stdout.write(`\nNode ${process.version}, ${cpus().length} cores\n\n`);
-  for (const { name, value, unit, goal, met } of results) {
+  for (const { name, value, unit } of results) {
     const figure = `${value.toFixed(value < 100 ? 2 : 0)} ${unit}`.padStart(16);
-    process.stdout.write(`${name.padEnd(34)} ${figure}   goal ${goal.padEnd(10)} ${met ? "met" : "missed"}\n`);
+    process.stdout.write(`${name.padEnd(34)} ${figure}\n`);
   }
 }

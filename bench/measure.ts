@@ -1,12 +1,10 @@
 /** Timing for the benchmarks: warm up, run a few rounds, keep the median. A benchmark reports a figure and never fails on one. */
 
-/** One printed result. `goal` is what the project asks of it. */
+/** One printed result. It has no goal, because it depends on the machine: compare it with a run of another commit. */
 export type Result = {
   readonly name: string;
   readonly value: number;
   readonly unit: string;
-  readonly goal: string;
-  readonly met: boolean;
 };
 
 const ROUNDS = 7;
@@ -37,17 +35,11 @@ export function percentile(sample: readonly number[], share: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;
 }
 
-/** A result whose value must be at most `limit`. */
-export function atMost(name: string, value: number, unit: string, limit: number): Result {
-  return { name, value, unit, goal: `<= ${limit}`, met: value <= limit };
+export function figure(name: string, value: number, unit: string): Result {
+  return { name, value, unit };
 }
 
-/** A result whose value must be at least `limit`. */
-export function atLeast(name: string, value: number, unit: string, limit: number): Result {
-  return { name, value, unit, goal: `>= ${limit}`, met: value >= limit };
-}
-
-/** A result for `run`, one call of which may take `limit` nanoseconds. */
-export function timed(name: string, repeat: number, limit: number, run: () => unknown): Result {
-  return atMost(name, nanoseconds(repeat, run), "ns", limit);
+/** Returns the time of one call of `run` as a result. */
+export function timed(name: string, repeat: number, run: () => unknown): Result {
+  return figure(name, nanoseconds(repeat, run), "ns");
 }

@@ -18,7 +18,7 @@ import {
   newRequestHeader,
 } from "@quorate/proto";
 import { MemoryStorage } from "@quorate/raft";
-import { atMost, medianSeconds, type Result } from "./measure.ts";
+import { figure, medianSeconds, type Result } from "./measure.ts";
 
 const PUTS = 20_000;
 const BATCH = 100;
@@ -138,7 +138,7 @@ function followerMicros(): number {
 
 export function benchMember(): Result[] {
   return [
-    atMost("member/put-256-alone", leaderMicros(), "us", 10),
-    atMost("member/put-256-follower", followerMicros(), "us", 8),
+    figure("member/put-256-alone", leaderMicros(), "us"),
+    figure("member/put-256-follower", followerMicros(), "us"),
   ];
 }

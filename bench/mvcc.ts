@@ -6,7 +6,7 @@
 import { bytesFromLatin1, MemoryBackend } from "@quorate/base";
 import { openStore, Restore, type Store, WatchableStore, type WatchCreate } from "@quorate/mvcc";
 import { newRangeRequest } from "@quorate/proto";
-import { atLeast, atMost, percentile, type Result } from "./measure.ts";
+import { figure, percentile, type Result } from "./measure.ts";
 
 const KEYS = 1_000_000;
 /** One round of puts writes this many keys. */
@@ -67,9 +67,9 @@ function benchIndex(): Result[] {
   const used = (usedBytes() - before) / MIB;
   const overwrite = microseconds(ROUNDS_OF_PUTS, () => putAll(store, ROUNDS_OF_PUTS, VALUE));
   return [
-    atMost("mvcc/index-1M-keys", used, "MiB", 200),
-    atMost("mvcc/put-new-of-1M", put, "us", 10),
-    atMost("mvcc/put-again-of-1M", overwrite, "us", 10),
+    figure("mvcc/index-1M-keys", used, "MiB"),
+    figure("mvcc/put-new-of-1M", put, "us"),
+    figure("mvcc/put-again-of-1M", overwrite, "us"),
   ];
 }
 
@@ -87,7 +87,7 @@ function benchReads(store: Store): Result[] {
   const page = microseconds(100, () => {
     for (let i = 0; i < 100; i++) store.range(list);
   });
-  return [atMost("mvcc/get", get, "us", 10), atMost("mvcc/range-100-of-6k", page, "us", 1000)];
+  return [figure("mvcc/get", get, "us"), figure("mvcc/range-100-of-6k", page, "us")];
 }
 
 function benchSlices(): Result[] {
@@ -105,12 +105,12 @@ function benchSlices(): Result[] {
   const rows = 5 * ROUNDS_OF_PUTS;
   return [
     ...reads,
-    atMost("mvcc/restore-longest-slice", restored.longest, "ms", 50),
-    atMost("mvcc/restore-row", (restored.total / rows) * 1000, "us", 5),
-    atMost("mvcc/hash-longest-slice", hashed.longest, "ms", 50),
-    atMost("mvcc/compact-longest-slice", compacted.longest, "ms", 50),
-    atMost("mvcc/compact-p99-slice", compacted.p99, "ms", 20),
-    atMost("mvcc/compact-row", (compacted.total / rows) * 1000, "us", 10),
+    figure("mvcc/restore-longest-slice", restored.longest, "ms"),
+    figure("mvcc/restore-row", (restored.total / rows) * 1000, "us"),
+    figure("mvcc/hash-longest-slice", hashed.longest, "ms"),
+    figure("mvcc/compact-longest-slice", compacted.longest, "ms"),
+    figure("mvcc/compact-p99-slice", compacted.p99, "ms"),
+    figure("mvcc/compact-row", (compacted.total / rows) * 1000, "us"),
   ];
 }
 
@@ -142,7 +142,7 @@ function benchWatch(): Result[] {
     }
   });
   if (bytes === 0) throw new Error("no events came");
-  return [atLeast("mvcc/watch-events-1000-watchers", 1 / us, "M/s", 2)];
+  return [figure("mvcc/watch-events-1000-watchers", 1 / us, "M/s")];
 }
 
 export function benchMvcc(): Result[] {

@@ -3,7 +3,7 @@ import { Prng } from "@quorate/base";
 import type { Message } from "@quorate/proto";
 import { MajorityConfig, MemoryStorage, RawNode } from "@quorate/raft";
 import { DEFAULT_RAFT_CONFIG, snapshotAt } from "@quorate/testkit";
-import { atMost, medianSeconds, type Result } from "./measure.ts";
+import { figure, medianSeconds, type Result } from "./measure.ts";
 
 const PROPOSALS = 20_000;
 const PAYLOAD = new Uint8Array([1, 2, 3]);
@@ -75,8 +75,8 @@ function committedIndex(voterCount: number): number {
 
 export function benchRaft(): Result[] {
   return [
-    atMost("raft/propose-single-voter", proposals(1), "us", 6),
-    atMost("raft/propose-two-voters", proposals(2), "us", 12),
-    atMost("raft/committed-index-5-voters", committedIndex(5), "ns", 200),
+    figure("raft/propose-single-voter", proposals(1), "us"),
+    figure("raft/propose-two-voters", proposals(2), "us"),
+    figure("raft/committed-index-5-voters", committedIndex(5), "ns"),
   ];
 }

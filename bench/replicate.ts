@@ -3,7 +3,7 @@
  * shows what the host adds to the library (raft/*), and neither disk nor network.
  */
 import { memoryNetwork, memoryStorage, startReplica } from "@quorate/replicate";
-import { atMost, percentile, type Result } from "./measure.ts";
+import { figure, percentile, type Result } from "./measure.ts";
 
 const IDS = [1, 2, 3];
 const ROUNDS = 7;
@@ -35,5 +35,5 @@ export async function benchReplicate(): Promise<Result[]> {
     if (round > 0) seconds.push((performance.now() - startedAt) / 1000);
   }
   await Promise.all(replicas.map((replica) => replica.stop()));
-  return [atMost("replicate/propose-three-replicas", (percentile(seconds, 0.5) / COMMANDS) * 1e6, "us", 40)];
+  return [figure("replicate/propose-three-replicas", (percentile(seconds, 0.5) / COMMANDS) * 1e6, "us")];
 }

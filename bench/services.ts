@@ -3,7 +3,7 @@
 import { type HeaderSource, KvEncoder } from "@quorate/api";
 import { type PutOutcome, type RangeOutcome, toPutResponse, toRangeResponse } from "@quorate/machine";
 import { encodeKeyValue, encodePutResponse, encodeRangeResponse, newKeyValue, newResponseHeader } from "@quorate/proto";
-import { atLeast, medianSeconds, type Result, timed } from "./measure.ts";
+import { figure, medianSeconds, type Result, timed } from "./measure.ts";
 
 const VALUE_BYTES = 256;
 const KEY_BYTES = 32;
@@ -11,9 +11,6 @@ const MANY_ROWS = 10_000;
 const REPEAT = 200_000;
 const REPEAT_MANY = 20;
 const MEGA = 1e6;
-const LIMIT_PUT_NS = 400;
-const LIMIT_RANGE_NS = 600;
-const LEAST_MEGABYTES_PER_SECOND = 500;
 
 const SOURCE: HeaderSource = { clusterId: 0xcdf818194e3a8c32n, memberId: 0x8e9e05c52164694dn, raft: { term: 3 } };
 
@@ -30,17 +27,13 @@ export function benchServices(): Result[] {
   });
   const megabytes = (encoder.range(many).length * REPEAT_MANY) / MEGA;
   return [
-    timed("services/put-answer", REPEAT, LIMIT_PUT_NS, () => encoder.put(put)),
-    timed("services/range-answer-1-key", REPEAT, LIMIT_RANGE_NS, () => encoder.range(get)),
-    atLeast("services/range-answer-10k-keys", megabytes / manySeconds, "MB/s", LEAST_MEGABYTES_PER_SECOND),
+    timed("services/put-answer", REPEAT, () => encoder.put(put)),
+    timed("services/range-answer-1-key", REPEAT, () => encoder.range(get)),
+    figure("services/range-answer-10k-keys", megabytes / manySeconds, "MB/s"),
     // What the same costs through objects, to compare.
-    informative("services/put-answer-by-codec", () => encodePutResponse(toPutResponse(put, header))),
-    informative("services/range-answer-1-key-by-codec", () => encodeRangeResponse(toRangeResponse(get, header))),
+    timed("services/put-answer-by-codec", REPEAT, () => encodePutResponse(toPutResponse(put, header))),
+    timed("services/range-answer-1-key-by-codec", REPEAT, () => encodeRangeResponse(toRangeResponse(get, header))),
   ];
-}
-
-function informative(name: string, run: () => unknown): Result {
-  return timed(name, REPEAT, Number.POSITIVE_INFINITY, run);
 }
 
 function rowOf(i: number): Uint8Array {

@@ -13,7 +13,7 @@ import { bytesMethod, GrpcClient, GrpcServer, Router, Turn } from "@quorate/grpc
 import type { WatchableStore } from "@quorate/mvcc";
 import { encodeWatchRequest, newWatchCreateRequest } from "@quorate/proto";
 import { WatchTally } from "./etcd/watch-tally.ts";
-import { atLeast, atMost, type Result } from "./measure.ts";
+import { figure, type Result } from "./measure.ts";
 
 const CONNECTIONS = 100;
 const WATCHES_PER_STREAM = 10;
@@ -23,9 +23,6 @@ const WARM_UP_PUTS = 500;
 const MEASURED_PUTS = 3_000;
 /** Puts that are applied in one turn, as under load. */
 const PUTS_PER_TURN = 4;
-const LIMIT_MICROS = 1;
-/** Three times what etcd delivers on two cores. */
-const LEAST_EVENTS_PER_SECOND = 1_000_000;
 const GRACE_MS = 1_000;
 const CLIENT_ARGUMENT = "--watch-bench-client";
 
@@ -54,9 +51,9 @@ export async function benchWatch(): Promise<Result[]> {
   await grpcServer.close(GRACE_MS);
   const events = MEASURED_PUTS * WATCHERS;
   return [
-    atMost("watch/server-cpu-per-event", (user + system) / events, "us", LIMIT_MICROS),
-    atMost("watch/server-user-cpu-per-event", user / events, "us", LIMIT_MICROS),
-    atLeast("watch/events-delivered", events / seconds, "events/s", LEAST_EVENTS_PER_SECOND),
+    figure("watch/server-cpu-per-event", (user + system) / events, "us"),
+    figure("watch/server-user-cpu-per-event", user / events, "us"),
+    figure("watch/events-delivered", events / seconds, "events/s"),
   ];
 }
 
