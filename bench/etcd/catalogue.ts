@@ -1,8 +1,11 @@
-/** The scenarios: which rows each one measures, against which baseline, and how often. */
+/** The scenarios: which rows each one measures, and how often. */
+
+import { endurance, repeatedCompaction } from "./compaction.ts";
+import { deployed } from "./deployed.ts";
 import { everyday, everydayWithSlowSyncs } from "./everyday.ts";
-import { fresh } from "./fresh.ts";
-import { kubernetes, steady } from "./kubernetes.ts";
-import { largeStore, manyBytes, manyKeys, newMember, start } from "./large-store.ts";
+import { fresh, silentLeader } from "./fresh.ts";
+import { kubernetes, steady, steadyRate } from "./kubernetes.ts";
+import { largeStore, manyBytes, manyKeys, newMember, restartedStore, start } from "./large-store.ts";
 import { longValues } from "./long-values.ts";
 import { neighbours } from "./neighbours.ts";
 import { type RowName, rowsNamed } from "./rows.ts";
@@ -10,45 +13,48 @@ import { loop, memory, one, three } from "./scenarios.ts";
 import { secured } from "./secured.ts";
 import type { Turn } from "./turn.ts";
 
-/** "tenth" is our own member with a tenth of the data. */
-export type Baseline = "etcd 3.5" | "etcd 3.7" | "tenth" | "none";
-
 export type Scenario = {
   readonly name: string;
   readonly rows: readonly RowName[];
-  readonly baseline: Baseline;
 } & (
   | { readonly kind: "each round" | "once"; readonly run: (turn: Turn) => Promise<void> }
   /** Prepares its data once, and yields after that and after each round. */
   | { readonly kind: "prepared"; readonly run: (turn: Turn) => AsyncGenerator<void, void> }
 );
 
-const EACH_ROUND = { baseline: "etcd 3.5", kind: "each round" } as const;
-const EVERYDAY = { baseline: "etcd 3.7", kind: "each round" } as const;
-const PREPARED = { baseline: "etcd 3.5", kind: "prepared" } as const;
-
 /** In the order in which they run: those that write the most come last. */
 export const SCENARIOS: readonly Scenario[] = [
-  { name: "an ordinary day", rows: rowsNamed("everyday"), ...EVERYDAY, run: everyday },
-  { name: "an ordinary day, slow syncs", rows: rowsNamed("everyday-slow"), ...EVERYDAY, run: everydayWithSlowSyncs },
+  { name: "an ordinary day", rows: rowsNamed("everyday"), kind: "each round", run: everyday },
+  {
+    name: "an ordinary day, slow syncs",
+    rows: rowsNamed("everyday-slow"),
+    kind: "each round",
+    run: everydayWithSlowSyncs,
+  },
   {
     name: "three members",
     rows: ["cold3", "put3", "cpu3", "get3", "sget3", "lone3", "lat3", "p99"],
-    ...EACH_ROUND,
+    kind: "each round",
     run: three,
   },
-  { name: "Kubernetes writes", rows: ["kube", "kubecpu"], ...EACH_ROUND, run: kubernetes },
-  { name: "one member", rows: ["put1", "watch", "range", "range1k"], ...EACH_ROUND, run: one },
-  { name: "users and TLS", rows: ["tput", "uput", "uget"], ...EACH_ROUND, run: secured },
-  { name: "new members", rows: ["idle", "first", "failover"], ...EACH_ROUND, run: fresh },
-  { name: "a heavy neighbour", rows: rowsNamed("fair"), ...EACH_ROUND, run: neighbours },
-  { name: "long values", rows: ["put10k", "put1m"], ...EACH_ROUND, run: longValues },
-  { name: "event loop", rows: ["loop"], baseline: "none", kind: "once", run: loop },
-  { name: "memory", rows: ["rss100k", "rss", "keys3"], baseline: "etcd 3.5", kind: "once", run: memory },
-  { name: "a fourth member", rows: ["join"], ...PREPARED, run: newMember },
-  { name: "restart", rows: ["start"], ...PREPARED, run: start },
-  { name: "large store", rows: rowsNamed("store"), baseline: "etcd 3.7", kind: "each round", run: largeStore },
-  { name: "steady state", rows: rowsNamed("steady"), baseline: "etcd 3.7", kind: "once", run: steady },
-  { name: "many keys", rows: rowsNamed("many"), baseline: "tenth", kind: "once", run: manyKeys },
-  { name: "many bytes", rows: rowsNamed("big"), baseline: "tenth", kind: "once", run: manyBytes },
+  { name: "Kubernetes writes", rows: ["kube", "kubecpu"], kind: "each round", run: kubernetes },
+  { name: "one member", rows: ["put1", "watch", "range", "range1k"], kind: "each round", run: one },
+  { name: "users and TLS", rows: ["tput", "uput", "uget"], kind: "each round", run: secured },
+  { name: "new members", rows: ["idle", "first", "failover"], kind: "each round", run: fresh },
+  { name: "a silent leader", rows: ["silent"], kind: "each round", run: silentLeader },
+  { name: "mutual TLS", rows: rowsNamed("deployed"), kind: "prepared", run: deployed },
+  { name: "a heavy neighbour", rows: rowsNamed("fair"), kind: "each round", run: neighbours },
+  { name: "long values", rows: ["put10k", "put1m"], kind: "each round", run: longValues },
+  { name: "event loop", rows: ["loop"], kind: "once", run: loop },
+  { name: "memory", rows: ["rss100k", "rss", "keys3"], kind: "once", run: memory },
+  { name: "a fourth member", rows: ["join"], kind: "prepared", run: newMember },
+  { name: "restart", rows: ["start"], kind: "prepared", run: start },
+  { name: "large store", rows: ["fill", "crash", "compact", "dbsize"], kind: "each round", run: largeStore },
+  { name: "restarted store", rows: ["anon", "restart"], kind: "prepared", run: restartedStore },
+  { name: "repeated compaction", rows: rowsNamed("compaction"), kind: "prepared", run: repeatedCompaction },
+  { name: "large objects at full speed", rows: ["steady-rate"], kind: "prepared", run: steadyRate },
+  { name: "steady state", rows: ["steady-p99", "steady-dbsize", "steady-anon"], kind: "once", run: steady },
+  { name: "many keys", rows: rowsNamed("many"), kind: "once", run: manyKeys },
+  { name: "many bytes", rows: rowsNamed("big"), kind: "once", run: manyBytes },
+  { name: "endurance", rows: rowsNamed("endurance"), kind: "once", run: endurance },
 ];

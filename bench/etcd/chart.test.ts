@@ -5,13 +5,12 @@ import { Figures } from "./figures.ts";
 import { ROWS } from "./rows.ts";
 
 const machine = { cores: 2, model: "any", memoryGb: 1, kernel: "6", node: "v24", syncMicros: 100, load: 0 };
-const rows = ROWS.map((row) => ({ ...row, baseline: "etcd" }));
-const run = { machine, rows, ours: "quorate", command: "", at: new Date(0) };
+const run = { machine, rows: ROWS, names: { ours: "quorate" }, command: "", at: new Date(0) };
 
 test("twice the rate is drawn as better, twice the latency as worse, and a row of one side not at all", () => {
   const figures = new Figures();
   for (const row of ["put3", "lat3"] as const) {
-    figures.add("baseline", row, 1, 100);
+    figures.add("etcd-3.7", row, 1, 100);
     figures.add("ours", row, 1, 200);
   }
   figures.add("ours", "loop", 1, 5);
@@ -22,7 +21,7 @@ test("twice the rate is drawn as better, twice the latency as worse, and a row o
 });
 
 test("the name of a subject stays text", () => {
-  const page = chartPage({ ...run, figures: new Figures(), ours: "<b>&" });
+  const page = chartPage({ ...run, figures: new Figures(), names: { ours: "<b>&" } });
   assert.match(page, /<h1>&lt;b>&amp; against/);
   assert.doesNotMatch(page, /<b>/);
 });

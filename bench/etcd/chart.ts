@@ -1,8 +1,9 @@
 /**
  * Draws a run as a page without scripts: a bar per row, right of etcd's line if Quorate is better, left if it is worse.
  */
-import { type Figures, median } from "./figures.ts";
-import { formatFigure, machineText, type Run, type RunRow } from "./report.ts";
+import { median } from "./figures.ts";
+import { formatFigure, machineText, type Run } from "./report.ts";
+import type { Row } from "./rows.ts";
 
 /** The scale is logarithmic, so that twice as good and twice as bad are equally long. Longer bars are clipped. */
 const WORST = 1 / 4;
@@ -21,8 +22,9 @@ tbody tr:nth-child(odd) { background: #f3f5f8 }
 .worse { background: #d9730d }
 .scale .level { top: 0; bottom: 0; border-left: 1px solid #1c2430 }`;
 
-export function chartPage({ figures, machine, rows, ours, at }: Run): string {
-  const title = escaped(`${ours} against etcd`);
+export function chartPage(run: Run): string {
+  const { machine, rows, names, at } = run;
+  const title = escaped(`${names.ours} against etcd`);
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -33,16 +35,17 @@ export function chartPage({ figures, machine, rows, ours, at }: Run): string {
 <p>${at.toISOString().slice(0, 10)}, medians of paired rounds. ${escaped(machineText(machine))}.</p>
 <p>The black line is the baseline. The scale is logarithmic.</p>
 <table>
-<thead><tr><th>work<th colspan="2">baseline<th>${escaped(ours)}<th><th></thead>
+<thead><tr><th>work<th colspan="2">baseline<th>${escaped(names.ours)}<th><th></thead>
 <tbody>
-${rows.flatMap((row) => lineOf(row, figures)).join("\n")}
+${rows.flatMap((row) => lineOf(row, run)).join("\n")}
 </table>
 </html>
 `;
 }
 
 /** None for a row that was not measured on both sides. */
-function lineOf(row: RunRow, figures: Figures): string[] {
+function lineOf(row: Row, { figures, names }: Run): string[] {
+  const baseline = figures.baselineOf(row.name);
   const ratio = median(figures.ratios(row.name));
   if (ratio === undefined) return [];
   const gain = row.isMoreBetter ? ratio : 1 / ratio;
@@ -54,8 +57,8 @@ function lineOf(row: RunRow, figures: Figures): string[] {
   ];
   const cells = [
     `<th scope="row">${escaped(row.work)}`,
-    `<td>${escaped(row.baseline)}`,
-    `<td>${formatFigure(figures, "baseline", row)}`,
+    `<td>${escaped(names[baseline] ?? "-")}`,
+    `<td>${formatFigure(figures, baseline, row)}`,
     `<td>${formatFigure(figures, "ours", row)}`,
     `<td>${Math.max(gain, 1 / gain).toFixed(1)} times ${kind}`,
     `<td class="scale">${marks.join("")}`,

@@ -4,9 +4,9 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { LabClient, LabCluster, type LabMember } from "@quorate/harness";
+import { LabClient, LabCluster, type LabMember, tlsFlags } from "@quorate/harness";
 import { ClusterService, KVService, newMemberAddRequest, newRangeRequest, type StatusResponse } from "@quorate/proto";
-import { freePort, removeFolder } from "@quorate/testkit";
+import { type CertificateAuthority, freePort, removeFolder } from "@quorate/testkit";
 import { keyOf } from "./keys.ts";
 import { cpuSeconds, type Memory, memoryOf } from "./process-figures.ts";
 import { BRIEF, revisionOf, statusOf } from "./queries.ts";
@@ -34,18 +34,23 @@ export type ClusterOptions = {
   readonly command?: (member: number) => System;
   /** More flags for every member. */
   readonly flags?: readonly string[];
-  /** Members also listen for clients with TLS. */
-  readonly isSecured?: boolean;
+  /**
+   * Members also listen for clients with TLS. With "auto" they generate their certificates. With a CA, their peer ports
+   * use TLS too, and both kinds of port require a certificate from that CA.
+   */
+  readonly tls?: "auto" | CertificateAuthority;
 };
 
 export class Cluster {
   readonly #lab: LabCluster;
   readonly #members: LabMember[];
   readonly #securePorts: number[] = [];
-  /** The index of the member that led at the start. */
+  readonly #tls: ClusterOptions["tls"];
+  /** This is the index of the member that led at the start, or at the last call of `followLeader`. */
   leader = 0;
 
-  private constructor({ system, command, members, folder, flags = [] }: ClusterOptions) {
+  private constructor({ system, command, members, folder, tls, flags = [] }: ClusterOptions) {
+    this.#tls = tls;
     const onPlaced = (member: LabMember, i: number): void => {
       const { command: program, args } = command?.(i) ?? system;
       member.use([program, ...args]);
@@ -59,11 +64,11 @@ export class Cluster {
   static async start(options: ClusterOptions): Promise<Cluster> {
     const cluster = new Cluster(options);
     await cluster.#lab.placeAll();
-    for (let i = 0; options.isSecured && i < options.members; i++) cluster.#securePorts.push(await freePort());
+    for (let i = 0; options.tls !== undefined && i < options.members; i++) cluster.#securePorts.push(await freePort());
     try {
       await cluster.#startAll();
       for (const member of cluster.#members) await member.healthy();
-      cluster.leader = await cluster.#findLeader();
+      await cluster.followLeader();
       return cluster;
     } catch (error) {
       await cluster.kill();
@@ -97,8 +102,8 @@ export class Cluster {
   }
 
   async #catchUp(member: LabMember, revision: number): Promise<{ elapsedMs: number; cpuSeconds: number }> {
-    // The new member may ask any member for the membership. A linearizable read waits until that one has applied it.
-    for (const { place } of this.#members) await LabClient.with(place.clientPort, revisionOf);
+    // The new member may ask any member for the membership.
+    await this.caughtUp();
     const [cpuBefore, startedAt] = [this.cpuSeconds(), performance.now()];
     await this.#lab.join(member, this.#members);
     try {
@@ -108,6 +113,12 @@ export class Cluster {
     } finally {
       await member.kill();
     }
+  }
+
+  /** Waits until every member serves a linearizable read, and so has applied all that is committed. */
+  async caughtUp(): Promise<void> {
+    for (const member of this.#members)
+      await poll(member, async () => (await LabClient.with(member.place.clientPort, revisionOf)) > 0);
   }
 
   get leaderPort(): number {
@@ -130,12 +141,31 @@ export class Cluster {
     return this.#securePorts[this.leader] ?? 0;
   }
 
+  get followerSecurePorts(): number[] {
+    return this.#securePorts.filter((_, i) => i !== this.leader);
+  }
+
   get leaderPid(): number {
     return pidOf(this.#leader);
   }
 
   killLeader(): Promise<void> {
     return this.#leader.kill();
+  }
+
+  /** Suspends the leader's process, whose connections stay open. */
+  silenceLeader(): void {
+    this.#leader.process.child.kill("SIGSTOP");
+  }
+
+  /** Finds the current leader, which the following loads then use. */
+  async followLeader(): Promise<void> {
+    this.leader = await this.#findLeader();
+  }
+
+  /** Returns the highest term of all members. Every election raises it. */
+  async term(): Promise<number> {
+    return Math.max(...(await Promise.all(this.#members.map(memberStatus))).map(({ raftTerm }) => raftTerm));
   }
 
   /** Returns the CPU time that all members together have used. */
@@ -180,12 +210,28 @@ export class Cluster {
   }
 
   async #startAll(): Promise<void> {
-    for (const [i, member] of this.#members.entries()) {
-      const port = this.#securePorts[i];
-      const listen = `--listen-client-urls=${member.clientUrl},https://127.0.0.1:${port}`;
-      await this.#lab.boot(member, port === undefined ? [] : ["--auto-tls", listen]);
-    }
+    for (const [i, member] of this.#members.entries()) await this.#lab.boot(member, this.#tlsFlags(member, i));
   }
+
+  #tlsFlags(member: LabMember, index: number): string[] {
+    if (this.#tls === undefined) return [];
+    const listen = `--listen-client-urls=${member.clientUrl},https://127.0.0.1:${this.#securePorts[index]}`;
+    return [listen, ...(this.#tls === "auto" ? ["--auto-tls"] : mutualTlsFlags(this.#tls, member, this.#members))];
+  }
+}
+
+function mutualTlsFlags({ ca, issue }: CertificateAuthority, member: LabMember, all: readonly LabMember[]): string[] {
+  const peerUrlOf = ({ place }: LabMember): string => `https://127.0.0.1:${place.peerPort}`;
+  const certificate = issue(member.place.name);
+  return [
+    ...tlsFlags(certificate, ca),
+    ...tlsFlags(certificate, ca, "peer-"),
+    "--client-cert-auth",
+    "--peer-client-cert-auth",
+    `--listen-peer-urls=${peerUrlOf(member)}`,
+    `--initial-advertise-peer-urls=${peerUrlOf(member)}`,
+    `--initial-cluster=${all.map((one) => `${one.place.name}=${peerUrlOf(one)}`).join(",")}`,
+  ];
 }
 
 /** Waits until `probe` returns true; an error counts as false. */

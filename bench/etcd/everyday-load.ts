@@ -7,7 +7,7 @@ import { Prng } from "@quorate/base";
 import { encodeCompactionRequest, encodeRangeRequest, newRangeRequest } from "@quorate/proto";
 import { percentile } from "../measure.ts";
 import { bytesWritten } from "./block-device.ts";
-import { COMPACT, RANGE, type Target } from "./connections.ts";
+import { COMPACT, millisecondsOf, RANGE, type Target } from "./connections.ts";
 import { keyOf } from "./keys.ts";
 import { Objects } from "./objects.ts";
 import { cpuSeconds, memoryOf } from "./process-figures.ts";
@@ -82,11 +82,9 @@ class Day {
 
   /** Lasts all of `seconds`, and until the watcher has every event. Returns the latencies in milliseconds. */
   async #write(perSecond: number, seconds: number): Promise<number[]> {
-    const writes = runAt(dueTimes(perSecond, seconds, this.#random), async () => {
-      const sentAt = performance.now();
-      await this.#objects.updateNext();
-      return performance.now() - sentAt;
-    });
+    const writes = runAt(dueTimes(perSecond, seconds, this.#random), () =>
+      millisecondsOf(() => this.#objects.updateNext()),
+    );
     const [latencies] = await Promise.all([writes, delay(seconds * 1_000)]);
     await this.#objects.allWatched();
     return latencies;

@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Figures, median, verdict } from "./figures.ts";
-import { ROWS, type Row, type RowName } from "./rows.ts";
-
-const row = (name: RowName): Row => ROWS.find((one) => one.name === name) as Row;
+import { rowOf as row } from "./rows.ts";
 
 describe("bench/figures", () => {
   it("takes the middle of an odd number of rounds, and the mean of the two in the middle of an even one", () => {
@@ -13,7 +11,7 @@ describe("bench/figures", () => {
   it("pairs figures by round, also after one side has failed", () => {
     const figures = new Figures();
     for (const round of [1, 2, 3]) {
-      if (round !== 2) figures.add("baseline", "put3", round, 10 * round);
+      if (round !== 2) figures.add("etcd-3.7", "put3", round, 10 * round);
       figures.add("ours", "put3", round, 20 * round * round);
     }
     assert.deepEqual(figures.ratios("put3"), [2, 6]);
@@ -29,6 +27,8 @@ describe("bench/figures", () => {
       ["cpu3", 0.41, "missed"],
       ["cpu3", 0.4, "met"],
       ["cpu3", 0.25, "aim"],
+      ["resume-cpu", 0.8, "aim"],
+      ["resume-cpu", 0.9, undefined],
     ] as const)
       assert.equal(verdict(row(name), ratio, 1), want, `${name} ${ratio}`);
   });

@@ -1,7 +1,6 @@
 /** The figures of a run, round by round, and their medians. */
-import type { Row, RowName } from "./rows.ts";
-
-export type Side = "baseline" | "ours";
+import { type Row, type RowName, rowOf } from "./rows.ts";
+import { BASELINES, type Side } from "./sides.ts";
 
 export class Figures {
   /** By row and round. A side that failed in a round has no figure there. */
@@ -16,15 +15,25 @@ export class Figures {
     return [...(this.#rows.get(row)?.values() ?? [])].flatMap((pair) => pair[side] ?? []);
   }
 
-  /** Our figure divided by the baseline's of the same round. */
-  ratioIn(row: RowName, round: number): number | undefined {
-    const { baseline, ours } = this.#rows.get(row)?.get(round) ?? {};
-    return baseline === undefined || ours === undefined ? undefined : ours / baseline;
+  /** Returns the measured baseline with the best median, which is the hardest one to beat. */
+  baselineOf(row: RowName): Side {
+    const sign = rowOf(row).isMoreBetter ? -1 : 1;
+    const cost = (side: Side): number => {
+      const middle = median(this.values(side, row));
+      return middle === undefined ? Number.POSITIVE_INFINITY : sign * middle;
+    };
+    return BASELINES.reduce((best, side) => (cost(side) < cost(best) ? side : best));
   }
 
-  /** Returns one ratio for each round in which both sides were measured. */
-  ratios(row: RowName): number[] {
-    return [...(this.#rows.get(row)?.keys() ?? [])].flatMap((round) => this.ratioIn(row, round) ?? []);
+  /** Returns our figure divided by that of `side` in the same round. */
+  ratioIn(row: RowName, round: number, side: Side = this.baselineOf(row)): number | undefined {
+    const { [side]: theirs, ours } = this.#rows.get(row)?.get(round) ?? {};
+    return theirs === undefined || ours === undefined ? undefined : ours / theirs;
+  }
+
+  /** Returns one ratio for each round in which both we and `side` were measured. */
+  ratios(row: RowName, side: Side = this.baselineOf(row)): number[] {
+    return [...(this.#rows.get(row)?.keys() ?? [])].flatMap((round) => this.ratioIn(row, round, side) ?? []);
   }
 }
 
@@ -38,8 +47,9 @@ export function median(sample: readonly number[]): number | undefined {
 /** "aim", "met" or "missed"; undefined without a goal or a figure. */
 export function verdict(row: Row, ratio: number | undefined, ours: number | undefined): string | undefined {
   if (row.mustBe !== undefined) return ours === undefined ? undefined : ours <= row.mustBe ? "met" : "missed";
-  if (ratio === undefined || row.must === undefined) return undefined;
+  if (ratio === undefined) return undefined;
   const reaches = (goal: number): boolean => (row.isMoreBetter ? ratio >= goal : ratio <= goal);
   if (row.aim !== undefined && reaches(row.aim)) return "aim";
+  if (row.must === undefined) return undefined;
   return reaches(row.must) ? "met" : "missed";
 }

@@ -1,4 +1,4 @@
-/** Three new members: their memory, their first second, and the failover time when their leader is killed. */
+/** Three new members: their memory, their first second, and the failover time when their leader is killed or falls silent. */
 import { setTimeout as delay } from "node:timers/promises";
 import { LabClient } from "@quorate/harness";
 import { Cluster } from "./cluster.ts";
@@ -6,7 +6,7 @@ import { PUT } from "./connections.ts";
 import { singlePut } from "./messages.ts";
 import { BRIEF } from "./queries.ts";
 import { lonePuts } from "./scenarios.ts";
-import type { Turn } from "./turn.ts";
+import { settle, type Turn } from "./turn.ts";
 
 /**
  * Writes do not wait for each other: one that was lost with the leader says nothing about when the next is accepted.
@@ -22,29 +22,39 @@ export async function fresh(turn: Turn): Promise<void> {
     turn.log(`    of these ${anonymousMb.toFixed(0)} MiB without pages of files`);
     const scale = { ...turn.scale, warmUpSeconds: 0, seconds: 1 };
     if (turn.wants("first")) turn.record("first", (await lonePuts({ ...turn, scale }, cluster)).p50Micros);
-    if (turn.wants("failover")) turn.record("failover", await failOver(cluster));
+    if (turn.wants("failover")) turn.record("failover", await failOver(cluster, () => cluster.killLeader()));
   } finally {
     await cluster.kill();
   }
 }
 
-/** Milliseconds from the leader's death until a follower acknowledges a write. */
-async function failOver(cluster: Cluster): Promise<number> {
+export async function silentLeader({ system, folder, record }: Turn): Promise<void> {
+  const cluster = await Cluster.start({ system, members: 3, folder });
+  try {
+    await settle();
+    record("silent", await failOver(cluster, () => cluster.silenceLeader()));
+  } finally {
+    await cluster.kill();
+  }
+}
+
+/** Returns the milliseconds from the leader's failure until a follower acknowledges a write. */
+async function failOver(cluster: Cluster, failLeader: () => Promise<void> | void): Promise<number> {
   const client = new LabClient(cluster.followerPort);
   try {
     await client.ok(PUT, singlePut(), BRIEF);
-    const killedAt = performance.now();
-    await cluster.killLeader();
+    const failedAt = performance.now();
+    await failLeader();
     const acknowledged: number[] = [];
     while (acknowledged[0] === undefined) {
-      if (performance.now() - killedAt > GIVE_UP_MS) throw new Error("no write was taken after the leader's death");
+      if (performance.now() - failedAt > GIVE_UP_MS) throw new Error("no write was accepted after the leader failed");
       client.ok(PUT, singlePut(), BRIEF).then(
         () => acknowledged.push(performance.now()),
         () => undefined,
       );
       await delay(WRITE_EVERY_MS);
     }
-    return acknowledged[0] - killedAt;
+    return acknowledged[0] - failedAt;
   } finally {
     client.close();
   }

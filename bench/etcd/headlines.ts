@@ -1,8 +1,10 @@
 /** Generates the README's table of speed. Every measured figure in it comes from the results in docs/benchmarks.md. */
-import { COLUMNS, recordedCells, sectionOf } from "./page.ts";
+import { recordedCell, sectionOf } from "./page.ts";
 import type { RowName } from "./rows.ts";
 
 const BEGIN = "<!-- results: generated from docs/benchmarks.md -->";
+/** The median of three rounds is the first that one disturbed round cannot decide. */
+const LEAST_ROUNDS = 3;
 
 /** A claim quotes one row of the results. In its text, `{COLUMN}` stands for that row's figure in the column. */
 type Claim = readonly [row: RowName, text: string];
@@ -16,6 +18,12 @@ const CLAIMS_BY_LOAD: Readonly<Record<string, readonly Claim[]>> = {
   "large Kubernetes objects (2 to 20 KB) at full speed": [["steady-rate", "{ratio} the updates"]],
   "one write at a time": [["lone3", "{ratio} the puts"]],
   "a killed leader": [["failover", "writes resume after {Quorate} instead of {baseline}"]],
+  "a silent leader": [["silent", "writes resume after {Quorate} instead of {baseline}"]],
+  "lease renewals over mutual TLS": [
+    ["lease-cpu", "{ratio} the CPU"],
+    ["lease-p99", "{ratio} the p99 latency"],
+  ],
+  "a repeated compaction": [["recompact", "a {work} takes {Quorate} instead of {baseline}"]],
   "an ordinary day of 150 writes a second": [
     ["load-cpu", "{ratio} the CPU"],
     ["load-disk", "{ratio} the disk writes"],
@@ -34,12 +42,20 @@ const CLAIMS_BY_LOAD: Readonly<Record<string, readonly Claim[]>> = {
   ],
 };
 
-/** Returns the README with the table that follows from `page`. @throws Error if a section or a result is missing. */
+/** Returns the README with the table that follows from `page`. @throws Error if a quoted row has too few rounds. */
 export function withHeadlines(readme: string, page: string): string {
+  checkRounds(page);
   const [begin, end] = sectionOf(readme, BEGIN);
   const lines = Object.entries(CLAIMS_BY_LOAD).map(([load, claims]) => lineOf(page, load, claims));
   const table = ["| load | Quorate | against | rounds |", "|---|---|---|---|", ...lines].join("\n");
   return [readme.slice(0, begin) + BEGIN, table, readme.slice(end)].join("\n\n");
+}
+
+function checkRounds(page: string): void {
+  const quoted = Object.values(CLAIMS_BY_LOAD).flatMap((claims) => claims.map(([row]) => row));
+  const lacking = quoted.filter((row) => Number(recordedCell(page, row, "rounds") ?? 0) < LEAST_ROUNDS);
+  if (lacking.length === 0) return;
+  throw new Error(`a headline needs ${LEAST_ROUNDS} rounds: npm run bench:etcd -- --write --rows ${lacking.join(",")}`);
 }
 
 function lineOf(page: string, load: string, claims: readonly Claim[]): string {
@@ -52,7 +68,7 @@ function lineOf(page: string, load: string, claims: readonly Claim[]): string {
 
 /** Returns one cell of the results as prose, without the range of its rounds. */
 function quote(page: string, row: RowName, column: string): string {
-  const cell = recordedCells(page, row)[COLUMNS.indexOf(column)];
+  const cell = recordedCell(page, row, column);
   if (cell === undefined) throw new Error(`the result for ${row} has no column ${column}`);
   return cell.replace(/ \([\d.-]+\)/, "").replace(/(?<=\d)x$/, " times");
 }

@@ -1,22 +1,21 @@
 /** The loads that imitate Kubernetes: writes alone, and writes with lists and compactions. Each runs in its own process (loader-main.ts). */
 import { setTimeout as delay } from "node:timers/promises";
-import { freeBytes } from "@quorate/base";
 import { LabClient } from "@quorate/harness";
-import { decodeRangeResponse, encodeRangeRequest, KVService, newRangeRequest } from "@quorate/proto";
+import { KVService, newRangeRequest } from "@quorate/proto";
 import { percentile } from "../measure.ts";
-import { Connections, RANGE, secondsSince } from "./connections.ts";
-import { type KeyRange, NAMESPACE_GROUPS, namespaceGroup } from "./keys.ts";
+import { Connections, runEach, secondsSince } from "./connections.ts";
+import { NAMESPACE_GROUPS, namespaceGroup } from "./keys.ts";
+import { LIST_PAGE, list } from "./list.ts";
 import { Objects, type ObjectsOptions } from "./objects.ts";
 import { memoryOf } from "./process-figures.ts";
 import { LONG, statusOf } from "./queries.ts";
 
-/** The default page size of Kubernetes' clients. */
-const LIST_PAGE = 500;
 const LIST_EVERY_MS = 1_000;
 const STEADY_UPDATES_PER_SECOND = 500;
-/** The two phases of the steady load, in compaction intervals. */
+/** The two steady loads last for so many compaction intervals. */
 const FIXED_RATE_INTERVALS = 2;
 const FULL_SPEED_INTERVALS = 0.25;
+const HISTORY_WORKERS = 200;
 
 /** `writes` includes the creations and the warm-up. */
 export async function kubernetesWrites(
@@ -28,55 +27,64 @@ export async function kubernetesWrites(
   return { perSecond, writes: job.objects + objects.updates, refused: objects.connections.refused };
 }
 
-type SteadyJob = ObjectsOptions & { readonly compactSeconds: number; readonly leaderPid: number };
-type Chores = { lists: number; compactions: number };
+type SteadyJob = ObjectsOptions & { readonly compactSeconds: number };
 
-/**
- * Latency, dbSize and memory are measured at a fixed rate, because a faster system would otherwise have more history to store. The rate is
- * measured afterwards at full speed, starting with a compaction.
- */
+/** Latency, dbSize and memory are measured at a fixed rate, because a faster system would otherwise have more history to store. */
 export async function steadyState(
-  job: SteadyJob,
-): Promise<Chores & { perSecond: number; p99Ms: number; dbSize: number; anonymousMb: number; refused: number }> {
+  job: SteadyJob & { readonly leaderPid: number },
+): Promise<{ p99Ms: number; dbSize: number; anonymousMb: number; refused: number }> {
   const objects = await Objects.create(job);
   const client = new LabClient(job.port);
-  const done = new AbortController();
-  const chores = listAndCompact(job, objects, client, done.signal);
+  const startedAt = performance.now();
+  let compactions = 0;
+  // It compacts only between lists and up to the watchers, so that neither loses a revision that it needs.
+  const stopLists = startLists(job.port, async () => {
+    if (secondsSince(startedAt) < (compactions + 1) * job.compactSeconds) return;
+    await client.ok(KVService.compact, { revision: objects.watchedRevision, physical: false }, LONG);
+    compactions++;
+  });
   const latencies = await objects.updateAtRate(STEADY_UPDATES_PER_SECOND, FIXED_RATE_INTERVALS * job.compactSeconds);
   const { anonymousMb } = memoryOf(job.leaderPid);
   const { dbSize } = await statusOf(client);
+  await stopLists();
+  return { p99Ms: percentile(latencies, 0.99), dbSize, anonymousMb, refused: objects.connections.refused };
+}
+
+/**
+ * Measures the rate of updates from the start of a compaction, which removes the history of one interval of
+ * `steadyState`. `history` counts the updates since the last compaction, both in the job and in the result.
+ */
+export async function compactAtFullSpeed(
+  job: SteadyJob & { readonly history: number },
+): Promise<{ perSecond: number; history: number; refused: number }> {
+  const objects = await Objects.open(job);
+  const missing = STEADY_UPDATES_PER_SECOND * job.compactSeconds - job.history;
+  await runEach(missing, HISTORY_WORKERS, () => objects.updateNext());
+  await objects.allWatched();
+  const before = objects.updates;
+  // A physical compaction responds when it has finished, so that it does not run into the next system's turn.
+  const request = { revision: objects.watchedRevision, physical: true };
+  const compaction = new LabClient(job.port).ok(KVService.compact, request, LONG);
+  const stopLists = startLists(job.port);
   const perSecond = await objects.updateAtFullSpeed(FULL_SPEED_INTERVALS * job.compactSeconds);
-  done.abort();
-  const { refused } = objects.connections;
-  return { perSecond, p99Ms: percentile(latencies, 0.99), dbSize, anonymousMb, refused, ...(await chores) };
+  await Promise.all([stopLists(), compaction]);
+  return { perSecond, history: objects.updates - before, refused: objects.connections.refused };
 }
 
-/** Compacts only between lists and behind the watchers, so that neither loses a revision that it needs. */
-async function listAndCompact(job: SteadyJob, objects: Objects, client: LabClient, done: AbortSignal): Promise<Chores> {
-  const connection = new Connections({ port: job.port, connections: 1 });
-  const chores = { lists: 0, compactions: 0 };
-  for (const startedAt = performance.now(); !done.aborted; chores.lists++) {
-    if (secondsSince(startedAt) >= (chores.compactions + 1) * job.compactSeconds) {
-      await client.ok(KVService.compact, { revision: objects.watchedRevision, physical: false }, LONG);
-      chores.compactions++;
+/** Lists a hundredth of the objects each second. Returns a function that stops it. */
+function startLists(port: number, beforeEach?: () => Promise<void>): () => Promise<void> {
+  const connection = new Connections({ port, connections: 1 });
+  let isStopped = false;
+  const run = async (): Promise<void> => {
+    for (let n = 0; !isStopped; n++) {
+      await beforeEach?.();
+      const request = newRangeRequest({ ...namespaceGroup(n % NAMESPACE_GROUPS), limit: LIST_PAGE });
+      await Promise.all([list(connection, 0, request), delay(LIST_EVERY_MS)]);
     }
-    await Promise.all([list(connection, namespaceGroup(chores.lists % NAMESPACE_GROUPS)), delay(LIST_EVERY_MS)]);
-  }
-  return chores;
-}
-
-/** Reads all pages at the revision of the first. @throws Error if they do not add up to its count. */
-async function list(connection: Connections, range: KeyRange): Promise<void> {
-  const request = newRangeRequest({ ...range, limit: LIST_PAGE });
-  let missing: number | undefined;
-  for (let hasMore = true; hasMore; ) {
-    const bytes = await connection.call(0, RANGE, encodeRangeRequest(request));
-    const { header, kvs, count, more } = decodeRangeResponse(bytes);
-    missing = (missing ?? count) - kvs.length;
-    request.revision ||= header?.revision ?? 0;
-    request.key = Uint8Array.of(...(kvs.at(-1)?.key ?? []), 0);
-    hasMore = more;
-    freeBytes(bytes);
-  }
-  if (missing !== 0) throw new Error(`a list lacks ${missing} objects`);
+  };
+  const running = run();
+  return () => {
+    isStopped = true;
+    return running;
+  };
 }

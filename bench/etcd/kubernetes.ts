@@ -2,7 +2,7 @@
 import { type Cluster, LARGE_QUOTA } from "./cluster.ts";
 import { runLoad } from "./loader.ts";
 import { MIB } from "./process-figures.ts";
-import { type LoadTurn, type Turn, withCluster } from "./turn.ts";
+import { type LoadTurn, type Turn, withCluster, withFilledCluster } from "./turn.ts";
 
 const CONNECTIONS = 10;
 const WRITTEN = { objects: 10_000, valueBytes: [2_000, 2_000], watchers: 1 } as const;
@@ -22,11 +22,21 @@ export function steady(turn: Turn): Promise<void> {
     const { steadyObjects: objects, compactSeconds } = turn.scale;
     const job = { port: leaderPort, connections: CONNECTIONS, ...STEADY, objects, compactSeconds, leaderPid };
     const result = await runLoad(turn, "steadyState", job);
-    turn.record("steady-rate", result.perSecond);
     turn.record("steady-p99", result.p99Ms);
     turn.record("steady-dbsize", result.dbSize / MIB);
     turn.record("steady-anon", result.anonymousMb);
-    turn.log(`    ${result.lists} lists, ${result.compactions} compactions`);
+  });
+}
+
+export function steadyRate(turn: Turn): AsyncGenerator<void, void> {
+  const { steadyObjects: objects, compactSeconds } = turn.scale;
+  const job = { connections: CONNECTIONS, ...STEADY, objects, compactSeconds };
+  const fill = ({ leaderPort: port }: Cluster): Promise<unknown> => runLoad(turn, "fillObjects", { ...job, port });
+  let history = 0;
+  return withFilledCluster(turn, { members: 3, flags: LARGE_QUOTA }, fill, async ({ leaderPort: port }) => {
+    const result = await runLoad(turn, "compactAtFullSpeed", { ...job, port, history });
+    turn.record("steady-rate", result.perSecond);
+    history = result.history;
   });
 }
 

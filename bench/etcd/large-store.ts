@@ -2,18 +2,21 @@
 import { LabClient } from "@quorate/harness";
 import { KVService, newRangeRequest } from "@quorate/proto";
 import { Cluster, LARGE_QUOTA, quotaFlags } from "./cluster.ts";
+import { compactAll } from "./compaction-loads.ts";
 import { secondsSince } from "./connections.ts";
 import { ALL_KEYS } from "./keys.ts";
 import { runLoad } from "./loader.ts";
 import type { DataSet } from "./loads.ts";
 import { recordLoopDelay, withLoopSampler } from "./loop-delay.ts";
 import { MIB } from "./process-figures.ts";
-import { LONG, revisionOf, statusOf } from "./queries.ts";
+import { LONG, statusOf } from "./queries.ts";
 import { fillLoad, STREAMS, writtenOnce } from "./scenarios.ts";
-import { settle, type Turn, withCluster } from "./turn.ts";
+import { settle, type Turn, withCluster, withFilledCluster } from "./turn.ts";
 
 const SMALL_VALUE_BYTES = 100;
-const LARGE_VALUE_BYTES = 16_000;
+export const LARGE_VALUE_BYTES = 16_000;
+/** A restarted member rewrites this share of its keys, so that its memory includes the buffers of a write load. */
+const REWRITTEN_SHARE = 0.05;
 /** The strict check would delay each change of membership by five seconds. */
 const JOIN_FLAGS = ["--snapshot-count", "1000", "--strict-reconfig-check=false", ...LARGE_QUOTA];
 /** Both systems keep the last 5,000 entries for followers. These small ones push the fill out of the log. */
@@ -24,17 +27,29 @@ export function writtenTwice(keys: number): DataSet {
 }
 
 export async function largeStore(turn: Turn): Promise<void> {
-  const { record, wants, side } = turn;
+  const { record, wants } = turn;
   const keys = turn.scale.largeKeys;
-  if (side === "baseline" && !wants("fill", "anon", "restart", "compact", "dbsize")) return;
   await withCluster(turn, { members: 1, flags: LARGE_QUOTA }, async (cluster) => {
     record("fill", await fillLoad(turn, cluster, writtenTwice(keys)));
     await settle();
-    record("anon", cluster.leaderMemory().anonymousMb);
-    // The crash comes first, so that it cannot benefit from what a shutdown writes.
-    if (wants("crash") && side === "ours") record("crash", await restart(turn, cluster, "SIGKILL", keys));
-    if (wants("restart")) record("restart", await restart(turn, cluster, "SIGTERM", keys));
+    if (wants("crash")) record("crash", await restart(turn, cluster, "SIGKILL", keys));
     if (wants("compact", "dbsize")) await compact(turn, cluster);
+    await checkKeyCount(cluster, keys);
+  });
+}
+
+/** In each round a new process opens the same store, and its memory is measured after some writes. */
+export function restartedStore(turn: Turn): AsyncGenerator<void, void> {
+  const keys = turn.scale.largeKeys;
+  return restarts(turn, writtenTwice(keys), async (cluster, elapsedMs) => {
+    turn.record("restart", elapsedMs / 1_000);
+    await fillLoad(turn, cluster, {
+      keys: Math.ceil(keys * REWRITTEN_SHARE),
+      valueBytes: SMALL_VALUE_BYTES,
+      passes: 1,
+    });
+    await settle();
+    turn.record("anon", cluster.leaderMemory().anonymousMb);
     await checkKeyCount(cluster, keys);
   });
 }
@@ -51,10 +66,8 @@ async function restart({ log }: Turn, cluster: Cluster, signal: "SIGTERM" | "SIG
 
 function compact({ record, log }: Turn, cluster: Cluster): Promise<void> {
   return LabClient.with(cluster.leaderPort, async (client) => {
-    const [revision, before] = [await revisionOf(client), await statusOf(client)];
-    const startedAt = performance.now();
-    await client.ok(KVService.compact, { revision, physical: true }, LONG);
-    record("compact", secondsSince(startedAt));
+    const before = await statusOf(client);
+    record("compact", (await compactAll(client)) / 1_000);
     const { dbSize, dbSizeInUse } = await statusOf(client);
     record("dbsize", dbSize / MIB);
     log(`    ${(dbSizeInUse / MIB).toFixed(0)} MiB in use; dbSize was ${(before.dbSize / MIB).toFixed(0)} MiB before`);
@@ -77,7 +90,7 @@ export function manyBytes(turn: Turn): Promise<void> {
 
 /** The baseline gets a tenth of the keys. */
 async function scaleRun(turn: Turn, prefix: "many" | "big", allKeys: number, valueBytes: number): Promise<void> {
-  const keys = Math.ceil(turn.side === "baseline" ? allKeys / 10 : allKeys);
+  const keys = Math.ceil(turn.side === "tenth" ? allKeys / 10 : allKeys);
   await withCluster(
     withLoopSampler(turn),
     { members: 1, flags: quotaFlags(2 * keys * valueBytes) },
@@ -98,30 +111,34 @@ async function scaleRun(turn: Turn, prefix: "many" | "big", allKeys: number, val
 }
 
 /** In each round a new member receives the whole store as a snapshot, and is removed again. */
-export async function* newMember(turn: Turn): AsyncGenerator<void, void> {
-  const cluster = await Cluster.start({ ...turn, members: 3, flags: JOIN_FLAGS });
-  try {
+export function newMember(turn: Turn): AsyncGenerator<void, void> {
+  const fill = async (cluster: Cluster): Promise<void> => {
     await fillLoad(turn, cluster, writtenOnce(turn.scale.startKeys));
     await runLoad(turn, "put", { port: cluster.leaderPort, ...JOIN_LAST_PUTS });
-    for (;;) {
-      await settle();
-      yield;
-      const { elapsedMs, cpuSeconds } = await cluster.joinAndLeave();
-      turn.record("join", elapsedMs);
-      turn.log(`    ${cpuSeconds.toFixed(1)} s of CPU, all members`);
-    }
-  } finally {
-    await cluster.kill();
-  }
+  };
+  return withFilledCluster(turn, { members: 3, flags: JOIN_FLAGS }, fill, async (cluster) => {
+    const { elapsedMs, cpuSeconds } = await cluster.joinAndLeave();
+    turn.record("join", elapsedMs);
+    turn.log(`    ${cpuSeconds.toFixed(1)} s of CPU, all members`);
+  });
 }
 
 /** In each round the member starts with the same data. */
-export async function* start(turn: Turn): AsyncGenerator<void, void> {
-  const cluster = await filledAndStopped(turn, turn.scale.startKeys);
+export function start(turn: Turn): AsyncGenerator<void, void> {
+  return restarts(turn, writtenOnce(turn.scale.startKeys), (_, elapsedMs) => turn.record("start", elapsedMs));
+}
+
+/** Fills one member, which then runs only during its rounds. */
+async function* restarts(
+  turn: Turn,
+  data: DataSet,
+  onStarted: (cluster: Cluster, elapsedMs: number) => Promise<void> | void,
+): AsyncGenerator<void, void> {
+  const cluster = await filledAndStopped(turn, data);
   try {
     for (;;) {
       yield;
-      turn.record("start", await cluster.startAgain());
+      await onStarted(cluster, await cluster.startAgain());
       await cluster.stop();
     }
   } finally {
@@ -129,10 +146,10 @@ export async function* start(turn: Turn): AsyncGenerator<void, void> {
   }
 }
 
-export async function filledAndStopped(turn: Pick<Turn, "system" | "folder" | "log">, keys: number): Promise<Cluster> {
+export async function filledAndStopped(turn: Pick<Turn, "system" | "folder" | "log">, data: DataSet): Promise<Cluster> {
   const cluster = await Cluster.start({ ...turn, members: 1, flags: LARGE_QUOTA });
   try {
-    await fillLoad(turn, cluster, writtenOnce(keys));
+    await fillLoad(turn, cluster, data);
     return cluster;
   } finally {
     await cluster.stop();

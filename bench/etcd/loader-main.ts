@@ -1,21 +1,55 @@
 /** The process of one load. Its arguments are the load's name and its job as JSON; it prints the result as JSON. */
+
+import { compactAgain, endure } from "./compaction-loads.ts";
+import { fillListed, grantLeases, listAll, renewLeases, resumeWatchers, writeHistory } from "./deployed-loads.ts";
 import { everydayLoad } from "./everyday-load.ts";
-import { kubernetesWrites, steadyState } from "./kubernetes-loads.ts";
+import { compactAtFullSpeed, kubernetesWrites, steadyState } from "./kubernetes-loads.ts";
 import { fill, oneAtATime, put, putAtRate, scan, watch } from "./loads.ts";
+import { fillObjects } from "./objects.ts";
 
 export type Loads = {
+  readonly compactAgain: typeof compactAgain;
+  readonly compactAtFullSpeed: typeof compactAtFullSpeed;
+  readonly endure: typeof endure;
   readonly everydayLoad: typeof everydayLoad;
   readonly fill: typeof fill;
+  readonly fillListed: typeof fillListed;
+  readonly fillObjects: typeof fillObjects;
+  readonly grantLeases: typeof grantLeases;
   readonly kubernetesWrites: typeof kubernetesWrites;
+  readonly listAll: typeof listAll;
   readonly oneAtATime: typeof oneAtATime;
   readonly put: typeof put;
   readonly putAtRate: typeof putAtRate;
+  readonly renewLeases: typeof renewLeases;
+  readonly resumeWatchers: typeof resumeWatchers;
   readonly scan: typeof scan;
   readonly steadyState: typeof steadyState;
   readonly watch: typeof watch;
+  readonly writeHistory: typeof writeHistory;
 };
 
-const loads: Loads = { everydayLoad, fill, kubernetesWrites, oneAtATime, put, putAtRate, scan, steadyState, watch };
+const loads: Loads = {
+  compactAgain,
+  compactAtFullSpeed,
+  endure,
+  everydayLoad,
+  fill,
+  fillListed,
+  fillObjects,
+  grantLeases,
+  kubernetesWrites,
+  listAll,
+  oneAtATime,
+  put,
+  putAtRate,
+  renewLeases,
+  resumeWatchers,
+  scan,
+  steadyState,
+  watch,
+  writeHistory,
+};
 const [name, job] = process.argv.slice(2) as [keyof Loads, string];
 const startedAt = performance.now();
 const before = process.cpuUsage();

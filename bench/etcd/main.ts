@@ -1,19 +1,21 @@
 /** `npm run bench:etcd`: puts the same loads on etcd and on Quorate in turns, and reports ratios. See docs/benchmarks.md. */
-import { mkdtempSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
+import { messageOf } from "@quorate/base";
 import { freeBytesNow } from "@quorate/storage";
 import { removeFolder } from "@quorate/testkit";
-import { type Baseline, SCENARIOS } from "./catalogue.ts";
+import { SCENARIOS } from "./catalogue.ts";
 import { chartPage } from "./chart.ts";
 import { probeDisk } from "./disk.ts";
 import { Figures } from "./figures.ts";
 import { parseOptions } from "./options.ts";
-import { currentCommit, describeMachine, machineText, textTable, writePage } from "./report.ts";
+import { currentCommit, describeMachine, machineText, PAGE, textTable, writePage, writeReadme } from "./report.ts";
 import { type Bench, runRounds } from "./rounds.ts";
 import { listRows, ROWS, type RowName, rowsNamed, withSize } from "./rows.ts";
 import type { Scale } from "./scale.ts";
-import { findEtcd, findEtcd37, findH2load, findSubject, PlainError, type System } from "./systems.ts";
+import { findEntrants } from "./sides.ts";
+import { findH2load, findSubject, PlainError } from "./systems.ts";
 
 /** Free disk space per byte of values: the backend, the WAL and a reserve. */
 const DISK_FACTOR = 1.5;
@@ -22,16 +24,13 @@ function log(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-function findBaseline(baseline: Baseline, ours: System): System | undefined {
-  switch (baseline) {
-    case "etcd 3.5":
-      return findEtcd();
-    case "etcd 3.7":
-      return findEtcd37();
-    case "tenth":
-      return { ...ours, name: `${ours.name}, 1/10 the size` };
-    case "none":
-      return undefined;
+/** A run of only some rows can leave the README as it is. Its test fails until the other rows have been measured. */
+function updateReadme(): void {
+  try {
+    writeReadme();
+    log("written to README.md");
+  } catch (error) {
+    log(`README.md is unchanged: ${messageOf(error)}`);
   }
 }
 
@@ -52,29 +51,32 @@ async function main(args: string[]): Promise<void> {
   const leftOut = new Set(omissions.flatMap(({ rows }) => rows));
   const wants = (...anyOf: RowName[]): boolean => anyOf.some((row) => options.rows.has(row) && !leftOut.has(row));
   const ours = findSubject();
-  const scenarios = SCENARIOS.filter(({ rows }) => wants(...rows));
-  const kinds = new Set(scenarios.map(({ baseline }) => baseline));
-  const baselines = new Map([...kinds].map((kind) => [kind, findBaseline(kind, ours)]));
   const scale = wants(...rowsNamed("big")) ? fitToDisk(options.scale, folder) : options.scale;
-  const rows = ROWS.filter(({ name }) => wants(name)).map((row) => {
-    const kind = scenarios.find((scenario) => scenario.rows.includes(row.name))?.baseline ?? "none";
-    return { ...withSize(row, scale), baseline: baselines.get(kind)?.name ?? "-" };
-  });
+  const rows = ROWS.filter(({ name }) => wants(name)).map((row) => withSize(row, scale));
+  const entrants = findEntrants(
+    rows.map(({ name }) => name),
+    ours,
+    { ...options, page: readFileSync(PAGE, "utf8") },
+  );
+  const names = Object.fromEntries(entrants.map(({ side, system }) => [side, system.name]));
   const [figures, machine] = [new Figures(), describeMachine(folder)];
-  const command = `npm run bench:etcd -- ${args.join(" ")}`;
-  const run = { figures, machine, rows, ours: ours.name, command, at: new Date() };
+  const command = `npm run bench:etcd -- ${args.join(" ")}`.replaceAll(` ${homedir()}/`, " ~/");
+  const run = { figures, machine, rows, names: { ...names, ours: ours.name }, command, at: new Date() };
   const commit = options.write ? currentCommit() : undefined;
   // An interrupted run keeps the rounds that it has finished.
   const afterRound = (): void => {
     if (commit !== undefined) writePage(run, commit);
     if (options.html !== undefined) writeFileSync(options.html, chartPage(run));
   };
-  const bench: Bench = { scale, figures, wants, h2load: findH2load(), disk, folder, log, failures: [], afterRound };
+  const bench: Bench = { scale, figures, h2load: findH2load(), disk, folder, log, failures: [], afterRound };
   const skips = omissions.map(({ rows, reason }) => `SKIPPED ${rows.join(", ")}: ${reason}`);
   log([machineText(machine), ...skips].join("\n"));
-  for (const scenario of scenarios) await runRounds(bench, scenario, baselines.get(scenario.baseline), ours);
+  for (const scenario of SCENARIOS) await runRounds(bench, scenario, entrants);
   log([`\n${machineText(machine)}\n`, textTable(run), ...skips].join("\n"));
-  if (options.write) log("\nwritten to docs/benchmarks.md and README.md");
+  if (options.write) {
+    log("\nwritten to docs/benchmarks.md");
+    updateReadme();
+  }
   if (options.html !== undefined) log(`\ndrawn in ${options.html}`);
   if (bench.failures.length > 0) throw new PlainError(`not everything was measured:\n${bench.failures.join("\n")}`);
 }

@@ -4,14 +4,23 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { Prng } from "@quorate/base";
-import { decodeTxnResponse } from "@quorate/proto";
-import { Connections, runWorkers, secondsSince, type Target, TXN } from "./connections.ts";
-import { GuardedPuts, succeededAt, watchAll } from "./messages.ts";
+import {
+  decodeRangeResponse,
+  decodeTxnResponse,
+  decodeUtf8,
+  encodeRangeRequest,
+  newRangeRequest,
+} from "@quorate/proto";
+import { Connections, RANGE, runEach, runWorkers, secondsSince, type Target, TXN } from "./connections.ts";
+import { ALL_KEYS, keyOf } from "./keys.ts";
+import { GuardedPuts, PutBatches, succeededAt, watchAll } from "./messages.ts";
 import { WatchStream } from "./watch-stream.ts";
 import { checkUpdates } from "./watch-tally.ts";
 
 /** Concurrent writes. */
 const WORKERS = 200;
+const FILL_WORKERS = 16;
+const FILL_BATCH_PUTS = 20;
 
 export type ObjectsOptions = Target & {
   readonly objects: number;
@@ -23,6 +32,25 @@ export type ObjectsOptions = Target & {
   readonly watchers: number;
 };
 
+/** Returns the size of the values of each worker. */
+function valueSizes({ objects, valueBytes: [least, most] }: ObjectsOptions): number[] {
+  const length = Math.min(WORKERS, objects);
+  return Array.from({ length }, (_, i) => least + Math.round(((most - least) * i) / length));
+}
+
+/** Writes the objects for `Objects.open`, many in each transaction. */
+export async function fillObjects(job: ObjectsOptions): Promise<{ refused: number }> {
+  const connections = new Connections(job);
+  const sizes = valueSizes(job);
+  await runEach(sizes.length, FILL_WORKERS, async (worker) => {
+    const requests = new PutBatches(sizes[worker] as number);
+    const keys: number[] = [];
+    for (let key = worker; key < job.objects; key += sizes.length) keys.push(key);
+    while (keys.length > 0) await connections.call(worker, TXN, requests.request(keys.splice(0, FILL_BATCH_PUTS)));
+  });
+  return { refused: connections.refused };
+}
+
 export class Objects {
   readonly connections: Connections;
   /** Acknowledged updates, without the creations. */
@@ -33,22 +61,17 @@ export class Objects {
   readonly #watchers: WatchStream[] = [];
   /** A fixed seed: both systems get the same load. */
   readonly #random = new Prng(1);
-  /** The revision of the last creation. */
-  #createdAt = 0;
+  /** The watchers receive the revisions after this one. */
+  #watchedFrom = 0;
   /** The latest call of `updateNext` for each worker. */
   readonly #latest: Promise<void>[] = [];
   #nextWorker = 0;
 
   private constructor(options: ObjectsOptions) {
-    const [least, most] = options.valueBytes;
-    const length = Math.min(WORKERS, options.objects);
     this.connections = new Connections(options);
     this.#modRevisions = new Float64Array(options.objects);
     const random = options.hasRandomValues ? this.#random : undefined;
-    this.#requests = Array.from(
-      { length },
-      (_, i) => new GuardedPuts(least + Math.round(((most - least) * i) / length), random),
-    );
+    this.#requests = valueSizes(options).map((bytes) => new GuardedPuts(bytes, random));
   }
 
   /** Creates the objects, then starts the watchers. */
@@ -58,19 +81,35 @@ export class Objects {
     await runWorkers(workers, async (worker) => {
       for (let key = worker; key < options.objects; key += workers) await objects.#write(worker, key);
     });
-    objects.#createdAt = objects.#modRevisions.reduce((a, b) => Math.max(a, b));
-    for (let i = 0; i < options.watchers; i++) {
-      const stream = new WatchStream(options.port, checkUpdates(objects.#createdAt));
+    await objects.#watch(options);
+    return objects;
+  }
+
+  /** Reads the revisions of objects that exist already, then starts the watchers. */
+  static async open(options: ObjectsOptions): Promise<Objects> {
+    const objects = new Objects(options);
+    const request = encodeRangeRequest(newRangeRequest({ ...ALL_KEYS, keysOnly: true }));
+    const { kvs } = decodeRangeResponse(await objects.connections.call(0, RANGE, request));
+    if (kvs.length !== options.objects) throw new Error(`the store has ${kvs.length} of ${options.objects} objects`);
+    const revisions = new Map(kvs.map(({ key, modRevision }) => [decodeUtf8(key), modRevision]));
+    for (let key = 0; key < kvs.length; key++) objects.#modRevisions[key] = revisions.get(decodeUtf8(keyOf(key))) ?? 0;
+    await objects.#watch(options);
+    return objects;
+  }
+
+  async #watch({ port, watchers }: ObjectsOptions): Promise<void> {
+    this.#watchedFrom = this.#modRevisions.reduce((a, b) => Math.max(a, b));
+    for (let i = 0; i < watchers; i++) {
+      const stream = new WatchStream(port, checkUpdates(this.#watchedFrom));
       stream.send(watchAll(true));
       await stream.until("created", 1);
-      objects.#watchers.push(stream);
+      this.#watchers.push(stream);
     }
-    return objects;
   }
 
   /** The newest revision that all watchers have received. */
   get watchedRevision(): number {
-    return this.#createdAt + Math.min(...this.#watchers.map(({ tally }) => tally.events));
+    return this.#watchedFrom + Math.min(...this.#watchers.map(({ tally }) => tally.events));
   }
 
   /** Returns updates per second. The clock stops when the watchers have received all of them. */

@@ -7,7 +7,7 @@ import { ROWS } from "./rows.ts";
 test("--rows takes rows and groups, and the scale runs are not in the default", () => {
   const { rows } = parseOptions(["--rows", "put3,big"]);
   assert.deepEqual([...rows], ["put3", "big-fill", "big-anon", "big-restart", "big-loop"]);
-  for (const { name } of ROWS) assert.equal(parseOptions([]).rows.has(name), !/^(big|many)-/.test(name), name);
+  for (const { name } of ROWS) assert.equal(parseOptions([]).rows.has(name), !/^(big|many|endure)-/.test(name), name);
 });
 
 test("the everyday rows on this disk and with slow syncs are selected apart", () => {
@@ -21,7 +21,17 @@ test("the everyday rows on this disk and with slow syncs are selected apart", ()
 
 test("unknown rows and bad numbers are refused", () => {
   assert.throws(() => parseOptions(["--rows", "put3,nope"]), /no row nope/);
-  for (const flag of ["--rounds=0", "--keys=1.5", "--gb=much", "--warm-up=-1", "--load-seconds=0", "--quiet-seconds=0"])
+  assert.throws(() => parseOptions(["--etcd=3.6"]), /takes one of/);
+  for (const flag of [
+    "--rounds=0",
+    "--keys=1.5",
+    "--gb=much",
+    "--warm-up=-1",
+    "--load-seconds=0",
+    "--quiet-seconds=0",
+    "--deployed-seconds=4",
+    "--minutes=0",
+  ])
     assert.throws(() => parseOptions([flag]), /takes a/, flag);
 });
 

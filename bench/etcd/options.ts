@@ -4,9 +4,16 @@ import { GROUPS, ROWS, type RowName, rowsNamed } from "./rows.ts";
 import { FULL, QUICK, type Scale } from "./scale.ts";
 import { PlainError } from "./systems.ts";
 
+const ETCD_CHOICES = ["3.7", "recorded", "both"] as const;
+/** Says where etcd 3.5 is measured beside 3.7: nowhere, where docs/benchmarks.md has it as the baseline, or everywhere. */
+export type EtcdChoice = (typeof ETCD_CHOICES)[number];
+
 export type Options = {
   readonly rows: ReadonlySet<RowName>;
   readonly scale: Scale;
+  readonly etcd: EtcdChoice;
+  /** This is the path of a further program, which is measured in the same rounds. */
+  readonly also: string | undefined;
   readonly write: boolean;
   readonly list: boolean;
   readonly html: string | undefined;
@@ -20,11 +27,13 @@ const NUMBERS = {
   seconds: TEXT,
   "load-seconds": TEXT,
   "quiet-seconds": TEXT,
+  "deployed-seconds": TEXT,
   keys: TEXT,
   objects: TEXT,
   gb: TEXT,
+  minutes: TEXT,
 };
-const OTHERS = { rows: TEXT, html: TEXT, quick: SWITCH, write: SWITCH, list: SWITCH };
+const OTHERS = { rows: TEXT, etcd: TEXT, also: TEXT, html: TEXT, quick: SWITCH, write: SWITCH, list: SWITCH };
 
 /** @throws PlainError */
 export function parseOptions(args: string[]): Options {
@@ -38,9 +47,11 @@ export function parseOptions(args: string[]): Options {
   };
   const defaults = values.quick ? QUICK : FULL;
   const keys = number("keys", 1, "whole number");
+  const gb = number("gb", 0.001);
   const scale: Scale = {
     ...defaults,
     ...(keys === undefined ? {} : { startKeys: keys, largeKeys: keys, scaleKeys: keys }),
+    ...(gb === undefined ? {} : { scaleGb: gb, compactedGb: gb, enduranceGb: gb }),
     rounds: number("rounds", 1, "whole number") ?? defaults.rounds,
     warmUpSeconds: number("warm-up", 0) ?? defaults.warmUpSeconds,
     seconds: number("seconds", 0.1) ?? defaults.seconds,
@@ -48,9 +59,18 @@ export function parseOptions(args: string[]): Options {
     loadSeconds: number("load-seconds", 1) ?? defaults.loadSeconds,
     quietSeconds: number("quiet-seconds", 1) ?? defaults.quietSeconds,
     steadyObjects: number("objects", 1, "whole number") ?? defaults.steadyObjects,
-    scaleGb: number("gb", 0.001) ?? defaults.scaleGb,
+    deployedWarmUpSeconds: number("warm-up", 0) ?? defaults.deployedWarmUpSeconds,
+    deployedSeconds: number("deployed-seconds", 5) ?? defaults.deployedSeconds,
+    minutes: number("minutes", 0.1) ?? defaults.minutes,
   };
-  return { rows: parseRows(values.rows), scale, write: values.write, list: values.list, html: values.html };
+  const { also, write, list, html } = values;
+  return { rows: parseRows(values.rows), scale, etcd: parseEtcd(values.etcd), also, write, list, html };
+}
+
+function parseEtcd(text = "recorded"): EtcdChoice {
+  const choice = ETCD_CHOICES.find((one) => one === text);
+  if (choice === undefined) throw new PlainError(`--etcd takes one of ${ETCD_CHOICES.join(", ")}`);
+  return choice;
 }
 
 function parseRows(list: string | undefined): Set<RowName> {

@@ -19,11 +19,9 @@ export function mergeResults(page: string, rows: readonly Cells[], note: string)
   return [page.slice(0, begin) + BEGIN, ...render(results), page.slice(end)].join("\n\n");
 }
 
-/** Returns the cells that the page records for a row. @throws Error if the row has not been measured. */
-export function recordedCells(page: string, row: RowName): Cells {
-  const result = parse(page.slice(...sectionOf(page))).get(row);
-  if (result === undefined) throw new Error(`the page has no result for ${row}`);
-  return result.cells;
+/** Returns a cell that the page records for a row, or undefined if the row has not been measured. */
+export function recordedCell(page: string, row: RowName, column: string): string | undefined {
+  return parse(page.slice(...sectionOf(page))).get(row)?.cells[COLUMNS.indexOf(column)];
 }
 
 /** Returns the offsets of the two comments that enclose a page's generated text. @throws Error if one is missing. */

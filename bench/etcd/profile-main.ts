@@ -15,7 +15,17 @@ import { filledAndStopped, writtenTwice } from "./large-store.ts";
 import { runLoad } from "./loader.ts";
 import { PUT_1M, PUT_10K } from "./long-values.ts";
 import { QUICK } from "./scale.ts";
-import { CONNECTIONS, fillLoad, getLoad, lonePuts, putLoad, STREAMS, scanLoad, watchLoad } from "./scenarios.ts";
+import {
+  CONNECTIONS,
+  fillLoad,
+  getLoad,
+  lonePuts,
+  putLoad,
+  STREAMS,
+  scanLoad,
+  watchLoad,
+  writtenOnce,
+} from "./scenarios.ts";
 import { findH2load, findSubject, PlainError } from "./systems.ts";
 import type { LoadTurn } from "./turn.ts";
 
@@ -126,7 +136,7 @@ async function main(name: string | undefined): Promise<void> {
   const folder = join(RESULTS, `${name}-${new Date().toISOString().slice(0, 19).replaceAll(/[-:]/g, "")}`);
   process.on("exit", () => removeFolder(data));
   if (load === undefined) {
-    await filledAndStopped({ log: print, system: findSubject(), folder: data }, keys);
+    await filledAndStopped({ log: print, system: findSubject(), folder: data }, writtenOnce(keys));
     return await profiled({ members: 1, data, folder }, async () => {});
   }
   const h2load = findH2load();

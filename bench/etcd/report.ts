@@ -4,10 +4,11 @@ import { closeSync, fdatasyncSync, openSync, readFileSync, rmSync, writeFileSync
 import { cpus, loadavg, release, totalmem } from "node:os";
 import { join, resolve } from "node:path";
 import { percentile } from "../measure.ts";
-import { type Figures, median, type Side, verdict } from "./figures.ts";
+import { type Figures, median, verdict } from "./figures.ts";
 import { withHeadlines } from "./headlines.ts";
 import { COLUMNS, mergeResults } from "./page.ts";
 import type { Row } from "./rows.ts";
+import type { Side } from "./sides.ts";
 
 export const PAGE: string = resolve(import.meta.dirname, "../../../docs/benchmarks.md");
 export const README: string = resolve(PAGE, "../../README.md");
@@ -55,26 +56,52 @@ function measureSync(path: string): number {
   return percentile(micros, 0.5);
 }
 
-/** One line of text a row; padded for the terminal. */
+/** Returns the results for the terminal, followed by a table for each further system of the run. */
 export function textTable(run: Run): string {
-  const lines = [HEAD, ...measuredRows(run).map((row) => [...cellsOf(row, run.figures), ...goalsOf(row, run.figures)])];
-  const widths = HEAD.map((_, column) => Math.max(...lines.map((line) => (line[column] as string).length)));
-  const isText = (column: number): boolean => column < 2 || column === HEAD.length - 1;
+  const results = measuredRows(run).map((row) => [...cellsOf(row, run), ...goalsOf(row, run.figures)]);
+  const sides: Side[] = run.names["etcd-3.5"] === undefined ? ["also"] : ["etcd-3.7", "etcd-3.5", "also"];
+  return [padded(HEAD, results), ...sides.flatMap((side) => comparisonWith(side, run))].join("\n\n");
+}
+
+/** Returns no table if `side` was not measured. The count of rounds helps to tell a real difference from noise. */
+function comparisonWith(side: Side, { rows, figures, names }: Run): string[] {
+  const lines = rows.flatMap((row) => {
+    const ratios = figures.ratios(row.name, side);
+    const ratio = median(ratios);
+    if (ratio === undefined) return [];
+    const isWorse = (one: number): boolean => (row.isMoreBetter ? one < 1 : one > 1);
+    const remark = isWorse(ratio) ? `worse in ${ratios.filter(isWorse).length} of ${ratios.length} rounds` : "";
+    const both = [formatFigure(figures, "ours", row), formatFigure(figures, side, row)];
+    return [[row.name, row.work, ...both, formatRatio(ratio), remark]];
+  });
+  if (lines.length === 0) return [];
+  return [`against ${names[side]}:\n${padded(["row", "work", "Quorate", "other", "ratio", ""], lines)}`];
+}
+
+function padded(head: readonly string[], rows: readonly string[][]): string {
+  const lines = [head, ...rows];
+  const widths = head.map((_, column) => Math.max(...lines.map((line) => (line[column] as string).length)));
+  const isText = (column: number): boolean => column < 2 || column === head.length - 1;
   const pad = (cell: string, column: number): string =>
     isText(column) ? cell.padEnd(widths[column] as number) : cell.padStart(widths[column] as number);
   return lines.map((line) => line.map(pad).join("  ").trimEnd()).join("\n");
 }
 
-function measuredRows({ rows, figures }: Run): RunRow[] {
+function measuredRows({ rows, figures }: Run): Row[] {
   return rows.filter(({ name }) => figures.values("ours", name).length > 0);
 }
 
-function cellsOf(row: RunRow, figures: Figures): string[] {
+function formatRatio(ratio: number): string {
+  return `${ratio.toFixed(ratio < 0.01 ? 3 : 2)}x`;
+}
+
+function cellsOf(row: Row, { figures, names }: Run): string[] {
+  const baseline = figures.baselineOf(row.name);
   const ratios = figures.ratios(row.name);
   const ratio = median(ratios);
-  const comparison = ratio === undefined ? ["-", "-"] : [`${ratio.toFixed(2)}x`, row.baseline];
+  const comparison = ratio === undefined ? ["-", "-"] : [formatRatio(ratio), names[baseline] ?? "-"];
   const rounds = ratios.length || figures.values("ours", row.name).length;
-  const both = [formatFigure(figures, "ours", row), formatFigure(figures, "baseline", row)];
+  const both = [formatFigure(figures, "ours", row), formatFigure(figures, baseline, row)];
   return [row.name, row.work, ...both, ...comparison, String(rounds)];
 }
 
@@ -104,14 +131,11 @@ export function machineText(machine: Machine): string {
   return `${hardware}, append and fdatasync ${syncMicros.toFixed(0)} us, load average before ${load.toFixed(1)}`;
 }
 
-/** A row, and the name of the system that it is compared with. */
-export type RunRow = Row & { readonly baseline: string };
-
 export type Run = {
   readonly figures: Figures;
   readonly machine: Machine;
-  readonly rows: readonly RunRow[];
-  readonly ours: string;
+  readonly rows: readonly Row[];
+  readonly names: Readonly<Partial<Record<Side, string>> & { ours: string }>;
   /** The command line of the run, as it was typed. */
   readonly command: string;
   readonly at: Date;
@@ -125,13 +149,12 @@ export function currentCommit(): string {
   return git("describe", "--always") + (isDirty ? "-dirty" : "");
 }
 
-/** Replaces the measured rows in docs/benchmarks.md, and updates the README's figures. */
+/** Replaces the measured rows in docs/benchmarks.md. */
 export function writePage(run: Run, commit: string): void {
   const date = run.at.toISOString().slice(0, 10);
-  const note = `\`${run.command}\`, ${date}, ${run.ours} at ${commit}. ${machineText(run.machine)}.`;
-  const rows = measuredRows(run).map((row) => cellsOf(row, run.figures));
+  const note = `\`${run.command}\`, ${date}, ${run.names.ours} at ${commit}. ${machineText(run.machine)}.`;
+  const rows = measuredRows(run).map((row) => cellsOf(row, run));
   writeFileSync(PAGE, mergeResults(readFileSync(PAGE, "utf8"), rows, note));
-  writeReadme();
 }
 
 /** Rewrites the README's figures from the results in docs/benchmarks.md. */

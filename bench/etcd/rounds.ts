@@ -1,16 +1,15 @@
-/** Runs the rounds of a scenario, alternating between the baseline and our system. A failure is reported, and the run continues. */
+/** Runs the rounds of a scenario, in which the systems take turns. A failure is reported, and the run continues. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "@quorate/base";
 import { removeFolder } from "@quorate/testkit";
 import type { Scenario } from "./catalogue.ts";
 import { memberLogs } from "./cluster.ts";
-import type { Side } from "./figures.ts";
-import type { System } from "./systems.ts";
+import { type Entrant, isMeasuredOn } from "./sides.ts";
 import type { Turn } from "./turn.ts";
 
 /** What all turns of a run share. */
-export type Bench = Omit<Turn, "side" | "system" | "record"> & {
+export type Bench = Omit<Turn, "side" | "system" | "wants" | "record"> & {
   readonly failures: string[];
   readonly afterRound: () => void;
 };
@@ -23,16 +22,18 @@ class Contender {
   #prepared: AsyncGenerator<void, void> | undefined;
   #round = 0;
 
-  constructor(bench: Bench, scenario: Scenario, side: Side, system: System) {
+  constructor(bench: Bench, scenario: Scenario, { side, system, rows }: Entrant) {
     const { figures, log } = bench;
     const record: Turn["record"] = (row, value) => {
+      if (!isMeasuredOn(side, row)) return;
       figures.add(side, row, this.#round, value);
       const ratio = figures.ratioIn(row, this.#round);
       log(`  ${row.padEnd(16)}${value.toFixed(2).padStart(12)}${ratio === undefined ? "" : `  ${ratio.toFixed(2)}x`}`);
     };
+    const wants: Turn["wants"] = (...anyOf) => anyOf.some((row) => rows.includes(row));
     this.#bench = bench;
     this.#scenario = scenario;
-    this.#turn = { ...bench, side, system, record, folder: join(bench.folder, side) };
+    this.#turn = { ...bench, side, system, wants, record, folder: join(bench.folder, side) };
   }
 
   async prepare(): Promise<void> {
@@ -69,15 +70,12 @@ class Contender {
   }
 }
 
-/** The baseline goes first, because the load of `p99` depends on the rate that it reached. */
-export async function runRounds(
-  bench: Bench,
-  scenario: Scenario,
-  baseline: System | undefined,
-  ours: System,
-): Promise<void> {
-  const contenders = [new Contender(bench, scenario, "ours", ours)];
-  if (baseline !== undefined) contenders.unshift(new Contender(bench, scenario, "baseline", baseline));
+/** Only the entrants that have a row of the scenario take part. */
+export async function runRounds(bench: Bench, scenario: Scenario, entrants: readonly Entrant[]): Promise<void> {
+  const contenders = entrants
+    .filter(({ rows }) => rows.some((row) => scenario.rows.includes(row)))
+    .map((entrant) => new Contender(bench, scenario, entrant));
+  if (contenders.length === 0) return;
   for (const contender of contenders) await contender.prepare();
   const rounds = scenario.kind === "once" ? 1 : bench.scale.rounds;
   for (let round = 1; round <= rounds; round++) {

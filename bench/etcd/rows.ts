@@ -8,6 +8,12 @@ type EverydayRowName = `${EverydayPrefix}${`load-${"cpu" | "disk" | "anon" | "p9
 
 export type RowName =
   | EverydayRowName
+  | `lease-${"cpu" | "p99"}`
+  | `resume-${"cpu" | "time"}`
+  | `list-${"cpu" | "time" | "keys" | "p99"}`
+  | "recompact"
+  | "recompact-scale"
+  | `endure-${"p99" | "compact"}`
   | "fill"
   | "anon"
   | "restart"
@@ -30,6 +36,7 @@ export type RowName =
   | "first"
   | "idle"
   | "failover"
+  | "silent"
   | "sget3"
   | "p99"
   | "put1m"
@@ -52,6 +59,8 @@ export type Row = {
   readonly work: string;
   readonly unit: string;
   readonly isMoreBetter: boolean;
+  /** A row is compared with etcd, unless this names Quorate with a tenth of the data, or nothing. */
+  readonly against?: "tenth" | "nothing";
   readonly must?: number;
   readonly aim?: number;
   /** An upper bound on our own figure, in `unit`. */
@@ -71,6 +80,7 @@ export type Group = {
 
 const RATE = { unit: "/s", isMoreBetter: true };
 const SHARE = { unit: "%", isMoreBetter: true };
+const CORE_SHARE = { unit: "%", isMoreBetter: false };
 const MICROS = { unit: "us", isMoreBetter: false };
 const MILLIS = { unit: "ms", isMoreBetter: false };
 const SECONDS = { unit: "s", isMoreBetter: false };
@@ -103,11 +113,33 @@ function everydayRows(prefix: EverydayPrefix, remark: string): Row[] {
   return rows.map((row) => ({ ...row, work: row.work + remark }));
 }
 
+const DEPLOYED: readonly Row[] = [
+  { name: "lease-cpu", work: "# leases renewed every 5 s: CPU", size: "leases", ...CORE_SHARE, must: 0.8, aim: 0.4 },
+  { name: "lease-p99", work: "the same: p99 of renewals", ...MILLIS, must: 2, aim: 1 },
+  { name: "resume-cpu", work: "# watchers resume from old revisions: CPU", size: "watchers", ...CORE_SHARE, aim: 0.8 },
+  { name: "resume-time", work: "the same: until all have caught up", ...MILLIS },
+  { name: "list-time", work: "list of # keys of 4 KB, in pages of 500", size: "listedKeys", ...MILLIS },
+  { name: "list-keys", work: "the same, keys only, in one response", ...MILLIS, must: 1.3, aim: 0.6 },
+  { name: "list-p99", work: "p99 of a small get beside these lists", ...MILLIS, must: 1.2, aim: 0.6 },
+  { name: "list-cpu", work: "CPU during these lists", ...CORE_SHARE },
+];
+
+const RECOMPACT = { work: "compaction of 1,000 rows in # GB", size: "compactedGb", ...MILLIS } as const;
+const COMPACTION: readonly Row[] = [
+  { name: "recompact", ...RECOMPACT, must: 0.3, aim: 0.05 },
+  { name: "recompact-scale", ...RECOMPACT, against: "tenth", must: 2 },
+];
+
+const ENDURANCE: readonly Row[] = [
+  { name: "endure-p99", work: "# GB at 150 writes/s: p99", size: "enduranceGb", ...MILLIS, against: "nothing" },
+  { name: "endure-compact", work: "longest compaction in # minutes", size: "minutes", ...MILLIS, against: "nothing" },
+];
+
 const STORE: readonly Row[] = [
   { name: "fill", work: "write # keys twice", size: "largeKeys", ...SECONDS, must: 0.5, aim: 0.3 },
   { name: "anon", work: "anonymous memory with # keys", size: "largeKeys", ...MEMORY, must: 0.35, aim: 0.2 },
   { name: "restart", work: "restart after SIGTERM, until the first read", ...SECONDS, must: 0.25, aim: 0.05 },
-  { name: "crash", work: "restart after SIGKILL, until the first read", ...SECONDS },
+  { name: "crash", work: "restart after SIGKILL, until the first read", ...SECONDS, against: "nothing" },
   { name: "compact", work: "physical compaction", ...SECONDS, must: 0.5, aim: 0.25 },
   { name: "dbsize", work: "dbSize right after the compaction", ...MEMORY, must: 1, aim: 0.6 },
 ];
@@ -121,7 +153,7 @@ const CLUSTER: readonly Row[] = [
   { name: "lone3", work: "put, one at a time", ...RATE, must: 1, aim: 1.5 },
   { name: "lat3", work: "the same: p50", ...MICROS, must: 1, aim: 0.8 },
   { name: "get3", work: "linearizable get right after the puts, 100 x 10", ...RATE, must: 4, aim: 6 },
-  { name: "join", work: "a fourth member catches up with # keys", size: "startKeys", ...MILLIS, must: 1 },
+  { name: "join", work: "a fourth member catches up with # keys", size: "startKeys", ...MILLIS, must: 0.6, aim: 0.3 },
 ];
 
 const STEADY: readonly Row[] = [
@@ -132,12 +164,13 @@ const STEADY: readonly Row[] = [
 ];
 
 function scaleRows(prefix: "many" | "big", store: string, size: keyof Scale): Row[] {
-  return [
+  const rows: Row[] = [
     { name: `${prefix}-fill`, work: `${store}: fill time per key`, size, ...MICROS, must: 1.5 },
     { name: `${prefix}-anon`, work: `${store}: anonymous memory per key`, size, ...BYTES, must: 1.5 },
     { name: `${prefix}-restart`, work: `${store}: restart, until the first read`, size, ...SECONDS },
     { name: `${prefix}-loop`, work: `${store}: event-loop delay during the fill, p99.9`, size, ...MILLIS, mustBe: 50 },
   ];
+  return rows.map((row) => ({ ...row, against: "tenth" }));
 }
 
 const FAIR: readonly Row[] = [
@@ -150,6 +183,7 @@ const COLD: readonly Row[] = [
   { name: "first", work: "put, one at a time, in the first second: p50", ...MICROS, must: 1, aim: 0.8 },
   { name: "idle", work: "resident memory of a new leader", ...MEMORY, mustBe: 60 },
   { name: "failover", work: "leader killed, until a write is acknowledged", ...MILLIS, mustBe: 1_000 },
+  { name: "silent", work: "leader silent, until a write is acknowledged", ...MILLIS },
 ];
 
 const OTHER: readonly Row[] = [
@@ -159,7 +193,7 @@ const OTHER: readonly Row[] = [
   { name: "tput", work: "put over TLS, 100 x 10", ...RATE, must: 1 },
   { name: "uput", work: "put by a user over TLS, of the rate without both", ...SHARE, must: 1 },
   { name: "uget", work: "the same for linearizable gets", ...SHARE, must: 1 },
-  { name: "loop", work: "event-loop delay under the put load: p99.9", ...MILLIS, mustBe: 50 },
+  { name: "loop", work: "event-loop delay under the put load: p99.9", ...MILLIS, against: "nothing", mustBe: 50 },
   { name: "put1", work: "put, 1 member, 100 x 10", ...RATE, must: 3, aim: 4 },
   { name: "watch", work: "1,000 watchers on a prefix: events delivered", ...RATE, must: 3, aim: 5 },
   { name: "range", work: "range of 10,000 keys, 100 at a time: keys", ...RATE, must: 1.5, aim: 3 },
@@ -177,8 +211,9 @@ const DETAILS: Partial<Record<RowName, string>> = {
   first: "the load of lat3",
   idle: "VmRSS as soon as all members are healthy",
   failover: "SIGKILL; a follower gets a put every 10 ms",
+  silent: "like failover, with SIGSTOP: the leader's connections stay open",
   sget3: "the load of get3",
-  p99: "100,000 keys, 100 connections; from when a put was due; a rejected one counts as 10 s",
+  p99: "the peak of etcd 3.7; 100,000 keys, 100 connections; from when a put was due; a rejected one counts as 10 s",
   put1m: "one on each connection",
   uput: "the load of put3, with a token",
   loop: "the leader, sampled every 2 ms; once",
@@ -186,23 +221,30 @@ const DETAILS: Partial<Record<RowName, string>> = {
   range: "linearizable pages, on each of 10 connections",
   rss100k: "VmRSS with mapped pages, a second later; no warm-up; once",
   keys3: "100 x 10, after the first 100,000",
-  start: "like restart; the keys are written once for all rounds",
+  start: "like restart; each key is written once, with 256 bytes",
 };
 
 export const GROUPS: readonly Group[] = [
   { name: "everyday", title: "Three members on an ordinary day", rows: everydayRows("", "") },
   { name: "everyday-slow", title: "The same day with slow syncs", rows: everydayRows("slow-", ", syncs of 2 ms") },
+  { name: "deployed", title: "Three members with mutual TLS", rows: DEPLOYED },
+  { name: "compaction", title: "A repeated compaction, under 100 writes a second", rows: COMPACTION },
   { name: "store", title: "One member with a large store", rows: STORE },
   { name: "cluster", title: "Three warm members", rows: CLUSTER },
   { name: "steady", title: "Steady state", rows: STEADY },
   { name: "many", title: "Scale: many keys", rows: scaleRows("many", "# keys", "scaleKeys"), isOptional: true },
   { name: "big", title: "Scale: many bytes", rows: scaleRows("big", "# GB", "scaleGb"), isOptional: true },
+  { name: "endurance", title: "A large store, compacted every minute", rows: ENDURANCE, isOptional: true },
   { name: "fair", title: "One small call at a time, beside a heavy client", rows: FAIR },
   { name: "cold", title: "Three new members", rows: COLD },
   { name: "other", title: "Other loads", rows: OTHER },
 ];
 
 export const ROWS: readonly Row[] = GROUPS.flatMap(({ rows }) => rows);
+
+export function rowOf(name: RowName): Row {
+  return ROWS.find((row) => row.name === name) as Row;
+}
 
 /** The rows of a group, or the one row of that name. Empty for an unknown name. */
 export function rowsNamed(name: string): RowName[] {

@@ -19,6 +19,16 @@ export type Scale = {
   readonly scaleKeys: number;
   /** The group `big` stores this volume of values, in units of 10^9 bytes. */
   readonly scaleGb: number;
+  /** Each load of the group `deployed` has a warm-up, and is then measured. */
+  readonly deployedWarmUpSeconds: number;
+  readonly deployedSeconds: number;
+  readonly leases: number;
+  readonly watchers: number;
+  readonly listedKeys: number;
+  readonly compactedGb: number;
+  readonly enduranceGb: number;
+  /** The group `endurance` writes for this long. */
+  readonly minutes: number;
 };
 
 export const FULL: Scale = {
@@ -37,6 +47,14 @@ export const FULL: Scale = {
   quietSeconds: 40,
   scaleKeys: 20_000_000,
   scaleGb: 30,
+  deployedWarmUpSeconds: 5,
+  deployedSeconds: 25,
+  leases: 10_000,
+  watchers: 500,
+  listedKeys: 20_000,
+  compactedGb: 1,
+  enduranceGb: 8,
+  minutes: 20,
 };
 
 export const QUICK: Scale = {
@@ -55,6 +73,14 @@ export const QUICK: Scale = {
   quietSeconds: 3,
   scaleKeys: 1_000_000,
   scaleGb: 1,
+  deployedWarmUpSeconds: 0.5,
+  deployedSeconds: 5,
+  leases: 1_000,
+  watchers: 50,
+  listedKeys: 2_000,
+  compactedGb: 0.05,
+  enduranceGb: 0.05,
+  minutes: 0.25,
 };
 
 /** The unmeasured start of each load. For the first load of a cluster it is the end of the warm-up. */

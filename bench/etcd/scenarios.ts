@@ -55,7 +55,7 @@ export function three(turn: Turn): Promise<void> {
 }
 
 async function tailLatency(turn: Turn, cluster: Cluster): Promise<void> {
-  const [peak] = turn.figures.values("baseline", "put3");
+  const [peak] = turn.figures.values("etcd-3.7", "put3");
   if (peak === undefined) return;
   const perSecond = Math.floor(peak / 2);
   const { p50Micros, p99Micros, lateMicros } = await runLoad(turn, "putAtRate", {

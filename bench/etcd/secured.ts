@@ -13,7 +13,7 @@ const LOADER = { user: "loader", password: "loader" };
 
 export async function secured(turn: Turn): Promise<void> {
   const { system, folder } = turn;
-  const cluster = await Cluster.start({ system, members: 3, folder, isSecured: true });
+  const cluster = await Cluster.start({ system, members: 3, folder, tls: "auto" });
   // While auth is disabled, the login is ignored.
   const db = createClient({ ...LOADER, ...BRIEF, endpoints: `127.0.0.1:${cluster.leaderPort}`, sync: false });
   try {

@@ -1,7 +1,7 @@
 /** Finds the programs of a run: etcd, Quorate and h2load. Reports a missing one in one sentence. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { etcdRelease, etcdVersion, findEtcdProgram, findOnPath } from "@quorate/testkit";
 
 /** A server that takes etcd's flags. */
@@ -43,21 +43,25 @@ function etcdAt(command: string, expectedVersion: string): System {
   return { name: `etcd ${version}`, command, args: [] };
 }
 
-/**
- * Quorate: bin/quorate, or what QUORATE_SUBJECT names. A file with a Node shebang is run by this Node, with the
- * shebang's flags and `nodeFlags`.
- * @throws PlainError if it is missing, or if `nodeFlags` are given for another kind of program.
- */
+/** Finds bin/quorate, or the program that QUORATE_SUBJECT names. @throws PlainError */
 export function findSubject(nodeFlags: readonly string[] = []): System {
   const named = process.env["QUORATE_SUBJECT"];
-  const path = resolve(named ?? join(ROOT, "bin/quorate"));
+  if (named === undefined) return findServer("quorate", join(ROOT, "bin/quorate"), nodeFlags);
+  return findServer(`subject ${basename(named)}`, named, nodeFlags);
+}
+
+/**
+ * Finds a server by its file. A file with a Node shebang is run by this Node, with the shebang's flags and `nodeFlags`.
+ * @throws PlainError if it is missing, or if `nodeFlags` are given for another kind of program.
+ */
+export function findServer(name: string, file: string, nodeFlags: readonly string[] = []): System {
+  const path = resolve(file);
   let head: string;
   try {
     head = readFileSync(path).subarray(0, SHEBANG_BYTES).toString("latin1");
   } catch {
-    throw new PlainError(`no server at ${path}: name one in QUORATE_SUBJECT`);
+    throw new PlainError(`no server at ${path}`);
   }
-  const name = named === undefined ? "quorate" : `subject ${path.split("/").at(-1)}`;
   const shebang = /^#!.*\bnode\b(.*)/.exec(head);
   if (path.endsWith(".js") || path.endsWith(".mjs") || shebang !== null) {
     const own = (shebang?.[1] ?? "").split(/\s+/).filter((flag) => flag !== "");

@@ -2,9 +2,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
 import type { Disk } from "./disk.ts";
-import type { Figures, Side } from "./figures.ts";
+import type { Figures } from "./figures.ts";
 import type { RowName } from "./rows.ts";
 import type { Scale } from "./scale.ts";
+import type { Side } from "./sides.ts";
 import type { System } from "./systems.ts";
 
 /** Both systems commit their buffered changes every 100 ms. */
@@ -38,6 +39,27 @@ export async function withCluster(
   try {
     await work(cluster);
     if (!(await cluster.isLeaderTheSame())) log("    note: the leader changed during the load; run this again");
+  } finally {
+    await cluster.kill();
+  }
+}
+
+/** Starts members and fills them once. It yields before each round, and kills the members when the rounds are over. */
+export async function* withFilledCluster(
+  { system, folder }: Turn,
+  options: Omit<ClusterOptions, "system" | "folder">,
+  fill: (cluster: Cluster) => Promise<unknown>,
+  measure: (cluster: Cluster, round: number) => Promise<void>,
+): AsyncGenerator<void, void> {
+  const cluster = await Cluster.start({ system, folder, ...options });
+  try {
+    await fill(cluster);
+    for (let round = 1; ; round++) {
+      await settle();
+      yield;
+      await cluster.followLeader();
+      await measure(cluster, round);
+    }
   } finally {
     await cluster.kill();
   }
