@@ -201,7 +201,7 @@ export class MemberHost<B extends HostBackend, I> {
     for (const append of effects.appends) this.#appends.add(append);
     // The log may fail, which stops the member.
     if (this.#isStopped) return;
-    for (const m of effects.snapshots) this.sendSnapshot(m);
+    for (const m of effects.snapshots) this.#prepareSnapshot(m);
     this.#answer(effects);
     if (effects.leadChanged) around.leadChanged();
     if (effects.saveSnapshot !== undefined) this.#saveSnapshot(effects.saveSnapshot);
@@ -256,6 +256,16 @@ export class MemberHost<B extends HostBackend, I> {
         this.noteFailure(error);
       },
     );
+  }
+
+  /** The checkpoint comes before the image, because a receiver can add newer rows to an index but cannot remove any. */
+  #prepareSnapshot(m: Message): void {
+    const { backends } = this.#ports;
+    if (backends.prepareImage === undefined) return this.sendSnapshot(m);
+    backends.prepareImage(() => {
+      // In a later term raft no longer waits for this snapshot, and the image could be newer than its message.
+      if (!this.#isStopped && !this.#hasFailed && this.member.term === m.term) this.sendSnapshot(m);
+    });
   }
 
   #install(snapshot: SnapshotMetadata): void {

@@ -43,6 +43,8 @@ export type Image<I> = {
 };
 
 export type Backends<B, I> = {
+  /** Brings the index checkpoint up to date for the next image. It calls `done` even if that fails. */
+  readonly prepareImage?: (done: () => void) => void;
   /** @param use must not use the rows after it returns; it owns the image. */
   readonly takeImage: (use: (image: Image<I>) => void, failed: (error: unknown) => void) => void;
   /** Opens the received image as a second backend. If that fails, the member must stop (`MemberHost.fail`). */

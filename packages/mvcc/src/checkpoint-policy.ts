@@ -40,7 +40,7 @@ export class CheckpointPolicy {
     this.#revisionAtLastPoll = currentRev;
     const saved = this.#saved;
     if (saved.revision >= 0 && saved.indexBytes > SHRUNK_FACTOR * this.#indexBytes) return true;
-    const idleLimit = Math.max(this.#minReplayBytes, this.#indexBytes * IDLE_SHARE);
+    const idleLimit = this.#idleLimit;
     const changed = this.#replayBytes(index.changes - saved.changes, backendBytes);
     // After a compaction beyond the checkpoint a start reads every row. That alone does not pay for a new one.
     const isUnusable = saved.revision >= 0 && compactRev > saved.revision;
@@ -49,11 +49,20 @@ export class CheckpointPolicy {
   }
 
   isDueAtShutdown(backendBytes: number): boolean {
+    return this.#isDueBeforeLoad(backendBytes, this.#minReplayBytes);
+  }
+
+  /** Whether a snapshot should wait for a new checkpoint. Otherwise it takes the last one along, if there is one. */
+  isDueForSnapshot(backendBytes: number): boolean {
+    return this.#isDueBeforeLoad(backendBytes, this.#idleLimit);
+  }
+
+  #isDueBeforeLoad(backendBytes: number, maxReplayBytes: number): boolean {
     const { index, compactRev, finishedCompactRev } = this.#store;
     const saved = this.#saved;
     const isOutdated = compactRev > saved.revision || finishedCompactRev > saved.finishedCompactRev;
     if (saved.revision >= 0 && isOutdated) return true;
-    return this.#replayBytes(index.changes - saved.changes, backendBytes) >= this.#minReplayBytes;
+    return this.#replayBytes(index.changes - saved.changes, backendBytes) >= maxReplayBytes;
   }
 
   /** Call when a checkpoint begins. Returns a function to call once it is published. */
@@ -63,6 +72,10 @@ export class CheckpointPolicy {
     return () => {
       this.#saved = position;
     };
+  }
+
+  get #idleLimit(): number {
+    return Math.max(this.#minReplayBytes, this.#indexBytes * IDLE_SHARE);
   }
 
   get #indexBytes(): number {

@@ -4,9 +4,11 @@ import { bytesFromLatin1, concatBytes, MemoryBackend, type Prng } from "@quorate
 import { withSeed } from "@quorate/testkit";
 import { readCheckpoint, writeCheckpoint } from "./checkpoint.ts";
 import { CheckpointPolicy } from "./checkpoint-policy.ts";
+import { verifyReceivedIndex } from "./checkpoint-verification.ts";
 import { emptyIndexes } from "./indexes.ts";
 import { keyRange } from "./key-range.ts";
 import { Restore } from "./restore.ts";
+import { encodeRevision } from "./revision.ts";
 import { RowCheck } from "./row-check.ts";
 import type { Store } from "./store.ts";
 import { putKey } from "./testing/stores.ts";
@@ -47,6 +49,24 @@ function load(file: Uint8Array, { backend }: Store) {
   for (let step = loading.next(); ; step = loading.next()) if (step.done) return step.value;
 }
 
+function verify(store: Store) {
+  let rows = 0;
+  store.backend.range("key", new Uint8Array(0), undefined, () => ++rows > 0);
+  Array.from(verifyReceivedIndex(store, new Set(LEASES), rows));
+}
+
+/** Opens a store from a checkpoint that was written after `spoil`. The row of "orphan" names an unknown lease. */
+function received(spoil: (store: Store) => void) {
+  const store = filled(20);
+  const txn = store.write();
+  for (const [key, lease] of Object.entries({ leased: 1n, orphan: 9n }))
+    txn.put({ key: bytesFromLatin1(key), value: Uint8Array.of(1), lease });
+  txn.end();
+  store.openedWith.leases.setLease("orphan", 0n);
+  spoil(store);
+  return open(store.backend, load(save(store), store));
+}
+
 function contents(store: Store) {
   while (!store.stepCompaction(100));
   const { leases } = store.openedWith;
@@ -84,6 +104,7 @@ describe("mvcc/checkpoint", () => {
         const file = save(store, work);
         for (let i = prng.below(30); i > 0; i--) work();
         store = open(store.backend, load(file, store));
+        verify(store);
         for (const check = new RowCheck(store.backend, store.openedWith); !check.step(100); ) work();
         assert.deepEqual(contents(store), contents(open(store.backend)));
       }
@@ -123,6 +144,33 @@ describe("mvcc/checkpoint", () => {
     const other = filled(2_000, (i) => (i === 1_990 ? "other" : `k${i}`));
     const check = new RowCheck(other.backend, load(save(filled(2_000)), other));
     assert.throws(() => check.step(2_000), /revision 1992\/0 does not match/);
+  });
+
+  it("rejects a received one with a wrong lease attachment, or with a revision that has no row", () => {
+    verify(received(() => {}));
+    for (const [key, lease, reason] of [
+      ["leased", 0n, /another lease/],
+      ["leased", -1n, /another lease/],
+      ["k3", 1n, /another lease/],
+      ["orphan", 9n, /lease that does not exist/],
+      ["absent", 1n, /key that does not exist/],
+    ] as const)
+      assert.throws(() => verify(received((store) => store.openedWith.leases.setLease(key, lease))), reason);
+    const lacksRow = received(({ backend }) => backend.delete("key", encodeRevision({ main: 5, sub: 0 })));
+    assert.throws(() => verify(lacksRow), /lists 22 revisions, but the backend has 21/);
+  });
+
+  it("is due for a snapshot unless the store is small or the last one is still useful", () => {
+    const store = filled(10);
+    const policy = new CheckpointPolicy(store, 100_000);
+    assert.equal(policy.isDueForSnapshot(0), false);
+    filled(200, undefined, store);
+    assert.equal(policy.isDueForSnapshot(0), true);
+    policy.begin()();
+    filled(5, undefined, store);
+    assert.equal(policy.isDueForSnapshot(0), false);
+    store.compact(store.currentRev);
+    assert.equal(policy.isDueForSnapshot(0), true);
   });
 
   it("is due after enough writes, sooner after a compaction, and not again", () => {

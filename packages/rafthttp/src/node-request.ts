@@ -143,6 +143,8 @@ export function exchange(
     readonly path: string;
     readonly headers: Readonly<Record<string, string>>;
     readonly body?: Uint8Array | AsyncIterable<Uint8Array>;
+    /** Called with each chunk of an iterable body once the socket no longer needs it. */
+    readonly onWritten?: (chunk: Uint8Array) => void;
     readonly deadlineMs: number;
   },
 ): Promise<Answer> {
@@ -164,14 +166,21 @@ export function exchange(
       });
     });
     if (body === undefined || body instanceof Uint8Array) outgoing.end(body);
-    else writeAll(outgoing, body).catch((error: unknown) => outgoing.destroy(error as Error));
+    else writeAll(outgoing, body, request.onWritten).catch((error: unknown) => outgoing.destroy(error as Error));
   });
 }
 
-async function writeAll(outgoing: http.ClientRequest, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+async function writeAll(
+  outgoing: http.ClientRequest,
+  chunks: AsyncIterable<Uint8Array>,
+  onWritten?: (chunk: Uint8Array) => void,
+): Promise<void> {
   for await (const chunk of chunks) {
     if (outgoing.destroyed) return;
-    if (!outgoing.write(chunk)) await drained(outgoing);
+    const written = (error: unknown): void => {
+      if (!error && !outgoing.destroyed) onWritten?.(chunk);
+    };
+    if (!outgoing.write(chunk, written)) await drained(outgoing);
   }
   outgoing.end();
 }

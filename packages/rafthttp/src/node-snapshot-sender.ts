@@ -28,6 +28,10 @@ type SnapshotOffer = {
   readonly format: string | undefined;
   /** The bytes in that format if the peer accepts it, otherwise in etcd's. */
   readonly open: (isAccepted: boolean) => Promise<AsyncIterable<Uint8Array>>;
+  /** This format is offered first. If the peer accepts it, its `open` is called instead. */
+  readonly preferred?: { readonly format: string; readonly open: () => Promise<AsyncIterable<Uint8Array>> } | undefined;
+  /** Called with each chunk that has been sent, whose memory may then be freed. */
+  readonly release?: (chunk: Uint8Array) => void;
   /** Called once when the attempt is over, also if it was never opened. */
   readonly close: () => void;
 };
@@ -52,12 +56,16 @@ export async function sendSnapshot(deps: SnapshotSenderDeps, m: Message, backend
   const headers = { ...requestHeaders(identity), "Content-Type": "application/octet-stream" };
   try {
     const { path, chunks } = await negotiate(deps, url, backend);
+    const head = encodeHead(m);
     const request = {
       method: "POST" as const,
       url,
       path,
       headers,
-      body: counted(bodyOf(m, chunks), stats),
+      body: counted(bodyOf(head, chunks), stats),
+      onWritten: (chunk: Uint8Array): void => {
+        if (chunk !== head && "format" in backend) backend.release?.(chunk);
+      },
       deadlineMs: ANSWER_WITHIN_MS,
     };
     checkPostAnswer(await exchange(dialer, request), url);
@@ -72,23 +80,34 @@ export async function sendSnapshot(deps: SnapshotSenderDeps, m: Message, backend
 }
 
 async function negotiate(
-  { identity, dialer }: SnapshotSenderDeps,
+  deps: SnapshotSenderDeps,
   url: string,
   backend: SnapshotBackend,
 ): Promise<{ readonly path: string; readonly chunks: AsyncIterable<Uint8Array> }> {
   if (!("format" in backend)) return { path: SNAPSHOT_PATH, chunks: backend };
-  if (backend.format === undefined) return { path: SNAPSHOT_PATH, chunks: await backend.open(false) };
-  const path = `${SNAPSHOT_PATH}/${backend.format}`;
-  const headers = requestHeaders(identity);
-  const { status } = await exchange(dialer, { method: "GET", url, path, headers, deadlineMs: OFFER_WITHIN_MS });
-  const isAccepted = status === 204;
-  return { path: isAccepted ? path : SNAPSHOT_PATH, chunks: await backend.open(isAccepted) };
+  const { preferred, format } = backend;
+  for (const offer of [preferred, { format, open: () => backend.open(true) }]) {
+    if (offer?.format === undefined) continue;
+    const path = `${SNAPSHOT_PATH}/${offer.format}`;
+    if (await isAccepted(deps, url, path)) return { path, chunks: await offer.open() };
+  }
+  return { path: SNAPSHOT_PATH, chunks: await backend.open(false) };
 }
 
-async function* bodyOf(m: Message, backend: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function isAccepted({ identity, dialer }: SnapshotSenderDeps, url: string, path: string): Promise<boolean> {
+  const headers = requestHeaders(identity);
+  const { status } = await exchange(dialer, { method: "GET", url, path, headers, deadlineMs: OFFER_WITHIN_MS });
+  return status === 204;
+}
+
+function encodeHead(m: Message): Uint8Array {
   const out = new OutputBuffer();
   appendMessage(out, m);
-  yield out.take();
+  return out.take();
+}
+
+async function* bodyOf(head: Uint8Array, backend: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  yield head;
   yield* backend;
 }
 

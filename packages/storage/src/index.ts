@@ -23,6 +23,7 @@ export {
   importSnapshot,
   makeBackendOf,
   mapBytes,
+  moveFile,
   newBackendFile,
   removeBackend,
   removeImages,
@@ -39,6 +40,7 @@ export {
   openLmdbBackend,
 } from "./backend/node-lmdb-backend.ts";
 export { PinnedPages } from "./backend/node-pinned-pages.ts";
+export { inSlices } from "./backend/node-slices.ts";
 export { BboltError, type BboltErrorCode } from "./bbolt/errors.ts";
 export { type FileSource, openFileSource, prefetch } from "./bbolt/node-file-source.ts";
 export { type BucketSizes, type ImagePlan, ImagePlanner, type PairSizes, planImage } from "./bbolt/plan.ts";
@@ -64,6 +66,12 @@ export { type StorageThreadOptions, startStorageThread } from "./node-storage-th
 export { type LogSource, openLogSource, readStoredLog, type StoredLog } from "./node-stored-log.ts";
 export { threadArgv } from "./node-thread-argv.ts";
 export type { BackendObserver, LogObserver } from "./observer.ts";
+export {
+  encodeIndexedImage,
+  indexedFormatOf,
+  openIndexedSink,
+  receivedCheckpointPath,
+} from "./snap/node-indexed-image.ts";
 export {
   type CleanOptions,
   cleanSnapDir,

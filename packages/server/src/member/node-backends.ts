@@ -11,22 +11,25 @@ import {
   importSnapshot,
   type LmdbBackend,
   locateDamage,
-  type PinnedImage,
+  receivedCheckpointPath,
   removeImages,
 } from "@quorate/storage";
 import type { Metrics } from "@quorate/telemetry";
 import { positionOf } from "../etcd-backend/node-etcd-data.ts";
+import type { PeerImage } from "../peers/node-peer-links.ts";
+import { type IndexCheckpoints, openCheckpoint } from "./node-index-checkpoints.ts";
 import { type BackendOptions, openState } from "./node-open-member.ts";
 
 export type NodeBackendsDeps = {
   readonly dir: DataDir;
   readonly options: BackendOptions;
   readonly metrics: Metrics;
+  readonly checkpoints: () => IndexCheckpoints;
   /** Called if a received snapshot cannot be opened. The member must exit. */
   readonly fail: (error: unknown) => void;
 };
 
-export class NodeBackends implements Backends<LmdbBackend, PinnedImage> {
+export class NodeBackends implements Backends<LmdbBackend, PeerImage> {
   readonly maintenance: BackendMaintenance<LmdbBackend>;
   readonly #deps: NodeBackendsDeps;
 
@@ -42,7 +45,11 @@ export class NodeBackends implements Backends<LmdbBackend, PinnedImage> {
     return locateDamage(this.maintenance.backend.file, error);
   }
 
-  takeImage(use: (image: Image<PinnedImage>) => void, failed: (error: unknown) => void): void {
+  prepareImage(done: () => void): void {
+    this.#deps.checkpoints().saveForSnapshot().then(done).catch(this.#deps.fail);
+  }
+
+  takeImage(use: (image: Image<PeerImage>) => void, failed: (error: unknown) => void): void {
     this.#takeImage(use).catch(failed);
   }
 
@@ -59,8 +66,16 @@ export class NodeBackends implements Backends<LmdbBackend, PinnedImage> {
     metrics.server.snapshotApplyInProgress--;
   }
 
-  async #takeImage(use: (image: Image<PinnedImage>) => void): Promise<void> {
-    const { snapshot: rows, image } = await this.maintenance.backend.pinSnapshot();
+  async #takeImage(use: (image: Image<PeerImage>) => void): Promise<void> {
+    const { backend } = this.maintenance;
+    // The checkpoint is opened first, so that a newer one than the image cannot replace it.
+    const checkpoint = await openCheckpoint(backend.file);
+    const { snapshot: rows, image: pinned } = await backend.pinSnapshot().catch(async (error: unknown) => {
+      await checkpoint?.close();
+      throw error;
+    });
+    const close = async (): Promise<void> => void (await Promise.allSettled([pinned.close(), checkpoint?.close()]));
+    const image = { ...pinned, checkpoint, close };
     try {
       use({ rows, applied: image.applied, image });
     } catch (error) {
@@ -75,7 +90,7 @@ export class NodeBackends implements Backends<LmdbBackend, PinnedImage> {
   async #open(snapshot: SnapshotMetadata): Promise<Opened<LmdbBackend>> {
     const { dir, options } = this.#deps;
     const file = await importSnapshot(dir, positionOf(snapshot), options.quotaBytes);
-    const state = await openState(file, options);
+    const state = await openState(file, options, receivedCheckpointPath(dir.snap, snapshot.index));
     this.maintenance.replace(state.backend);
     void state.backend.verify();
     return state;

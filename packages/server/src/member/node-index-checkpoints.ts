@@ -1,17 +1,16 @@
 /**
- * Loads the index checkpoint next to the backend's file at start-up. In the background it then verifies the backend,
- * checks all rows against the index, and writes new checkpoints. The format and the policy are in mvcc. A checkpoint
- * that cannot be read or written only makes a start slower.
+ * Writes index checkpoints next to the backend's file. In the background it also verifies the backend, and checks all
+ * rows against the index. The format and the policy are in mvcc. A checkpoint that cannot be written only makes a start
+ * or a join slower.
  */
 import { once } from "node:events";
-import { existsSync } from "node:fs";
-import { open, rename, rm } from "node:fs/promises";
+import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
-import { CheckpointPolicy, type Indexes, readCheckpoint, type ScanStep, writeCheckpoint } from "@quorate/mvcc";
-import { type LmdbBackend, openFileSource } from "@quorate/storage";
+import { CheckpointPolicy, type ScanStep, writeCheckpoint } from "@quorate/mvcc";
+import type { LmdbBackend } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 
 const POLL_MS = 1_000;
@@ -27,20 +26,9 @@ const SHUTDOWN_MS = 10_000;
 const CHECK_ROWS = 64;
 const CHECK_SLICE_MS = 2;
 
-/** Returns undefined if the index must be rebuilt; an unusable checkpoint is removed. */
-export async function loadCheckpoint(backend: LmdbBackend, logger?: StructuredLogger): Promise<Indexes | undefined> {
-  const path = checkpointPath(backend.file);
-  await removeQuietly(`${path}.tmp`);
-  if (!existsSync(path)) return undefined;
-  try {
-    const indexes = await readFile(path, backend);
-    logger?.info("loaded index checkpoint", { path, revision: indexes.revision, keys: indexes.keys.size });
-    return indexes;
-  } catch (error) {
-    logger?.warn("ignored index checkpoint; rebuilding the index", { path, reason: messageOf(error) });
-    await removeQuietly(path);
-    return undefined;
-  }
+/** Opens a backend's checkpoint for reading. Returns undefined if there is none, or if it cannot be opened. */
+export function openCheckpoint(backendFile: string): Promise<FileHandle | undefined> {
+  return open(checkpointPath(backendFile), "r").catch(() => undefined);
 }
 
 export function checkpointPath(backendFile: string): string {
@@ -69,6 +57,8 @@ export class IndexCheckpoints {
   readonly #stopping = new AbortController();
   readonly #policies = new WeakMap<Machine, CheckpointPolicy>();
   #work: Promise<unknown> | undefined;
+  /** Checkpoints are written one at a time. The poll and each follower that needs a snapshot may wait for a turn. */
+  #saving: Promise<number> = Promise.resolve(0);
   #isAbandoned = false;
   #isVerified = false;
 
@@ -78,6 +68,11 @@ export class IndexCheckpoints {
 
   start(): void {
     this.#work = Promise.all([this.#checkRows(), this.#saveWhenDue()]);
+  }
+
+  /** Resolves when the checkpoint on disk is recent enough to be sent with a snapshot, or cannot be written. */
+  async saveForSnapshot(): Promise<void> {
+    if (!this.#stopping.signal.aborted) await this.#saveIf((policy, bytes) => policy.isDueForSnapshot(bytes));
   }
 
   /** Writes a last checkpoint. Call it while the member still runs, because the checkpoint waits for a commit. */
@@ -102,10 +97,17 @@ export class IndexCheckpoints {
   }
 
   async #saveWhenDue(): Promise<void> {
-    const backendBytes = (): number => this.#deps.host.backend.stats.sizeInUseBytes;
     for (let restMs = 0; await this.#rest(POLL_MS + restMs); )
-      restMs = this.#policy().isDue(backendBytes()) ? await this.#save() : 0;
-    if (this.#policy().isDueAtShutdown(backendBytes())) await this.#save();
+      restMs = await this.#saveIf((policy, bytes) => policy.isDue(bytes));
+    await this.#saveIf((policy, bytes) => policy.isDueAtShutdown(bytes));
+  }
+
+  #saveIf(isDue: (policy: CheckpointPolicy, backendBytes: number) => boolean): Promise<number> {
+    const { host } = this.#deps;
+    this.#saving = this.#saving.then(() =>
+      isDue(this.#policy(), host.backend.stats.sizeInUseBytes) ? this.#save() : 0,
+    );
+    return this.#saving;
   }
 
   #policy(): CheckpointPolicy {
@@ -219,20 +221,7 @@ export class IndexCheckpoints {
   }
 }
 
-async function readFile(path: string, backend: LmdbBackend): Promise<Indexes> {
-  const file = openFileSource(path);
-  try {
-    const loading = readCheckpoint(file, backend);
-    for (let step = loading.next(); ; step = loading.next()) {
-      if (step.done === true) return step.value;
-      await nextTurn();
-    }
-  } finally {
-    file.close();
-  }
-}
-
 /** If it cannot be removed, the next attempt to save one reports why. */
-function removeQuietly(path: string): Promise<void> {
+export function removeQuietly(path: string): Promise<void> {
   return rm(path, { force: true }).catch(() => undefined);
 }

@@ -11,6 +11,7 @@ import { memberObserver } from "../metrics/observers.ts";
 import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
 import { NodeBackends } from "./node-backends.ts";
 import type { NodeHistoryDeps } from "./node-history.ts";
+import type { IndexCheckpoints } from "./node-index-checkpoints.ts";
 import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
 
 export type MemberServerOptions = PeerLinksOptions & {
@@ -41,12 +42,23 @@ type Host = MemberHost<LmdbBackend, PeerImage>;
 type MemberParts = { readonly host: Host; readonly links: PeerLinks; readonly backends: NodeBackends };
 
 /** Builds the host on the opened WAL and backend, the transport and the event loop. */
-export function partsOf(options: MemberServerOptions, opened: OpenedMember, deps: MemberServerDeps): MemberParts {
+export function partsOf(
+  options: MemberServerOptions,
+  opened: OpenedMember,
+  deps: MemberServerDeps,
+  checkpoints: () => IndexCheckpoints,
+): MemberParts {
   const { metrics, slow, logger } = deps;
   const { storage, start, state } = opened;
   const fail = (error: unknown): void => host.fail(error);
   const links = new PeerLinks(options, opened, { ...deps, host: () => host });
-  const backends = new NodeBackends(state.backend, { dir: options.dir, options: options.backend, metrics, fail });
+  const backends = new NodeBackends(state.backend, {
+    dir: options.dir,
+    options: { ...options.backend, logger },
+    metrics,
+    checkpoints,
+    fail,
+  });
   const host: Host = new MemberHost(
     options.member,
     { ...start, backend: state.backend },

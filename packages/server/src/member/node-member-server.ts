@@ -96,7 +96,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   #killed: Promise<void> | undefined;
 
   constructor(options: MemberServerOptions, opened: OpenedMember, deps: MemberServerDeps) {
-    const { host, links, backends } = partsOf(options, opened, deps);
+    const { host, links, backends } = partsOf(options, opened, deps, () => this.#checkpoints);
     super(host);
     this.#options = options;
     this.#deps = deps;

@@ -3,12 +3,10 @@
  * applied index, and the backend must reach the start of the WAL.
  */
 import { existsSync } from "node:fs";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { messageOf, REPLACE_MEMBER, StartError } from "@quorate/base";
 import { forcedHistory, forceNewCluster, type HistoryRecord } from "@quorate/control";
-import { type Machine, type MachineOptions, MachineRestore } from "@quorate/machine";
+import type { Machine, MachineOptions } from "@quorate/machine";
 import { confStateOf, type FoundLog, hardStateOf, lastIndexOf, type MemberStart, memberStart } from "@quorate/member";
-import { encodeRevision } from "@quorate/mvcc";
 import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";
 import type { Peer } from "@quorate/raft";
 import {
@@ -24,8 +22,6 @@ import {
   mapBytes,
   newBackendFile,
   openLmdbBackend,
-  PinnedPages,
-  prefetch,
   type Restored,
   removeImagesAtStart,
   removeOtherBackends,
@@ -41,11 +37,7 @@ import {
   positionOf,
   readEtcdBackend,
 } from "../etcd-backend/node-etcd-data.ts";
-import { loadCheckpoint } from "./node-index-checkpoints.ts";
-
-/** Rows restored between clock reads, and the time after which the restore yields to the event loop. */
-const RESTORE_ROWS = 32;
-const RESTORE_SLICE_MS = 5;
+import { restoreMachine } from "./node-restore-machine.ts";
 
 export type BackendOptions = MachineOptions & {
   readonly quotaBytes: number;
@@ -59,37 +51,19 @@ export type BackendOptions = MachineOptions & {
 export type OpenedState = { readonly backend: LmdbBackend; readonly machine: Machine };
 
 /** Opens the backend and loads or builds the key index, in slices. @throws StorageError */
-export async function openState(file: string, options: BackendOptions): Promise<OpenedState> {
+export async function openState(
+  file: string,
+  options: BackendOptions,
+  receivedCheckpoint?: string,
+): Promise<OpenedState> {
   const { onCommitted, onFailure, observer } = options;
   const mapSizeBytes = mapBytes(options.quotaBytes);
   const backend = await openLmdbBackend({ file, mapSizeBytes, observer, onCommitted, onFailure });
   try {
-    return { backend, machine: await restoreMachine(backend, options) };
+    return { backend, machine: await restoreMachine(backend, options, receivedCheckpoint) };
   } catch (error) {
     await backend.close();
     throw locateLoadFailure(file, error);
-  }
-}
-
-/**
- * Nothing writes to the backend meanwhile, so rows are read directly from the pages of its file. That is faster, and
- * the pages do not stay mapped.
- */
-async function restoreMachine(backend: LmdbBackend, options: BackendOptions): Promise<Machine> {
-  const indexes = await loadCheckpoint(backend, options.logger);
-  if (indexes === undefined) await prefetch(backend.file, backend.stats.sizeBytes);
-  const pages = new PinnedPages(backend.file, undefined);
-  try {
-    const from = indexes && encodeRevision({ main: indexes.revision + 1, sub: 0 });
-    const restore = new MachineRestore(backend, options, pages.scan("key", from), indexes);
-    for (let untilMs = 0; !restore.step(RESTORE_ROWS); ) {
-      if (performance.now() < untilMs) continue;
-      await nextTurn();
-      untilMs = performance.now() + RESTORE_SLICE_MS;
-    }
-    return restore.machine();
-  } finally {
-    await pages.close();
   }
 }
 

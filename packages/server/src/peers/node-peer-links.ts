@@ -1,17 +1,27 @@
 /** The host's port to its peers: sends through rafthttp's transport, and passes received messages to the member. */
-import { hasCode } from "@quorate/base";
+import type { FileHandle } from "node:fs/promises";
+import { freeBytes, hasCode, messageOf } from "@quorate/base";
 import { type BlankLogGate, PeerAckTracker } from "@quorate/control";
 import type { MemberHost, Peers } from "@quorate/host";
 import { type Message, MessageType } from "@quorate/proto";
 import { type Limits, type SnapshotStore, type TlsOptions, Transport } from "@quorate/rafthttp";
-import { type DataDir, type LmdbBackend, openNativeSink, type PinnedImage, snapDbSink } from "@quorate/storage";
+import {
+  type DataDir,
+  encodeIndexedImage,
+  indexedFormatOf,
+  type LmdbBackend,
+  openIndexedSink,
+  openNativeSink,
+  type PinnedImage,
+  snapDbSink,
+} from "@quorate/storage";
 import type { Metrics, StructuredLogger } from "@quorate/telemetry";
 import type { OpenedMember } from "../member/node-open-member.ts";
 import { peerObserver, timedStore } from "../metrics/observers.ts";
 import type { PeerClient } from "./node-peer-client.ts";
 
-/** The backend image that is sent with a snapshot. */
-export type PeerImage = PinnedImage;
+/** The backend image that is sent with a snapshot, and an index checkpoint that is not newer. `close` closes both. */
+export type PeerImage = PinnedImage & { readonly checkpoint: FileHandle | undefined };
 
 export type PeerLinksOptions = {
   readonly version: string;
@@ -59,7 +69,7 @@ export class PeerLinks implements Peers<PeerImage> {
           reportDown: (peer) => void host().push({ kind: "down", id: peer }),
           reportSnapshot: (peer, outcome) => void host().push({ kind: "snapshotSent", id: peer, outcome }),
         },
-        snapshots: this.#announced(timedStore(metrics, snapshotStore(options.dir, state.backend.nativeFormat))),
+        snapshots: this.#announced(timedStore(metrics, indexedStore(options.dir, state.backend.nativeFormat, logger))),
         logger,
         observer: peerObserver(metrics),
         dialer: peerClient.dialer,
@@ -78,14 +88,16 @@ export class PeerLinks implements Peers<PeerImage> {
   }
 
   sendSnapshot(message: Message, image: PeerImage): void {
+    const checkpoint = this.#offersNative ? image.checkpoint : undefined;
     this.transport.sendSnapshot(message, {
-      format: this.#offersNative ? image.nativeFormat : undefined,
-      open: async (isAccepted) => {
-        const format = isAccepted ? "native" : "bbolt";
-        const { byteLength, chunks } = await image.encode(format);
-        this.#deps.logger.info("sending the snapshot's backend", { format, bytes: byteLength });
-        return this.#watchForDamage(chunks);
+      preferred: checkpoint && {
+        format: indexedFormatOf(image.nativeFormat),
+        open: () => this.#encode(image, "native", checkpoint),
       },
+      format: this.#offersNative ? image.nativeFormat : undefined,
+      open: (isAccepted) => this.#encode(image, isAccepted ? "native" : "bbolt"),
+      // Each chunk has a buffer of its own, although it may not fill it.
+      release: ({ buffer }) => freeBytes(new Uint8Array(buffer)),
       close: () => void image.close(),
     });
   }
@@ -124,6 +136,17 @@ export class PeerLinks implements Peers<PeerImage> {
     };
   }
 
+  async #encode(
+    image: PinnedImage,
+    format: "native" | "bbolt",
+    checkpoint?: FileHandle,
+  ): Promise<AsyncIterable<Uint8Array>> {
+    const encoded = await image.encode(format);
+    const fields = { format, bytes: encoded.byteLength, "with-index": checkpoint !== undefined };
+    this.#deps.logger.info("sending the snapshot's backend", fields);
+    return this.#watchForDamage(checkpoint === undefined ? encoded.chunks : encodeIndexedImage(encoded, checkpoint));
+  }
+
   async *#watchForDamage(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {
     try {
       yield* chunks;
@@ -141,7 +164,20 @@ export class PeerLinks implements Peers<PeerImage> {
   }
 }
 
+/** Accepts an image with or without an index checkpoint. */
+function indexedStore(dir: DataDir, nativeFormat: string, logger: StructuredLogger): SnapshotStore {
+  const plain = snapshotStore(dir, nativeFormat);
+  const onDropped = (error: unknown): void =>
+    logger.warn("failed to store the snapshot's index checkpoint", { error: messageOf(error) });
+  const indexed: SnapshotStore = { openSink: (index) => openIndexedSink(dir.snap, index, onDropped) };
+  return {
+    ...plain,
+    forFormat: (format) => (format === indexedFormatOf(nativeFormat) ? indexed : plain.forFormat?.(format)),
+  };
+}
+
+/** Accepts only an image, from which the receiver rebuilds the index. */
 export function snapshotStore({ snap }: DataDir, nativeFormat: string): SnapshotStore {
-  const native: SnapshotStore = { openSink: (index) => openNativeSink(snap, index) };
+  const native: SnapshotStore = { openSink: (index) => openNativeSink(snap, index, freeBytes) };
   return { ...snapDbSink(snap), forFormat: (format) => (format === nativeFormat ? native : undefined) };
 }

@@ -1,13 +1,24 @@
 /** Which format a snapshot travels in between real processes, and what a crash during its installation leaves. */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { ETCD_RELEASES, getPrefix, LabCluster, LabMember, pairs, put, SERVER_MAIN } from "@quorate/harness";
-import { ClusterService, KVService, MaintenanceService, newMemberAddRequest } from "@quorate/proto";
+import { ETCD_RELEASES, getPrefix, LabCluster, LabMember, pairs, put, putOp, SERVER_MAIN } from "@quorate/harness";
+import {
+  ClusterService,
+  KVService,
+  LeaseService,
+  MaintenanceService,
+  newMemberAddRequest,
+  newTxnRequest,
+} from "@quorate/proto";
+import { dataDir as dataDirOf, findBackend } from "@quorate/storage";
+import { findInstalled, notInstalled } from "@quorate/testkit";
+import { checkpointPath } from "../member/node-index-checkpoints.ts";
 
 const KEYS = 150;
+const RELEASED = findInstalled("quorate-44280a5/dist/quorate.js");
 const FLAGS = ["--snapshot-count=50", "--experimental-snapshot-catchup-entries=5"];
 
 type Pair = { readonly cluster: LabCluster; readonly leader: LabMember; readonly learner: LabMember };
@@ -27,6 +38,27 @@ async function startPair(t: TestContext, program?: readonly string[], flags: rea
   // An image has the backend's last commit, and a hash commits everything.
   await leader.client.ok(MaintenanceService.hash, {});
   return { cluster, leader, learner };
+}
+
+/** Adds a leased key, and enough keys for a checkpoint. Returns the path of the one that the leader then has. */
+async function saveCheckpoint(
+  { cluster, leader }: Omit<Pair, "learner">,
+  program?: readonly string[],
+): Promise<string> {
+  await leader.client.ok(LeaseService.leaseGrant, { ID: 7n, TTL: 600 });
+  await leader.client.ok(KVService.put, put("k/leased", "v", { lease: 7n }));
+  for (let first = 0; first < 13_000; first += 100) {
+    const success = Array.from({ length: 100 }, (_, i) => putOp(`k/many/${first + i}`, "v"));
+    await leader.client.ok(KVService.txn, newTxnRequest({ success }));
+  }
+  await leader.logged("saved index checkpoint");
+  if (program !== undefined) {
+    await leader.stop();
+    leader.use(program);
+    await cluster.boot(leader);
+    await leader.ready();
+  }
+  return checkpointPath(findBackend(dataDirOf(leader.place.dataDir)));
 }
 
 async function joinAndCompare({ cluster, leader, learner }: Pair): Promise<void> {
@@ -72,9 +104,63 @@ describe("server/process-native-snapshot", () => {
     assert.deepEqual(formatsSent(pair.leader), ["native"]);
   });
 
+  it("sends a new checkpoint after a compaction, which the receiver verifies and keeps", async (t) => {
+    const pair = await startPair(t);
+    const { cluster, leader, learner } = pair;
+    await saveCheckpoint(pair);
+    const { revision } = (await leader.client.ok(KVService.put, put("k/1", "newer"))).header;
+    await leader.client.ok(KVService.compact, { revision, physical: true });
+    await joinAndCompare(pair);
+    assert.match(learner.log, new RegExp(`loaded index checkpoint.*"revision":${revision},`));
+    await learner.logged("checked all rows");
+    await leader.client.ok(LeaseService.leaseRevoke, { ID: 7n });
+    await cluster.settled();
+    assert.equal((await learner.client.ok(KVService.range, { ...getPrefix("k/leased"), serializable: true })).count, 0);
+    await learner.kill();
+    await joinAndCompare(pair);
+    assert.match(learner.log, /loaded index checkpoint.*index\.checkpoint/);
+  });
+
+  it("rebuilds the index if the received checkpoint is damaged", async (t) => {
+    const pair = await startPair(t);
+    const path = await saveCheckpoint(pair);
+    writeFileSync(path, readFileSync(path).fill(1, 5_000, 5_100));
+    await joinAndCompare(pair);
+    assert.match(pair.learner.log, /ignored index checkpoint.*checksum does not match/);
+  });
+
+  it("rebuilds the index in a repair, although the source has a checkpoint", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3 });
+    const leader = await cluster.leader();
+    const damaged = cluster.members.find((member) => member !== leader)!;
+    await saveCheckpoint({ cluster, leader });
+    for (const member of cluster.members) await member.logged("saved index checkpoint");
+    await damaged.stop();
+    const file = findBackend(dataDirOf(damaged.place.dataDir));
+    writeFileSync(file, readFileSync(file).fill(0));
+    await cluster.boot(damaged);
+    await damaged.ready();
+    await cluster.settled();
+    assert.match(cluster.members.map(({ log }) => log).join(), /"format":"native".*"with-index":false/);
+    assert.doesNotMatch(damaged.log, /(loaded|ignored) index checkpoint/);
+  });
+
+  for (const role of ["receiver", "sender"]) {
+    const skip = RELEASED === undefined && notInstalled("earlier release", "releases");
+    it(`uses the native image alone with a ${role} of release 0.2.0`, { skip }, async (t) => {
+      const released = [process.execPath, RELEASED];
+      const pair = await startPair(t, role === "receiver" ? released : undefined);
+      await saveCheckpoint(pair, role === "sender" ? released : undefined);
+      await joinAndCompare(pair);
+      assert.deepEqual(formatsSent(pair.leader), ["native"]);
+      assert.doesNotMatch(pair.learner.log, /(loaded|ignored) index checkpoint/);
+    });
+  }
+
   const etcd = ETCD_RELEASES[0]!;
   it("sends etcd a bbolt image", { skip: etcd.skip }, async (t) => {
     const pair = await startPair(t, etcd.program);
+    await saveCheckpoint(pair);
     await joinAndCompare(pair);
     assert.deepEqual(formatsSent(pair.leader), ["bbolt"]);
   });

@@ -22,7 +22,8 @@ import type { MemberClock } from "../world/member-clock.ts";
 import { drawExponential } from "../world/network-path.ts";
 import type { SimLog } from "../world/sim-log.ts";
 import type { Slowness } from "../world/slowness.ts";
-import { openState } from "./open-state.ts";
+import { IndexCheckpoints } from "./index-checkpoints.ts";
+import { openReceivedState } from "./open-state.ts";
 import { SimBackend } from "./sim-backend.ts";
 
 /** The environment of a process: the network, the disk, and callbacks for its events. */
@@ -112,6 +113,10 @@ export class Process {
       this.host.push({ kind: "tick" });
       this.#onTick?.();
     });
+  }
+
+  get checkpoints(): IndexCheckpoints {
+    return this.#backends.checkpoints;
   }
 
   get isDefragmenting(): boolean {
@@ -208,6 +213,7 @@ class SimPeers implements Peers<SimBackend> {
 
 /** Rows in memory whose commits take time, and received images that take time to be opened. */
 class SimBackends implements Backends<SimBackend, SimBackend> {
+  readonly checkpoints = new IndexCheckpoints(() => this.#host());
   onCommitted: ((ms: number) => void) | undefined;
   readonly #parts: ProcessParts;
   readonly #world: World;
@@ -228,9 +234,14 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
     return this.#parts.clock.now() < this.#commitsFrom;
   }
 
+  prepareImage(done: () => void): void {
+    this.checkpoints.saveForSnapshot(this.#parts.clock, done);
+  }
+
   /** With the rows of the last finished commit. */
   takeImage(use: (image: Image<SimBackend>) => void): void {
     const image = SimBackend.copyOf(this.#host().backend);
+    image.indexCheckpoint = this.checkpoints.forImage;
     use({ rows: image, applied: image.committed, image });
   }
 
@@ -238,8 +249,8 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
     const { clock, random, settings } = this.#parts;
     clock.after(random.below(MAX_INSTALL_MS), () => {
       try {
-        const backend = SimBackend.copyOf(this.#world.imageOf(index));
-        const machine = openState(backend, settings, this.#host().machine.parts.auth.tokens);
+        const { tokens } = this.#host().machine.parts.auth;
+        const { backend, machine } = openReceivedState(this.#world.imageOf(index), settings, tokens);
         this.#timeCommits(backend);
         opened({ backend, machine });
       } catch (error) {

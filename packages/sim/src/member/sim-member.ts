@@ -14,7 +14,6 @@ import { MemberClock } from "../world/member-clock.ts";
 import { SimDisk } from "../world/sim-disk.ts";
 import { SimLog } from "../world/sim-log.ts";
 import { Slowness } from "../world/slowness.ts";
-import { startCheckpoints } from "./index-checkpoints.ts";
 import { openState } from "./open-state.ts";
 import { Process, type SimHost, type World } from "./process.ts";
 import { ProcessServer, type ProcessServerDeps } from "./process-server.ts";
@@ -162,7 +161,7 @@ export class SimMember {
     });
     this.#running = { process, host: process.host, server, clock, log: opened };
     server.start();
-    startCheckpoints(process.host, server.timers);
+    process.checkpoints.start(server.timers);
     return this.#running;
   }
 

@@ -96,16 +96,21 @@ export async function importSnapshot(dir: DataDir, position: ImagePosition, quot
 async function installNativeImage(image: string, file: string): Promise<string> {
   try {
     inspectLmdbFile(image);
-    await rename(image, file).catch(async (error: unknown) => {
-      if (!hasCode(error, "EXDEV")) throw error;
-      await copyFile(image, `${file}.tmp`);
-      await renameDurably(`${file}.tmp`, file, dirname(file));
-    });
+    await moveFile(image, file);
     for (const path of [file, image]) await syncPath(dirname(path));
     return file;
   } catch (error) {
     throw lmdbFailure(image, "installing", error);
   }
+}
+
+/** Renames a file. Across file systems it makes an atomic copy instead, and leaves the original. */
+export async function moveFile(from: string, to: string): Promise<void> {
+  await rename(from, to).catch(async (error: unknown) => {
+    if (!hasCode(error, "EXDEV")) throw error;
+    await copyFile(from, `${to}.tmp`);
+    await renameDurably(`${to}.tmp`, to, dirname(to));
+  });
 }
 
 export type BackendOrigin = Pick<ImportOptions, "without" | "rows"> & {

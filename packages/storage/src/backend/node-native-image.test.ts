@@ -6,12 +6,13 @@ import { BUCKETS, MemoryBackend, Prng } from "@quorate/base";
 import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
 import { bytesSource } from "../bbolt/source.ts";
 import { type DataDir, dataDir } from "../data-dir.ts";
+import { openIndexedSink, receivedCheckpointPath } from "../snap/node-indexed-image.ts";
 import { openNativeSink } from "../snap/node-snap-db.ts";
 import { commit } from "../testing/node-test-backend.ts";
 import { NODE_HEADER_BYTES, PLACES_END_AT } from "./lmdb-layout.ts";
 import { childOf, nodeAt } from "./lmdb-page.ts";
 import { LmdbPages } from "./lmdb-pages.ts";
-import { importSnapshot } from "./node-backend-files.ts";
+import { imageFile, importSnapshot, removeImages } from "./node-backend-files.ts";
 import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 import { readHeader } from "./node-lmdb-file.ts";
 import { PinnedPages } from "./node-pinned-pages.ts";
@@ -75,6 +76,31 @@ describe("storage/node-native-image", () => {
     await backend.close();
     return backend.file;
   };
+
+  it("is received with a checkpoint in any chunks, and without it if that cannot be stored", async () => {
+    const image = await imageOf(await sampleFile());
+    const body = Buffer.concat([Buffer.alloc(8), image, Buffer.from("checkpoint")]);
+    body.writeBigUint64BE(BigInt(image.length));
+    const dir = newDir();
+    const checkpoint = receivedCheckpointPath(dir.snap, 1);
+    const dropped: unknown[] = [];
+    const send = async (...ends: number[]): Promise<void> => {
+      const sink = await openIndexedSink(dir.snap, 1, (error) => dropped.push(error));
+      for (const [i, end] of ends.entries()) await sink.write(new Uint8Array(body.subarray(ends[i - 1], end)));
+      await sink.commit();
+      assert.ok(image.equals(readFileSync(imageFile(dir, { index: 1 }))));
+    };
+    for (const cuts of [[], [3, 7, 9], [8, 8 + image.length], [100, 11 + image.length]]) {
+      await send(...cuts, body.length);
+      assert.equal(readFileSync(checkpoint, "utf8"), "checkpoint");
+      await removeImages(dir, 1);
+    }
+    for (const end of [5, image.length]) await assert.rejects(send(end), { code: "Corrupt" });
+    assert.deepEqual([readdirSync(dir.snap), dropped], [[], []]);
+    mkdirSync(checkpoint);
+    await send(body.length);
+    assert.equal(dropped.length, 1);
+  });
 
   it("becomes a backend with the rows of its commit, which can be changed and sent again", async () => {
     const seed = drawSeed();

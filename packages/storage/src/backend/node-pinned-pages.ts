@@ -19,6 +19,7 @@ export class PinnedPages {
   readonly rows: AllRows;
   /** The rows of a bucket in key order, starting at the first key that is not below `from`. */
   readonly scan: (bucket: BucketName, from?: Uint8Array) => RowScan;
+  readonly rowCount: (bucket: BucketName) => number;
   /** The commit as a native image. Nothing else may be read from this view afterwards. */
   readonly nativeImage: () => EncodedImage;
   /** How far the rows are applied, and the row `confState` of that moment. */
@@ -42,6 +43,7 @@ export class PinnedPages {
         sizes: (bucket, tell) => sizes(pages, bucket, tell),
       };
       this.scan = (bucket, from) => scanRows(pages, bucket, from);
+      this.rowCount = (bucket) => pages.tree(bucket).shape.rows;
       const meta = [...this.rows.fetches("meta")].flat();
       const get = (_: "meta", key: Uint8Array): Uint8Array | undefined =>
         meta.find((row) => equalBytes(row.key, key))?.value;

@@ -20,6 +20,8 @@ export class Slices {
 }
 
 /** Runs work to completion in slices. Returns undefined if `isStopped` is true after one. */
+export function inSlices<T>(work: Generator<void, T, void>): Promise<T>;
+export function inSlices<T>(work: Generator<void, T, void>, isStopped?: () => boolean): Promise<T | undefined>;
 export async function inSlices<T>(work: Generator<void, T, void>, isStopped?: () => boolean): Promise<T | undefined> {
   const slices = new Slices();
   await slices.pause();

@@ -13,7 +13,7 @@ import { BboltImage } from "../bbolt/reader.ts";
 import { StorageError } from "../errors.ts";
 import { crc32 } from "../node-crc32.ts";
 import { renameClosed, syncPath } from "../node-files.ts";
-import { nativeImageName, parseSnapDbName, snapDbName } from "./snap-file.ts";
+import { nativeImageName, parseReceivedCheckpointName, parseSnapDbName, snapDbName } from "./snap-file.ts";
 
 /** etcd's prefix for unfinished images: either one's next start removes the other's. */
 const TEMPORARY = "tmp";
@@ -50,15 +50,18 @@ export function openImageSink(dir: string, name: string): Promise<SnapDbSink> {
   return openSink(dir, name, checkBbolt);
 }
 
+/** Called with each chunk that has been written, whose memory may then be freed. */
+type Release = (chunk: Uint8Array) => void;
+
 /** A sink for any file that must appear atomically. */
-export function openFileSink(dir: string, name: string): Promise<SnapDbSink> {
-  return openSink(dir, name, () => {});
+export function openFileSink(dir: string, name: string, release?: Release): Promise<SnapDbSink> {
+  return openSink(dir, name, () => {}, release);
 }
 
 /** A sink for the native image of the snapshot at `index`. */
-export async function openNativeSink(dir: string, index: number): Promise<SnapDbSink> {
+export async function openNativeSink(dir: string, index: number, release?: Release): Promise<SnapDbSink> {
   let crc = 0;
-  const sink = await openSink(dir, nativeImageName(index), (path) => checkNative(path, crc, index));
+  const sink = await openSink(dir, nativeImageName(index), (path) => checkNative(path, crc, index), release);
   return {
     write: (chunk) => {
       if (chunk.length > 0) crc = crc32(chunk, crc);
@@ -72,15 +75,16 @@ export async function openNativeSink(dir: string, index: number): Promise<SnapDb
 /** Throws if the complete file is not a usable image, so that it is refused while its sender can still be told. */
 type ImageCheck = (path: string) => void | Promise<void>;
 
-async function openSink(dir: string, name: string, check: ImageCheck): Promise<SnapDbSink> {
+async function openSink(dir: string, name: string, check: ImageCheck, release?: Release): Promise<SnapDbSink> {
   const temporary = join(dir, `${TEMPORARY}${process.pid}-${++opened}-${name}`);
   const file = await attempt(temporary, () => open(temporary, "wx", FILE_MODE));
-  return new Sink({ dir, path: join(dir, name), temporary }, file, check);
+  return new Sink({ dir, path: join(dir, name), temporary }, file, check, release);
 }
 
 class Sink implements SnapDbSink {
   readonly #names: { readonly dir: string; readonly path: string; readonly temporary: string };
   readonly #check: ImageCheck;
+  readonly #release: Release | undefined;
   #file: FileHandle | undefined;
   #written = 0;
   #unsynced = 0;
@@ -95,7 +99,9 @@ class Sink implements SnapDbSink {
     names: { readonly dir: string; readonly path: string; readonly temporary: string },
     file: FileHandle,
     check: ImageCheck,
+    release: Release | undefined,
   ) {
+    this.#release = release;
     this.#names = names;
     this.#check = check;
     this.#file = file;
@@ -142,6 +148,7 @@ class Sink implements SnapDbSink {
     this.#batch = [];
     this.#batchBytes = 0;
     await attempt(this.#names.temporary, () => writeFully(file, batch, this.#written));
+    for (const chunk of batch) this.#release?.(chunk);
     this.#written += bytes;
     this.#unsynced += bytes;
     if (this.#unsynced < UNSYNCED_BYTES) return;
@@ -221,7 +228,7 @@ export type CleanOptions = {
 export async function cleanSnapDir(dir: string, { belowIndex, backendName }: CleanOptions): Promise<string[]> {
   const removed: string[] = [];
   for (const name of await attempt(dir, () => readdir(dir))) {
-    const index = parseSnapDbName(name);
+    const index = parseSnapDbName(name) ?? parseReceivedCheckpointName(name);
     const isOld = index !== undefined && index < belowIndex;
     const isTemporary =
       backendName !== undefined && (name.startsWith(TEMPORARY) || name.startsWith(`${backendName}.tmp`));

@@ -26,6 +26,17 @@ export function nativeImageName(index: number): string {
   return `${hex16(index)}.snap.lmdb`;
 }
 
+/** Names the index checkpoint that came with a snapshot. Its prefix makes the next start of any release remove it. */
+export function receivedCheckpointName(index: number): string {
+  return `tmp-${hex16(index)}.checkpoint`;
+}
+
+/** Returns the snapshot's index from a received checkpoint's name, or undefined for another file. */
+export function parseReceivedCheckpointName(name: string): number | undefined {
+  const match = /^tmp-([0-9a-f]{16})\.checkpoint$/.exec(name);
+  return match === null ? undefined : Number.parseInt(match[1]!, 16);
+}
+
 /** Index of a received backend's name, or undefined for another file. */
 export function parseSnapDbName(name: string): number | undefined {
   const match = /^([0-9a-f]{16})\.snap\.(?:db|lmdb)$/.exec(name);

@@ -73,6 +73,15 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    name: "received-leases-unverified",
+    bug: "A snapshot's index checkpoint was used although it lacked lease attachments, so keys outlived their lease.",
+    expects: "a member that stops by itself, because an accepted index equals a rebuilt one",
+    module: "mvcc/dist/checkpoint-verification.js",
+    find: "openedWith.leases.leaseOf(key) !== expectedLease",
+    replace: "false",
+    hint: { favour: ["isolate", "crash"], voters: 3, member: MANY_SNAPSHOTS, workload: { profile: "leaseStorm" } },
+  },
+  {
     name: "log-compacted-beyond-applied",
     bug: "etcd #11888: the log was compacted further than what the backend, and so a snapshot of it, holds.",
     expects: "a member that stops by itself; C6 equal hashes",

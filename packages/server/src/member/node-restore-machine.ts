@@ -1,0 +1,80 @@
+/**
+ * Opens the state machine on a backend, in slices. Its index comes from the backend's own checkpoint, from one that was
+ * received with a snapshot, or from all rows. A checkpoint that cannot be used only makes this slower.
+ */
+import { existsSync } from "node:fs";
+import { messageOf } from "@quorate/base";
+import { type Machine, type MachineOptions, MachineRestore } from "@quorate/machine";
+import { encodeRevision, type Indexes, readCheckpoint, verifyReceivedIndex } from "@quorate/mvcc";
+import { inSlices, type LmdbBackend, moveFile, openFileSource, PinnedPages, prefetch } from "@quorate/storage";
+import type { StructuredLogger } from "@quorate/telemetry";
+import { checkpointPath, removeQuietly } from "./node-index-checkpoints.ts";
+
+/** This many rows are restored between two reads of the clock. */
+const RESTORE_ROWS = 32;
+
+type Options = MachineOptions & { readonly logger?: StructuredLogger };
+type Source = { readonly backend: LmdbBackend; readonly pages: PinnedPages; readonly options: Options };
+
+/**
+ * Nothing writes to the backend meanwhile, so rows are read directly from the pages of its file. That is faster, and
+ * the pages do not stay mapped.
+ * @param received the path of the checkpoint that may have come with the backend.
+ */
+export async function restoreMachine(backend: LmdbBackend, options: Options, received?: string): Promise<Machine> {
+  const source = { backend, options, pages: new PinnedPages(backend.file, undefined) };
+  try {
+    const machine = await (received === undefined ? fromOwnCheckpoint(source) : fromReceived(source, received));
+    if (machine !== undefined) return machine;
+    await prefetch(backend.file, backend.stats.sizeBytes);
+    return await inSlices(replay(source, undefined));
+  } finally {
+    await source.pages.close();
+  }
+}
+
+async function fromOwnCheckpoint(source: Source): Promise<Machine | undefined> {
+  const path = checkpointPath(source.backend.file);
+  await removeQuietly(`${path}.tmp`);
+  const indexes = await useCheckpoint(source, path, async (loaded) => loaded);
+  return indexes && inSlices(replay(source, indexes));
+}
+
+/** The checkpoint becomes the backend's own only when it is verified, so no start finds an unverified one. */
+function fromReceived(source: Source, path: string): Promise<Machine | undefined> {
+  return useCheckpoint(source, path, async (indexes) => {
+    const machine = await inSlices(replay(source, indexes));
+    const { store, lessor } = machine.parts;
+    await inSlices(verifyReceivedIndex(store, lessor, source.pages.rowCount("key")));
+    await moveFile(path, checkpointPath(source.backend.file));
+    return machine;
+  });
+}
+
+/** Returns undefined if the index must be rebuilt. An unusable checkpoint is removed. */
+async function useCheckpoint<T>(
+  { backend, options: { logger } }: Source,
+  path: string,
+  use: (indexes: Indexes) => Promise<T>,
+): Promise<T | undefined> {
+  if (!existsSync(path)) return undefined;
+  try {
+    const file = openFileSource(path);
+    const indexes = await inSlices(readCheckpoint(file, backend)).finally(file.close);
+    const result = await use(indexes);
+    logger?.info("loaded index checkpoint", { path, revision: indexes.revision, keys: indexes.keys.size });
+    return result;
+  } catch (error) {
+    logger?.warn("ignored index checkpoint; rebuilding the index", { path, reason: messageOf(error) });
+    await removeQuietly(path);
+    return undefined;
+  }
+}
+
+/** Adds the rows that `indexes` lack. */
+function* replay({ backend, pages, options }: Source, indexes: Indexes | undefined): Generator<void, Machine, void> {
+  const from = indexes && encodeRevision({ main: indexes.revision + 1, sub: 0 });
+  const restore = new MachineRestore(backend, options, pages.scan("key", from), indexes);
+  while (!restore.step(RESTORE_ROWS)) yield;
+  return restore.machine();
+}
