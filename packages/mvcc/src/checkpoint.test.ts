@@ -160,6 +160,16 @@ describe("mvcc/checkpoint", () => {
     assert.throws(() => verify(lacksRow), /lists 22 revisions, but the backend has 21/);
   });
 
+  it("restores a missing lease attachment in the background, and reports a wrong one", () => {
+    const checked = (lease: bigint) => {
+      const { scan, openedWith } = received((store) => store.openedWith.leases.setLease("leased", lease));
+      scan.step(100, 0);
+      return openedWith.leases.leaseOf("leased");
+    };
+    assert.equal(checked(0n), 1n);
+    assert.throws(() => checked(-1n), /does not match/);
+  });
+
   it("is due for a snapshot unless the store is small or the last one is still useful", () => {
     const store = filled(10);
     const policy = new CheckpointPolicy(store, 100_000);

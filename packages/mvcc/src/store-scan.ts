@@ -2,8 +2,10 @@
  * Reads all rows of a store in the background: once after it is opened, and then once a day, because nothing else reads
  * old rows. The scan compares each row with the index and recounts the digest. It writes nothing and delays nothing.
  */
+import { setLeaseOfBytes } from "./lease-attachments.ts";
 import { mainOf, subOf } from "./revision.ts";
 import { RowCheck } from "./row-check.ts";
+import { readRowHead } from "./row-head.ts";
 import type { StoreState } from "./store-state.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1_000;
@@ -30,12 +32,16 @@ export class StoreScan {
   step(budget: number, nowMs: number, restMs: number = DAY_MS): ScanStep {
     const { digest, rows, writing } = this.#state;
     if (this.#check === undefined && (writing || nowMs < this.#lastStepMs + restMs)) return "resting";
+    const checksCheckpoint = !this.#hasCompleted && this.#state.openedWith.revision >= 0;
+    // A lease that is being revoked must not gain a key.
+    if (checksCheckpoint && writing) return "scanning";
     const check = this.#check ?? this.#begin();
     this.#lastStepMs = nowMs;
     this.#check = undefined;
     const isDone = check.step(budget, (key, row, isDescribed) => {
       digest.recount(mainOf(key), subOf(key), row);
       if (!isDescribed) rows.valueless.distrustIndex();
+      if (!isDescribed && checksCheckpoint) this.#attach(row);
     });
     if (!isDone) {
       this.#check = check;
@@ -44,6 +50,15 @@ export class StoreScan {
     this.#hasCompleted = true;
     rows.valueless.trustIndex();
     return digest.endRecount() ? "intact" : "changed";
+  }
+
+  /**
+   * Attaches a key to the lease of its newest row, as a rebuild would. A checkpoint that lacks the attachment need not
+   * be damaged, because an imported row may name a lease that was granted later.
+   */
+  #attach(row: Uint8Array): void {
+    const { keyStart, keyEnd, lease } = readRowHead(row);
+    setLeaseOfBytes(this.#state.leases, row, keyStart, keyEnd, lease);
   }
 
   #begin(): RowCheck {
