@@ -6,6 +6,7 @@ import { describe, it, type TestContext } from "node:test";
 import { createCertificateAuthority, until } from "@quorate/testkit";
 import { Flag, FrameType, PREFACE } from "./http2/frame.ts";
 import { bytesMethod, type GrpcServerOptions, Router, type ServerCall } from "./index.ts";
+import { Turn } from "./node-turn.ts";
 import { connect, HOST, serve } from "./testing/node-loopback.ts";
 import { frame, RawClient } from "./testing/raw-client.ts";
 
@@ -38,6 +39,16 @@ function gone(socket: Socket): Promise<unknown> {
 }
 
 describe("grpc/node-limits", () => {
+  it("holds no output buffer for an idle TLS connection", async (t) => {
+    const turn = new Turn();
+    const [take, give] = [t.mock.method(turn.pool, "take").mock, t.mock.method(turn.pool, "give").mock];
+    const authority = createCertificateAuthority("ca");
+    const { echo, port } = await start(t, { turn, tls: authority.issue("leaf") });
+    assert.equal(await echo(connect(t, port, { tls: { ca: authority.ca } })), 0);
+    assert.ok(take.callCount() > 0);
+    await until(() => give.callCount() === take.callCount(), "every buffer is back in the pool");
+  });
+
   it("waits for a client that reads nothing, buffers little for it, serves the others, and delivers everything", async (t) => {
     const lab = await start(t, {});
     const socket = await lab.dial();

@@ -37,11 +37,14 @@ export class Link<C, H> implements Flushable, Reader {
   #unread: Buffer[] = [];
   /** Written, and perhaps not yet copied by the kernel. */
   readonly #unsentBuffers: Uint8Array[] = [];
+  /** A write to a TLS socket always completes later. A plain socket is spared the callback, which costs a tick. */
+  readonly #onWritten: (() => void) | undefined;
 
   constructor(socket: Socket, turn: Turn, options: LinkOptions) {
     this.socket = socket;
     this.#turn = turn;
     this.#options = options;
+    this.#onWritten = "encrypted" in socket ? () => this.#reclaim() : undefined;
     socket.setNoDelay(true);
     socket.setKeepAlive(true, TCP_KEEPALIVE_MS);
     readDirectly(socket, (chunk: Buffer) => this.#arrived(chunk));
@@ -114,7 +117,7 @@ export class Link<C, H> implements Flushable, Reader {
 
   #write(length: number, buffer: Uint8Array): void {
     this.#reclaim();
-    this.socket.write(buffer.subarray(0, length));
+    this.socket.write(buffer.subarray(0, length), this.#onWritten);
     this.#unsentBuffers.push(buffer);
     this.#reclaim();
   }

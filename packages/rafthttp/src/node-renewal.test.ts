@@ -6,10 +6,28 @@ import { describe, it } from "node:test";
 import type { TLSSocket } from "node:tls";
 import { createCertificateAuthority, listenOnLoopback } from "@quorate/testkit";
 import { createDialer, createPeerServer } from "./index.ts";
+import { exchange } from "./node-request.ts";
 
 const [ours, next] = [createCertificateAuthority("ours"), createCertificateAuthority("next")];
 
 describe("rafthttp/node-renewal", () => {
+  it("reuses one connection for short requests until the certificate is renewed", async (t) => {
+    let dialling = { ...ours.issue("client 1"), ca: ours.ca };
+    const serving = { ...ours.issue("server"), ca: ours.ca };
+    const tls = { clientCertAuth: true, renewed: { serving: () => serving, dialling: () => dialling } };
+    const sockets = new Set();
+    const server = createPeerServer(tls, ({ socket }, response) => response.end(String(sockets.add(socket).size)));
+    const url = `https://127.0.0.1:${await listenOnLoopback(server)}`;
+    const dialer = createDialer(tls, 60_000);
+    t.after(() => server.close().closeAllConnections());
+    t.after(dialer.close);
+    const count = async () =>
+      (await exchange(dialer, { method: "GET", url, path: "/", headers: {}, deadlineMs: 60_000 })).body;
+    assert.deepEqual([await count(), await count()], ["1", "1"]);
+    dialling = { ...ours.issue("client 2"), ca: ours.ca };
+    assert.deepEqual([await count(), await count()], ["2", "2"]);
+  });
+
   it("shows and trusts what counts when a connection begins, and keeps those that are up", async (t) => {
     let serving = { ...ours.issue("server 1"), ca: ours.ca };
     let dialling = { ...ours.issue("client 1"), ca: ours.ca };

@@ -80,11 +80,12 @@ class SecureDials {
   readonly #agent: https.Agent;
   #credentials: Credentials | undefined;
   #options: ConnectionOptions;
+  #renewals = 0;
 
   constructor(tls: Partial<TlsOptions>) {
     this.#tls = tls;
     this.#credentials = tls.renewed?.dialling();
-    this.#options = secureContextOf({ ...tls, ...this.#credentials });
+    this.#options = dialOptionsOf({ ...tls, ...this.#credentials }, this.#renewals);
     // A resumed session would not verify the server's certificate again.
     this.#agent = new https.Agent({ keepAlive: true, noDelay: true, maxCachedSessions: 0, ...this.#options });
   }
@@ -92,7 +93,8 @@ class SecureDials {
   open(url: string, options: http.RequestOptions, own: boolean): http.ClientRequest {
     this.#renew();
     const request = https.request({
-      ...this.#options,
+      // Recent versions of Node do not reuse the connection of a request that has its own `checkServerIdentity`.
+      ...(own && this.#options),
       ...placeOf(url),
       ...options,
       agent: own ? false : this.#agent,
@@ -115,10 +117,19 @@ class SecureDials {
     const credentials = this.#tls.renewed?.dialling();
     if (credentials === this.#credentials) return;
     this.#credentials = credentials;
-    this.#options = secureContextOf({ ...this.#tls, ...credentials });
-    // An agent's options take precedence over those of a request.
+    this.#options = dialOptionsOf({ ...this.#tls, ...credentials }, ++this.#renewals);
     Object.assign(this.#agent.options, this.#options);
   }
+}
+
+/**
+ * An agent names its pools after a request's key and certificates, and builds and hashes that name several times for
+ * each request. The secure context already holds them, so they are left out. `sessionIdContext`, which only servers
+ * use, is part of the name too, and gives renewed certificates a pool of their own.
+ */
+function dialOptionsOf(tls: Partial<TlsOptions>, renewals: number): ConnectionOptions {
+  const { cert: _cert, key: _key, ca: _ca, ...options } = secureContextOf(tls);
+  return { ...options, sessionIdContext: String(renewals) };
 }
 
 /** Node's own timeout starts once a connection is up: this one covers a host that never responds. */

@@ -86,6 +86,7 @@ export class StreamWriter {
   #run(): void {
     const { flushMessages, flushBytes } = this.#deps.limits;
     while (this.#response !== undefined && this.#blockedAt === undefined && this.#queue.length > 0) {
+      this.#reclaim();
       for (let n = 0; n < flushMessages && this.#out.length < flushBytes; n++) {
         const m = this.#queue.shift();
         if (m === undefined) break;
@@ -95,6 +96,11 @@ export class StreamWriter {
       }
       this.#flush();
     }
+  }
+
+  /** Reuses the buffer if all earlier writes are complete. Under TLS that is never so right after a write. */
+  #reclaim(): void {
+    if (this.#response !== undefined && bodyOf(this.#response).writableLength === 0) this.#out.reclaim();
   }
 
   #flush(): void {
@@ -108,8 +114,6 @@ export class StreamWriter {
     corked?.cork();
     for (const piece of pieces) hasRoom = body.write(piece) && hasRoom;
     corked?.uncork();
-    // The kernel, or TLS, has copied all of it.
-    if (body.writableLength === 0) this.#out.reclaim();
     if (!hasRoom) this.#blockedAt = performance.now();
   }
 
@@ -125,6 +129,7 @@ export class StreamWriter {
       if (performance.now() - this.#blockedAt > this.#deps.limits.writeTimeoutMs) this.#detach();
       return;
     }
+    this.#reclaim();
     this.#encoder.encode(this.#out, undefined);
     this.#flush();
   }

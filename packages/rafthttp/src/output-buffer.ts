@@ -89,7 +89,7 @@ export class OutputBuffer {
     return pieces;
   }
 
-  /** Call it right after `pieces` if they are no longer needed: their memory is reused. */
+  /** Reuses the memory of all earlier pieces. Call it between `pieces` and the next append, once they are sent. */
   reclaim(): void {
     this.#bytes = this.#whole;
   }
