@@ -11,10 +11,12 @@ import {
   runProxy,
   TcpProxy,
 } from "@quorate/proxy";
+import { tuneMemory } from "@quorate/server";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { newSrvLookup } from "@quorate/tls";
 
 async function start(request: GatewayRequest, logger: StructuredLogger): Promise<RunningProxy> {
+  tuneMemory();
   const endpoints = await endpointsFor(request, logger);
   const own = await findOwnAddress(endpoints, request.listen);
   if (own !== undefined)

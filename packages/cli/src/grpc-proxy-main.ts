@@ -2,10 +2,14 @@
 
 import { nodeTlsHost } from "@quorate/flags";
 import { readProxyCommand, runProxy, startProxy } from "@quorate/proxy";
+import { tuneMemory } from "@quorate/server";
 
 const words = process.argv.slice(3);
 await runProxy(readProxyCommand(words, nodeTlsHost), {
   caller: "server/grpc-proxy-main.ts",
-  start: startProxy,
+  start(request, logger) {
+    tuneMemory();
+    return startProxy(request, logger);
+  },
   exit: (code) => process.exit(code),
 });

@@ -12,6 +12,7 @@ import {
 import { messageOf } from "@quorate/base";
 import { createClient, type TlsOptions } from "@quorate/client";
 import { quote } from "@quorate/flags";
+import { tuneMemory } from "@quorate/server";
 import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
 import { type Command, command } from "../ctl/command.ts";
 import { Failure, usageError } from "../ctl/failure.ts";
@@ -58,6 +59,7 @@ export const run: Command = command({
     // An unset variable in a script must not turn the encryption off.
     if (flags.encryptTo?.length === 0) throw usageError("--encrypt-to is empty: give an age public key");
     const verify = await verifyOptions(dir, flags, recipients.length > 0);
+    tuneMemory();
     const options = await connectOptions();
     const tls = typeof options.tls === "object" ? renewing(options.tls, readTls) : options.tls;
     // Like other commands that keep running, it also uses the other members of the cluster.
