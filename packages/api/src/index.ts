@@ -43,6 +43,7 @@ export { HealthService } from "./health/health-service.ts";
 export { KvEncoder } from "./kv/encoding.ts";
 export { KvService } from "./kv/kv-service.ts";
 export { decodePut, PlainPut } from "./kv/plain-put.ts";
+export { batchTtlOf, LEASE_BATCH_PATH, MAX_LEASE_BATCH } from "./lease/batch-protocol.ts";
 export {
   LeaseKeeper,
   type LeaseResult,

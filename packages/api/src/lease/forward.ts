@@ -2,132 +2,112 @@
  * Routes lease requests to the leader: locally if this member leads, else over the peer port. Retries until the request
  * timeout if there is no leader, the response is lost, or the leader changes.
  */
-import {
-  decodeLeaseInternalResponse,
-  decodeLeaseKeepAliveResponse,
-  encodeLeaseInternalRequest,
-  encodeLeaseKeepAliveRequest,
-  type LeaseTimeToLiveResponse,
-  newLeaseKeepAliveRequest,
-  newLeaseTimeToLiveRequest,
-  ProtoError,
-} from "@quorate/proto";
+import type { LeaseTimeToLiveRequest, LeaseTimeToLiveResponse } from "@quorate/proto";
 import type { ServiceErrorCode } from "../call/statuses.ts";
-import type { EtcdServer, PeerResponse } from "../etcd-server.ts";
+import type { EtcdServer } from "../etcd-server.ts";
 import type { LeaseKeeper, LeaseResult } from "./keeper.ts";
+import { type Attempt, LeaderClient } from "./leader-client.ts";
+import { RenewalBatcher } from "./renewal-batcher.ts";
 
 /** The delay before a retry. */
 const RETRY_MS = 50;
-const HTTP_OK = 200;
-const HTTP_NOT_FOUND = 404;
-const CONTENT_TYPE = "application/protobuf";
 /** This member lost its leadership during the request, or has not yet applied the first entry of its term. */
 const LEADER_CHANGED: ReadonlySet<ServiceErrorCode> = new Set(["NotPrimary", "TimeoutDueToLeaderFail"]);
 
 /** The waiting call, which may be cancelled before the response. */
 type Waiter = { readonly isFinished: boolean };
-
-/** One kind of request: how the leader serves it locally, and how it is forwarded. */
-type ForwardedRequest<T> = {
-  readonly path: string;
-  readonly body: Uint8Array;
-  readonly here: (done: (result: LeaseResult<T>) => void) => void;
-  /** Returns undefined for an invalid response. @throws ProtoError */
-  readonly decode: (body: Uint8Array) => T | undefined;
-};
+type Pending<T> = { readonly waiter: Waiter; readonly done: (result: LeaseResult<T>) => void };
+/** Its result is the lease's TTL in seconds. */
+type Renewal = Pending<number> & { readonly id: bigint };
 
 export class LeaseForwarder {
   readonly #server: EtcdServer;
   readonly #keeper: LeaseKeeper;
+  readonly #leader: LeaderClient;
+  readonly #batcher: RenewalBatcher<Renewal>;
+  /** The renewals of each stream that wait to be sent singly. The stream's read-ahead bounds them. */
+  readonly #singles = new Map<Waiter, Renewal[]>();
 
   constructor(server: EtcdServer, keeper: LeaseKeeper) {
     this.#server = server;
     this.#keeper = keeper;
+    this.#leader = new LeaderClient(server);
+    this.#batcher = new RenewalBatcher(server.timers, (batch, done) =>
+      this.#sendBatch(batch, this.#deadlineMs(), done),
+    );
   }
 
-  /** Renews a lease and returns its TTL in seconds. @param arrivedAfter as for the keeper. */
-  renew(
-    { id, arrivedAfter }: { readonly id: bigint; readonly arrivedAfter: number },
-    waiter: Waiter,
-    done: (result: LeaseResult<number>) => void,
-  ): void {
-    const forwarded: ForwardedRequest<number> = {
-      path: "/leases",
-      body: encodeLeaseKeepAliveRequest(newLeaseKeepAliveRequest({ ID: id })),
-      here: (onResult) => this.#keeper.renew(id, onResult, arrivedAfter),
-      decode: (body) => decodeLeaseKeepAliveResponse(body).TTL,
-    };
-    this.#run(forwarded, waiter, done);
+  /** Renews a lease. Returns false if the renewal's stream should stop reading until it has its results. */
+  renew(renewal: Renewal): boolean {
+    return this.#batcher.add(renewal);
   }
 
   /** A lease's remaining TTL. The response's header is meaningless. */
-  timeToLive(
-    { id, withKeys }: { readonly id: bigint; readonly withKeys: boolean },
-    waiter: Waiter,
-    done: (result: LeaseResult<LeaseTimeToLiveResponse>) => void,
-  ): void {
-    const leaseTimeToLiveRequest = newLeaseTimeToLiveRequest({ ID: id, keys: withKeys });
-    const forwarded: ForwardedRequest<LeaseTimeToLiveResponse> = {
-      path: "/leases/internal",
-      body: encodeLeaseInternalRequest({ leaseTimeToLiveRequest }),
-      here: (onResult) => this.#keeper.timeToLive(id, withKeys, onResult),
-      decode: (body) => decodeLeaseInternalResponse(body).leaseTimeToLiveResponse,
-    };
-    this.#run(forwarded, waiter, done);
-  }
-
-  #run<T>(forwarded: ForwardedRequest<T>, waiter: Waiter, done: (result: LeaseResult<T>) => void): void {
-    const server = this.#server;
-    const deadlineMs = server.now() + server.limits.requestTimeoutMs;
-    const again = (): void => {
-      // The client is gone.
-      if (waiter.isFinished) return done({ kind: "failed", code: "Timeout" });
-      if (server.now() >= deadlineMs) {
-        return done({ kind: "failed", code: server.raft.lead === 0n ? "NoLeader" : "Timeout" });
-      }
-      server.timers.after(RETRY_MS, attempt);
-    };
-    const onLocalResult = (result: LeaseResult<T>): void => {
-      if (result.kind === "failed" && LEADER_CHANGED.has(result.code)) again();
-      else done(result);
-    };
-    const attempt = (): void => {
-      if (server.raft.isLeader) return forwarded.here(onLocalResult);
-      if (server.raft.lead === 0n) return again();
-      this.#askLeader(forwarded, (result) => {
-        if (result?.status === HTTP_NOT_FOUND) return done({ kind: "failed", code: "LeaseNotFound" });
-        const value = result?.status === HTTP_OK ? decodeResponse(forwarded, result.body) : undefined;
-        if (value === undefined) again();
-        else done({ kind: "ok", value });
-      });
-    };
-    attempt();
-  }
-
-  /** Aborts when the leader changes: a request to a lost host would time out later than a short lease expires. */
-  #askLeader({ path, body }: ForwardedRequest<unknown>, done: (result: PeerResponse | undefined) => void): void {
-    const server = this.#server;
-    const { lead } = server.raft;
-    let isOver = false;
-    const finish = (result: PeerResponse | undefined): void => {
-      if (isOver) return;
-      isOver = true;
-      stopWatching();
-      done(result);
-    };
-    const stopWatching = server.timers.every(RETRY_MS, () => {
-      if (server.raft.lead !== lead) finish(undefined);
+  timeToLive(request: LeaseTimeToLiveRequest, waiter: Waiter, done: Pending<LeaseTimeToLiveResponse>["done"]): void {
+    this.#sendOne({ waiter, done }, this.#deadlineMs(), (settle) => {
+      if (this.#server.raft.isLeader) this.#keeper.timeToLive(request.ID, request.keys, settle);
+      else this.#leader.timeToLive(request, settle);
     });
-    server.askLeader({ path, contentType: CONTENT_TYPE, body }, finish);
   }
-}
 
-/** Decodes the leader's response; undefined if it is invalid. */
-function decodeResponse<T>({ decode }: ForwardedRequest<T>, body: Uint8Array): T | undefined {
-  try {
-    return decode(body);
-  } catch (error) {
-    if (error instanceof ProtoError) return undefined;
-    throw error;
+  #sendBatch(renewals: readonly Renewal[], deadlineMs: number, done: () => void): void {
+    const batch = renewals.filter(({ waiter }) => !waiter.isFinished);
+    if (batch.length === 0) return done();
+    const { raft, timers } = this.#server;
+    const settle = (results: readonly Attempt<number>[]): void => {
+      const left = batch.filter((renewal, i) => !this.#settle(renewal, results[i], deadlineMs));
+      if (left.length === 0) return done();
+      if (this.#leader.takesBatches) return void timers.after(RETRY_MS, () => this.#sendBatch(left, deadlineMs, done));
+      for (const renewal of left) this.#queueSingle(renewal);
+      done();
+    };
+    const ids = batch.map(({ id }) => id);
+    if (raft.isLeader) this.#keeper.renewBatch({ ids }, settle);
+    else if (raft.lead !== 0n && this.#leader.takesBatches) this.#leader.renewBatch(ids, settle);
+    else settle([]);
+  }
+
+  /** A single renewal takes a connection to the leader, so each stream sends one at a time, as in etcd. */
+  #queueSingle(renewal: Renewal): void {
+    const { waiter } = renewal;
+    const queue = this.#singles.get(waiter);
+    if (queue !== undefined) return void queue.push(renewal);
+    this.#singles.set(waiter, [renewal]);
+    this.#sendNextSingle(waiter);
+  }
+
+  #sendNextSingle(waiter: Waiter): void {
+    const renewal = this.#singles.get(waiter)?.shift();
+    if (renewal === undefined || waiter.isFinished) return void this.#singles.delete(waiter);
+    const done = (result: LeaseResult<number>): void => {
+      renewal.done(result);
+      this.#sendNextSingle(waiter);
+    };
+    this.#sendOne({ waiter, done }, this.#deadlineMs(), (settle) =>
+      (this.#server.raft.isLeader ? this.#keeper : this.#leader).renew(renewal.id, settle),
+    );
+  }
+
+  #sendOne<T>(pending: Pending<T>, deadlineMs: number, attempt: (settle: (result: Attempt<T>) => void) => void): void {
+    const { raft, timers } = this.#server;
+    const settle = (result: Attempt<T>): void => {
+      if (this.#settle(pending, result, deadlineMs)) return;
+      timers.after(RETRY_MS, () => this.#sendOne(pending, deadlineMs, attempt));
+    };
+    if (raft.lead === 0n) settle(undefined);
+    else attempt(settle);
+  }
+
+  /** Completes a request after an attempt, or returns false if it needs another. */
+  #settle<T>({ waiter, done }: Pending<T>, result: Attempt<T>, deadlineMs: number): boolean {
+    const server = this.#server;
+    if (result !== undefined && (result.kind === "ok" || !LEADER_CHANGED.has(result.code))) done(result);
+    else if (!waiter.isFinished && server.now() < deadlineMs) return false;
+    else done({ kind: "failed", code: server.raft.lead === 0n ? "NoLeader" : "Timeout" });
+    return true;
+  }
+
+  #deadlineMs(): number {
+    return this.#server.now() + this.#server.limits.requestTimeoutMs;
   }
 }

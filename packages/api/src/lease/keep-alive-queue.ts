@@ -1,6 +1,6 @@
 /**
- * The requests of one keep-alive stream. They are served one at a time, so responses keep their order, but read ahead,
- * so that one confirmation of leadership covers all that have arrived.
+ * The pending requests of one keep-alive stream. They are renewed concurrently, and this queue keeps their responses in
+ * order. It bounds them by pausing the stream, and never by failing a request.
  */
 import type { Call } from "../call/call.ts";
 
@@ -8,29 +8,34 @@ import type { Call } from "../call/call.ts";
 export const MAX_READ_AHEAD = 256;
 
 type Stream = Pick<Call<never, unknown>, "isFinished" | "pause" | "resume" | "end">;
+/** Writes a response, or fails the call. */
+type Respond = () => void;
+type Slot = { respond: Respond | undefined };
 
-export class KeepAliveQueue<T> {
+export class KeepAliveQueue {
   readonly #call: Stream;
-  readonly #serve: (request: T, served: () => void) => void;
-  readonly #requests: T[] = [];
-  #isServing = false;
-  #isDraining = false;
+  readonly #slots: Slot[] = [];
   #isPaused = false;
   #isEnding = false;
 
-  /** @param serve calls `served`, at once or later, unless it fails the call. */
-  constructor(call: Stream, serve: (request: T, served: () => void) => void) {
+  constructor(call: Stream) {
     this.#call = call;
-    this.#serve = serve;
   }
 
-  add(request: T): void {
-    this.#requests.push(request);
-    if (this.#requests.length >= MAX_READ_AHEAD) {
-      this.#isPaused = true;
-      this.#call.pause();
-    }
-    this.#drain();
+  /** Adds a request. The returned function takes its response, which is sent after those of all earlier requests. */
+  add(): (respond: Respond) => void {
+    const slot: Slot = { respond: undefined };
+    if (this.#slots.push(slot) >= MAX_READ_AHEAD) this.pause();
+    return (respond) => {
+      slot.respond = respond;
+      this.#drain();
+    };
+  }
+
+  /** Stops reading until every pending request has its response. */
+  pause(): void {
+    this.#isPaused = true;
+    this.#call.pause();
   }
 
   /** The client has sent its last request: the call ends after the last response. */
@@ -39,20 +44,10 @@ export class KeepAliveQueue<T> {
     this.#drain();
   }
 
-  readonly #served = (): void => {
-    this.#isServing = false;
-    this.#drain();
-  };
-
   #drain(): void {
-    if (this.#isDraining) return;
-    this.#isDraining = true;
-    while (!this.#isServing && !this.#call.isFinished && this.#requests.length > 0) {
-      this.#isServing = true;
-      this.#serve(this.#requests.shift()!, this.#served);
-    }
-    this.#isDraining = false;
-    if (this.#isServing || this.#call.isFinished) return;
+    const slots = this.#slots;
+    while (!this.#call.isFinished && slots[0]?.respond !== undefined) slots.shift()?.respond?.();
+    if (slots.length > 0 || this.#call.isFinished) return;
     if (this.#isEnding) return this.#call.end();
     if (!this.#isPaused) return;
     this.#isPaused = false;

@@ -10,6 +10,10 @@ import type { EtcdServer } from "../etcd-server.ts";
 
 /** How long what is committed may take to be applied, in milliseconds; etcd's applyTimeout. */
 const APPLY_WAIT_MS = 1_000;
+/** How long the other renewals of a batch wait for those that have to clear a checkpoint through the log. */
+const CHECKPOINT_WAIT_MS = 100;
+/** The leader and one other voter are a quorum of at most this many voters. */
+const MAX_VOTERS_FOR_TWO = 3;
 
 /** The leader's result for a lease. `LeaseNotFound` is final; other errors may be retried elsewhere. */
 export type LeaseResult<T> =
@@ -17,54 +21,79 @@ export type LeaseResult<T> =
   | { readonly kind: "failed"; readonly code: ServiceErrorCode };
 
 type Done<T> = (result: LeaseResult<T>) => void;
+type BatchDone = (results: readonly LeaseResult<number>[]) => void;
+
+/** A batch from a follower also names that member, and the term that it had after the renewals arrived there. */
+type Batch = { readonly ids: readonly bigint[]; readonly sender?: bigint; readonly term?: number };
 
 export class LeaseKeeper {
   readonly #server: EtcdServer;
-  #startedRounds = 0;
-  /** The latest round that confirmed leadership, and its term. */
-  #confirmed = { round: 0, term: 0 };
 
   constructor(server: EtcdServer) {
     this.#server = server;
   }
 
-  /** The confirmations started so far. A queued request notes this on arrival: any later one is valid for it. */
-  get startedRounds(): number {
-    return this.#startedRounds;
-  }
-
   /**
    * Renews a lease and returns its TTL in seconds. Errors: `LeaseNotFound`, `NotPrimary`, `TimeoutWaitAppliedIndex`,
    * and those of a proposal if a checkpoint must be reset.
-   * @param arrivedAfter `startedRounds` when the request arrived.
    */
-  renew(id: bigint, done: Done<number>, arrivedAfter: number = this.#startedRounds): void {
+  renew(id: bigint, done: Done<number>): void {
+    this.renewBatch({ ids: [id] }, ([result]) => done(result!));
+  }
+
+  /** Renews several leases with one confirmation of the leadership. The results are in the order of the IDs. */
+  renewBatch(batch: Batch, done: BatchDone): void {
+    const failAll: Done<never> = (failure) => done(batch.ids.map(() => failure));
     // A grant or a revocation may be committed and not applied yet: a lease that is gone must not be found again.
-    this.#whenLeading(arrivedAfter, done, () => this.#whenApplied(done, () => this.#renew(id, done)));
+    const go = (): void => this.#whenApplied(failAll, () => this.#renew(batch.ids, done));
+    if (this.#isConfirmedBySender(batch)) go();
+    else this.#whenLeading(failAll, go);
   }
 
   /** A lease's remaining TTL. The response has an empty header. Errors are those of `renew`. */
   timeToLive(id: bigint, withKeys: boolean, done: Done<LeaseTimeToLiveResponse>): void {
-    const arrivedAfter = this.#startedRounds;
-    this.#whenApplied(done, () => this.#whenLeading(arrivedAfter, done, () => this.#timeToLive(id, withKeys, done)));
+    this.#whenApplied(done, () => this.#whenLeading(done, () => this.#timeToLive(id, withKeys, done)));
   }
 
-  #renew(id: bigint, done: Done<number>): void {
-    const { lessor, auth } = this.#server.machine.parts;
-    if (!lessor.isPrimary) return done(failed("NotPrimary"));
+  #renew(ids: readonly bigint[], done: BatchDone): void {
+    const { lessor } = this.#server.machine.parts;
+    if (!lessor.isPrimary) return done(ids.map(() => failed("NotPrimary")));
+    const checkpointed = new Set<bigint>();
     // A keep-alive comes at any moment: counted from the member's last step, the lease would end that much too early.
     lessor.advance(this.#server.now());
-    const renewal = lessor.renew(id);
-    if (renewal === undefined) return done(failed("LeaseNotFound"));
-    const renewed: LeaseResult<number> = { kind: "ok", value: renewal.ttlSeconds };
-    if (!renewal.clearsCheckpoint) return done(renewed);
-    // Otherwise the next leader would give it no more than the checkpoint left.
-    const value = newLeaseCheckpointRequest({ checkpoints: [{ ID: id, remainingTTL: 0 }] });
-    const { term } = this.#server.raft;
-    this.#server.propose(auth.ofMembers, { kind: "leaseCheckpoint", value }, (settled) => {
-      if (settled.kind === "failed") return done(settled);
+    const results = ids.map((id): LeaseResult<number> => {
+      const renewal = lessor.renew(id);
+      if (renewal === undefined) return failed("LeaseNotFound");
+      if (renewal.clearsCheckpoint) checkpointed.add(id);
+      return { kind: "ok", value: renewal.ttlSeconds };
+    });
+    if (checkpointed.size === 0) return done(results);
+    const delaysOthers = ids.some((id) => !checkpointed.has(id));
+    this.#clearCheckpoints([...checkpointed], delaysOthers, (code) =>
+      done(results.map((result, i) => (code !== undefined && checkpointed.has(ids[i]!) ? failed(code) : result))),
+    );
+  }
+
+  /**
+   * Clears the checkpoints of renewed leases, or else the next leader would give them only the checkpointed time.
+   * @param delaysOthers if so, a slow log soon ends the wait with an error that callers retry.
+   */
+  #clearCheckpoints(ids: readonly bigint[], delaysOthers: boolean, done: (code?: ServiceErrorCode) => void): void {
+    const server = this.#server;
+    const { term } = server.raft;
+    let isLate = false;
+    const giveUp = (): void => {
+      isLate = true;
+      done("NotPrimary");
+    };
+    const cancel = delaysOthers ? server.timers.after(CHECKPOINT_WAIT_MS, giveUp) : undefined;
+    const value = newLeaseCheckpointRequest({ checkpoints: ids.map((ID) => ({ ID, remainingTTL: 0 })) });
+    server.propose(server.machine.parts.auth.ofMembers, { kind: "leaseCheckpoint", value }, (settled) => {
+      if (isLate) return;
+      cancel?.();
+      if (settled.kind === "failed") return done(settled.code);
       // If the proposal went to a successor, that had already started the lease from the checkpoint.
-      done(this.#server.raft.term === term ? renewed : failed("NotPrimary"));
+      done(server.raft.term === term ? undefined : "NotPrimary");
     });
   }
 
@@ -87,17 +116,28 @@ export class LeaseKeeper {
     });
   }
 
-  /** Continues once a round that started after the request arrived has confirmed that this member leads. */
-  #whenLeading(arrivedAfter: number, done: Done<never>, go: () => void): void {
+  /**
+   * A batch of the leader's term proves what a heartbeat response proves: its sender had not voted for a successor when
+   * the renewals arrived. Where the sender and the leader are a quorum, no round of heartbeats is needed.
+   */
+  #isConfirmedBySender({ sender, term }: Batch): boolean {
+    const { raft, machine, memberId } = this.#server;
+    const { cluster, lessor } = machine.parts;
+    if (term !== raft.term || !raft.isLeader || !lessor.isPrimary) return false;
+    const voters = [...cluster.members.values()].filter(({ isLearner }) => !isLearner);
+    return (
+      voters.length <= MAX_VOTERS_FOR_TWO && voters.filter(({ id }) => id === sender || id === memberId).length === 2
+    );
+  }
+
+  /** Continues once a round that starts after this call has confirmed that this member leads. */
+  #whenLeading(done: Done<never>, go: () => void): void {
     const server = this.#server;
     const { term, isLeader } = server.raft;
     if (!isLeader) return done(failed("NotPrimary"));
-    if (this.#confirmed.round > arrivedAfter && this.#confirmed.term === term) return go();
-    const round = ++this.#startedRounds;
     server.confirmRead((failure) => {
       const { raft } = server;
       if (failure !== undefined || !raft.isLeader || raft.term !== term) return done(failed("NotPrimary"));
-      this.#confirmed = { round, term };
       go();
     });
   }

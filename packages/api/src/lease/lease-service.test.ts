@@ -4,8 +4,10 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { StatusCode } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
 import {
+  decodeLeaseBatchRequest,
   decodeLeaseInternalRequest,
   decodeLeaseKeepAliveRequest,
+  encodeLeaseBatchResponse,
   encodeLeaseInternalResponse,
   encodeLeaseKeepAliveResponse,
   LeaseService as Methods,
@@ -13,9 +15,11 @@ import {
   newLeaseTimeToLiveResponse,
 } from "@quorate/proto";
 import { ServiceLab, SingleMember, type SingleMemberOptions } from "../testing/index.ts";
+import { LEASE_BATCH_PATH, MAX_LEASE_BATCH } from "./batch-protocol.ts";
 import { MAX_READ_AHEAD } from "./keep-alive-queue.ts";
 import { LeaseKeeper, type LeaseResult } from "./keeper.ts";
 import { LeaseService } from "./lease-service.ts";
+import { MAX_PENDING_RENEWALS } from "./renewal-batcher.ts";
 
 const OTHER = 7n;
 const NOT_FOUND = 404;
@@ -123,6 +127,7 @@ describe("api/lease-service", () => {
     server.isHeld = true;
     const renewed = keepAlive(lab, [5n]);
     const left = lab.ok(Methods.leaseTimeToLive, { ID: 5n, keys: false });
+    await nextTurn();
     assert.equal(server.confirmedReads, 2);
     server.follow(OTHER);
     server.release();
@@ -137,8 +142,7 @@ describe("api/lease-service", () => {
       await keepAlive(lab, ids),
       ids.map((id) => [id, id === 5n ? 60 : 0]),
     );
-    // In each batch the first request starts a round before the others arrive.
-    assert.equal(server.confirmedReads, 8);
+    assert.equal(server.confirmedReads, 4);
   });
 
   it("waits until a new leader's lessor is primary", async (t) => {
@@ -158,6 +162,7 @@ describe("api/lease-service", () => {
     server.follow(OTHER);
     server.isHeld = true;
     const renewed = keepAlive(lab, [5n]);
+    await nextTurn();
     // The request to the old leader stays held.
     server.isHeld = false;
     server.follow(server.memberId);
@@ -182,6 +187,7 @@ describe("api/lease-service", () => {
     const { lab, server } = start(t);
     let asked = 0;
     server.leaderAnswers = (path, body) => {
+      if (path === LEASE_BATCH_PATH) return { status: NOT_FOUND, body: new Uint8Array(0) };
       if (++asked === 1) return undefined;
       if (asked === 2) return { status: 408, body: new Uint8Array(0) };
       if (asked === 3) return { status: 200, body: Uint8Array.of(255) };
@@ -237,17 +243,108 @@ describe("api/lease-service", () => {
       server.follow(OTHER);
       propose(...args);
     };
-    assert.deepEqual(await new Promise((done) => keeper.renew(5n, done, 0)), { kind: "failed", code: "NotPrimary" });
+    assert.deepEqual(await new Promise((done) => keeper.renew(5n, done)), { kind: "failed", code: "NotPrimary" });
   });
 
   it("returns errors to requests that other members forward", async (t) => {
     const { server, keeper } = start(t);
-    // All share the first confirmation of leadership.
-    const renew = (id: bigint): Promise<LeaseResult<number>> => new Promise((done) => keeper.renew(id, done, 0));
+    const renew = (id: bigint): Promise<LeaseResult<number>> => new Promise((done) => keeper.renew(id, done));
     assert.deepEqual(await renew(5n), { kind: "failed", code: "LeaseNotFound" });
-    server.failure = "TimeoutWaitAppliedIndex";
+    server.whenApplied = (_ms, confirmed) => confirmed("TimeoutWaitAppliedIndex");
     assert.deepEqual(await renew(5n), { kind: "failed", code: "TimeoutWaitAppliedIndex" });
     server.follow(OTHER);
     assert.deepEqual(await renew(5n), { kind: "failed", code: "NotPrimary" });
+  });
+});
+
+/** Follows a leader that gives each lease its ID as the TTL, unless `ttlsOf` differs. Returns the batches it gets. */
+function followBatches(server: SingleMember, ttlsOf = (ids: readonly bigint[]) => ids.map(Number)): bigint[][] {
+  const batches: bigint[][] = [];
+  server.leaderAnswers = (_path, body) => {
+    const { ids } = decodeLeaseBatchRequest(body);
+    batches.push([...ids]);
+    return { status: 200, body: encodeLeaseBatchResponse({ ttls: ttlsOf(ids) }) };
+  };
+  server.follow(OTHER);
+  return batches;
+}
+
+describe("api/lease-service, batches", () => {
+  it("sends the renewals of all streams together, and repeats only those without a result", async (t) => {
+    const { lab, server } = start(t);
+    const responses = [[9], [-1, 0, 30], [10]];
+    const batches = followBatches(server, () => responses.shift()!);
+    const answers = await Promise.all([keepAlive(lab, [1n, 2n]), keepAlive(lab, [3n])]);
+    assert.deepEqual(answers.flat(2), [1n, 10, 2n, 0, 3n, 30]);
+    assert.deepEqual(batches, [[1n, 2n, 3n], [1n, 2n, 3n], [1n]]);
+  });
+
+  it("does not let a lost batch hold up other streams", async (t) => {
+    const { lab, server } = start(t);
+    followBatches(server);
+    server.isHeld = true;
+    const lost = keepAlive(lab, [1n]);
+    await nextTurn();
+    server.isHeld = false;
+    assert.deepEqual(await keepAlive(lab, [2n]), [[2n, 2]]);
+    server.release();
+    await lost;
+  });
+
+  it("stops reading at the bound, and fails no renewal", async (t) => {
+    const { lab, server } = start(t);
+    const batches = followBatches(server);
+    const ids = Array.from({ length: MAX_READ_AHEAD }, (_, i) => BigInt(i));
+    const lateStreams = 5;
+    server.isHeld = true;
+    const streams = Array.from({ length: MAX_PENDING_RENEWALS / ids.length + lateStreams }, () => keepAlive(lab, ids));
+    await nextTurn();
+    server.release();
+    assert.equal(batches.flat().length, MAX_PENDING_RENEWALS + lateStreams);
+    const expected = ids.map((id) => [id, Number(id)]);
+    for (const answers of await Promise.all(streams)) assert.deepEqual(answers, expected);
+    assert.equal(Math.max(...batches.map(({ length }) => length)), MAX_LEASE_BATCH);
+  });
+
+  it("sends singly to a leader that does not know batches, until the next term", async (t) => {
+    const { lab, server } = start(t);
+    const paths: string[] = [];
+    server.leaderAnswers = (path) => {
+      paths.push(path);
+      return { status: NOT_FOUND, body: new Uint8Array(0) };
+    };
+    server.follow(OTHER);
+    for (const id of [1n, 2n]) await keepAlive(lab, [id]);
+    server.raft.term++;
+    await keepAlive(lab, [3n]);
+    assert.deepEqual(paths, [LEASE_BATCH_PATH, "/leases", "/leases", LEASE_BATCH_PATH, "/leases"]);
+  });
+
+  it("needs no read round only if the sender is a voter in its term, and the two are a quorum", async (t) => {
+    const { server, keeper } = start(t);
+    const rounds = async (sender: bigint, term = server.raft.term): Promise<number> => {
+      server.confirmedReads = 0;
+      await new Promise((done) => keeper.renewBatch({ ids: [1n, 2n], sender, term }, done));
+      return server.confirmedReads;
+    };
+    for (const id of [2n, 3n, 4n]) server.join(id, id === 4n);
+    assert.equal(await rounds(2n), 0);
+    for (const sender of [4n, 5n, server.memberId]) assert.equal(await rounds(sender), 1);
+    for (const step of [-1, 1]) assert.equal(await rounds(2n, server.raft.term + step), 1);
+    server.join(5n, false);
+    assert.equal(await rounds(2n), 1);
+  });
+
+  it("answers the rest of a batch while the log is too slow to clear a checkpoint", async (t) => {
+    const { lab, server } = start(t);
+    for (const ID of [5n, 6n]) await lab.ok(Methods.leaseGrant, { ID, TTL: 600 });
+    server.machine.parts.lessor.checkpoint({ ID: 5n, remainingTTL: 100 }, false);
+    const { propose } = server;
+    server.propose = () => {};
+    const checkpointed = keepAlive(lab, [5n]);
+    assert.deepEqual(await keepAlive(lab, [6n]), [[6n, 600]]);
+    server.propose = propose;
+    assert.deepEqual(await checkpointed, [[5n, 600]]);
+    assert.equal(server.proposed.at(-1), "leaseCheckpoint");
   });
 });

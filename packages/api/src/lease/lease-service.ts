@@ -4,7 +4,6 @@
  */
 
 import { fail, latin1FromBytes } from "@quorate/base";
-import type { Caller } from "@quorate/host";
 import { checkMaySeeLease, checkMaySeeLeaseKeys, checkMayUseLease } from "@quorate/machine";
 import {
   type LeaseGrantRequest,
@@ -21,7 +20,7 @@ import {
 } from "@quorate/proto";
 import { leaseText } from "../account/action.ts";
 import type { Call } from "../call/call.ts";
-import { passes } from "../call/checks.ts";
+import { faultOf, passes } from "../call/checks.ts";
 import { newHeader } from "../call/header.ts";
 import { failCall } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
@@ -29,23 +28,21 @@ import type { MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
 import { LeaseForwarder } from "./forward.ts";
 import { KeepAliveQueue } from "./keep-alive-queue.ts";
-import type { LeaseKeeper } from "./keeper.ts";
+import type { LeaseKeeper, LeaseResult } from "./keeper.ts";
 
 /** Generated IDs are positive 63-bit numbers. */
 const POSITIVE_ID = (1n << 63n) - 1n;
 /** Above 2^23 entries V8 may fail to grow the lessor's Map, which would stop every member at the same entry. */
 const MAX_LEASES = 8_000_000;
 
-type Renewal = { readonly id: bigint; readonly caller: Caller; readonly arrivedAfter: number };
+type KeepAliveCall = Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse>;
 
 export class LeaseService {
   readonly #server: EtcdServer;
-  readonly #keeper: LeaseKeeper;
   readonly #leader: LeaseForwarder;
 
   constructor(server: EtcdServer, keeper: LeaseKeeper) {
     this.#server = server;
-    this.#keeper = keeper;
     this.#leader = new LeaseForwarder(server, keeper);
   }
 
@@ -82,41 +79,42 @@ export class LeaseService {
     });
   }
 
-  #keepAlive(call: Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse>): void {
-    const queue = new KeepAliveQueue<Renewal>(call, (request, served) => {
-      if (!this.#mayRenew(request, call)) return;
-      // As in etcd, the header has the store's revision before the renewal.
-      const header = newHeader(this.#server, this.#server.machine.parts.store.currentRev);
-      this.#leader.renew(request, call, (result) => {
-        if (result.kind === "failed" && result.code !== "LeaseNotFound") return failCall(call, result.code);
-        call.write({ header, ID: request.id, TTL: result.kind === "ok" ? result.value : 0 });
-        served();
-      });
-    });
+  #keepAlive(call: KeepAliveCall): void {
+    const queue = new KeepAliveQueue(call);
     // Pending work sees the cancellation in the call's state.
     call.onCancel = () => {};
     call.onEnd = () => queue.end();
-    call.onMessage = ({ ID }) =>
-      queue.add({ id: ID, caller: call.client.caller, arrivedAfter: this.#keeper.startedRounds });
+    call.onMessage = ({ ID }) => this.#renew(ID, call, queue);
   }
 
-  /** Fails the call and returns false if the caller may not use the lease. */
-  #mayRenew({ id, caller }: Renewal, call: Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse>): boolean {
-    const { auth, lessor: leases } = this.#server.machine.parts;
-    return !auth.isEnabled || passes(call, () => checkMayUseLease({ auth, leases }, caller, id));
+  #renew(id: bigint, call: KeepAliveCall, queue: KeepAliveQueue): void {
+    const { auth, lessor: leases, store } = this.#server.machine.parts;
+    const inOrder = queue.add();
+    const fault = auth.isEnabled
+      ? faultOf(() => checkMayUseLease({ auth, leases }, call.client.caller, id))
+      : undefined;
+    if (fault !== undefined) {
+      // The requests before a denied one get their responses, and those after it are never read.
+      queue.pause();
+      return inOrder(() => failCall(call, fault));
+    }
+    // As in etcd, the header has the store's revision before the renewal.
+    const header = newHeader(this.#server, store.currentRev);
+    const respond = (result: LeaseResult<number>): void => {
+      if (result.kind === "failed" && result.code !== "LeaseNotFound") return failCall(call, result.code);
+      call.write({ header, ID: id, TTL: result.kind === "ok" ? result.value : 0 });
+    };
+    if (!this.#leader.renew({ id, waiter: call, done: (result) => inOrder(() => respond(result)) })) queue.pause();
   }
 
-  #timeToLive(
-    { ID, keys: withKeys }: LeaseTimeToLiveRequest,
-    call: Call<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>,
-  ): void {
+  #timeToLive(request: LeaseTimeToLiveRequest, call: Call<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>): void {
     const server = this.#server;
-    this.#leader.timeToLive({ id: ID, withKeys }, call, (result) => {
+    this.#leader.timeToLive(request, call, (result) => {
       if (result.kind === "failed" && result.code !== "LeaseNotFound") return failCall(call, result.code);
       const header = newHeader(server, server.machine.parts.store.currentRev);
       if (result.kind === "ok" && !this.#mayRead(result.value.keys, call)) return;
       if (result.kind === "ok") call.respond({ ...result.value, header });
-      else call.respond({ header, ID, TTL: -1, grantedTTL: 0, keys: [] });
+      else call.respond({ header, ID: request.ID, TTL: -1, grantedTTL: 0, keys: [] });
     });
   }
 

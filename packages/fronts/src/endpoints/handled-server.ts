@@ -13,6 +13,7 @@ import type {
 import type { Handler } from "@quorate/http";
 import { type ClusterMember, MACHINE_ERROR_TEXTS } from "@quorate/machine";
 import { type FailureCode, MEMBER_ERROR_TEXTS } from "@quorate/member";
+import type { LeaseBatchRequest } from "@quorate/proto";
 
 export type Alarm = { readonly memberId: bigint; readonly alarm: string };
 
@@ -111,6 +112,8 @@ export interface HandledServer {
   /** Hashes the store at `revision`; 0 and less is the current one. */
   hashKv(revision: number, done: (result: HashResult) => void): void;
   renewLease(id: bigint, done: (result: RenewResult) => void): void;
+  /** Renews the leases of a batch, and returns the TTLs for its response. */
+  renewLeases(batch: LeaseBatchRequest, done: (ttls: number[]) => void): void;
   leaseTimeToLive(id: bigint, wantsKeys: boolean, done: (result: TimeToLiveResult) => void): void;
   /** A peer's progress, as this member has seen it since it started. */
   progressReportOn(id: bigint): PeerProgressReport;

@@ -14,6 +14,7 @@ import { newMember } from "@quorate/machine";
 import {
   decodeLeaseInternalResponse,
   decodeLeaseKeepAliveResponse,
+  encodeLeaseBatchRequest,
   encodeLeaseInternalRequest,
   encodeLeaseKeepAliveRequest,
 } from "@quorate/proto";
@@ -68,6 +69,7 @@ function serverWith(changes: Partial<HandledServer> = {}): HandledServer {
         kind: "hashed",
         hashed: { revision: 4, hash: 3848472164, compactRevision: 3, hashRevision: undefined },
       }),
+    renewLeases: ({ ids }, done) => done(ids.map(Number)),
     renewLease: (_id, done) => done({ kind: "renewed", ttlSeconds: 1000 }),
     leaseTimeToLive: (_id, wantsKeys, done) =>
       done({ kind: "alive", ttlSeconds: 999, grantedSeconds: 1000, keys: wantsKeys ? [Uint8Array.of(0x6b)] : [] }),
@@ -486,6 +488,8 @@ describe("fronts/peer-handlers", () => {
     const wrong: readonly [string, Uint8Array][] = [
       ["/leases", Uint8Array.of(0xff, 0xff)],
       ["/leases", timeToLive],
+      ["/quorate/leases", Uint8Array.of(0xff, 0xff)],
+      ["/quorate/leases", encodeLeaseBatchRequest({ ids: Array(1_001).fill(LEASE), sender: 1n, term: 1 })],
       ["/leases/internal", keepAlive],
       ["/leases/internal", new Uint8Array(0)],
       ["/leases/internal", timeToLive.subarray(0, 5)],

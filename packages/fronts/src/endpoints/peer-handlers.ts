@@ -2,7 +2,7 @@
  * The peer endpoints outside rafthttp: what members request from each other besides raft messages. The caller may be an
  * etcd member, so statuses and bodies must match etcd's exactly.
  */
-import type { LeaseKeeper, LeaseResult } from "@quorate/api";
+import { batchTtlOf, LEASE_BATCH_PATH, type LeaseKeeper, type LeaseResult, MAX_LEASE_BATCH } from "@quorate/api";
 import { idFromHex, idToHex, UINT64_MAX } from "@quorate/base";
 import {
   DIGESTS_PATH,
@@ -16,6 +16,7 @@ import {
 import {
   getOnly,
   type Handler,
+  type HandlerRequest,
   type HandlerResponse,
   type Header,
   json,
@@ -25,8 +26,10 @@ import {
 } from "@quorate/http";
 import { formatMember } from "@quorate/machine";
 import {
+  decodeLeaseBatchRequest,
   decodeLeaseInternalRequest,
   decodeLeaseKeepAliveRequest,
+  encodeLeaseBatchResponse,
   encodeLeaseInternalResponse,
   encodeLeaseKeepAliveResponse,
   type LeaseTimeToLiveResponse,
@@ -64,6 +67,7 @@ export type PeerHandledServer = Pick<
   | "promote"
   | "hashKv"
   | "renewLease"
+  | "renewLeases"
   | "leaseTimeToLive"
   | "progressReportOn"
   | "inspect"
@@ -78,6 +82,7 @@ export function peerHandlers(server: PeerHandledServer): Handler {
       ["/members/hashkv", hashKvHandler(server)],
       ["/leases", leasesHandler(server)],
       ["/leases/internal", leasesInternalHandler(server)],
+      [LEASE_BATCH_PATH, leaseBatchHandler(server)],
       [SPACE_PATH, getOnly((_request, respond) => respond(json(200, JSON.stringify(server.spaceReport?.() ?? {}))))],
       [DIGESTS_PATH, getOnly((_request, respond) => respond(json(200, JSON.stringify(server.digestReport?.() ?? {}))))],
       ["/downgrade/enabled", downgradeHandler(server)],
@@ -108,6 +113,11 @@ export function peerHandlers(server: PeerHandledServer): Handler {
 
 function clusterHeader({ clusterId }: PeerHandledServer): Header {
   return ["X-Etcd-Cluster-Id", idToHex(clusterId)];
+}
+
+function isOfOtherCluster({ clusterId }: PeerHandledServer, request: HandlerRequest): boolean {
+  const cluster = request.header("x-etcd-cluster-id");
+  return cluster !== undefined && cluster !== idToHex(clusterId);
 }
 
 /** The members as a JSON array. IDs are 64-bit numbers, which JSON.stringify cannot write. */
@@ -163,10 +173,7 @@ function parseDecimalId(text: string): bigint | undefined {
 
 function hashKvHandler(server: PeerHandledServer): Handler {
   return getOnly((request, respond) => {
-    const cluster = request.header("x-etcd-cluster-id");
-    if (cluster !== undefined && cluster !== idToHex(server.clusterId)) {
-      return respond(textLine(412, "cluster ID mismatch"));
-    }
+    if (isOfOtherCluster(server, request)) return respond(textLine(412, "cluster ID mismatch"));
     const revision = parseHashRequest(request.body);
     if (revision === undefined) return respond(textLine(400, UNREADABLE));
     server.hashKv(revision, (result) => {
@@ -218,6 +225,17 @@ function leasesHandler(server: PeerHandledServer): Handler {
       if (result.kind !== "renewed") return respond(leaseFailure(result, 400));
       respond(protobuf(encodeLeaseKeepAliveResponse({ header: undefined, ID, TTL: result.ttlSeconds })));
     });
+  };
+}
+
+/** Serves a batch of keep-alives. It never responds with 404, which tells a follower to send them singly. */
+function leaseBatchHandler(server: PeerHandledServer): Handler {
+  return (request, respond) => {
+    if (request.method !== "POST") return respond(methodNotAllowed("POST"));
+    if (isOfOtherCluster(server, request)) return respond(textLine(412, "cluster ID mismatch"));
+    const batch = decoded(decodeLeaseBatchRequest, request.body);
+    if (batch === undefined || batch.ids.length > MAX_LEASE_BATCH) return respond(textLine(400, UNREADABLE));
+    server.renewLeases(batch, (ttls) => respond(protobuf(encodeLeaseBatchResponse({ ttls }))));
   };
 }
 
@@ -276,12 +294,15 @@ function decoded<T>(decode: (bytes: Uint8Array) => T, body: Uint8Array): T | und
 }
 
 /** Adapts the lease keeper to the lease endpoints. */
-export function leaseHandlersOf(keeper: LeaseKeeper): Pick<HandledServer, "renewLease" | "leaseTimeToLive"> {
+export function leaseHandlersOf(
+  keeper: LeaseKeeper,
+): Pick<HandledServer, "renewLease" | "renewLeases" | "leaseTimeToLive"> {
   return {
     renewLease: (id, done) =>
       keeper.renew(id, (result) =>
         done(result.kind === "ok" ? { kind: "renewed", ttlSeconds: result.value } : failureOf(result)),
       ),
+    renewLeases: (batch, done) => keeper.renewBatch(batch, (results) => done(results.map(batchTtlOf))),
     leaseTimeToLive: (id, wantsKeys, done) => keeper.timeToLive(id, wantsKeys, (result) => done(timeToLive(result))),
   };
 }

@@ -209,3 +209,167 @@ export function encodeLeaseInternalResponse(x: LeaseInternalResponse): Uint8Arra
 export function decodeLeaseInternalResponse(bytes: Uint8Array): LeaseInternalResponse {
   return readLeaseInternalResponse(new Reader(bytes));
 }
+
+/** Renewals that a follower forwards together. etcd does not have this message. */
+export type LeaseBatchRequest = {
+  ids: bigint[];
+  /** The follower's member ID. */
+  sender: bigint;
+  /** The follower's term, read after all of the renewals had arrived there. */
+  term: number;
+};
+
+/** A LeaseBatchRequest with defaults for what `init` leaves out. */
+export function newLeaseBatchRequest(init: Partial<LeaseBatchRequest> = {}): LeaseBatchRequest {
+  return {
+    ids: init.ids ?? [],
+    sender: init.sender ?? 0n,
+    term: init.term ?? 0,
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeLeaseBatchRequest(x: LeaseBatchRequest): number {
+  let size = 0;
+  if (x.ids.length !== 0) {
+    let length = 0;
+    for (let i = 0; i < x.ids.length; i++) length += sizeId(x.ids[i]!);
+    size += 1 + sizeNumber(length) + length;
+  }
+  if (x.sender !== 0n) size += 1 + sizeId(x.sender);
+  if (x.term !== 0) size += 1 + sizeNumber(x.term);
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeLeaseBatchRequest` bytes. */
+export function writeLeaseBatchRequest(w: Writer, x: LeaseBatchRequest): void {
+  if (x.ids.length !== 0) {
+    let length = 0;
+    for (let i = 0; i < x.ids.length; i++) length += sizeId(x.ids[i]!);
+    w.number(10);
+    w.number(length);
+    for (let i = 0; i < x.ids.length; i++) w.id(x.ids[i]!);
+  }
+  if (x.sender !== 0n) {
+    w.number(16);
+    w.id(x.sender);
+  }
+  if (x.term !== 0) {
+    w.number(24);
+    w.number(x.term);
+  }
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readLeaseBatchRequest(r: Reader): LeaseBatchRequest {
+  const ids: bigint[] = [];
+  let sender = 0n;
+  let term = 0;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        ids.push(r.signedId());
+        break;
+      case 10: {
+        const outer = r.enter();
+        while (r.pos < r.end) ids.push(r.signedId());
+        r.leave(outer);
+        break;
+      }
+      case 16:
+        sender = r.id();
+        break;
+      case 24:
+        term = r.number();
+        break;
+      default:
+        r.skip(tag, 3);
+    }
+  }
+  return {
+    ids,
+    sender,
+    term,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeLeaseBatchRequest(x: LeaseBatchRequest): Uint8Array {
+  const bytes = new Uint8Array(sizeLeaseBatchRequest(x));
+  writeLeaseBatchRequest(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeLeaseBatchRequest(bytes: Uint8Array): LeaseBatchRequest {
+  return readLeaseBatchRequest(new Reader(bytes));
+}
+
+export type LeaseBatchResponse = {
+  /** Each requested lease gets its TTL in seconds, 0 if it does not exist, or -1 if its renewal must be sent again. */
+  ttls: number[];
+};
+
+/** A LeaseBatchResponse with defaults for what `init` leaves out. */
+export function newLeaseBatchResponse(init: Partial<LeaseBatchResponse> = {}): LeaseBatchResponse {
+  return {
+    ttls: init.ttls ?? [],
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeLeaseBatchResponse(x: LeaseBatchResponse): number {
+  let size = 0;
+  if (x.ttls.length !== 0) {
+    let length = 0;
+    for (let i = 0; i < x.ttls.length; i++) length += sizeInt(x.ttls[i]!);
+    size += 1 + sizeNumber(length) + length;
+  }
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeLeaseBatchResponse` bytes. */
+export function writeLeaseBatchResponse(w: Writer, x: LeaseBatchResponse): void {
+  if (x.ttls.length !== 0) {
+    let length = 0;
+    for (let i = 0; i < x.ttls.length; i++) length += sizeInt(x.ttls[i]!);
+    w.number(10);
+    w.number(length);
+    for (let i = 0; i < x.ttls.length; i++) w.int(x.ttls[i]!);
+  }
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readLeaseBatchResponse(r: Reader): LeaseBatchResponse {
+  const ttls: number[] = [];
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        ttls.push(r.int());
+        break;
+      case 10: {
+        const outer = r.enter();
+        while (r.pos < r.end) ttls.push(r.int());
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, 1);
+    }
+  }
+  return {
+    ttls,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeLeaseBatchResponse(x: LeaseBatchResponse): Uint8Array {
+  const bytes = new Uint8Array(sizeLeaseBatchResponse(x));
+  writeLeaseBatchResponse(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeLeaseBatchResponse(bytes: Uint8Array): LeaseBatchResponse {
+  return readLeaseBatchResponse(new Reader(bytes));
+}

@@ -3,11 +3,12 @@
  * promotions. It decides their delay and whether they arrive; the services handle their content.
  */
 
-import type { PeerResponse } from "@quorate/api";
+import { LEASE_BATCH_PATH, type PeerResponse } from "@quorate/api";
 import { EMPTY_BYTES, type Prng } from "@quorate/base";
 import { isOpenToOtherHistories } from "@quorate/control";
 import type { PeerRequest } from "../member/peer-request.ts";
 import type { Timeline } from "../world/event-queue.ts";
+import { OLD_VERSION } from "./plan.ts";
 import type { Roster } from "./roster.ts";
 
 export type RoutedRequest = { readonly from: bigint; readonly to: bigint; readonly request: PeerRequest };
@@ -50,7 +51,7 @@ export class PeerRequests {
     };
     queue.after(this.#timeoutMs, () => once(undefined));
     queue.after(this.#delayMs(), () => {
-      const { running, repairing } = roster.byId(to) ?? {};
+      const { running, repairing, version } = roster.byId(to) ?? {};
       const [server, clock] = running === undefined ? [repairing, repairing?.clock] : [running.server, running.clock];
       if (server === undefined || !network.isOpen(from, to)) return once(undefined);
       const respond = (result: PeerResponse | undefined): void => {
@@ -59,7 +60,8 @@ export class PeerRequests {
         });
       };
       const serve = (): void => {
-        if (isOpenToOtherHistories(request.path) || histories.admits(to, from)) server.servePeer(request, respond);
+        if (request.path === LEASE_BATCH_PATH && version === OLD_VERSION) respond({ status: 404, body: EMPTY_BYTES });
+        else if (isOpenToOtherHistories(request.path) || histories.admits(to, from)) server.servePeer(request, respond);
         else respond({ status: 412, body: EMPTY_BYTES });
       };
       clock?.after(0, () => this.#cluster.guard(to, serve));

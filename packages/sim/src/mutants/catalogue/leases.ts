@@ -44,7 +44,7 @@ const CHECKPOINTS = {
   disk: { meanSyncMs: 1, maxSyncMs: 4 },
 } as const;
 
-const IS_CONFIRMED = "if (this.#confirmed.round > arrivedAfter && this.#confirmed.term === term) return go();";
+const CONFIRM = "server.confirmRead((failure) => {";
 
 export const LEASE_MUTANTS: readonly Mutant[] = [
   {
@@ -69,8 +69,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     bug: "etcd PR 16822: a leader that had been deposed without knowing it kept renewing leases, and its successor let them expire.",
     expects: "C7 a keep-alive that succeeded holds for the TTL",
     module: "api/dist/lease/keeper.js",
-    find: IS_CONFIRMED,
-    replace: "if (arrivedAfter >= 0) return go();",
+    find: CONFIRM,
+    replace: `if (isLeader) return go(); ${CONFIRM}`,
     hint: TWO_LEADERS,
   },
   {
@@ -78,19 +78,54 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     bug: "Once in Quorate: a confirmation of leadership counted for a quarter of an election timeout, in which a leader whose port refused connections was replaced and answered for leases that its successor had revoked or granted.",
     expects: "C7 dead lease, lease not found, time to live",
     module: "api/dist/lease/keeper.js",
-    find: IS_CONFIRMED,
+    find: CONFIRM,
     replace: `const startedMs = server.now();
-      if (startedMs - this.#confirmed.startedMs < server.limits.electionTimeoutMs / 4 && this.#confirmed.term === term) return go();`,
-    also: [{ module: "api/dist/lease/keeper.js", find: "{ round, term }", replace: "{ round, term, startedMs }" }],
+      if (this.confirmed?.term === term && startedMs - this.confirmed.startedMs < server.limits.electionTimeoutMs / 4) return go();
+      ${CONFIRM} if (failure === undefined) this.confirmed = { term, startedMs };`,
     hint: TWO_LEADERS,
+  },
+  {
+    name: "renewal-joins-a-sent-batch",
+    bug: "A renewal takes the result of a batch that left before it arrived, and so of a confirmation that began too early.",
+    expects: "C7 early expiry, dead lease",
+    module: "api/dist/lease/renewal-batcher.js",
+    find: "this.#waiting.push(renewal);",
+    replace: `const sent = this.sent?.findLast(({ id }) => id === renewal.id);
+      if (sent?.result !== undefined) { renewal.done(sent.result); return true; }
+      const { done } = renewal;
+      renewal.done = (result) => { renewal.result = result; done(result); };
+      this.#waiting.push(renewal);`,
+    also: [
+      {
+        module: "api/dist/lease/renewal-batcher.js",
+        find: "this.#running++;",
+        replace: "this.#running++; this.sent = batch;",
+      },
+    ],
+    hint: LEASES,
+  },
+  {
+    name: "batch-results-out-of-order",
+    bug: "A follower gives each renewal of a batch the result of another.",
+    expects: "C7 dead lease, lease not found, other ttl",
+    module: "api/dist/lease/leader-client.js",
+    find: "ttls.map(resultOfBatchTtl)",
+    replace: "ttls.map(resultOfBatchTtl).reverse()",
+    hint: {
+      ...TWO_LEADERS,
+      only: [],
+      durationMs: 3_000,
+      member: CHECKPOINTS.member,
+      workload: { ...CHECKPOINTS.workload, rate: 1_000, clients: 30 },
+    },
   },
   {
     name: "lease-renewed-on-an-old-clock",
     bug: "Once in Quorate: a keep-alive between two steps of the member was counted from the step before, so that the lease ended up to a tick too early.",
     expects: "C7 early expiry",
     module: "api/dist/lease/keeper.js",
-    find: "lessor.advance(this.#server.now()); const renewal",
-    replace: "const renewal",
+    find: "lessor.advance(this.#server.now()); const results",
+    replace: "const results",
     // Today a renewal follows the step that confirms leadership, so the clock is old only if that step leaves it alone.
     also: [
       {
@@ -124,8 +159,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     bug: "etcd PR 20615, PR 20813: a keep-alive of a lease that had been revoked was answered with success.",
     expects: "C7 a keep-alive succeeds only where the lease lives at some moment of the call",
     module: "api/dist/lease/keeper.js",
-    find: 'if (renewal === undefined) return done(failed("LeaseNotFound"));',
-    replace: 'if (renewal === undefined) return done({ kind: "ok", value: 5 });',
+    find: 'if (renewal === undefined) return failed("LeaseNotFound");',
+    replace: 'if (renewal === undefined) return { kind: "ok", value: 5 };',
     hint: LEASES,
   },
   {
