@@ -97,7 +97,7 @@ function buildTables(): Int32Array {
   return tables;
 }
 
-/** Scrambles a checksum before it goes into a sum. CRCs are linear, so those of similar rows could cancel each other. */
+/** Scrambles a checksum for a sum. CRCs are linear, so those of similar rows could cancel each other. */
 export function mixHash(hash: number): number {
   const first = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   const second = Math.imul(first ^ (first >>> 13), 0xc2b2ae35);

@@ -1,4 +1,4 @@
-/** A priority queue of rows that gives out the oldest revision first. It is a binary heap outside the JavaScript heap. */
+/** A priority queue of rows that gives out the oldest revision first. It is a binary heap in one typed array. */
 import type { RowPlace } from "./row.ts";
 
 export class RevisionHeap {
