@@ -20,7 +20,7 @@ export const LOOK_UNITS = 1;
 /** A change of a key, without its bytes. */
 export const WRITE_UNITS = 50;
 const ROW_UNITS = 20;
-const BUILT_ROW_UNITS = 5;
+const BUILT_ROW_UNITS = 1;
 const UNIT_BYTES_LOG2 = 7;
 
 /** The cost of reading a row from the backend, or of adding one to a response. */
@@ -29,8 +29,8 @@ export function rowUnits(row: Uint8Array): number {
 }
 
 /** The cost of building a row from the index and adding it to a response. */
-export function builtRowUnits(row: Uint8Array): number {
-  return BUILT_ROW_UNITS + (row.length >>> UNIT_BYTES_LOG2);
+export function builtRowUnits(byteLength: number): number {
+  return BUILT_ROW_UNITS + (byteLength >>> UNIT_BYTES_LOG2);
 }
 
 /** The cost of applying a log entry with one change. */

@@ -8,7 +8,7 @@
  * Rows are read lazily: sorting by revision needs only the index, and so does a keys-only range of current rows.
  */
 import { compareBytes, EMPTY_BYTES } from "@quorate/base";
-import { decodeKeyValue, encodeKeyValue, SortOrder, SortTarget } from "@quorate/proto";
+import { decodeKeyValue, encodeKeyValue, SortOrder, SortTarget, type Writer } from "@quorate/proto";
 import { type Budget, builtRowUnits, LOOK_UNITS, rowUnits } from "./budget.ts";
 import { compacted, futureRev } from "./errors.ts";
 import type { KeyIndex } from "./key-index.ts";
@@ -18,7 +18,11 @@ import { readRowHead } from "./row-head.ts";
 import { Selection } from "./selection.ts";
 
 /** Receives the rows of a response, in order. An array qualifies. */
-export type RowSink = { push(row: Uint8Array): unknown };
+export type RowSink = {
+  push(row: Uint8Array): unknown;
+  /** Returns where to write the next row, which saves its allocation. Without a result the row is pushed. */
+  reserve?(length: number): Writer | undefined;
+};
 
 /** What a sort looks at. */
 type Order = number | Uint8Array;
@@ -118,24 +122,23 @@ export class RangeRun {
   }
 
   #take(key: KeyIndex, at: number, budget: Budget): void {
-    const main = key.mainAt(at);
-    const sub = key.subAt(at);
     const query = this.#query;
     if (this.#isFiltered) {
       const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = query;
-      if (!isWithin(main, minModRevision, maxModRevision)) return;
+      if (!isWithin(key.mainAt(at), minModRevision, maxModRevision)) return;
       const isCreationAsked = minCreateRevision !== 0 || maxCreateRevision !== 0;
       if (isCreationAsked && !isWithin(this.#headOf(key, at, budget).created, minCreateRevision, maxCreateRevision))
         return;
     }
     this.#passed++;
     if (this.#selection === undefined) {
-      if (this.#passed <= this.#limit) this.#give(this.#build(key, at, budget) ?? this.#read(main, sub, budget));
+      if (this.#passed <= this.#limit) this.#giveChange(key, at, budget);
       return;
     }
     // Beyond the limit most candidates lose, so it is cheaper to read the rows of those that win.
-    const built = this.#passed <= this.#limit ? this.#build(key, at, budget) : undefined;
-    this.#selection.add(this.#orderOf(key, at, budget), main, sub, built);
+    const length = this.#passed <= this.#limit ? this.#prepare(key, at, budget) : 0;
+    const built = length === 0 ? undefined : this.#view.rows.valueless.take(key, length);
+    this.#selection.add(this.#orderOf(key, at, budget), key.mainAt(at), key.subAt(at), built);
     budget.left -= LOOK_UNITS;
   }
 
@@ -150,11 +153,22 @@ export class RangeRun {
     return false;
   }
 
-  /** Returns the row for the response if it need not be read. */
-  #build(key: KeyIndex, at: number, budget: Budget): Uint8Array | undefined {
-    const row = this.#query.keysOnly ? this.#view.rows.valueless.build(key, at) : undefined;
-    if (row !== undefined) budget.left -= builtRowUnits(row);
-    return row;
+  /** Returns the length of the row for the response, or 0 if it cannot be built from the index. */
+  #prepare(key: KeyIndex, at: number, budget: Budget): number {
+    if (!this.#query.keysOnly) return 0;
+    const length = this.#view.rows.valueless.prepare(key, at);
+    budget.left -= builtRowUnits(length);
+    return length;
+  }
+
+  #giveChange(key: KeyIndex, at: number, budget: Budget): void {
+    const length = this.#prepare(key, at, budget);
+    if (length === 0) return this.#give(this.#read(key.mainAt(at), key.subAt(at), budget));
+    const { valueless } = this.#view.rows;
+    const w = this.#sink.reserve?.(length);
+    if (w === undefined) this.#sink.push(valueless.take(key, length));
+    else valueless.write(key, w);
+    this.#limitBytes(length);
   }
 
   #read(main: number, sub: number, budget: Budget): Uint8Array {
@@ -164,11 +178,13 @@ export class RangeRun {
 
   #give(row: Uint8Array): void {
     this.#sink.push(row);
-    if (this.#query.maxBytes !== undefined) this.#limitBytes(row.length, this.#query.maxBytes);
+    this.#limitBytes(row.length);
   }
 
   /** Lowers the limit to the rows given so far, once they are large enough. */
-  #limitBytes(rowBytes: number, maxBytes: number): void {
+  #limitBytes(rowBytes: number): void {
+    const { maxBytes } = this.#query;
+    if (maxBytes === undefined) return;
     this.#givenBytes += rowBytes;
     if (this.#givenBytes < maxBytes) return;
     this.#limit = this.#passed;

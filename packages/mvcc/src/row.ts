@@ -79,6 +79,25 @@ export function encodePlainRow(
 ): Uint8Array {
   const { keyStart, keyEnd, valueStart, valueEnd, lease } = put;
   const w = rowWriter(sizeSpans(put) + 3 + sizeNumber(created) + sizeNumber(main) + sizeNumber(version), slab);
+  writeRowHead(w, bytes, keyStart, keyEnd, created, main, version);
+  if (valueEnd > valueStart) {
+    w.number(42);
+    w.view(new Uint8Array(bytes.buffer, bytes.byteOffset + valueStart, valueEnd - valueStart));
+  }
+  writeRowLease(w, lease);
+  return w.bytes === SCRATCH ? scratchOf(w.pos) : w.bytes;
+}
+
+/** Writes the fields that come before a row's value. The key is `bytes[keyStart, keyEnd)`. */
+export function writeRowHead(
+  w: Writer,
+  bytes: Uint8Array,
+  keyStart: number,
+  keyEnd: number,
+  created: number,
+  main: number,
+  version: number,
+): void {
   const row = w.bytes;
   w.number(10);
   w.number(keyEnd - keyStart);
@@ -91,15 +110,12 @@ export function encodePlainRow(
   w.number(main);
   w.number(32);
   w.number(version);
-  if (valueEnd > valueStart) {
-    w.number(42);
-    w.view(new Uint8Array(bytes.buffer, bytes.byteOffset + valueStart, valueEnd - valueStart));
-  }
-  if (lease !== 0n) {
-    w.number(48);
-    w.id(lease);
-  }
-  return row === SCRATCH ? scratchOf(w.pos) : row;
+}
+
+export function writeRowLease(w: Writer, lease: bigint): void {
+  if (lease === 0n) return;
+  w.number(48);
+  w.id(lease);
 }
 
 /** Stores the encoded row of a put. */

@@ -119,6 +119,14 @@ export function encodeRows(rows: readonly Uint8Array[]): Uint8Array {
   return w.bytes;
 }
 
+/** Writes what precedes a row of this length in a range response. Returns false if the row would not fit. */
+export function beginRow(w: Writer, length: number): boolean {
+  if (w.pos + sizeField(length) > w.bytes.length) return false;
+  w.number(RANGE_KVS);
+  w.number(length);
+  return true;
+}
+
 function packedBytes(outcome: OpOutcome): number {
   if (outcome.kind === "range") return outcome.packed?.byteLength ?? 0;
   return outcome.kind === "txn" ? outcome.outcomes.reduce((sum, inner) => sum + packedBytes(inner), 0) : 0;

@@ -4,8 +4,9 @@
  */
 import { EMPTY_BYTES, StatusCode } from "@quorate/base";
 import type { PackedRows, RowBuffer } from "@quorate/machine";
+import { Writer } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
-import { encodeRows, type ResponseParts } from "./encoding.ts";
+import { beginRow, encodeRows, type ResponseParts } from "./encoding.ts";
 
 /** Rows that are encoded together. */
 const PART_BYTES = 128 * 1024;
@@ -19,24 +20,56 @@ export class ResponseRows implements RowBuffer {
   #rows: Uint8Array[] = [];
   #rowBytes = 0;
   #partBytes = 0;
+  /** The part that `reserve` fills. While there is one, `#rows` is empty. */
+  #open: Writer | undefined = undefined;
 
   get rows(): readonly Uint8Array[] {
     return this.#rows;
   }
 
+  /** Read it after the last row. */
   get packed(): PackedRows | undefined {
+    this.#closePart();
     return this.#partBytes === 0 ? undefined : { parts: this.#parts, byteLength: this.#partBytes };
   }
 
   push(row: Uint8Array): void {
+    const w = this.#open && this.reserve(row.length);
+    if (w !== undefined) {
+      w.bytes.set(row, w.pos);
+      w.pos += row.length;
+      return;
+    }
     this.#rows.push(row);
     this.#rowBytes += row.length;
-    if (this.#rowBytes < PART_BYTES && this.#rows.length < PART_ROWS) return;
-    const part = encodeRows(this.#rows);
-    this.#parts.push(part);
-    this.#partBytes += part.length;
+    if (this.#rowBytes >= PART_BYTES || this.#rows.length >= PART_ROWS) this.#packRows();
+  }
+
+  /** Only a response that already has a part gets its rows written in place. */
+  reserve(length: number): Writer | undefined {
+    if (this.#open !== undefined && beginRow(this.#open, length)) return this.#open;
+    if (this.#partBytes === 0) return undefined;
+    this.#closePart();
+    if (this.#rows.length > 0) this.#packRows();
+    this.#open = new Writer(new Uint8Array(PART_BYTES + length));
+    beginRow(this.#open, length);
+    return this.#open;
+  }
+
+  #packRows(): void {
+    this.#addPart(encodeRows(this.#rows));
     this.#rows = [];
     this.#rowBytes = 0;
+  }
+
+  #closePart(): void {
+    if (this.#open !== undefined) this.#addPart(this.#open.bytes.subarray(0, this.#open.pos));
+    this.#open = undefined;
+  }
+
+  #addPart(part: Uint8Array): void {
+    this.#parts.push(part);
+    this.#partBytes += part.length;
   }
 }
 
