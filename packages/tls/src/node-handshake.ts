@@ -45,7 +45,7 @@ const LINGER_MS = 1_000;
 const TICKET_RECORD_BYTES = 79;
 /** node:tls clients close the connection where Go's send an alert. With TLS 1.2 that is too late to be seen here. */
 const HUNG_UP =
-  "tls: the client hung up in the handshake; it may not trust this certificate (remote error: tls: bad certificate)";
+  "tls: the client hung up in the handshake; it may have timed out, or not trust this certificate (remote error: tls: bad certificate)";
 const SECRET = /^SERVER_TRAFFIC_SECRET_0 \S+ ([0-9a-f]+)/;
 
 export function runHandshake(raw: Socket, options: HandshakeOptions, { accepted, refused }: HandshakeResult): void {

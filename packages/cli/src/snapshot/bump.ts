@@ -21,7 +21,7 @@ const ADVICE_LASTS_MS = 24 * 60 * 60_000;
 export function checkBump({ bump, base, highestRevision, nowMs }: Bump): string[] {
   // The clock's revision also exceeds those of a cluster that --restore-from began, and that no backup has seen.
   const enough = startRevisionOf({ highestRevision }, nowMs) - base;
-  const remedy = `give every member --bump-revision ${enough} --mark-compacted`;
+  const remedy = `give all members the same bump, such as --bump-revision ${enough} --mark-compacted`;
   if (bump === 0) {
     const change = highestRevision > base ? `goes back from ${highestRevision} to ${base}` : "is not raised";
     return [

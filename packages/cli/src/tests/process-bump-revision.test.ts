@@ -17,7 +17,7 @@ async function restore([command, ...args]: readonly string[], bump?: number | st
   const flags = bump === undefined ? [] : [`--bump-revision=${bump}`, "--mark-compacted"];
   const { code, err } = await new Ctl({}).run(command!, "restore", ...args, `--data-dir=${dir}`, ...flags);
   assert.equal(existsSync(dir), code === 0, err);
-  return { code, err, named: /every member --bump-revision (\d+)/.exec(err)?.[1] };
+  return { code, err, named: /the same bump, such as --bump-revision (\d+)/.exec(err)?.[1] };
 }
 
 describe("cli/process-bump-revision", () => {
@@ -41,7 +41,7 @@ describe("cli/process-bump-revision", () => {
     const file = join(tempFolder(), SNAPSHOT);
     cpSync(join(ONE_HISTORY, SNAPSHOT), file);
     const { code, err } = await restore(["snapshot", file], 1);
-    assert.match(err, /--restore-from .* every member --bump-revision \d+/);
+    assert.match(err, /--restore-from .* the same bump, such as --bump-revision \d+/);
     assert.equal(code, 0);
   });
 });

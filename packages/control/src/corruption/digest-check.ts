@@ -76,7 +76,10 @@ export class DigestCheck {
     const { server, logger } = this.#deps;
     const differences = matches.map(({ id, difference }) => `${idToHex(id)}: ${difference}`).join(", ");
     if (this.#examined?.differences === differences && server.now() < this.#examined.untilMs) return done();
-    logger.warn("found different digests; comparing hashes of all data", { differences });
+    const fields = {
+      "peers-that-differ": matches.flatMap(({ id, difference }) => (difference === 0 ? [] : idToHex(id))),
+    };
+    logger.warn("found different digests; comparing hashes of all data", fields);
     const { currentRev, compactRev } = server.machine.parts.store;
     // A member that has missed a write may never reach this member's revision.
     const common = Math.min(currentRev, ...matches.map(({ revision }) => revision));
@@ -87,7 +90,7 @@ export class DigestCheck {
       const isRefuted = isSame && matches.every(({ id }) => comparison.hashes.has(id));
       const pauseMs = isRefuted ? Number.POSITIVE_INFINITY : PAUSE_FACTOR * comparison.slowestMs;
       this.#examined = { differences, untilMs: server.now() + pauseMs };
-      if (isRefuted) logger.warn("the members have the same data despite their digests", { differences });
+      if (isRefuted) logger.warn("the members have the same data despite their digests", fields);
       if (isSame) done();
       else this.#judge(comparison, revision, done);
     };
