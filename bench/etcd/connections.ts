@@ -41,6 +41,7 @@ const RETRY_FOR_MS = 30_000;
 export class Connections {
   /** Calls that ended with an error. */
   refused = 0;
+  #lastRefusal = "no call was refused";
   readonly #clients: readonly GrpcClient[];
 
   constructor({ port, otherPorts = [], connections, tlsFile }: Target, limits: GrpcClientOptions["limits"] = {}) {
@@ -56,11 +57,12 @@ export class Connections {
   /** Returns the response or the error. Workers are spread evenly over the connections. */
   attempt(worker: number, method: Method, request: Uint8Array): Promise<Uint8Array | Status> {
     const client = this.#clients[worker % this.#clients.length] as GrpcClient;
-    if (client.isClosing) throw new Error("the load lost its connection");
+    if (client.isClosing) throw new Error(`the load lost its connection: ${this.#lastRefusal}`);
     return new Promise((resolve) => {
       client.unary(method, request, {}, (status, response) => {
         if (status.code === StatusCode.OK && response !== undefined) return resolve(response);
         this.refused++;
+        this.#lastRefusal = status.message;
         resolve(status);
       });
     });

@@ -171,6 +171,20 @@ describe("grpc/at-work", () => {
     assert.equal(client.why, "nothing");
   });
 
+  it("keeps a peer that takes frames of 1 MiB and returns their window in steps of 4 KiB, as Go's does", () => {
+    const client = new RawClient();
+    client.send(frame(FrameType.Settings, 0, 0, [0, 4, ...uint32(1 << 21), 0, 5, ...uint32(1 << 20)]));
+    client.send(frame(FrameType.WindowUpdate, 0, 0, uint32(1 << 21)));
+    client.call(1, SERVER.path);
+    for (let n = 0; n < 20; n++) {
+      client.calls[0].write(new Uint8Array(1 << 20));
+      client.frames();
+      for (let step = 0; step < 256; step++)
+        for (const id of [0, 1]) client.send(frame(FrameType.WindowUpdate, 0, id, uint32(4_096)));
+    }
+    assert.equal(client.why, "nothing");
+  });
+
   it("bounds the responses that a client does not read, and queues its later calls", () => {
     const client = new RawClient({ maxAnswerBytes: 1_000_000, windowUpdateSlack: 1e6 });
     for (let id = 1; id < 101; id += 2) {

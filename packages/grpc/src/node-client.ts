@@ -144,7 +144,7 @@ export class GrpcClient {
 
   /** Ends the connection at once; open calls end with Unavailable. */
   close(): void {
-    this.#core.connection.fail(ErrorCode.NoError, "");
+    this.#core.connection.fail(ErrorCode.NoError, "the client closed it");
     this.#link.schedule();
   }
 

@@ -439,9 +439,9 @@ export class Connection<C, H> implements FrameEvents {
     this.guard.ignored(this.#work);
   }
 
-  /** Streams and DATA frames so far: with each, the peer may send frames that cost next to nothing. */
+  /** Streams and units of sent DATA so far: with each, the peer may send frames that cost next to nothing. */
   get #work(): number {
-    return this.#lastPeerStream / 2 + this.sender.dataFrames;
+    return this.#lastPeerStream / 2 + this.sender.dataUnits;
   }
 
   #newStream(id: number): Stream<C> {

@@ -7,7 +7,7 @@ import { ConnectionError } from "./connection-error.ts";
 import { ErrorCode } from "./frame.ts";
 import type { Limits } from "./limits.ts";
 
-/** The ignored frames, and the WINDOW_UPDATE frames, that each stream of the peer or DATA frame of ours allows. */
+/** The ignored frames, and the WINDOW_UPDATE frames, that each stream of the peer or unit of our DATA allows. */
 const FRAMES_EARNED = 8;
 
 export class Guard {

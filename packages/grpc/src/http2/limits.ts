@@ -53,7 +53,7 @@ export type Limits = {
   /** SETTINGS frames at once, and per second (CVE-2019-9515). */
   readonly settingsBurst: number;
   readonly settingsPerSecond: number;
-  /** PRIORITY and unknown frames (CVE-2019-9513) beyond the eight that each stream and DATA frame allows. */
+  /** PRIORITY and unknown frames (CVE-2019-9513) beyond the eight that each stream, DATA frame and 4 KiB sent allow. */
   readonly ignoredFrameSlack: number;
   /** Empty DATA frames in a row that do not end their stream (CVE-2019-9518). */
   readonly maxEmptyDataFrames: number;

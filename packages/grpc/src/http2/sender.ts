@@ -50,8 +50,8 @@ export class Sender<C> {
   readonly peer: PeerSettings = newPeerSettings();
   readonly encoder: HpackEncoder = new HpackEncoder();
   readonly queue: SendQueue<C> = new SendQueue();
-  /** DATA frames that were sent. */
-  dataFrames = 0;
+  /** One for each DATA frame that was sent, and one more for each 4 KiB, the step in which Go returns a window. */
+  dataUnits = 0;
   /** HEADERS or DATA were sent since the reader of this flag last cleared it. */
   hasSent = false;
   /** The socket holds too much: no DATA until it drained. */
@@ -333,7 +333,7 @@ export class Sender<C> {
   #sent(stream: Stream<C>, length: number): void {
     this.#window -= length;
     stream.sendWindow -= length;
-    this.dataFrames++;
+    this.dataUnits += 1 + (length >>> 12);
     this.hasSent = true;
   }
 
