@@ -109,6 +109,10 @@ async function runProcess({ name, files }: TestProcess, priority: Priority, repo
   stream.on("test:fail", (event) => report.failed(name, event));
   stream.on("test:stdout", (event) => report.printed(event.message));
   stream.on("test:stderr", (event) => report.printed(event.message));
+  // Node reports an error that is thrown after its test has ended only as a diagnostic, and fails the whole file.
+  stream.on("test:diagnostic", ({ message }) => {
+    if (/asynchronous activity/.test(message)) report.printed(`${name}: ${message}`);
+  });
   stream.resume();
   await once(stream, "end");
   timeout.stop();

@@ -8,7 +8,7 @@ export type TestEvent = {
   readonly skip?: string | boolean | undefined;
   readonly details: {
     readonly type?: string | undefined;
-    readonly error?: Error & { readonly failureType?: string };
+    readonly error?: Error & { readonly failureType?: string; readonly signal?: string | null };
   };
 };
 
@@ -48,7 +48,8 @@ export class TestReport {
   failed(process: string, { name, details: { error } }: TestEvent): void {
     // A suite or file that only fails because of its tests is not reported again.
     if (error?.failureType === "subtestsFailed") return;
-    this.#fail(process, name, describeCause(error?.cause ?? error?.message ?? "failed"));
+    const cause = describeCause(error?.cause ?? error?.message ?? "failed");
+    this.#fail(process, name, error?.signal ? `${cause}: its process ended with ${error.signal}` : cause);
   }
 
   /** Shows the output of a test: seeds, and whatever a broken test prints. */
