@@ -66,6 +66,7 @@ export class MemberHost<B extends HostBackend, I> {
     this.#state = { backend: start.backend, machine: start.machine };
     this.watchable = new WatchableStore(start.machine.parts.store);
     this.member = new Member(options, start, {
+      now,
       backendBytes: backends.sizeBytes,
       activeSince: (id) => peers.activeSince(id),
       ownWaiter: (proposal) => this.ownWaiter?.(proposal),

@@ -30,6 +30,18 @@ class Rows {
 const newWants = (): { more: boolean; stepAgainMs: number | undefined } => ({ more: false, stepAgainMs: undefined });
 
 describe("member/compaction-schedule", () => {
+  it("ends a slice of slow rows after 5 ms", () => {
+    let nowMs = 100;
+    const rows = new Rows(1_000);
+    rows.stepCompaction = (budget, isOver) => {
+      for (let n = 0; n < budget && !isOver(); n++) nowMs++;
+      return false;
+    };
+    const schedule = new CompactionSchedule({ compactionBatchRows: 1_000, compactionPauseMs: 10 }, () => nowMs);
+    schedule.step(rows, nowMs, newWants());
+    assert.equal(nowMs, 105);
+  });
+
   it("removes a batch in slices, pauses, and goes on no sooner than the pause is over", () => {
     const rows = new Rows(2_100);
     const finished: number[] = [];

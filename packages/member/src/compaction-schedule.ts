@@ -8,6 +8,8 @@ import { type Effects, stepWithin } from "./events.ts";
 
 /** Rows visited in one step. */
 const SLICE_ROWS = 500;
+/** A slice also ends after this time, because a row that is not in the page cache can take a millisecond. */
+const SLICE_MS = 5;
 /** The slice while clients write, and how long after a write that holds. */
 const GENTLE_ROWS = 100;
 const WRITING_MS = 1_000;
@@ -32,7 +34,7 @@ export type CompactingStore = {
   /** Rows and keys that compactions have visited. It does not rise while a compaction waits for a read. */
   readonly compactionVisits: number;
   readonly index: { readonly size: number; readonly changes: number };
-  readonly stepCompaction: (budget: number) => boolean;
+  readonly stepCompaction: (budget: number, isOver: () => boolean) => boolean;
 };
 
 export type CompactionScheduleOptions = {
@@ -56,15 +58,17 @@ type Run = {
 export class CompactionSchedule {
   readonly #options: CompactionScheduleOptions;
   readonly #maySkipPauses: boolean;
+  readonly #now: () => number;
   #run: Run | undefined;
   #resumeMs = Number.NEGATIVE_INFINITY;
   #changes = 0;
   #writingUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: CompactionScheduleOptions) {
+  constructor(options: CompactionScheduleOptions, now: () => number = () => 0) {
     const { compactionBatchRows, compactionPauseMs } = options;
     assert(compactionBatchRows > 0, "a batch removes something");
     this.#options = options;
+    this.#now = now;
     this.#maySkipPauses = compactionBatchRows >= DEFAULT_BATCH_ROWS && compactionPauseMs <= DEFAULT_PAUSE_MS;
   }
 
@@ -100,7 +104,9 @@ export class CompactionSchedule {
   /** Returns true if it was the last one. */
   #slice(run: Run, nowMs: number, effects: Pick<Effects<unknown>, "more" | "stepAgainMs">): boolean {
     const isGentle = this.#maySkipPauses && nowMs < this.#writingUntilMs && !isBehindWrites(run);
-    if (run.store.stepCompaction(isGentle ? GENTLE_ROWS : Math.min(SLICE_ROWS, run.rowsLeft))) return true;
+    const rows = isGentle ? GENTLE_ROWS : Math.min(SLICE_ROWS, run.rowsLeft);
+    const endMs = this.#now() + SLICE_MS;
+    if (run.store.stepCompaction(rows, () => this.#now() >= endMs)) return true;
     if (isGentle || this.#pausesAfterSlice(run)) {
       const stage = nowMs - run.startedMs < EARLY_MS ? "early" : "late";
       const pauseMs = isGentle ? GENTLE_PAUSE_MS[stage] : this.#options.compactionPauseMs;

@@ -5,7 +5,7 @@ import type { Applier } from "./applier.ts";
 import { BackendCommits } from "./backend-commits.ts";
 import { CompactionSchedule } from "./compaction-schedule.ts";
 import type { Effects } from "./events.ts";
-import { logLimits, type MemberOptions, type MemberStart } from "./member-options.ts";
+import { logLimits, type MemberOptions, type MemberPorts, type MemberStart } from "./member-options.ts";
 import type { RaftDriver } from "./raft-driver.ts";
 import { SnapshotPolicy } from "./snapshots.ts";
 import { v2Document } from "./v2-document.ts";
@@ -17,11 +17,16 @@ export class Maintenance {
   readonly #raft: RaftDriver;
   readonly #minCompactionCommit: number;
 
-  constructor(options: MemberOptions, start: MemberStart, raft: RaftDriver, backendBytes: () => number) {
+  constructor(
+    options: MemberOptions,
+    start: MemberStart,
+    raft: RaftDriver,
+    ports: Pick<MemberPorts, "backendBytes" | "now">,
+  ) {
     this.#raft = raft;
     this.#minCompactionCommit = options.compactionBatchRows / 2;
-    this.#commits = new BackendCommits(options, backendBytes);
-    this.#compaction = new CompactionSchedule(options);
+    this.#commits = new BackendCommits(options, ports.backendBytes);
+    this.#compaction = new CompactionSchedule(options, ports.now);
     this.#snapshots = new SnapshotPolicy(logLimits(options), start.snapshotIndex);
     if (start.mayHaveDowngraded === true) this.#snapshots.downgraded(start.machine.appliedIndex);
   }

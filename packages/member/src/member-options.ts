@@ -80,6 +80,8 @@ export type MemberPorts<W = never> = {
   readonly backendBytes: () => number;
   /** When the connection to a peer came up, on the clock of `step`; undefined while there is none. */
   readonly activeSince: (id: bigint) => number | undefined;
+  /** A clock that also advances during a step. It only ends a slice of a compaction that waits for the disk. */
+  readonly now?: () => number;
   /** For metrics only: they must not affect the member, or throw. */
   readonly figures?: MemberFigures;
   /** For the audit log: a waiter for the result of a proposal of the member itself. */

@@ -79,6 +79,6 @@ export function newParts<W>(options: MemberOptions, start: MemberStart, ports: M
     answers,
     confChanges: new ConfChanges(options.id, raft, start.confState),
     duties: new Duties(options),
-    maintenance: new Maintenance(options, start, raft, ports.backendBytes),
+    maintenance: new Maintenance(options, start, raft, ports),
   };
 }

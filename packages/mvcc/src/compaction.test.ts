@@ -40,6 +40,18 @@ describe("mvcc/compaction", () => {
     assert.ok(large < 3 * small, `${large} against ${small}`);
   });
 
+  it("removes one row in a slice whose time is over, and still finishes", () => {
+    const store = filled(50);
+    for (let i = 0; i < 50; i++) putKey(store, `key ${i}`, "second");
+    store.compact(store.currentRev);
+    while (store.compacting) {
+      const before = store.backend.rowsRead;
+      store.stepCompaction(100, () => true);
+      assert.ok(store.backend.rowsRead - before <= 1);
+    }
+    assert.equal(store.backend.rowsRead, 50);
+  });
+
   it("gives up etcd's hash when it is no longer wanted", () => {
     const store = filled(1_000);
     store.hashCompactions(true);

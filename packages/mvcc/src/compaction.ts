@@ -70,7 +70,7 @@ export class Compaction {
   }
 
   /** Does the work of up to this many rows. Returns true when nothing is left to do. */
-  step(rows: number): boolean {
+  step(rows: number, isOver?: () => boolean): boolean {
     assert(rows > 0, "a slice does something");
     const run = this.#running;
     if (run === undefined) return true;
@@ -78,14 +78,14 @@ export class Compaction {
     // A hash or a read in progress needs what this would remove.
     if (holds > 0 || reads.isAnyBefore(run.rev)) return false;
     const budget = { left: rows };
-    const slice = (): void => this.#slice(run, budget);
+    const slice = (): void => this.#slice(run, budget, isOver);
     if (counts.timeCompaction === undefined) slice();
     else counts.timeCompaction(run.phase === "list" || run.phase === "drop" ? "index" : "rows", slice);
     this.visits += Math.ceil(rows - budget.left);
     return !this.pending;
   }
 
-  #slice(run: Run, budget: Budget): void {
+  #slice(run: Run, budget: Budget, isOver?: () => boolean): void {
     switch (run.phase) {
       case "hash":
         if (!this.isHashing || this.#hash(run, budget)) run.phase = "list";
@@ -94,7 +94,7 @@ export class Compaction {
         if (run.obsolete.list(budget)) run.phase = "remove";
         return;
       case "remove":
-        if (this.#remove(run.obsolete, budget)) run.phase = run.obsolete.isAllListed ? "drop" : "list";
+        if (this.#remove(run.obsolete, budget, isOver)) run.phase = run.obsolete.isAllListed ? "drop" : "list";
         return;
       case "drop":
         if (run.obsolete.drop(budget)) this.#finish(run);
@@ -110,11 +110,12 @@ export class Compaction {
   }
 
   /** Returns true after the last listed row. A row is gone already if an interrupted compaction removed it. */
-  #remove({ listed }: ObsoleteRows, budget: Budget): boolean {
+  #remove({ listed }: ObsoleteRows, budget: Budget, isOver?: () => boolean): boolean {
     while (listed.size > 0 && budget.left > 0) {
       const row = removeRow(this.#state, listed.pop());
       budget.left -= row === undefined ? 1 : rowCost(row);
       if (row !== undefined) this.#state.counts.compactedKeysTotal++;
+      if (isOver?.() === true) break;
     }
     return listed.size === 0;
   }

@@ -156,9 +156,12 @@ export class Store implements ReadView {
     return this.#state.digest.list();
   }
 
-  /** Does the work of up to `budget` rows. True when nothing is left to do. */
-  stepCompaction(budget: number): boolean {
-    return this.#compaction.step(budget);
+  /**
+   * Does the work of up to `budget` rows. Returns true when nothing is left to do.
+   * @param isOver ends the slice early. It is asked after each removed row, since reading one may wait for the disk.
+   */
+  stepCompaction(budget: number, isOver?: () => boolean): boolean {
+    return this.#compaction.step(budget, isOver);
   }
 
   /**
