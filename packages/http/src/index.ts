@@ -47,6 +47,7 @@ export { nodeTimers } from "./node-timers.ts";
 export type { WebSocket } from "./node-ws.ts";
 export { profileHandlers, type Traces, traceHandlers } from "./profile-handlers.ts";
 export { redirectOf } from "./redirect.ts";
+export { FrameReader, frameOf, requestStreams, streamPathOf } from "./request-stream.ts";
 export {
   type ResponseStream,
   respondNow,

@@ -175,8 +175,9 @@ function firstOf(value: string | string[] | undefined): string | undefined {
 export function createPeerListener(
   handler: Handler,
   isSecure: boolean,
+  streams?: StreamedPaths,
 ): (request: IncomingMessage, response: ServerResponse) => void {
-  const options = { isSecure, bodyTimeoutMs: undefined };
+  const options = { isSecure, bodyTimeoutMs: undefined, streams };
   return (request, response) => {
     if (admitRequest(request, response)) serveHandler(handler, options, request, response);
   };

@@ -1,10 +1,14 @@
 /** Short HTTP requests to other members' peer ports, bounded in size and time. Retrying is left to the caller. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import { LEASE_BATCH_PATH } from "@quorate/api";
+import { EMPTY_BYTES } from "@quorate/base";
 import { HISTORY_HEADER, type PeerGet } from "@quorate/control";
+import { streamPathOf } from "@quorate/http";
 import { createDialer, DEFAULT_LIMITS, type Dialer, type TlsOptions } from "@quorate/rafthttp";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { descriptorBudget } from "@quorate/tls";
 import { ConcurrencyLimit } from "./concurrency-limit.ts";
+import { RequestStream } from "./node-request-stream.ts";
 
 /** The largest response that is read, such as a member list or a lease with its keys. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
@@ -15,6 +19,13 @@ const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 const SHARE_OF_PEERS = 1 / 8;
 const MAX_RUNNING = 256;
 const MAX_WAITING = 16_384;
+/** Batches of renewals move to a stream after this many in one period, which pay for its TLS handshake. */
+const BATCHES_BEFORE_STREAM = 20;
+/** A stream ends with its period. So the peer checks its headers again, and one that fails is seldom tried. */
+const STREAM_PERIOD_MS = 30_000;
+
+/** The batches that one peer URL has accepted in the current period. */
+type BatchPeriod = { accepted: number; stream: RequestStream | undefined };
 
 export type PeerRequest = {
   readonly method: "GET" | "POST";
@@ -43,6 +54,7 @@ export class PeerClient {
     Math.min(Math.ceil(descriptorBudget().shares.peers * SHARE_OF_PEERS), MAX_RUNNING),
     MAX_WAITING,
   );
+  readonly #periods = new Map<string, BatchPeriod>();
   #isClosed = false;
 
   constructor(tls: TlsOptions | undefined, logger?: StructuredLogger, wrap?: (dialer: Dialer) => Dialer) {
@@ -61,12 +73,7 @@ export class PeerClient {
 
   /** Resolves to undefined if the request fails or times out. */
   ask(request: PeerRequest): Promise<PeerReply | undefined> {
-    const { url, path, timeoutMs } = request;
-    const deadlineMs = performance.now() + timeoutMs;
-    return this.#limit.run(`${url}${path}`, timeoutMs, async () => {
-      if (this.#isClosed) return undefined;
-      return this.#send({ ...request, timeoutMs: Math.max(1, deadlineMs - performance.now()) });
-    });
+    return request.path === LEASE_BATCH_PATH ? this.#askBatch(request) : this.#askSingly(request);
   }
 
   /** `ask` with a callback, as the port of `control`. */
@@ -76,7 +83,47 @@ export class PeerClient {
 
   close(): void {
     this.#isClosed = true;
+    for (const { stream } of this.#periods.values()) stream?.close();
     this.dialer.close();
+  }
+
+  /** A batch never waits for a stream that is being opened or is busy. */
+  async #askBatch(request: PeerRequest): Promise<PeerReply | undefined> {
+    const { url, body = EMPTY_BYTES } = request;
+    const stream = this.#periods.get(url)?.stream;
+    if (stream?.isReady === true) {
+      const response = await new Promise<Uint8Array | undefined>((resolve) => stream.ask(body, resolve));
+      return response && { status: 200, headers: {}, body: response };
+    }
+    const reply = await this.#askSingly(request);
+    if (reply?.status === 200 && !this.#isClosed) this.#countBatch(request);
+    return reply;
+  }
+
+  #countBatch({ url, path, headers = {}, timeoutMs }: PeerRequest): void {
+    const period = this.#periods.get(url) ?? this.#beginPeriod(url);
+    if (++period.accepted !== BATCHES_BEFORE_STREAM) return;
+    const outgoing = this.dialer.open(url, { method: "POST", path: streamPathOf(path), headers }, true);
+    period.stream = new RequestStream(outgoing, timeoutMs);
+  }
+
+  #beginPeriod(url: string): BatchPeriod {
+    const period: BatchPeriod = { accepted: 0, stream: undefined };
+    this.#periods.set(url, period);
+    setTimeout(() => {
+      this.#periods.delete(url);
+      period.stream?.drain();
+    }, STREAM_PERIOD_MS).unref();
+    return period;
+  }
+
+  #askSingly(request: PeerRequest): Promise<PeerReply | undefined> {
+    const { url, path, timeoutMs } = request;
+    const deadlineMs = performance.now() + timeoutMs;
+    return this.#limit.run(`${url}${path}`, timeoutMs, async () => {
+      if (this.#isClosed) return undefined;
+      return this.#send({ ...request, timeoutMs: Math.max(1, deadlineMs - performance.now()) });
+    });
   }
 
   #send(request: PeerRequest): Promise<PeerReply | undefined> {

@@ -5,6 +5,7 @@
 
 import type { Server as HttpServer } from "node:http";
 import type { Socket } from "node:net";
+import { LEASE_BATCH_PATH } from "@quorate/api";
 import { addressOfUrl } from "@quorate/flags";
 import {
   BasicLogins,
@@ -40,6 +41,7 @@ import {
   profileHandlers,
   type RejectionLog,
   rejectionLog,
+  requestStreams,
   type StreamedPaths,
   type Traces,
   traceHandlers,
@@ -192,7 +194,7 @@ export class Ports {
     const onRefused = rejectionLog(logger, "peer", () => performance.now());
     for (const url of uniqueUrls(this.#options.listenPeerUrls)) {
       const { secure: isSecure } = url;
-      const handler = createPeerListener(handlers, isSecure);
+      const handler = createPeerListener(handlers, isSecure, requestStreams(LEASE_BATCH_PATH, handlers));
       const server = createPeerServer(
         isSecure ? peerTls : undefined,
         (request, response) => {

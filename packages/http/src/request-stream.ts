@@ -1,0 +1,64 @@
+/**
+ * Serves many requests to one path within one lasting POST, which saves the cost of HTTP for each. The bodies of the
+ * requests and responses are frames: a big-endian length of four bytes, and that many bytes. The client sends a request
+ * only after the previous response. Any other status than 200 ends the connection.
+ */
+import { concatBytes, EMPTY_BYTES } from "@quorate/base";
+import { type Handler, MAX_BODY_BYTES, methodNotAllowed } from "./handler.ts";
+import { respondNow, type StreamedPaths, type StreamHandler } from "./streamed.ts";
+
+const LENGTH_BYTES = 4;
+
+export function streamPathOf(path: string): string {
+  return `${path}/stream`;
+}
+
+export function frameOf(body: Uint8Array): Uint8Array {
+  const frame = new Uint8Array(LENGTH_BYTES + body.length);
+  for (let i = 0; i < LENGTH_BYTES; i++) frame[i] = body.length >>> (8 * (LENGTH_BYTES - 1 - i));
+  frame.set(body, LENGTH_BYTES);
+  return frame;
+}
+
+/** Collects the chunks of one frame at a time. */
+export class FrameReader {
+  #bytes: Uint8Array = EMPTY_BYTES;
+
+  /** Returns the body once it is complete. A frame is invalid if it is too large, or if another follows at once. */
+  push(chunk: Uint8Array): Uint8Array | "incomplete" | "invalid" {
+    const bytes = this.#bytes.length === 0 ? chunk : concatBytes([this.#bytes, chunk]);
+    this.#bytes = bytes;
+    if (bytes.length < LENGTH_BYTES) return "incomplete";
+    let length = 0;
+    for (let i = 0; i < LENGTH_BYTES; i++) length = length * 256 + bytes[i]!;
+    if (bytes.length < LENGTH_BYTES + length && length <= MAX_BODY_BYTES) return "incomplete";
+    this.#bytes = EMPTY_BYTES;
+    return length > MAX_BODY_BYTES || bytes.length > LENGTH_BYTES + length ? "invalid" : bytes.subarray(LENGTH_BYTES);
+  }
+}
+
+/** The handler gets each frame as a POST to `path`, with the headers of the stream. */
+export function requestStreams(path: string, handler: Handler): StreamedPaths {
+  const serve: StreamHandler = (head, stream) => {
+    if (head.method !== "POST") return respondNow(stream, methodNotAllowed("POST"));
+    const frames = new FrameReader();
+    let isBusy = false;
+    const data = (chunk: Uint8Array): void => {
+      const body = isBusy || stream.queuedBytes() > MAX_BODY_BYTES ? "invalid" : frames.push(chunk);
+      if (body === "incomplete") return;
+      isBusy = true;
+      if (body === "invalid") return stream.abort();
+      handler({ ...head, path, body }, (response) => {
+        if (response.status !== 200 || typeof response.body === "string") return stream.abort();
+        isBusy = false;
+        stream.write(frameOf(response.body), true);
+      });
+    };
+    stream.head(200, []);
+    // An empty frame shows the client that no proxy in between holds the stream back.
+    stream.write(frameOf(EMPTY_BYTES), true);
+    return { data, end: stream.abort, drained: () => {}, over: () => {} };
+  };
+  const streamPath = streamPathOf(path);
+  return { owns: (asked) => asked === streamPath, serve, mayUpgrade: () => false };
+}
