@@ -45,6 +45,14 @@ export class KeyIndex {
     this.version = readField(this.#view, this.#list, VERSION);
   }
 
+  get keyLength(): number {
+    return this.#leaf.keyLength(this.#slot);
+  }
+
+  copyKey(target: DataView, at: number): void {
+    this.#leaf.copyKey(this.#slot, target, at);
+  }
+
   readKey(into: KeyBuffer): KeyBuffer {
     return this.#leaf.readKey(this.#slot, into);
   }

@@ -33,6 +33,12 @@ export class LeaseIndex implements LeaseAttachments {
     return byKey.size > 0 && byKey.seek(bytes, start, end) ? leaseAt(byKey.leaf, byKey.slot) : 0n;
   }
 
+  /** Whether any key in `[from, to)` has a lease. */
+  hasAnyIn(from: string, to: string): boolean {
+    const first = this.byKey.walk(from, undefined, () => false);
+    return first !== undefined && first < to;
+  }
+
   /** A live view of the keys of a lease, in byte order. */
   keysOf(lease: bigint): ReadonlySet<string> {
     return new AttachedKeys(this.#byLease, lease);

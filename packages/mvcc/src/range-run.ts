@@ -96,7 +96,8 @@ export class RangeRun {
   #walk(from: string, budget: Budget): void {
     this.#cursor = undefined;
     if (this.#wanted === 0 && !this.#mustCount) return;
-    const { index } = this.#view;
+    const { index, rows } = this.#view;
+    if (this.#query.keysOnly) rows.valueless.beginSlice(from, this.#range.to);
     if (this.#range.single) {
       const key = index.get(from);
       if (key !== undefined) this.#look(key, budget);

@@ -79,7 +79,9 @@ export function encodePlainRow(
 ): Uint8Array {
   const { keyStart, keyEnd, valueStart, valueEnd, lease } = put;
   const w = rowWriter(sizeSpans(put) + 3 + sizeNumber(created) + sizeNumber(main) + sizeNumber(version), slab);
-  writeRowHead(w, bytes, keyStart, keyEnd, created, main, version);
+  const row = w.bytes;
+  let at = writeRowHead(w, keyEnd - keyStart, created, main, version);
+  for (let i = keyStart; i < keyEnd; i++) row[at++] = bytes[i]!;
   if (valueEnd > valueStart) {
     w.number(42);
     w.view(new Uint8Array(bytes.buffer, bytes.byteOffset + valueStart, valueEnd - valueStart));
@@ -88,28 +90,19 @@ export function encodePlainRow(
   return w.bytes === SCRATCH ? scratchOf(w.pos) : w.bytes;
 }
 
-/** Writes the fields that come before a row's value. The key is `bytes[keyStart, keyEnd)`. */
-export function writeRowHead(
-  w: Writer,
-  bytes: Uint8Array,
-  keyStart: number,
-  keyEnd: number,
-  created: number,
-  main: number,
-  version: number,
-): void {
-  const row = w.bytes;
+/** Writes the fields that come before a row's value. Returns the position to which the caller must copy the key. */
+export function writeRowHead(w: Writer, keyLength: number, created: number, main: number, version: number): number {
   w.number(10);
-  w.number(keyEnd - keyStart);
-  let at = w.pos;
-  for (let i = keyStart; i < keyEnd; i++) row[at++] = bytes[i]!;
-  w.pos = at;
+  w.number(keyLength);
+  const keyAt = w.pos;
+  w.pos += keyLength;
   w.number(16);
   w.number(created);
   w.number(24);
   w.number(main);
   w.number(32);
   w.number(version);
+  return keyAt;
 }
 
 export function writeRowLease(w: Writer, lease: bigint): void {

@@ -38,6 +38,8 @@ describe("mvcc/valueless-rows", () => {
         else putKey(store, key, VALUE, prng.pick([0n, 1n, -1n, 2n ** 62n]));
         const sort = { sortOrder: prng.below(3), sortTarget: prng.below(4) };
         assert.equal(rowsReadBy(store, sort), 0);
+        const [from, to] = [0, 1].map(() => Buffer.from(`k${prng.below(30)}`));
+        assert.equal(rowsReadBy(store, { key: from, rangeEnd: prng.pick([to, EMPTY_BYTES]) }), 0);
         rowsReadBy(store, { ...sort, limit: prng.below(9), revision: prng.below(store.currentRev) });
       }
       const reopened = open(store.backend);

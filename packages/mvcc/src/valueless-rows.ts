@@ -18,8 +18,13 @@ export class ValuelessRows {
   readonly #leases: LeaseIndex | undefined;
   readonly #slab = newRowSlab();
   #index: "unchecked" | "trusted" | "distrusted" = "unchecked";
-  /** The lease of the row that was prepared last. */
+  /** The lease and the key length of the row that was prepared last. */
   #lease = 0n;
+  #keyLength = 0;
+  /** Undefined while the keys of a slice have no lease, which saves a lookup for each. */
+  #leasesOfSlice: LeaseIndex | undefined;
+  /** The writer that was used last, with a view of its bytes. */
+  #target: { readonly w: Writer; readonly view: DataView } | undefined;
 
   /** @param leases undefined for a store that does not track leases; it builds no rows. */
   constructor(leases: LeaseIndex | undefined) {
@@ -36,19 +41,26 @@ export class ValuelessRows {
     this.#index = "distrusted";
   }
 
+  /** Call before rows of the keys in `[from, to)` are prepared, and again whenever the store may have changed. */
+  beginSlice(from: string, to: string): void {
+    this.#leasesOfSlice = this.#leases?.hasAnyIn(from, to) === true ? this.#leases : undefined;
+  }
+
   /** Prepares the row of a key's change number `at` without its value. Returns its length, or 0 if it must be read. */
   prepare(key: KeyIndex, at: number): number {
     if (this.#index !== "trusted" || this.#leases === undefined || at !== key.length - 1) return 0;
-    const { bytes, length } = key.readKey(KEY);
+    const length = key.keyLength;
     if (length === 0) return 0;
-    this.#lease = this.#leases.leaseOfBytes(bytes, 0, length);
+    this.#keyLength = length;
+    this.#lease = this.#leasesOfSlice?.leaseOfBytes(key.readKey(KEY).bytes, 0, length) ?? 0n;
     const numbers = sizeNumber(length) + sizeNumber(key.created) + sizeNumber(key.modMain) + sizeNumber(key.version);
     return TAG_BYTES + numbers + length + (this.#lease === 0n ? 0 : 1 + sizeId(this.#lease));
   }
 
   /** Writes the row that was prepared last. */
   write(key: KeyIndex, w: Writer): void {
-    writeRowHead(w, KEY.bytes, 0, KEY.length, key.created, key.modMain, key.version);
+    if (this.#target?.w !== w) this.#target = { w, view: new DataView(w.bytes.buffer, w.bytes.byteOffset) };
+    key.copyKey(this.#target.view, writeRowHead(w, this.#keyLength, key.created, key.modMain, key.version));
     writeRowLease(w, this.#lease);
   }
 

@@ -92,12 +92,16 @@ export class Page {
   }
 
   readKey(slot: number, into: KeyBuffer): KeyBuffer {
-    const record = this.#recordAt(slot);
-    const length = readLength(this.view, record);
-    into.resize(this.#prefixLength + length);
-    copySpan(this.view, this.#prefixAt, into.view, 0, this.#prefixLength);
-    copySpan(this.view, skipLength(this.view, record), into.view, this.#prefixLength, length);
+    into.resize(this.keyLength(slot));
+    this.copyKey(slot, into.view, 0);
     return into;
+  }
+
+  copyKey(slot: number, target: DataView, at: number): void {
+    const { view } = this;
+    const record = this.#recordAt(slot);
+    copySpan(view, this.#prefixAt, target, at, this.#prefixLength);
+    copySpan(view, skipLength(view, record), target, at + this.#prefixLength, readLength(view, record));
   }
 
   keyLength(slot: number): number {
