@@ -13,6 +13,8 @@ const MAX_FOUND = 256;
 export type DeleteKey = (key: string) => Uint8Array | undefined;
 
 export class Deletion {
+  /** Holds the first keys that were deleted from a range of several, in byte order. */
+  firstKeys: readonly string[] | undefined = undefined;
   readonly #index: TreeIndex;
   readonly #range: KeyRange;
   readonly #delete: DeleteKey;
@@ -48,6 +50,8 @@ export class Deletion {
       const found: string[] = [];
       this.#cursor = this.#find(this.#cursor, found, budget);
       for (const key of found) this.#remove(key, budget);
+      if (found.length > 0 && (this.firstKeys?.length ?? 0) < MAX_FOUND)
+        this.firstKeys = this.firstKeys?.concat(found).slice(0, MAX_FOUND) ?? found;
     }
     return this.#cursor === undefined;
   }

@@ -38,6 +38,8 @@ export type DeleteRangeOutcome = {
   readonly revision: number;
   readonly deleted: number;
   readonly prevRows: readonly Uint8Array[];
+  /** The audit log lists these: the first keys that were deleted from a range, as latin1 strings in byte order. */
+  readonly firstKeys?: readonly string[];
 };
 export type TxnOutcome = {
   readonly kind: "txn";

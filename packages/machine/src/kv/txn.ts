@@ -172,6 +172,7 @@ export function* executingDeleteRange(
 ): Work<DeleteRangeOutcome> {
   const deletion = txn.beginDelete(keyRange(request.key, request.rangeEnd), wanted && request.prevKv);
   while (!deletion.step(budget)) yield;
-  const { deleted, prevRows } = deletion;
-  return { kind: "deleteRange", revision: txn.currentRev, deleted, prevRows };
+  const { deleted, prevRows, firstKeys } = deletion;
+  const outcome = { kind: "deleteRange", revision: txn.currentRev, deleted, prevRows } as const;
+  return wanted && firstKeys !== undefined ? { ...outcome, firstKeys } : outcome;
 }
