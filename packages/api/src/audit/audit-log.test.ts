@@ -15,6 +15,7 @@ import { AUDIT_FAILURE, AUDIT_REFUSAL, outcomeOf } from "./outcome.ts";
 import { OWN_METHODS } from "./own-changes.ts";
 import { type AuditRule, isRecorded, methodsMatching } from "./policy.ts";
 import { type AuditRecord, formatAccount, MAX_KEY_BYTES, MAX_KEYS } from "./record.ts";
+import { MAX_GROUPS, MAX_SINGLES } from "./repeats.ts";
 
 const put = (key: string): KeyOp => putOf(key, 1);
 const write = (op: KeyOp): Account => accountOf({ kind: "write", op });
@@ -31,14 +32,12 @@ class Lab {
   readonly records: AuditRecord[] = [];
   readonly responses: (Status | undefined)[] = [];
   batch: { lines: string; written: () => void; failing: (reason: string) => void } | undefined;
-  #timer: (() => void) | undefined;
+  readonly #timers = new Set<() => void>();
 
   constructor(isStrict: boolean, rules: readonly AuditRule[] = []) {
     const after = (_ms: number, wake: () => void) => {
-      this.#timer = wake;
-      return () => {
-        this.#timer = undefined;
-      };
+      this.#timers.add(wake);
+      return () => void this.#timers.delete(wake);
     };
     const sink = (lines: string, written: () => void, failing: (reason: string) => void): void => {
       this.batch = { lines, written, failing };
@@ -55,7 +54,21 @@ class Lab {
   }
 
   passTimer(times: number): void {
-    for (let i = 0; i < times; i++) this.#timer?.();
+    for (let i = 0; i < times; i++) {
+      for (const wake of [...this.#timers]) if (this.#timers.delete(wake)) wake();
+    }
+  }
+
+  /** Writes what is queued, and returns the records since the last call. */
+  async take(): Promise<AuditRecord[]> {
+    await Promise.resolve();
+    while (this.batch !== undefined) this.finishBatch();
+    return this.records.splice(0);
+  }
+
+  deny(key: string, address = "10.0.0.1", port = 1): void {
+    const account = new Account("KV.Range", { front: "grpc", address, port }, { kind: "read", op: getOf(key) }, 0, 0);
+    this.log.record(account, statusOf("InvalidAuthToken"));
   }
 
   finishBatch(): void {
@@ -129,6 +142,56 @@ describe("api/audit/audit-log", () => {
       lab.batch?.failing("ENOSPC");
       assert.deepEqual(lab.responses, [isStrict ? AUDIT_FAILURE : undefined]);
     }
+  });
+
+  it("sums up a caller's denials for as long as they continue, and no other caller's", async () => {
+    const lab = new Lab(false);
+    for (let port = 1; port <= 1_000; port++) lab.deny(port === 500 ? "rare" : "k", "10.0.0.1", port);
+    lab.deny("k", "10.0.0.2");
+    assert.equal((await lab.take()).length, MAX_SINGLES + 1);
+    lab.passTimer(1);
+    lab.deny("later");
+    lab.passTimer(2);
+    lab.deny("after a pause");
+    assert.deepEqual(
+      (await lab.take()).map(({ address, repeated, keys }) => [address, repeated, ...keys.map(({ key }) => key)]),
+      [
+        ["10.0.0.1", 1_000 - MAX_SINGLES, "k", "rare"],
+        ["10.0.0.1", 1, "later"],
+        ["10.0.0.1:1", undefined, "after a pause"],
+      ],
+    );
+  });
+
+  it("counts every denial of very many callers in a bounded number of lines", async () => {
+    const lab = new Lab(false);
+    const calls = 8 * MAX_GROUPS;
+    for (let i = 0; i < calls; i++) lab.deny(`${i}`.padEnd(MAX_KEY_BYTES), `fd00::${i % (2 * MAX_GROUPS)}`);
+    lab.log.finish(0, () => {});
+    const records = await lab.take();
+    assert.equal(records.pop()?.method, "Audit.Stop");
+    assert.equal(
+      records.reduce((sum, { repeated = 1 }) => sum + repeated, 0),
+      calls,
+    );
+    assert.ok(records.length < 1.5 * MAX_GROUPS && records.every(({ keys }) => keys.length <= 2));
+  });
+
+  it("never sums up a change that may have been applied", async () => {
+    const lab = new Lab(false);
+    for (let i = 0; i < 2 * MAX_SINGLES; i++) lab.log.record(write(put("k")), statusOf("Timeout"));
+    assert.equal((await lab.take()).length, 2 * MAX_SINGLES);
+  });
+
+  it("says once that its policy drops changes", async () => {
+    const lab = new Lab(false, [{ action: "drop" }]);
+    await lab.respond(read(getOf("k")));
+    assert.deepEqual(await lab.take(), []);
+    for (let i = 0; i < 2; i++) await lab.respond();
+    assert.deepEqual(
+      (await lab.take()).map(({ method }) => method),
+      ["Audit.Filtered"],
+    );
   });
 
   it("calls an outcome unknown only for a change that was admitted", () => {

@@ -11,10 +11,18 @@ import type { Details } from "../account/action.ts";
 import type { Auditor } from "../account/ports.ts";
 import { type Status, statusOf } from "../call/statuses.ts";
 import { type AuditCounts, AuditQueue, type AuditQueueDeps, MAX_QUEUED } from "./audit-queue.ts";
-import { AUDIT_FAILURE, AUDIT_REFUSAL, isChange, outcomeOf } from "./outcome.ts";
-import { type OwnMethod, ownAccount, proposalAccount } from "./own-changes.ts";
+import { AUDIT_FAILURE, AUDIT_REFUSAL, type AuditOutcome, isChange, outcomeOf } from "./outcome.ts";
+import { type Marker, type OwnMethod, ownAccount, proposalAccount } from "./own-changes.ts";
 import { type AuditRule, isRecorded } from "./policy.ts";
-import { formatAccount, textToJson } from "./record.ts";
+import { AUDIT_FORMAT, formatAccount, textToJson } from "./record.ts";
+import { Repeats } from "./repeats.ts";
+import { hideUnknownName } from "./user-names.ts";
+
+/** While the policy drops changes, the log says so this often, since older files are deleted. */
+const FILTERED_EVERY_MS = 3_600_000;
+
+/** A log that cannot be written is `refusing` if it is strict, and otherwise `blocked`. */
+export type AuditState = "ok" | "blocked" | "refusing";
 
 export type AuditOptions = {
   /** The member's name. */
@@ -36,6 +44,10 @@ export class AuditLog implements Auditor {
   readonly #deps: AuditDeps;
   readonly #queue: AuditQueue;
   readonly #memberField: string;
+  readonly #repeats: Repeats;
+  #isUser: (name: string) => boolean = () => false;
+  #phase: "opening" | "started" | "finished" = "opening";
+  #filteredMs = Number.NEGATIVE_INFINITY;
   #serial = 0;
   /** The beginning of the lines of one millisecond. */
   #head = "";
@@ -49,6 +61,11 @@ export class AuditLog implements Auditor {
     this.#deps = deps;
     this.#memberField = `"member":${textToJson(options.member)}`;
     this.#queue = new AuditQueue(options.isStrict, deps);
+    this.#repeats = new Repeats({
+      timers: deps.timers,
+      now: () => deps.formatTime(deps.wallMs()),
+      write: (fields, calls) => (this.#queue.size >= MAX_QUEUED ? this.#drop(calls) : this.#write(fields, 1)),
+    });
     this.#queue.onWritten = () => {
       this.#reportGap();
       if (this.#queue.size === 0) this.#onFlushed?.();
@@ -70,14 +87,16 @@ export class AuditLog implements Auditor {
   record(account: Account, status: Status): boolean {
     const { isStrict, rules } = this.#options;
     const outcome = outcomeOf(account, status);
-    if (!isRecorded(rules, account, outcome)) return false;
-    const isEvidence = isStrict && account.isAdmitted && isChange(account);
-    // A flood of refusals must not displace the changes that were under way.
-    if (this.#queue.size >= (isEvidence ? 2 * MAX_QUEUED : MAX_QUEUED)) this.#drop();
-    else {
-      this.#reportGap();
-      this.#queue.add(this.#beginLine() + formatAccount(account, outcome, status.message), 1);
+    if (!isRecorded(rules, account, outcome)) {
+      if (outcome === "ok" && isChange(account)) this.#noteFiltered();
+      return false;
     }
+    hideUnknownName(account, outcome, this.#isUser);
+    const isEvidence = isStrict && account.isAdmitted && isChange(account);
+    if (outcome !== "ok" && outcome !== "unknown") this.#recordFailure(account, outcome, status.message);
+    // A flood of refusals must not displace the changes that were under way.
+    else if (this.#queue.size >= (isEvidence ? 2 * MAX_QUEUED : MAX_QUEUED)) this.#drop(1);
+    else this.#write(formatAccount(account, outcome, status.message), 1);
     // Readers must be able to log in while the log is behind.
     return outcome === "ok" && account.action.kind !== "read" && (isEvidence || !this.#isBehind);
   }
@@ -85,6 +104,23 @@ export class AuditLog implements Auditor {
   whenWritten(release: (failure: Status | undefined) => void): void {
     if (this.#gap === undefined) this.#queue.hold(release);
     else release(this.#options.isStrict ? AUDIT_FAILURE : undefined);
+  }
+
+  get isStrict(): boolean {
+    return this.#options.isStrict;
+  }
+
+  get state(): AuditState {
+    if (!this.#isBehind) return "ok";
+    return this.isStrict ? "refusing" : "blocked";
+  }
+
+  /** Call this when the member has opened its store at `revision`, and again after each repair. */
+  start(revision: number, isUser: (name: string) => boolean): void {
+    this.#isUser = isUser;
+    if (this.#phase !== "opening") return;
+    this.#phase = "started";
+    this.#mark("Audit.Start", revision, { format: AUDIT_FORMAT });
   }
 
   /** Records a change that the member has made outside the raft log. @param failure undefined if it succeeded. */
@@ -106,8 +142,14 @@ export class AuditLog implements Auditor {
     };
   }
 
-  /** Calls back when everything is written. */
-  flush(done: () => void): void {
+  /**
+   * Adds the last lines, and calls back when everything is written.
+   * @param revision the revision with which the member will start again; 0 if that is not known.
+   */
+  finish(revision: number, done: () => void): void {
+    this.#repeats.endPeriod();
+    if (this.#serial > 0) this.#mark("Audit.Stop", revision);
+    this.#phase = "finished";
     if (this.#queue.size === 0) done();
     else this.#onFlushed = done;
   }
@@ -122,10 +164,36 @@ export class AuditLog implements Auditor {
     return this.#queue.counts.isBlocked || this.#queue.size >= MAX_QUEUED;
   }
 
-  #drop(): void {
-    this.#queue.counts.dropped++;
+  #recordFailure(account: Account, outcome: AuditOutcome, error: string): void {
+    if (this.#phase === "finished" || this.#repeats.absorb(account, outcome, error)) return;
+    if (this.#queue.size >= MAX_QUEUED) return this.#drop(1);
+    const fields = formatAccount(account, outcome, error);
+    this.#repeats.charge(fields.length);
+    this.#write(fields, 1);
+  }
+
+  #noteFiltered(): void {
+    const nowMs = this.#deps.wallMs();
+    if (Math.abs(nowMs - this.#filteredMs) < FILTERED_EVERY_MS || this.#isBehind) return;
+    this.#filteredMs = nowMs;
+    this.#mark("Audit.Filtered", 0);
+  }
+
+  #mark(marker: Marker, revision: number, details?: Details): void {
+    const account = ownAccount(marker, details);
+    account.revision = revision;
+    this.#write(formatAccount(account, "ok", ""), 0);
+  }
+
+  #write(fields: string, records: number): void {
+    this.#reportGap();
+    this.#queue.add(this.#beginLine() + fields, records);
+  }
+
+  #drop(count: number): void {
+    this.#queue.counts.dropped += count;
     this.#gap ??= { count: 0, sinceMs: this.#deps.wallMs() };
-    this.#gap.count++;
+    this.#gap.count += count;
   }
 
   #reportGap(): void {

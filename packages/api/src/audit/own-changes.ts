@@ -23,9 +23,12 @@ export const OWN_METHODS = [
 ] as const;
 export type OwnMethod = (typeof OWN_METHODS)[number];
 
+/** These lines describe the log itself, so no policy applies to them. */
+export type Marker = "Audit.Start" | "Audit.Stop" | "Audit.Filtered";
+
 const MEMBER: Origin = { front: "member", address: "", port: 0 };
 
-export function ownAccount(method: OwnMethod, details?: Details, origin: Origin = MEMBER): Account {
+export function ownAccount(method: OwnMethod | Marker, details?: Details, origin: Origin = MEMBER): Account {
   return accountOf(method, { kind: "admin", details }, origin);
 }
 
@@ -56,7 +59,7 @@ function expiryAccount(id: bigint, lessor: Lessor): Account {
   return account;
 }
 
-function accountOf(method: OwnMethod, action: Action, origin: Origin = MEMBER): Account {
+function accountOf(method: OwnMethod | Marker, action: Action, origin: Origin = MEMBER): Account {
   const account = new Account(method, origin, action, 0, 0);
   account.isAdmitted = true;
   return account;

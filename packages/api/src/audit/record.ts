@@ -6,9 +6,12 @@ import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import type { OpOutcome, RevokedKeys } from "@quorate/machine";
 import { type KeyRange, OPEN_END } from "@quorate/mvcc";
 import type { Account, Origin } from "../account/account.ts";
-import { type Details, type KeyOp, leaseText } from "../account/action.ts";
+import { type Details, type KeyOp, type LeafOp, leaseText } from "../account/action.ts";
 import { keyToJson, utf8Of } from "./key-text.ts";
 import type { AuditOutcome } from "./outcome.ts";
+
+/** `Audit.Start` has this number. Format 1, of release 0.2.0, has no such line, no summaries and no `deletedKeys`. */
+export const AUDIT_FORMAT = 2;
 
 /** Longer keys and texts are cut, and further keys are only counted. */
 export const MAX_KEY_BYTES = 1_024;
@@ -26,6 +29,8 @@ export type AuditKey = {
   readonly bytes?: number;
   readonly lease?: string;
   readonly deleted?: number;
+  /** Lists the first keys that the deletion of a range deleted, in byte order. */
+  readonly deletedKeys?: readonly string[];
   /** The branch of a transaction that holds it, unless that is the record's `branch`. */
   readonly in?: string;
 };
@@ -33,7 +38,7 @@ export type AuditKey = {
 /** A line as its readers see it. Texts are those of key-text.ts. */
 export type AuditRecord = {
   readonly time: string;
-  readonly id: string;
+  readonly id?: string;
   readonly member: string;
   readonly method: string;
   readonly user?: string;
@@ -49,21 +54,29 @@ export type AuditRecord = {
   readonly details?: Readonly<Record<string, unknown>>;
   /** Only in the line that reports a gap, which began at `since`. */
   readonly dropped?: number;
+  /** A summary stands for this many calls, the first of which ended at `since`. */
+  readonly repeated?: number;
+  /** Describes a gap that `quorate audit` has found. No member writes this field. */
+  readonly gap?: string;
   readonly since?: string;
 };
 
 /** The fields after time, id and member, and the end of the line. */
 export function formatAccount(account: Account, outcome: AuditOutcome, error: string): string {
   const { origin, action, revision } = account;
-  const caller = `"user":${textToJson(userOf(account))},"address":"${addressOf(origin)}","front":"${origin.front}"`;
+  const caller = formatCaller(account, addressOf(origin));
   let line = `${caller},"method":"${account.method}","outcome":"${outcome}"`;
   if (outcome !== "ok") line += `,"error":${textToJson(error)}`;
   if (revision !== 0) line += `,"revision":${revision}`;
   if (account.revoked !== undefined) line += formatRevoked(account.revoked);
   else if (action.op?.op === "txn") line += new TxnKeys(action.op, account.outcome).format();
-  else if (action.op !== undefined) line += `,"keys":[{${formatLeaf(action.op, account.outcome)}}]`;
+  else if (action.op !== undefined) line += `,"keys":[{${formatLeaf(action.op, account.outcome, MAX_KEYS)}}]`;
   if (action.details !== undefined) line += formatDetails(action.details);
   return `${line}}\n`;
+}
+
+export function formatCaller(account: Account, address: string): string {
+  return `"user":${textToJson(userOf(account))},"address":"${address}","front":"${account.origin.front}"`;
 }
 
 /** Returns the caller's user name, or for a login the name that it claims. */
@@ -83,14 +96,22 @@ function addressOf({ address, port }: Origin): string {
   return address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`;
 }
 
-function formatLeaf(op: Exclude<KeyOp, { readonly op: "txn" }>, outcome: OpOutcome | undefined): string {
+function formatLeaf(op: LeafOp, outcome: OpOutcome | undefined, maxDeletedKeys: number): string {
   let fields = `"op":"${op.op}",${formatRange(op.range)}`;
   if (op.op === "put" && op.valueBytes !== undefined) fields += `,"bytes":${op.valueBytes}`;
   if (op.op === "put" && op.lease !== 0n) fields += `,"lease":"${leaseText(op.lease)}"`;
-  return outcome?.kind === "deleteRange" ? `${fields},"deleted":${outcome.deleted}` : fields;
+  if (outcome?.kind !== "deleteRange") return fields;
+  fields += `,"deleted":${outcome.deleted}`;
+  return outcome.firstKeys ? fields + formatDeletedKeys(outcome.firstKeys.slice(0, maxDeletedKeys)) : fields;
 }
 
-function formatRange({ from, to, single }: KeyRange): string {
+/** The list ends before a key that would be cut, so readers can rely on it up to its last key. */
+function formatDeletedKeys(keys: readonly string[]): string {
+  const long = keys.findIndex((key) => key.length > MAX_KEY_BYTES);
+  return `,"deletedKeys":[${(long < 0 ? keys : keys.slice(0, long)).map(keyToJson).join(",")}]`;
+}
+
+export function formatRange({ from, to, single }: KeyRange): string {
   const key = `"key":${keyToJson(cut(from))}`;
   if (single) return from.length > MAX_KEY_BYTES ? `${key},"cut":true` : key;
   const range = `${key},"end":${keyToJson(to === OPEN_END ? "" : cut(to))}`;
@@ -102,7 +123,7 @@ function cut(key: string): string {
   return key.length > MAX_KEY_BYTES ? latin1FromBytes(bytesFromLatin1(key.slice(0, MAX_KEY_BYTES))) : key;
 }
 
-function formatKeys(entries: readonly string[], count: number): string {
+export function formatKeys(entries: readonly string[], count: number): string {
   const keys = entries.length === 0 ? "" : `,"keys":[${entries.join(",")}]`;
   return count > entries.length ? `${keys},"omittedKeys":${count - entries.length}` : keys;
 }
@@ -137,6 +158,8 @@ class TxnKeys {
   /** The branches that ran; the first is the outermost. */
   readonly #branches: string[] = [];
   #count = 0;
+  /** The deletions of ranges share this limit. */
+  #maxDeletedKeys = MAX_KEYS;
 
   constructor(txn: TxnOp, outcome: OpOutcome | undefined) {
     this.#addTxn(txn, outcome, "");
@@ -168,8 +191,14 @@ class TxnKeys {
     for (const [i, op] of ops.entries()) {
       const entries = op.op === "get" ? this.#reads : this.#changes;
       if (op.op === "txn") this.#addTxn(op, outcomes[i], `${path}.${i}.`);
-      else if (this.#takes(entries)) entries.push(`{${formatLeaf(op, outcomes[i])}${place}}`);
+      else if (this.#takes(entries)) entries.push(`{${this.#formatLeaf(op, outcomes[i])}${place}}`);
     }
+  }
+
+  #formatLeaf(op: LeafOp, outcome: OpOutcome | undefined): string {
+    const max = this.#maxDeletedKeys;
+    if (outcome?.kind === "deleteRange") this.#maxDeletedKeys = Math.max(0, max - (outcome.firstKeys?.length ?? 0));
+    return formatLeaf(op, outcome, max);
   }
 
   /** Counts a key, and returns whether the list has capacity for it. */

@@ -16,7 +16,7 @@ import { readPolicy } from "./policy-file.ts";
 const CLOSE_MS = 2_000;
 const RUN_ID_BYTES = 5;
 
-export type OpenedAudit = { readonly log: AuditLog; readonly close: () => Promise<void> };
+export type OpenedAudit = { readonly log: AuditLog; readonly close: (revision?: number) => Promise<void> };
 
 /** @throws StartError `BadAudit` */
 export async function openAudit(config: AuditConfig, member: string, logger: Logger): Promise<OpenedAudit> {
@@ -35,8 +35,8 @@ export async function openAudit(config: AuditConfig, member: string, logger: Log
     },
   );
   const exited = new Promise((done) => worker.once("exit", done));
-  const close = async (): Promise<void> => {
-    log.flush(() => worker.postMessage(null satisfies AuditThreadRequest));
+  const close = async (revision = 0): Promise<void> => {
+    log.finish(revision, () => worker.postMessage(null satisfies AuditThreadRequest));
     await Promise.race([exited, delay(CLOSE_MS, undefined, { ref: false })]);
     const lost = log.stop();
     if (lost > 0) logger.warn(`up to ${lost} audit records were lost: the log was blocked when the member stopped`);

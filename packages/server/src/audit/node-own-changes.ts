@@ -1,11 +1,33 @@
-/** Connects the audit log to the parts of a running member that change something on their own. */
+/** Connects the audit log to a member that has just opened: to its users, and to what it changes on its own. */
 import type { AuditLog } from "@quorate/api";
 import { idToHex } from "@quorate/base";
 import type { MemberServer } from "../member/node-member-server.ts";
 
 export function auditOwnChanges(member: MemberServer, audit: AuditLog): void {
+  audit.start(member.machine.parts.store.currentRev, (name) => hasUser(member, name));
+  recordRestore(member, audit);
   member.host.ownWaiter = (proposal) => audit.waiterFor(proposal, member.machine.parts.lessor);
   member.leadership.onTransferred = (target) =>
     audit.recordOwn("Member.TransferLeadership", { target: idToHex(target) });
   member.controller.defragmenter.onDefragmented = () => audit.recordOwn("Member.AutoDefragment");
+}
+
+function hasUser({ machine }: MemberServer, name: string): boolean {
+  try {
+    return machine.parts.auth.user(name) !== undefined;
+  } catch {
+    // A call that ends while the backend is closed or damaged still needs its record.
+    return false;
+  }
+}
+
+/** The restore commands have no audit log, so the first start on a restored directory records their work. */
+function recordRestore(member: MemberServer, audit: AuditLog): void {
+  const { history } = member.history.label;
+  if (history.kind !== "new" || history.origin !== "restore") return;
+  const { since: restoredAt, revision: toRevision = 0, savedMs } = history;
+  // A history stays new while members of etcd keep it from getting an ID.
+  if (member.machine.parts.store.currentRev > toRevision) return;
+  const saved = savedMs === undefined ? {} : { savedAt: new Date(savedMs).toISOString() };
+  audit.recordOwn("Member.Restore", { toRevision, restoredAt, ...saved });
 }

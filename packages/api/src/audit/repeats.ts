@@ -1,0 +1,122 @@
+/**
+ * Sums up repeated calls that had no effect, such as denials, so that they cannot rotate the other records away.
+ * Calls are alike if they have the same user, IP address, front, method and outcome. The first few get their own
+ * records, and the rest get one summary for each period, until a period passes without any.
+ */
+import type { Cancel, Timers } from "@quorate/base";
+import type { Account } from "../account/account.ts";
+import { leavesOf } from "../account/action.ts";
+import type { AuditOutcome } from "./outcome.ts";
+import { formatCaller, formatKeys, formatRange, textToJson } from "./record.ts";
+
+const PERIOD_MS = 10_000;
+/** This many alike calls get their own records. */
+export const MAX_SINGLES = 10;
+/** Once a period's single records have this many characters, all further calls are summed up. */
+const MAX_SINGLES_SIZE = 512 * 1024;
+/** Further callers share one summary for each method and outcome. */
+export const MAX_GROUPS = 1_024;
+/** A summary lists distinct keys until they have this many characters. */
+const MAX_KEYS_SIZE = 2_048;
+
+export type RepeatsDeps = {
+  readonly timers: Pick<Timers, "after">;
+  readonly now: () => string;
+  /** Receives the fields of a summary, with the end of its line, and the number of calls that it stands for. */
+  readonly write: (fields: string, calls: number) => void;
+};
+
+type Group = { singles: number; summary: Summary | undefined };
+
+export class Repeats {
+  readonly #deps: RepeatsDeps;
+  /** A group's key is the fields that its calls have in common. */
+  readonly #groups = new Map<string, Group>();
+  #singlesSize = 0;
+  #cancelTimer: Cancel | undefined = undefined;
+
+  constructor(deps: RepeatsDeps) {
+    this.#deps = deps;
+  }
+
+  /** Returns false if the call needs its own record, whose size must then be passed to `charge`. */
+  absorb(account: Account, outcome: AuditOutcome, error: string): boolean {
+    const group = this.#groupOf(account, outcome);
+    this.#schedule();
+    if (group.singles++ < MAX_SINGLES && this.#singlesSize < MAX_SINGLES_SIZE) return false;
+    group.summary ??= new Summary(this.#deps.now(), error);
+    group.summary.add(account, error);
+    return true;
+  }
+
+  charge(size: number): void {
+    this.#singlesSize += size;
+  }
+
+  /** Writes the summaries, and stops the timer. */
+  endPeriod(): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    this.#singlesSize = 0;
+    for (const [common, group] of this.#groups) {
+      const { summary } = group;
+      group.summary = undefined;
+      if (summary === undefined) this.#groups.delete(common);
+      else this.#deps.write(`${common}${summary.format()}}\n`, summary.calls);
+    }
+  }
+
+  #schedule(): void {
+    this.#cancelTimer ??= this.#deps.timers.after(PERIOD_MS, () => {
+      this.endPeriod();
+      if (this.#groups.size > 0) this.#schedule();
+    });
+  }
+
+  #groupOf(account: Account, outcome: AuditOutcome): Group {
+    const call = `"method":"${account.method}","outcome":"${outcome}"`;
+    const own = `${formatCaller(account, account.origin.address)},${call}`;
+    const common = this.#groups.size < MAX_GROUPS || this.#groups.has(own) ? own : call;
+    const group = this.#groups.get(common) ?? { singles: 0, summary: undefined };
+    this.#groups.set(common, group);
+    return group;
+  }
+}
+
+class Summary {
+  calls = 0;
+  readonly #since: string;
+  /** It is undefined if the calls have different errors. */
+  #error: string | undefined;
+  readonly #keys = new Set<string>();
+  #keysSize = 0;
+  #omittedKeys = 0;
+
+  constructor(since: string, error: string) {
+    this.#since = since;
+    this.#error = error;
+  }
+
+  add({ action }: Account, error: string): void {
+    this.calls++;
+    if (error !== this.#error) this.#error = undefined;
+    for (const { op, range } of leavesOf(action.op)) this.#addKey(`{"op":"${op}",${formatRange(range)}}`);
+    if (action.op?.op !== "txn") return;
+    for (const range of action.op.compare) this.#addKey(`{"op":"compare",${formatRange(range)}}`);
+  }
+
+  format(): string {
+    const error = this.#error === undefined ? "" : `,"error":${textToJson(this.#error)}`;
+    const keys = formatKeys([...this.#keys], this.#keys.size + this.#omittedKeys);
+    return `${error},"repeated":${this.calls},"since":"${this.#since}"${keys}`;
+  }
+
+  #addKey(entry: string): void {
+    if (this.#keys.has(entry)) return;
+    if (this.#keysSize >= MAX_KEYS_SIZE) this.#omittedKeys++;
+    else {
+      this.#keys.add(entry);
+      this.#keysSize += entry.length;
+    }
+  }
+}
