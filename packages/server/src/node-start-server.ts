@@ -55,7 +55,8 @@ class RepairingServer implements RunningServer {
       this.#resolveReady = resolve;
     });
     this.ended = new Promise((resolve) => {
-      this.#resolveEnded = audit === undefined ? resolve : (end) => void audit.close().then(() => resolve(end));
+      this.#resolveEnded =
+        audit === undefined ? resolve : (end) => void audit.close(this.#savedRevision).then(() => resolve(end));
     });
   }
 
@@ -86,6 +87,12 @@ class RepairingServer implements RunningServer {
     if (this.#wasForced) this.#deps.audit?.recordOwn("Member.ForceNewCluster");
     // The flag is meant for one start. A later one would remove the members that have been added since.
     this.#config = { ...this.#config, forceNewCluster: false };
+  }
+
+  /** Only an orderly stop with enough disk space saves the last revision in the backend. */
+  get #savedRevision(): number | undefined {
+    const member = this.#current?.member;
+    return this.#exit === "stop" && member?.disk.level === "enough" ? member.machine.parts.store.currentRev : undefined;
   }
 
   get #mayRepair(): boolean {

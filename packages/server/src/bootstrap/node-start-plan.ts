@@ -4,7 +4,6 @@
  */
 
 import { existsSync, mkdirSync } from "node:fs";
-import type { AuditLog } from "@quorate/api";
 import { StartError } from "@quorate/base";
 import { type Admission, type ClusterVersion, claimVersion, LEARNING } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
@@ -57,7 +56,6 @@ type StartDeps = JoiningDeps & {
   /** Resolves SRV records. Default: the system's name servers. */
   readonly lookup?: SrvLookup;
   readonly backups?: BackupPort | undefined;
-  readonly audit?: AuditLog | undefined;
 };
 
 /**
@@ -143,7 +141,6 @@ async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<St
   const left = etcd && { version: etcd.version ?? "", by: `the cluster of ${etcd.path}` };
   const version = hasLog && left === undefined ? undefined : claim(left);
   const outcome = hasLog ? undefined : await tryRestoreFlag(given, dir, deps);
-  if (outcome === "restored") deps.audit?.recordOwn("Member.Restore");
   if (outcome === "restored") return planFor(given, dir, deps);
   if (typeof outcome === "object") return planAdmitted(outcome, dir);
   if (outcome === undefined && given.join !== undefined) {
