@@ -33,16 +33,17 @@ const FLAGS: readonly Flag[] = [
   flag("list", "outcome", "", `only these outcomes: ${AUDIT_OUTCOMES.join(", ")}`),
   flag("string", "since", "", "only from this time on: 10m, 2d, 2026-03-01 (UTC) or 2026-03-01T14:05:00Z"),
   flag("string", "until", "", "only before this time"),
-  flag("bool", "json", "false", "print the records as they are in the files"),
+  flag("bool", "json", "false", "print the records and gaps as lines of JSON"),
 ];
 
 export const AUDIT: Command = {
   name: "quorate audit",
   about: [
     "Merges the files of --audit-log by time, and prints the records that match all flags. Each member records only " +
-      "the calls that it received, so give the files of all members, including the rotated ones. A file may end in " +
-      ".gz, and - is standard input.",
-    "Who deleted a key: quorate audit */audit*.log --key /config/db --deletions",
+      "the calls that it received, so give the files of all members. The rotated files beside them are read too. A " +
+      "file may be compressed with gzip, zstd, xz or bzip2, and - is standard input.",
+    "MAYBE marks a record that does not prove the match, and GAP a time whose records may be missing.",
+    "Who deleted a key: quorate audit */audit.log --key /config/db --deletions",
   ],
   usage: [["quorate audit FILE... [flags]"]],
   sections: [["Flags", FLAGS]],

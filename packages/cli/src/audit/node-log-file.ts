@@ -1,9 +1,7 @@
 /** Reads the records of one audit log, a chunk at a time. Lines that are no records are skipped and counted. */
-import { createReadStream } from "node:fs";
-import { pipeline, type Readable } from "node:stream";
-import { createGunzip } from "node:zlib";
 import type { AuditRecord } from "@quorate/api";
 import { messageOf } from "@quorate/base";
+import { readText } from "./node-file-text.ts";
 import { parseRecord } from "./record-text.ts";
 
 /** No record is this long, so the file is something else. */
@@ -12,8 +10,10 @@ const MAX_LINE = 64 * 1024 * 1024;
 export type Entry = { readonly record: AuditRecord; readonly line: string };
 
 export class LogFile {
-  readonly #path: string;
-  #chunks: AsyncIterator<string> | undefined = undefined;
+  readonly path: string;
+  /** Says why the file could not be read to its end. */
+  failure: string | undefined = undefined;
+  readonly #chunks: AsyncGenerator<string>;
   /** Newest first. */
   #entries: Entry[] = [];
   /** The beginning of a line that the next chunk continues. */
@@ -25,7 +25,8 @@ export class LogFile {
   #firstSkipped = 0;
 
   constructor(path: string) {
-    this.#path = path;
+    this.path = path;
+    this.#chunks = readText(path);
   }
 
   /** The next record; undefined if `fill` must be called, or after it at the end of the file. */
@@ -35,26 +36,27 @@ export class LogFile {
 
   /** What was skipped, for the operator. */
   get note(): string | undefined {
-    if (this.#skipped === 0) return undefined;
-    if (this.#skipped === 1) return `${this.#path}:${this.#firstSkipped}: skipped a line that is torn, or no record`;
-    return `${this.#path}: skipped ${this.#skipped} lines that are no records, first line ${this.#firstSkipped}`;
+    if (this.#skipped === 0 || this.failure !== undefined) return undefined;
+    if (this.#skipped === 1) return `${this.path}:${this.#firstSkipped}: skipped a line that is torn, or no record`;
+    return `${this.path}: skipped ${this.#skipped} lines that are no records, first line ${this.#firstSkipped}`;
   }
 
   drop(): void {
     this.#entries.pop();
   }
 
-  /** Reads up to the next record. @throws if the file cannot be read, or is no audit log. */
+  /** Reads up to the next record. A file that cannot be read, or is no audit log, ends with a `failure`. */
   async fill(): Promise<void> {
     try {
       while (this.#entries.length === 0 && !this.#isAtEnd) await this.#readChunk();
     } catch (error) {
-      throw new Error(`${this.#path}: ${messageOf(error)}`, { cause: error });
+      this.failure = `${this.path}: ${messageOf(error)}`;
+      this.#isAtEnd = true;
+      await this.#chunks.return(undefined);
     }
   }
 
   async #readChunk(): Promise<void> {
-    this.#chunks ??= open(this.#path).setEncoding("utf8")[Symbol.asyncIterator]();
     const chunk = await this.#chunks.next();
     this.#isAtEnd = chunk.done === true;
     const lines: string[] = chunk.done ? ["", ""] : chunk.value.split("\n");
@@ -75,10 +77,4 @@ export class LogFile {
     this.#hasRecords ||= record !== undefined;
     return record && { record, line };
   }
-}
-
-function open(path: string): Readable {
-  if (path === "-") return process.stdin;
-  // An error of either stream ends the iteration of the last.
-  return path.endsWith(".gz") ? pipeline(createReadStream(path), createGunzip(), () => {}) : createReadStream(path);
 }

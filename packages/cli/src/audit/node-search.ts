@@ -1,16 +1,34 @@
 /** Merges audit logs by time, and prints the records that match. It holds one chunk of each file. */
 import { once } from "node:events";
-import { resolve } from "node:path";
 import { printable } from "@quorate/flags";
 import type { SearchCommand } from "./command.ts";
-import { LogFile } from "./node-log-file.ts";
+import { Coverage } from "./coverage.ts";
+import { type Entry, LogFile } from "./node-log-file.ts";
+import { mayBeIncomplete, withRotated } from "./node-rotated-files.ts";
 import { formatRecord } from "./record-text.ts";
-import { Search } from "./search.ts";
+import { type Match, Search } from "./search.ts";
 
-export async function searchLogs({ files: paths, query, isJson }: SearchCommand): Promise<void> {
+/** @throws if a file cannot be read to its end, after it has printed what the others have. */
+export async function searchLogs({ files: given, query, isJson }: SearchCommand): Promise<void> {
   const { stdout, stderr } = process;
-  const files = distinct(paths).map((path) => new LogFile(path));
+  const paths = withRotated(given);
+  const files = paths.map((path) => new LogFile(path));
   const search = new Search(query);
+  const coverage = new Coverage();
+  await printMerged(files, (entry) => {
+    const match = coverage.add(entry.record) ? search.match(entry.record) : undefined;
+    return match === undefined ? "" : lineOf(entry, match, isJson);
+  });
+  for (const record of coverage.gaps(query))
+    stdout.write(lineOf({ record, line: JSON.stringify(record) }, { keys: [] }, isJson));
+  for (const warning of warningsOf(files, search)) stderr.write(`Warning: ${printable(warning)}\n`);
+  for (const note of coverage.notes(query)) stderr.write(`Note: ${printable(note)}\n`);
+  const failures = files.flatMap(({ path, failure }) => (mayBeIncomplete(path, paths) ? [] : (failure ?? [])));
+  if (failures.length > 0) throw new Error(failures.join("; "));
+}
+
+async function printMerged(files: readonly LogFile[], textOf: (entry: Entry) => string): Promise<void> {
+  const { stdout } = process;
   const waiting: LogFile[] = [];
   for (const file of files) {
     await file.fill();
@@ -18,9 +36,7 @@ export async function searchLogs({ files: paths, query, isJson }: SearchCommand)
   }
   let text = "";
   for (let file = waiting.pop(); file?.next !== undefined; file = waiting.pop()) {
-    const { record, line } = file.next;
-    const keys = search.match(record);
-    if (keys !== undefined) text += `${isJson ? printable(line) : formatRecord(record, keys)}\n`;
+    text += textOf(file.next);
     file.drop();
     if (file.next === undefined) {
       if (text !== "" && !stdout.write(text)) await once(stdout, "drain");
@@ -29,22 +45,22 @@ export async function searchLogs({ files: paths, query, isJson }: SearchCommand)
     }
     insert(waiting, file);
   }
-  const notes = files.flatMap(({ note }) => note ?? []);
-  if (search.undecidedRevocations > 0) {
-    notes.push(
-      `${search.undecidedRevocations} revocations or expiries do not list all keys of their leases. ` +
+}
+
+function lineOf({ record, line }: Entry, match: Match, isJson: boolean): string {
+  if (!isJson) return `${formatRecord(record, match)}\n`;
+  return `${printable(match.maybe === undefined ? line : JSON.stringify({ ...record, maybe: match.maybe }))}\n`;
+}
+
+function warningsOf(files: readonly LogFile[], { undecidedRevocations }: Search): string[] {
+  const warnings = files.flatMap(({ note }) => note ?? []);
+  if (undecidedRevocations > 0) {
+    warnings.push(
+      `${undecidedRevocations} revocations or expiries do not list all keys of their leases. ` +
         "Only an earlier put of the key could tell its lease, and these files have none",
     );
   }
-  for (const note of notes) stderr.write(`Warning: ${printable(note)}\n`);
-}
-
-/** Patterns may overlap, and a rotated file exists twice while it is being compressed. */
-function distinct(paths: readonly string[]): string[] {
-  const byPath = new Map(paths.map((path) => [resolve(path), path]));
-  return [...byPath]
-    .filter(([full]) => !full.endsWith(".gz") || !byPath.has(full.slice(0, -3)))
-    .map(([, path]) => path);
+  return warnings;
 }
 
 /** Keeps the file with the earliest record last. A file that has ended is left out. */

@@ -1,6 +1,7 @@
 /** Parses the lines of an audit log, and prints records for people. Files are not trusted to be ours. */
 import type { AuditKey, AuditRecord } from "@quorate/api";
 import { printable } from "@quorate/flags";
+import type { Match } from "./search.ts";
 
 /** The keys that a line shows. `--json` has all of them. */
 const MAX_SHOWN_KEYS = 10;
@@ -13,10 +14,17 @@ export function parseRecord(line: string): AuditRecord | undefined {
   } catch {
     return undefined;
   }
-  if (!hasTexts(value, ["time", "member", "method"], ["user", "address", "error"])) return undefined;
+  if (!hasTexts(value, ["time", "member", "method"], ["id", "user", "address", "error", "since", "gap"]))
+    return undefined;
   const { keys = [] } = value;
-  const hasKeys = Array.isArray(keys) && keys.every((key) => hasTexts(key, ["op", "key"], ["end"]));
+  const hasKeys = Array.isArray(keys) && keys.every(isKey);
   return hasKeys ? (value as AuditRecord) : undefined;
+}
+
+function isKey(value: unknown): boolean {
+  if (!hasTexts(value, ["op", "key"], ["end"])) return false;
+  const { deletedKeys = [] } = value;
+  return Array.isArray(deletedKeys) && deletedKeys.every((key) => typeof key === "string");
 }
 
 function hasTexts(value: unknown, required: string[], optional: string[]): value is Record<string, unknown> {
@@ -26,26 +34,24 @@ function hasTexts(value: unknown, required: string[], optional: string[]): value
   return required.every(isText) && optional.every((name) => fields[name] === undefined || isText(name));
 }
 
-/** @param keys those of the record that were asked for. */
-export function formatRecord(record: AuditRecord, keys: readonly AuditKey[]): string {
-  const { time, member, user, address, front, method, outcome, dropped, since } = record;
-  const columns =
-    dropped === undefined
-      ? [
-          user ? word(user) : "-",
-          address || "-",
-          front,
-          method,
-          outcome,
-          ...factsOf(record),
-          describeKeys(record, keys),
-        ]
-      : [`GAP: ${dropped} records were dropped since ${since}`];
-  return printable([time, word(member), ...columns].filter((column) => column).join("  "));
+export function formatRecord(record: AuditRecord, match: Match): string {
+  return printable(
+    [record.time, word(record.member), ...columnsOf(record, match)].filter((column) => column).join("  "),
+  );
 }
 
-function factsOf({ revision, branch, details, error }: AuditRecord): string[] {
-  const facts = Object.entries({ revision, branch, ...details, error }).filter(([, value]) => value !== undefined);
+function columnsOf(record: AuditRecord, { keys, maybe }: Match): (string | undefined)[] {
+  const { user, address, front, method, outcome, dropped, gap, since } = record;
+  if (dropped !== undefined) return [`GAP: ${dropped} records were dropped since ${since}`];
+  if (gap !== undefined) return [`GAP: ${since === undefined ? "before this time" : `since ${since}`}, ${gap}`];
+  const call = [user ? word(user) : "-", address || "-", front, method, outcome];
+  return [...call, maybe && `MAYBE (${maybe})`, ...factsOf(record), describeKeys(record, keys)];
+}
+
+function factsOf({ repeated, since, revision, branch, details, error }: AuditRecord): string[] {
+  const facts = Object.entries({ repeated, since, revision, branch, ...details, error }).filter(
+    ([, value]) => value !== undefined,
+  );
   return facts.map(([name, value]) => `${name}=${typeof value === "string" ? word(value) : JSON.stringify(value)}`);
 }
 

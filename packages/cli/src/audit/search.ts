@@ -1,6 +1,7 @@
 /** Decides which records answer a query. It must see all records, in the order of time, because it follows leases. */
-import { type AuditKey, type AuditRecord, keyFromText, prefixRange } from "@quorate/api";
-import { type KeyRange, OPEN_END } from "@quorate/mvcc";
+import { type AuditKey, type AuditRecord, keyFromText } from "@quorate/api";
+import type { KeyRange } from "@quorate/mvcc";
+import { type Touch, touchOf } from "./touch.ts";
 
 /** A condition that is undefined matches everything. Keys and the user are latin1 strings. */
 export type Query = {
@@ -13,6 +14,17 @@ export type Query = {
   readonly until: string | undefined;
 };
 
+export type Period = Pick<Query, "since" | "until">;
+
+/** `keys` are those of the record that were asked for. `maybe` says why the record does not prove the match. */
+export type Match = { readonly keys: readonly AuditKey[]; readonly maybe?: string | undefined };
+
+/** These methods can change any key without naming it. */
+const REWINDS: ReadonlyMap<string, string> = new Map([
+  ["Member.Restore", "a restore undoes all changes after its backup"],
+  ["Member.ForceNewCluster", "a forced start undoes the changes that this member lacked"],
+]);
+const INCOMPLETE = "its keys are not recorded in full";
 const REVOCATIONS: readonly string[] = ["Lease.LeaseRevoke", "Member.ExpireLease"];
 
 export class Search {
@@ -27,53 +39,75 @@ export class Search {
     this.#query = query;
   }
 
-  /** Returns the keys of the record that the query asks for; undefined if the record does not match. */
-  match(record: AuditRecord): readonly AuditKey[] | undefined {
+  /** Returns undefined if the record does not match. */
+  match(record: AuditRecord): Match | undefined {
+    const isInTime = isInPeriod(this.#query, record.since ?? record.time, record.time);
+    // Any of the missing records may have matched.
+    if (record.dropped !== undefined || record.gap !== undefined) return isInTime ? { keys: [] } : undefined;
+    const touched = (record.keys ?? []).filter((key) => this.#touchOf(key) !== "no");
+    const match = isInTime && this.#isSelected(record) ? this.#matchKeys(record, touched) : undefined;
+    if (this.#query.keys !== undefined && hasEffect(record)) this.#followLeases(record, touched);
+    const lacksUser = this.#query.user !== undefined && isOfManyUsers(record);
+    return match && lacksUser ? { ...match, maybe: "its users are not recorded" } : match;
+  }
+
+  #touchOf(key: AuditKey): Touch {
+    return this.#query.keys === undefined ? "yes" : touchOf(key, this.#query.keys);
+  }
+
+  #isSelected(record: AuditRecord): boolean {
+    const { user = "", method, outcome = "ok" } = record;
+    const { user: wanted, methods, outcomes, isDeletions } = this.#query;
+    if (wanted !== undefined && keyFromText(user) !== wanted && !isOfManyUsers(record)) return false;
+    return (methods?.has(method) ?? true) && (outcomes?.has(outcome) ?? true) && (!isDeletions || hasEffect(record));
+  }
+
+  #matchKeys(record: AuditRecord, touched: readonly AuditKey[]): Match | undefined {
     const { keys: wanted, isDeletions } = this.#query;
-    // Any of the dropped records may have matched.
-    if (record.dropped !== undefined)
-      return this.#isInPeriod(record.since ?? record.time, record.time) ? [] : undefined;
-    const touched = (record.keys ?? []).filter((key) => wanted === undefined || overlaps(rangeOf(key), wanted));
-    const isSelected = this.#isSelected(record);
-    const mayHaveMore = this.#mayHaveUnlistedKeys(record, isSelected && touched.length === 0);
-    if (wanted !== undefined && hasEffect(record)) this.#followLeases(record, touched);
-    if (!isSelected || (isDeletions && !hasEffect(record))) return undefined;
-    if (wanted === undefined && !isDeletions) return touched;
+    if (wanted === undefined && !isDeletions) return { keys: touched };
     const keys = isDeletions ? touched.filter(({ op, deleted }) => op === "delete" && deleted !== 0) : touched;
-    return keys.length > 0 || mayHaveMore ? keys : undefined;
+    if (keys.length === 0) {
+      const maybe = REWINDS.get(record.method) ?? this.#unlistedKeys(record);
+      return maybe === undefined ? undefined : { keys, maybe };
+    }
+    if (record.outcome === "unknown") return { keys, maybe: "its result is not known" };
+    return keys.some((key) => this.#touchOf(key) === "yes") ? { keys } : { keys, maybe: INCOMPLETE };
   }
 
-  #isSelected({ time, user = "", method, outcome = "ok" }: AuditRecord): boolean {
-    const { user: wanted, methods, outcomes } = this.#query;
-    if (!this.#isInPeriod(time, time) || (wanted !== undefined && keyFromText(user) !== wanted)) return false;
-    return (methods?.has(method) ?? true) && (outcomes?.has(outcome) ?? true);
-  }
-
-  #isInPeriod(first: string, last: string): boolean {
-    const { since, until } = this.#query;
-    return (since === undefined || last >= since) && (until === undefined || first < until);
-  }
-
-  /** @param isCounted whether a revocation that cannot be decided is worth a note. */
-  #mayHaveUnlistedKeys(record: AuditRecord, isCounted: boolean): boolean {
+  /** Says why a record may concern a wanted key that it does not list; undefined if it cannot. */
+  #unlistedKeys(record: AuditRecord): string | undefined {
     const isCut = record.omittedKeys !== undefined;
-    if (!REVOCATIONS.includes(record.method)) return isCut;
-    if (!isCut && record.outcome !== "unknown") return false;
-    if (this.#query.keys === undefined || this.#leases.has(leaseOf(record))) return true;
-    if (isCounted && !this.#hasSeenPut) this.undecidedRevocations++;
-    return false;
+    if (!REVOCATIONS.includes(record.method)) {
+      // A transaction lists its changes first, so a listed read proves that no change is left out.
+      const hasAllChanges = record.keys?.some(({ op }) => op === "get" || op === "compare");
+      return isCut && !(this.#query.isDeletions && hasAllChanges) ? INCOMPLETE : undefined;
+    }
+    if (!isCut && record.outcome !== "unknown") return undefined;
+    if (this.#query.keys === undefined) return INCOMPLETE;
+    if (this.#leases.has(leaseOf(record))) return "the key was once put with this lease";
+    if (!this.#hasSeenPut) this.undecidedRevocations++;
+    return undefined;
   }
 
   #followLeases(record: AuditRecord, touched: readonly AuditKey[]): void {
     if (record.outcome === "ok" && REVOCATIONS.includes(record.method)) this.#leases.delete(leaseOf(record));
-    for (const { op, lease, cut } of touched) {
+    for (const key of touched) {
+      const { op, lease } = key;
       if (op === "put") this.#hasSeenPut = true;
       // A put without a lease may have kept the key's lease.
-      const endsLease = op === "delete" || lease !== undefined;
-      if (endsLease && this.#query.keys?.single && record.outcome === "ok" && !cut) this.#leases.clear();
+      const endsLease = (op === "delete" || lease !== undefined) && this.#touchOf(key) === "yes";
+      if (endsLease && this.#query.keys?.single && record.outcome === "ok") this.#leases.clear();
       if (lease !== undefined) this.#leases.add(lease);
     }
   }
+}
+
+export function isInPeriod({ since, until }: Period, first: string, last: string): boolean {
+  return (since === undefined || last >= since) && (until === undefined || first < until);
+}
+
+function isOfManyUsers({ repeated, user }: AuditRecord): boolean {
+  return repeated !== undefined && user === undefined;
 }
 
 function hasEffect({ outcome }: AuditRecord): boolean {
@@ -82,16 +116,4 @@ function hasEffect({ outcome }: AuditRecord): boolean {
 
 function leaseOf({ details }: AuditRecord): string {
   return String(details?.["lease"]);
-}
-
-/** Returns the range that a record names. For a truncated key, the range covers every key that it may have been. */
-function rangeOf({ key, end, cut }: AuditKey): KeyRange {
-  const from = keyFromText(key);
-  if (end === undefined) return cut ? prefixRange(from) : { from, to: `${from}\0`, single: true };
-  if (end === "") return { from, to: OPEN_END, single: false };
-  return { from, to: cut ? prefixRange(keyFromText(end)).to : keyFromText(end), single: false };
-}
-
-function overlaps(a: KeyRange, b: KeyRange): boolean {
-  return a.from < a.to && a.from < b.to && b.from < a.to;
 }

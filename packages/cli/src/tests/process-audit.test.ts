@@ -58,19 +58,34 @@ describe("cli/process-audit", () => {
   const log = join(tempFolder(), "audit.log");
   let member: LabMember;
   let token = "";
+  let otherOutputs = "";
 
   before(async () => {
     member = new LabMember(await newPlace(tempFolder(), "m1"), "inside");
-    await member.start([`--audit-log=${log}`, "--bcrypt-cost=4"]);
+    await member.start([`--audit-log=${log}`, "--bcrypt-cost=4", "--log-level=debug"]);
     await member.ready();
     await deleteInAllWays(member);
     const { client } = member;
     const root = { name: "root", password: "the password" };
+    await client.ok(AuthService.userAdd, proto.newAuthUserAddRequest({ name: "mal\x1blory", password: "another" }));
+    await client.ok(AuthService.userAdd, proto.newAuthUserAddRequest({ name: "left", password: "another" }));
+    await client.ok(AuthService.userDelete, { name: "left" });
+    await client.failure(AuthService.userGet, { name: "left:the password" });
+    await client.failure(AuthService.authenticate, { name: "the password", password: "root" });
     await enableAuth(client, root.password);
     await client.failure(AuthService.authenticate, { name: "mal\x1blory", password: "the password" });
+    await client.failure(AuthService.authenticate, { name: "root:the password", password: "the password" });
+    const swapped = { authorization: `Basic ${btoa("the password:root")}` };
+    otherOutputs = await (await fetch(`${member.clientUrl}/kv/kept`, { headers: swapped })).text();
     await client.failure(KVService.range, get("/kept"));
     ({ token } = await client.ok(AuthService.authenticate, root));
     await client.ok(KVService.put, put("", "", { key: bytes(ODD_KEY) }), { metadata: Metadata.of([["token", token]]) });
+    const load = await client.ok(proto.LoadService.report, proto.LoadService.report.decodeRequest(new Uint8Array()), {
+      metadata: Metadata.of([["token", token]]),
+    });
+    otherOutputs += Buffer.from(proto.LoadService.report.encodeResponse(load)).toString();
+    for (const path of ["/metrics", "/debug/requests", "/debug/events"])
+      otherOutputs += await (await fetch(member.clientUrl + path)).text();
     await member.stop();
   });
   after(() => member.dispose());
@@ -95,10 +110,27 @@ describe("cli/process-audit", () => {
     assert.deepEqual(records(log, "--key=/kept", "--deletions"), []);
   });
 
+  it("does not blame the deletion of a range for a key that did not exist", () => {
+    assert.deepEqual(records(log, "--key=/gone/rare"), []);
+    assert.deepEqual(
+      records(log, "--key=/gone/range", "--deletions").map(({ maybe }) => maybe),
+      [undefined],
+    );
+  });
+
   it("records logins and denied reads, but no value, password or token", () => {
     const denied = records(log, "--outcome=denied").map(({ user, method }) => `${user} ${method}`);
-    assert.deepEqual(denied, [String.raw`mal\x1blory Auth.Authenticate`, " KV.Range"]);
-    const text = readFileSync(log, "utf8");
+    assert.deepEqual(denied, [
+      String.raw`mal\x1blory Auth.Authenticate`,
+      "root:*** Auth.Authenticate",
+      "*** Auth.Authenticate",
+      " KV.Range",
+    ]);
+    assert.deepEqual(
+      records(log, "--method=UserDelete,UserGet").map(({ details }) => details.name),
+      ["left", "***"],
+    );
+    const text = readFileSync(log, "utf8") + member.log + otherOutputs;
     for (const secret of ["the value", "the password", token]) assert.ok(!text.includes(secret), secret);
   });
 

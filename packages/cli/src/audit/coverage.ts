@@ -1,0 +1,138 @@
+/**
+ * Finds what a set of audit logs lacks. A run is the time from a member's start to its stop, and its lines are numbered
+ * from 1. Records may arrive in any order, since clocks jump, so the gaps are known only after the last one.
+ */
+import type { AuditRecord } from "@quorate/api";
+import { isInPeriod, type Period } from "./search.ts";
+
+/** A file that was filtered has a gap after nearly every line, so a run with more gaps gets one report. */
+const MAX_GAPS_OF_RUN = 20;
+/** These records explain why a member's revision has jumped. */
+const JUMPS: readonly string[] = ["Member.Restore", "Member.ForceNewCluster", "Member.Repair"];
+
+/** A span is consecutive lines of a run, with the times of the first and the last. */
+type Span = { first: number; last: number; since: string; until: string };
+type Gap = { readonly since?: string; readonly time: string; readonly gap: string };
+
+export class Coverage {
+  /** Holds the runs of each member by their IDs, in the order of time. */
+  readonly #members = new Map<string, Map<string, Run>>();
+
+  /** Returns false if the record was added before, as from a copy of its file. */
+  add(record: AuditRecord): boolean {
+    const [, runId, serial] = /^(.+)-(\d{1,15})$/.exec(record.id ?? "") ?? [];
+    if (runId === undefined) return true;
+    const runs = this.#members.get(record.member) ?? new Map<string, Run>();
+    const run = runs.get(runId) ?? new Run();
+    this.#members.set(record.member, runs.set(runId, run));
+    return run.add(Number(serial), record);
+  }
+
+  /** Returns a record for each gap that reaches into the period. */
+  gaps(period: Period): AuditRecord[] {
+    return [...this.#members]
+      .flatMap(([member, runs]) =>
+        gapsOf([...runs.values()], period).map(({ time, ...gap }) => ({ time, member, method: "Audit.Gap", ...gap })),
+      )
+      .sort((a, b) => a.time.localeCompare(b.time, "en"));
+  }
+
+  /** Says what else the files cannot show, although nothing may be wrong with them. */
+  notes({ until }: Period): string[] {
+    return [...this.#members].flatMap(([member, byId]) => {
+      const runs = [...byId.values()];
+      const last = runs.at(-1)!;
+      const notes = runs.some(({ isFiltered }) => isFiltered) ? [`the policy of ${member} leaves out changes`] : [];
+      if (last.stop !== undefined || (until !== undefined && until <= last.until)) return notes;
+      const end = `the records of ${member} end at ${last.until} without a stop`;
+      return [...notes, `${end}. Unless it is running and can write its log, later ones may be missing`];
+    });
+  }
+}
+
+class Run {
+  /** The spans are in the order of their numbers. A run has at least one. */
+  readonly spans: Span[] = [];
+  start: AuditRecord | undefined = undefined;
+  stop: AuditRecord | undefined = undefined;
+  isFiltered = false;
+  explainsJump = false;
+  /** These are the lowest and the highest revision that the run's calls have created. */
+  minRevision = Number.POSITIVE_INFINITY;
+  maxRevision = 0;
+
+  get since(): string {
+    return this.spans[0]!.since;
+  }
+
+  get until(): string {
+    return this.spans.at(-1)!.until;
+  }
+
+  add(serial: number, record: AuditRecord): boolean {
+    const { time, method, revision } = record;
+    const at = this.spans.findLastIndex(({ first }) => first <= serial);
+    const before = this.spans[at];
+    if (before !== undefined && serial <= before.last) return false;
+    if (before?.last === serial - 1) Object.assign(before, { last: serial, until: time });
+    else this.spans.splice(at + 1, 0, { first: serial, last: serial, since: time, until: time });
+    if (method === "Audit.Start") this.start = record;
+    if (method === "Audit.Stop") this.stop = record;
+    this.isFiltered ||= method === "Audit.Filtered";
+    this.explainsJump ||= JUMPS.includes(method);
+    if (revision !== undefined && createsRevision(record)) {
+      this.minRevision = Math.min(this.minRevision, revision);
+      this.maxRevision = Math.max(this.maxRevision, revision);
+    }
+    return true;
+  }
+}
+
+function createsRevision({ method, outcome, keys = [] }: AuditRecord): boolean {
+  return (
+    outcome === "ok" && method.startsWith("KV.") && keys.some(({ op, deleted = 0 }) => op === "put" || deleted > 0)
+  );
+}
+
+function gapsOf(runs: readonly Run[], period: Period): Gap[] {
+  return runs.flatMap((run, i) => {
+    const previous = runs[i - 1];
+    const missing = missingLines(run, previous, period);
+    if (previous === undefined || !isInPeriod(period, previous.until, run.since)) return missing;
+    return [
+      ...doubtsBetween(previous, run).map((gap) => ({ since: previous.until, time: run.since, gap })),
+      ...missing,
+    ];
+  });
+}
+
+function missingLines({ spans }: Run, previous: Run | undefined, period: Period): Gap[] {
+  const holes = spans.flatMap(({ first, since: time }, i) => {
+    const count = first - 1 - (spans[i - 1]?.last ?? 0);
+    const since = (spans[i - 1] ?? previous)?.until;
+    return count > 0 && isInPeriod(period, since ?? "", time) ? [{ ...(since && { since }), time, count }] : [];
+  });
+  const total = holes.reduce((sum, { count }) => sum + count, 0);
+  const shown = holes.length > MAX_GAPS_OF_RUN ? [{ ...holes[0], time: holes.at(-1)!.time, count: total }] : holes;
+  return shown.map(({ count, ...times }) => ({
+    ...times,
+    gap: `${count === 1 ? "1 record is" : `${count} records are`} not in these files`,
+  }));
+}
+
+function doubtsBetween(previous: Run, next: Run): string[] {
+  const doubts: string[] = [];
+  if (previous.stop === undefined) {
+    const causes = `it was killed, or could not write its log${previous.start ? "" : ", or ran release 0.2.0"}`;
+    doubts.push(`records may be missing, because the member did not record its stop: ${causes}`);
+  }
+  if (next.explainsJump) return doubts;
+  const [stopped, started] = [previous.stop?.revision, next.start?.revision];
+  if (stopped !== undefined && started !== undefined && stopped !== started) {
+    const cause = started > stopped ? "it ran without these files, or was restored" : "it was restored or replaced";
+    doubts.push(`the member stopped at revision ${stopped} and started at ${started}: ${cause}`);
+  } else if (next.minRevision <= previous.maxRevision) {
+    doubts.push(`the revision went back from ${previous.maxRevision} to below ${next.minRevision}, as in a restore`);
+  }
+  return doubts;
+}

@@ -1,0 +1,52 @@
+/** Reads the text of a file that may be compressed. Its first bytes tell the format, whatever its name is. */
+import { spawn } from "node:child_process";
+import { createReadStream } from "node:fs";
+import { pipeline, Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
+
+const MAGIC_BYTES = 4;
+const GZIP = "1f8b";
+/** Node.js 20 cannot decompress these formats, but a machine that has made such a file has the program. */
+const PROGRAMS = [
+  ["28b52ffd", "zstd"],
+  ["fd377a58", "xz"],
+  ["425a68", "bzip2"],
+] as const;
+
+/** @param path "-" is standard input. */
+export async function* readText(path: string): AsyncGenerator<string> {
+  const { magic, bytes } = await peek(path === "-" ? process.stdin : createReadStream(path));
+  const program = PROGRAMS.find(([start]) => magic.startsWith(start))?.[1];
+  if (program !== undefined) yield* decompress(program, bytes);
+  // An error of either stream ends the iteration of the last.
+  else yield* (magic.startsWith(GZIP) ? pipeline(bytes, createGunzip(), () => {}) : bytes).setEncoding("utf8");
+}
+
+/** Returns the first bytes in hexadecimal, and a stream that still has them. */
+async function peek(source: Readable): Promise<{ readonly magic: string; readonly bytes: Readable }> {
+  const chunks = source[Symbol.asyncIterator]();
+  let head = Buffer.alloc(0);
+  while (head.length < MAGIC_BYTES) {
+    const chunk = await chunks.next();
+    if (chunk.done) break;
+    head = Buffer.concat([head, chunk.value]);
+  }
+  async function* all(): AsyncGenerator<Buffer> {
+    yield head;
+    yield* chunks;
+  }
+  return { magic: head.toString("hex", 0, MAGIC_BYTES), bytes: Readable.from(all(), { objectMode: false }) };
+}
+
+async function* decompress(program: string, bytes: Readable): AsyncGenerator<string> {
+  const child = spawn(program, ["-dc"], { stdio: ["pipe", "pipe", "ignore"] });
+  const ended = new Promise<string | undefined>((resolve) => {
+    child.on("error", ({ message }) => resolve(`it needs the program ${program}: ${message}`));
+    child.on("close", (code) => resolve(code === 0 ? undefined : `${program} cannot decompress all of it`));
+  });
+  // If the input fails, the program gets an incomplete file and reports that.
+  pipeline(bytes, child.stdin, () => {});
+  yield* child.stdout.setEncoding("utf8");
+  const problem = await ended;
+  if (problem !== undefined) throw new Error(problem);
+}
