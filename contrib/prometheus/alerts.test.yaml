@@ -110,6 +110,17 @@ tests:
               summary: The member has replaced its damaged data with that of a healthy member.
   - interval: 1m
     input_series:
+      - { series: "quorate_audit_blocked", values: 0x9 1x20 }
+    alert_rule_test:
+      - { alertname: QuorateAuditLogBlocked, eval_time: 11m }
+      - alertname: QuorateAuditLogBlocked
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: The member cannot write its audit log, so it refuses changes or loses records. Check that disk or pipe.
+  - interval: 1m
+    input_series:
       - { series: "quorate_repair_in_progress", values: 0x9 1x20 }
     alert_rule_test:
       - { alertname: QuorateRepairStuck, eval_time: 24m }

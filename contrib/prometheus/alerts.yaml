@@ -60,6 +60,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The member has replaced its damaged data with that of a healthy member.
+      - alert: QuorateAuditLogBlocked
+        expr: quorate_audit_blocked == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: The member cannot write its audit log, so it refuses changes or loses records. Check that disk or pipe.
       - alert: QuorateRepairStuck
         expr: quorate_repair_in_progress == 1
         for: 15m

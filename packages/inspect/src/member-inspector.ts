@@ -25,6 +25,7 @@ import {
   WITH_HISTORY,
 } from "./peer-endpoints.ts";
 import { loadAsker } from "./peer-load.ts";
+import { anyPeerAcceptsWrites } from "./peer-writes.ts";
 import type { InspectedMember, PeerReply } from "./ports.ts";
 import { TraceRecorder } from "./trace-recorder.ts";
 import { traceWrite } from "./write-tracer.ts";
@@ -54,6 +55,7 @@ export class MemberInspector implements Inspector {
   readonly #nowUs = (): number => Math.round(this.#server.now() * MICROS_PER_MS);
   /** By `withHistory`. Calls share a report that is being gathered, so more pages cause no more requests to peers. */
   readonly #gathering = new Map<boolean, Promise<Outcome<ClusterReport>>>();
+  #askingForWrites: Promise<boolean> | undefined = undefined;
 
   constructor(server: InspectedMember, deps: InspectorDeps) {
     const nowUs = this.#nowUs;
@@ -86,6 +88,14 @@ export class MemberInspector implements Inspector {
         .finally(() => this.#gathering.delete(withHistory));
     this.#gathering.set(withHistory, gathering);
     void gathering.then(done);
+  }
+
+  /** Concurrent calls share one round of requests. */
+  peerAcceptsWrites(done: (accepts: boolean) => void): void {
+    this.#askingForWrites ??= anyPeerAcceptsWrites(this.#server, this.#peers).finally(() => {
+      this.#askingForWrites = undefined;
+    });
+    void this.#askingForWrites.then(done);
   }
 
   traceWrite(caller: Caller, done: (outcome: Outcome<WriteTrace>) => void): void {

@@ -1,4 +1,5 @@
 /** Writes this member's report. Between reports it keeps only its latest changes of role and its recent load. */
+import type { AuditState } from "@quorate/api";
 import { VERSION } from "@quorate/base";
 import type {
   CertificateReport,
@@ -25,6 +26,7 @@ export type ReporterDeps = {
   readonly metrics: Metrics;
   /** The member then keeps no history of its load, but still reports to its peers. */
   readonly isDashboardOff: boolean;
+  readonly audit?: { readonly state: AuditState } | undefined;
   readonly tickMs: number;
   readonly certificates: () => CertificateReport[];
 };
@@ -70,6 +72,7 @@ export class MemberReporter {
       repair: { ...repairs, total: totals.damage + totals.divergence },
       slowness: slowness && { ...slowness, ownMs: Math.round(slowness.ownMs), peersMs: Math.round(slowness.peersMs) },
       isCatchingUp: server.serving.isCatchingUp,
+      auditLog: this.#deps.audit?.state ?? "off",
       leaderPriority: priority,
       ...(withHistory && this.#ring !== undefined ? { history: this.#ring.history() } : {}),
       isDashboardOff: this.#deps.isDashboardOff,

@@ -639,6 +639,8 @@ export type MemberReport = {
   quorateVersion: string;
   /** It serves no keys, because its data may be old. */
   isCatchingUp: boolean;
+  /** The audit log is "off", "ok", "blocked", or "refusing" changes. It is empty if the release does not report it. */
+  auditLog: string;
 };
 
 /** A MemberReport with defaults for what `init` leaves out. */
@@ -657,6 +659,7 @@ export function newMemberReport(init: Partial<MemberReport> = {}): MemberReport 
     isDashboardOff: init.isDashboardOff ?? false,
     quorateVersion: init.quorateVersion ?? "",
     isCatchingUp: init.isCatchingUp ?? false,
+    auditLog: init.auditLog ?? "",
   };
 }
 
@@ -697,6 +700,7 @@ export function sizeMemberReport(x: MemberReport): number {
   if (x.isDashboardOff) size += 2;
   if (x.quorateVersion !== "") size += 1 + sizeString(x.quorateVersion);
   if (x.isCatchingUp) size += 2;
+  if (x.auditLog !== "") size += 1 + sizeString(x.auditLog);
   return size;
 }
 
@@ -761,6 +765,10 @@ export function writeMemberReport(w: Writer, x: MemberReport): void {
     w.number(104);
     w.bool(x.isCatchingUp);
   }
+  if (x.auditLog !== "") {
+    w.number(114);
+    w.string(x.auditLog);
+  }
 }
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
@@ -778,6 +786,7 @@ export function readMemberReport(r: Reader): MemberReport {
   let isDashboardOff = false;
   let quorateVersion = "";
   let isCatchingUp = false;
+  let auditLog = "";
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -840,8 +849,11 @@ export function readMemberReport(r: Reader): MemberReport {
       case 104:
         isCatchingUp = r.bool();
         break;
+      case 114:
+        auditLog = r.string();
+        break;
       default:
-        r.skip(tag, 13);
+        r.skip(tag, 14);
     }
   }
   return {
@@ -858,6 +870,7 @@ export function readMemberReport(r: Reader): MemberReport {
     isDashboardOff,
     quorateVersion,
     isCatchingUp,
+    auditLog,
   };
 }
 

@@ -154,7 +154,7 @@ export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
   DefragmentMemberRequest: "1 uint64 memberID",
   ClusterReport: "1 ResponseHeader header, 2 ReportedMember* members, 3 AlarmMember* alarms, 4 string cluster_version, 5 int64 now_ms int",
   ReportedMember: "1 uint64 ID, 2 string name, 3 string* peerURLs, 4 string* clientURLs, 5 bool isLearner, 6 Contact contact, 7 string error, 8 string version, 9 MemberReport report, 10 bool isRepairing",
-  MemberReport: "1 string version, 2 int64 uptime_ms int, 3 RaftReport raft, 4 StoreReport store, 5 LoadReport load, 6 CertificateReport* certificates, 7 RepairReport repair, 8 SlownessReport slowness, 9 int64 leader_priority int, 10 LoadHistory history, 11 bool is_dashboard_off, 12 string quorate_version, 13 bool is_catching_up",
+  MemberReport: "1 string version, 2 int64 uptime_ms int, 3 RaftReport raft, 4 StoreReport store, 5 LoadReport load, 6 CertificateReport* certificates, 7 RepairReport repair, 8 SlownessReport slowness, 9 int64 leader_priority int, 10 LoadHistory history, 11 bool is_dashboard_off, 12 string quorate_version, 13 bool is_catching_up, 14 string audit_log",
   SlownessReport: "1 string cause, 2 int64 own_ms int, 3 int64 peers_ms int",
   RepairReport: "1 bool is_in_progress, 2 int64 recent int, 3 int64 total int, 4 int64 last_ended_ms int",
   RaftReport: "1 RaftRole role, 2 uint64 term number, 3 uint64 leader, 4 uint64 vote, 5 uint64 first_index number, 6 uint64 stored_index number, 7 uint64 commit_index number, 8 uint64 applied_index number, 9 EntrySummary* entries, 10 ProgressReport* progress, 11 RoleChange* changes",

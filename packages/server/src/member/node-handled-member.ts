@@ -153,7 +153,7 @@ function metricsSourcesOf(
     limits,
     history: () => server.history,
     repairs: () => server.repairs,
-    audit: audit?.counts,
+    audit: audit && (() => ({ ...audit.counts, isRefusing: audit.state === "refusing" })),
     backendSizeBytes: () => server.backendSize.sizeBytes,
     backendSizeInUseBytes: () => server.backendSize.sizeInUseBytes,
     openReadTransactions: () => 0,

@@ -7,7 +7,7 @@ import type { Config } from "../config/config.ts";
 import type { PeerClient } from "../peers/node-peer-client.ts";
 import type { MemberServer } from "./node-member-server.ts";
 
-export type OpenInspectorDeps = Pick<InspectorDeps, "metrics" | "find"> & {
+export type OpenInspectorDeps = Pick<InspectorDeps, "metrics" | "find" | "audit"> & {
   readonly peerClient: PeerClient;
   readonly peerTls: PeerTls | undefined;
   readonly clientCredentials: CredentialSource | undefined;

@@ -37,7 +37,7 @@ export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: 
   if (sources.limits !== undefined) writeLimitFamilies(out, sources.limits());
   if (sources.repairs !== undefined) writeRepairFamilies(out, sources.repairs());
   if (sources.history !== undefined) writeHistoryFamilies(out, sources.history());
-  if (sources.audit !== undefined) writeAuditFamilies(out, sources.audit);
+  if (sources.audit !== undefined) writeAuditFamilies(out, sources.audit());
   writeProcessFamilies(out, stats);
   writeScrapeFamilies(out, metrics);
   return out.text();
@@ -112,10 +112,11 @@ function writeLeadershipFamilies(out: Exposition, { slowness, counts, priority }
   out.gauge("quorate_server_leader_priority", "The value of --leader-priority.", priority);
 }
 
-function writeAuditFamilies(out: Exposition, { written, dropped, isBlocked }: AuditStats): void {
+function writeAuditFamilies(out: Exposition, { written, dropped, isBlocked, isRefusing }: AuditStats): void {
   out.counter("quorate_audit_records_written_total", "Records written to the audit log.", written);
   out.counter("quorate_audit_records_dropped_total", "Audit records dropped because the queue was full.", dropped);
   out.gauge("quorate_audit_blocked", "1 while the audit log is blocked or cannot be written.", Number(isBlocked));
+  out.gauge("quorate_audit_refusing", "1 while --audit-strict makes the member refuse changes.", Number(isRefusing));
 }
 
 function writeHistoryFamilies(out: Exposition, { isSuperseded, label: { history } }: HistoryStats): void {

@@ -2,7 +2,12 @@
 import type { HistoryKeeper, LeaderPolicy, MemoryLevel, MemorySample, RepairStatus } from "@quorate/control";
 import type { LimitsStats } from "./limit-families.ts";
 
-export type AuditStats = { readonly written: number; readonly dropped: number; readonly isBlocked: boolean };
+export type AuditStats = {
+  readonly written: number;
+  readonly dropped: number;
+  readonly isBlocked: boolean;
+  readonly isRefusing: boolean;
+};
 
 export type PeerSample = {
   readonly id: bigint;
@@ -49,7 +54,7 @@ export interface MetricsSources {
   repairs?(): RepairStatus;
   history?(): HistoryStats;
   /** Undefined without an audit log. */
-  readonly audit?: AuditStats | undefined;
+  readonly audit?: (() => AuditStats) | undefined;
   backendSizeBytes(): number;
   backendSizeInUseBytes(): number;
   openReadTransactions(): number;

@@ -69,7 +69,7 @@ export const EVERY_SOURCE: Required<MetricsSources> = {
   leadership: () => ({ slowness: undefined, counts: { slow: 0, priority: 0 }, priority: 0 }),
   limits: () => ({ isFileValid: true, rules: [RULE] }),
   repairs: () => ({ isInProgress: false, recent: 0, totals: { damage: 0, divergence: 0 }, lastEndedMs: 0 }),
-  audit: { written: 0, dropped: 0, isBlocked: false },
+  audit: () => ({ written: 0, dropped: 0, isBlocked: false, isRefusing: false }),
 };
 
 export const FIGURES: ProcessStats = {
