@@ -38,7 +38,7 @@ function isDown({ contact, isRepairing }: ReportedMember): boolean {
 }
 
 function stateOf({ version, report }: ReportedMember): MemberState | undefined {
-  const { raft, store } = report ?? {};
+  const { raft, store, auditLog } = report ?? {};
   if (raft === undefined || store === undefined) return undefined;
   const { revision, compactRevision, dbSize, dbSizeInUse } = store;
   return {
@@ -51,6 +51,7 @@ function stateOf({ version, report }: ReportedMember): MemberState | undefined {
     memory: MEMORY_LEVELS.find((level) => level === store.memory),
     repair: report?.repair,
     ...(report?.isCatchingUp === true && { isCatchingUp: true }),
+    ...((auditLog === "blocked" || auditLog === "refusing") && { auditLog }),
     slowness: report?.slowness,
   };
 }

@@ -24,6 +24,8 @@ export type MemberState = {
   readonly isDiskLow?: boolean | undefined;
   /** From Quorate only: the member serves no keys, because its data may be old. */
   readonly isCatchingUp?: boolean | undefined;
+  /** It is set while the audit log cannot be written. With --audit-strict the member is then refusing changes. */
+  readonly auditLog?: "blocked" | "refusing" | undefined;
   /** From Quorate only. `recent` counts the last 24 hours. During a repair the other fields are empty. */
   readonly repair?: { readonly isInProgress: boolean; readonly recent: number } | undefined;
   /** From Quorate only, while the member is much slower than its peers. Its metrics have only the cause. */
@@ -92,6 +94,7 @@ export type Problem = {
     | "Repaired"
     | "Memory"
     | "DiskSpace"
+    | "AuditLog"
     | "Certificate"
     | "AccessDenied"
     | "OtherHistory"
@@ -128,6 +131,7 @@ export function diagnose(cluster: Observations): Problem[] {
       ...checkRepair(member),
       ...checkMemory(member),
       ...checkDisk(member, cluster),
+      ...checkAuditLog(member),
     ]),
     ...checkCertificates(cluster),
   ];
@@ -378,6 +382,18 @@ function checkDisk(member: ObservedMember, { members, hasMemberList }: Observati
   const summary = `${labelOf(member)} is low on disk space${acceptsWrites ? "" : ", and writes that add data fail"}`;
   const advice = [{ text: "Delete other files or enlarge the volume, but keep all files of the data directory" }];
   return [{ code: "DiskSpace", severity: acceptsWrites ? "warning" : "error", summary, advice }];
+}
+
+function checkAuditLog(member: ObservedMember): Problem[] {
+  const { auditLog } = member.state ?? {};
+  if (auditLog === undefined) return [];
+  const isRefusing = auditLog === "refusing";
+  const summary = `${labelOf(member)} cannot write its audit log, and ${isRefusing ? "refuses changes" : "may lose records"}`;
+  const advice = [
+    { text: "Free space on the disk of its --audit-log, or start the reader of that pipe. Its log names the cause" },
+    { text: "It then continues by itself. A restart would lose the records that it has queued" },
+  ];
+  return [{ code: "AuditLog", severity: isRefusing ? "error" : "warning", summary, advice }];
 }
 
 const RENEWALS: Readonly<Record<ObservedCertificate["use"], string>> = {

@@ -85,6 +85,10 @@ export interface HandledServer {
   isJoining?(): boolean;
   /** True while the member serves no keys, because its data may be old. */
   isCatchingUp?(): boolean;
+  /** It is present with --audit-strict, where the member refuses changes while its audit log cannot be written. */
+  readonly strictAudit?:
+    | { isRefusing(): boolean; peerAcceptsWrites(done: (accepts: boolean) => void): void }
+    | undefined;
   alarms(): readonly Alarm[];
   /** The directory whose disk is low on space, if any. */
   shortDisk?(): string | undefined;

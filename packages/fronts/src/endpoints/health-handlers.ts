@@ -38,6 +38,15 @@ const NON_LEARNER: Check = {
     else done(server.isLearner() ? "not supported for learner" : undefined);
   },
 };
+const AUDIT_REASON = "the audit log cannot be written, so this member refuses changes";
+/** Disks tend to fill together. If that made all members unready, a load balancer would stop the reads too. */
+const AUDIT_LOG: Check = {
+  name: "audit_log",
+  run: ({ strictAudit }, done) => {
+    if (strictAudit?.isRefusing() !== true) return done(undefined);
+    strictAudit.peerAcceptsWrites((accepts) => done(accepts ? AUDIT_REASON : undefined));
+  },
+};
 
 const LIVEZ: readonly Check[] = [SERIALIZABLE_READ];
 const READYZ: readonly Check[] = [DATA_CORRUPTION, asClient(SERIALIZABLE_READ), LINEARIZABLE_READ, NON_LEARNER];
@@ -56,7 +65,7 @@ export function healthHandlers(deps: HealthDeps): ReadonlyMap<string, Handler> {
   const handlers = new Map<string, Handler>([["/health", healthHandler(deps)]]);
   for (const [kind, checks] of [
     ["livez", LIVEZ],
-    ["readyz", READYZ],
+    ["readyz", deps.server.strictAudit === undefined ? READYZ : [...READYZ, AUDIT_LOG]],
   ] as const) {
     handlers.set(`/${kind}`, checksHandler(deps, kind, checks));
     for (const check of checks) handlers.set(`/${kind}/${check.name}`, checksHandler(deps, kind, [check]));
@@ -81,6 +90,9 @@ function healthHandler({ server, metrics, logger }: HealthDeps): Handler {
     const read = ({ run }: Check): void =>
       run(server, (reason) => finish(reason === undefined ? "" : `RANGE ERROR:${reason}`));
     if (isSerializable) return read(SERIALIZABLE_READ);
+    // The serializable form is a liveness probe, and a restart would only lose the queued records.
+    if (server.strictAudit?.isRefusing() === true && !request.query.getAll("exclude").includes("AUDIT"))
+      return finish(`AUDIT: ${AUDIT_REASON}`);
     const readWithLeader = (): void => (server.hasLeader() ? read(LINEARIZABLE_READ) : finish("RAFT NO LEADER"));
     if (server.afterElection === undefined) readWithLeader();
     else server.afterElection(readWithLeader);

@@ -24,7 +24,7 @@ const MS = 1_000;
 const SEED_BYTES = 16;
 const JITTER_STEPS = 1_000;
 
-export type OpenServicesDeps = Omit<OpenInspectorDeps, "find"> & {
+export type OpenServicesDeps = Omit<OpenInspectorDeps, "find" | "audit"> & {
   readonly router: Router;
   readonly logger: StructuredLogger;
   readonly slow: SlowLog;
@@ -72,7 +72,10 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
   const limits = limiter && (() => limiter.report());
   const features = featureMetrics(featureGates);
   const handled = handledMember(member, services, metrics, { quotaBytes, features, limits, audit });
-  const health = { server: { ...handled, inspect: inspector.peerHandler }, metrics, logger };
+  const strictAudit = audit?.isStrict
+    ? { isRefusing: () => audit.state === "refusing", peerAcceptsWrites: inspector.peerAcceptsWrites.bind(inspector) }
+    : undefined;
+  const health = { server: { ...handled, inspect: inspector.peerHandler, strictAudit }, metrics, logger };
   return { services, inspector, health, traces };
 }
 

@@ -25,11 +25,13 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
   // etcd 3.5 has its quota only in the metrics. A negative one means that there is none.
   const quota = status?.dbSizeQuota ?? quotaIn(metrics) ?? 0;
   const cause = activeSeriesIn(metrics, "quorate_server_slow")[0]?.["cause"];
+  const auditLog = (["refusing", "blocked"] as const).find((state) => gauge(`quorate_audit_${state}`) === 1);
   const common = {
     quota: quota > 0 ? quota : undefined,
     compactRevision: gaugeIn(metrics, "etcd_debugging_mvcc_compact_revision"),
     memory: MEMORY_LEVELS[gaugeIn(metrics, "quorate_memory_level") ?? -1],
     ...(isCatchingUpIn(metrics) && { isCatchingUp: true }),
+    ...(auditLog && { auditLog }),
     repair: repairIn(metrics),
     slowness: cause === undefined ? undefined : { cause },
   };
