@@ -154,7 +154,7 @@ export const ENDPOINTS: Readonly<Record<string, PathItem>> = {
   }),
   "/livez": probe("Liveness: all checks under /livez/"),
   "/livez/serializable_read": probe("A local read succeeds"),
-  "/readyz": probe("Readiness: all checks under /readyz/"),
+  "/readyz": probe("Readiness: all checks under /readyz/, and audit_log with --audit-strict"),
   "/readyz/data_corruption": probe("There is no CORRUPT alarm"),
   "/readyz/serializable_read": probe("A local read succeeds"),
   "/readyz/linearizable_read": probe("A linearizable read succeeds"),
