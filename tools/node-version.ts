@@ -28,6 +28,7 @@ export const SIGNS: Readonly<Record<string, RegExp>> = {
  */
 export const END_TO_END: Readonly<Record<string, readonly string[]>> = {
   "packages/cli/src/tests/process-admin.test.ts": ["packages/cli/src/ctl/admin/node-certificates.ts"],
+  "packages/cli/src/tests/process-audit-gaps.test.ts": ["packages/cli/src/audit/node-file-text.ts"],
   "packages/cli/src/tests/process-backup.test.ts": ["packages/cli/src/backup/node-run.ts"],
   "packages/cli/src/tests/process-ctl-data.test.ts": ["packages/cli/src/node-cached-program.ts"],
   "packages/cli/src/tests/process-dev.test.ts": ["packages/cli/src/ctl/admin/node-dev.ts"],

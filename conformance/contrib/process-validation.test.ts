@@ -63,7 +63,7 @@ describe("conformance/contrib/validation", () => {
   });
 
   it("every alert has a test, and names only series that a member or the backup reports", async (t) => {
-    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: ["--audit-log=-"] });
     const ports = [cluster.members[0]!.place.clientPort, await freePort()];
     const flags = [`--endpoints=127.0.0.1:${ports[0]}`, `--listen-metrics=127.0.0.1:${ports[1]}`];
     const backup = spawnMember(
