@@ -6,6 +6,7 @@ export { Machine, type MachineParts } from "./apply.ts";
 export { openAuthRevision } from "./auth/auth-revision.ts";
 export { type AuthStore, isNameTooLong, nameOf } from "./auth/auth-store.ts";
 export {
+  checkMayPut,
   checkMayRange,
   checkMayRead,
   checkMaySeeLease,
@@ -15,6 +16,7 @@ export {
   checkMayWrite,
   checkRoot,
   checkUser,
+  type Judging,
   type Requester,
 } from "./auth/permissions.ts";
 export { type Login, SimpleTokens } from "./auth/simple-tokens.ts";

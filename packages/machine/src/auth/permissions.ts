@@ -119,7 +119,7 @@ const CHANGES_OF_USERS: ReadonlySet<InternalRaftRequestBody["kind"]> = new Set<I
   "authRoleRevokePermission",
 ]);
 
-function checkMayPut(judging: Judging, requester: Requester, { key, lease, prevKv }: PutRequest): void {
+export function checkMayPut(judging: Judging, requester: Requester, { key, lease, prevKv }: PutRequest): void {
   const range = keyRange(key);
   checkMayWrite(judging, requester, range);
   if (lease !== 0n) checkMayUseLease(judging, requester, lease);
