@@ -40,6 +40,14 @@ import {
   rangeAction,
   txnAction,
 } from "./account/action.ts";
+import {
+  type KeyAccess,
+  PUT_ACCESS,
+  QUEUE_ACCESS,
+  RANGE_ACCESS,
+  TXN_ACCESS,
+  WATCH_ACCESS,
+} from "./gates/key-access.ts";
 import { txnNeedsMemory } from "./gates/memory-gate.ts";
 import { PlainPut } from "./kv/plain-put.ts";
 import { PlainTxn } from "./kv/plain-txn.ts";
@@ -54,6 +62,8 @@ export type Permission = "anybody" | "guest" | "user" | "keys" | "root";
 
 export type Needs<Req> = {
   readonly permission: Permission;
+  /** Lets the gates check the permission for keys. Every method that names keys and can be limited needs it. */
+  readonly keys?: KeyAccess<Req>;
   /** For the audit log, the load counters and the limits. */
   readonly describe: (request: Req) => Action;
   /** Which requests are so cheap and frequent that the load counters take only a sample; without it none. */
@@ -89,7 +99,11 @@ const read = (): Action => ({ kind: "read" });
 const healthCheck = (): Action => ({ kind: "read", isExempt: true });
 const admin = (details?: Details): Action => ({ kind: "admin", details });
 const adminOnly = (): Action => admin();
-const login = ({ name }: { readonly name: string }): Action => ({ kind: "login", details: { name } });
+const login = ({ name, password }: { readonly name: string; readonly password: string }): Action => ({
+  kind: "login",
+  details: { name },
+  heldBytes: name.length + password.length,
+});
 const onUser = ({ name }: { readonly name: string }): Action => admin({ name });
 const onRole = ({ role }: { readonly role: string }): Action => admin({ role });
 const onMember = ({ ID }: { readonly ID: bigint }): Action => admin({ target: idToHex(ID) });
@@ -118,13 +132,15 @@ export const METHODS: {
   kv: {
     range: {
       permission: "keys",
+      keys: RANGE_ACCESS,
       describe: rangeAction,
       isSmall: ({ rangeEnd }) => rangeEnd === undefined,
       onLearner: ({ serializable }) => serializable,
     },
-    rangeStream: { permission: "keys", describe: rangeAction },
+    rangeStream: { permission: "keys", keys: RANGE_ACCESS, describe: rangeAction },
     put: {
       permission: "keys",
+      keys: PUT_ACCESS,
       describe: (put) => putAction(put instanceof PlainPut ? put.decode() : put),
       isSmall: (put) => payloadOf(put) <= SMALL_REQUEST_BYTES,
       growth: (put) => putCost(payloadOf(put)),
@@ -133,6 +149,7 @@ export const METHODS: {
     deleteRange: { permission: "keys", describe: deleteAction, isSmall: ({ rangeEnd }) => rangeEnd === undefined },
     txn: {
       permission: "keys",
+      keys: TXN_ACCESS,
       describe: (txn) => (txn instanceof PlainTxn ? txn.describe() : txnAction(txn)),
       isSmall: (txn) => txn instanceof PlainTxn && txn.bytes.length <= SMALL_REQUEST_BYTES,
       needsMemory: (txn) => txnNeedsMemory(txn instanceof PlainTxn ? txn.decode() : txn),
@@ -146,6 +163,7 @@ export const METHODS: {
   watch: {
     watch: {
       permission: "keys",
+      keys: WATCH_ACCESS,
       describe: watchAction,
       isPublic: ({ requestUnion }) => requestUnion?.kind !== "createRequest",
     },
@@ -179,7 +197,8 @@ export const METHODS: {
     memberPromote: { permission: "root", describe: onMember },
     memberList: {
       permission: "user",
-      describe: read,
+      // Quorate's client probes its connections with this query, and closes one that does not respond.
+      describe: ({ history }) => (history === undefined ? read() : healthCheck()),
       isPublic: ({ history }) => history !== undefined,
       withoutData: "whileWaiting",
     },
@@ -240,17 +259,22 @@ export const METHODS: {
   },
   // What these add to the database is reckoned by the requests that they make (lock/inner-requests.ts).
   lock: {
-    lock: { permission: "user", describe: ({ name, lease }) => enterAction(name, 0, lease) },
+    lock: { permission: "user", keys: QUEUE_ACCESS, describe: ({ name, lease }) => enterAction(name, 0, lease) },
     unlock: { permission: "user", describe: deleteAction },
   },
   election: {
-    campaign: { permission: "user", describe: ({ name, value, lease }) => enterAction(name, value.length, lease) },
+    campaign: {
+      permission: "user",
+      keys: QUEUE_ACCESS,
+      describe: ({ name, value, lease }) => enterAction(name, value.length, lease),
+    },
     proclaim: {
       permission: "user",
+      keys: QUEUE_ACCESS,
       describe: ({ leader, value }) => (leader ? putAction({ ...leader, value }) : { kind: "write" }),
     },
-    leader: { permission: "user", describe: onQueue("get") },
-    observe: { permission: "user", describe: onQueue("watch") },
+    leader: { permission: "user", keys: QUEUE_ACCESS, describe: onQueue("get") },
+    observe: { permission: "user", keys: QUEUE_ACCESS, describe: onQueue("watch") },
     resign: { permission: "user", describe: ({ leader }) => (leader ? deleteAction(leader) : { kind: "write" }) },
   },
   dashboard: {

@@ -23,6 +23,8 @@ export type KeyOp =
 /** Any operation but a transaction. */
 export type LeafOp = Exclude<KeyOp, { readonly op: "txn" }>;
 
+export type PutOp = Extract<KeyOp, { readonly op: "put" }>;
+
 /** A request's other arguments, such as a role or a lease ID. Text is the client's, and may be long. */
 export type Details = Readonly<Record<string, string | number | boolean | readonly string[] | KeyRange>>;
 
@@ -31,6 +33,8 @@ export type Action = {
   /** Undefined if it names no keys. */
   readonly op?: KeyOp | undefined;
   readonly details?: Details | undefined;
+  /** This is the length of a login's name and password, which stay in memory while it waits. */
+  readonly heldBytes?: number | undefined;
   /** No limit applies: it keeps leases alive, frees space, or checks health. */
   readonly isExempt?: boolean | undefined;
 };
@@ -39,6 +43,8 @@ export type Action = {
 export const COMPACT_REV_KEY = "compact_rev_key";
 /** The keys that the health checks of etcdctl and of Kubernetes read. */
 const HEALTH_KEYS: readonly string[] = ["health", "/registry/health"];
+/** Stands for the ID of a lease that the server has yet to grant. */
+const UNKNOWN_LEASE = "0".repeat(16);
 
 type Keys = { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array | undefined };
 type Put = {
@@ -85,6 +91,12 @@ export function prefixRange(prefix: string): KeyRange {
 /** The keys of the lock or election with this name. */
 export function queueRange(name: Uint8Array): KeyRange {
   return prefixRange(`${latin1FromBytes(name)}/`);
+}
+
+/** Returns the one key of a put. That of a lock or campaign consists of its name and its lease. */
+export function rangeOfPut({ range, lease }: PutOp): KeyRange {
+  if (range.single) return range;
+  return keyRange(bytesFromLatin1(range.from + (lease === 0n ? UNKNOWN_LEASE : lease.toString(16))));
 }
 
 /** A lease ID as etcdctl prints it. */

@@ -91,11 +91,11 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
   }
 
   writeBytes(bytes: Uint8Array): boolean {
-    return this.#mayContinue(this.sent(bytes.length, undefined), this.inner.writeBytes(bytes));
+    return this.#mayContinue(this.sent(bytes.length, undefined, bytes), this.inner.writeBytes(bytes));
   }
 
   writeParts(head: Uint8Array, headBytes: number, body: Uint8Array, watched?: KeyRange): boolean {
-    const waitMs = this.sent(headBytes + body.length, watched);
+    const waitMs = this.sent(headBytes + body.length, watched, body);
     return this.#mayContinue(waitMs, this.inner.writeParts(head, headBytes, body), watched);
   }
 
@@ -108,11 +108,11 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
   }
 
   /** Counts and charges a response. Returns the milliseconds for which the next one should wait. */
-  protected sent(bytes: number, watched: KeyRange | undefined): number {
+  protected sent(bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number {
     const { account } = this;
     if (account === undefined || this.inner.isFinished) return 0;
     this.deps.load?.sent(account, bytes, watched);
-    return this.deps.limiter?.sent(account, bytes, watched) ?? 0;
+    return this.deps.limiter?.sent(account, bytes, watched, message) ?? 0;
   }
 
   /** To the service, a stream over its limit looks like one whose client reads slowly. */

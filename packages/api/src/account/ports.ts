@@ -13,17 +13,28 @@ export interface LoadMeter {
   ended(account: Account, status: Status): void;
 }
 
-export type Admission =
-  | { readonly kind: "now" }
-  | { readonly kind: "refused"; readonly status: Status }
-  /** `cancel` removes it from the queue. */
-  | { readonly kind: "delayed"; readonly cancel: Cancel };
+/** The points at which the gates consult the limits. Their order is in gates/request-gates.ts. */
+export type LimitStage = "general" | "specific" | "quota" | "denied";
+
+export type Delay = {
+  readonly kind: "delayed";
+  /** Removes the request from its queue. */
+  readonly cancel: Cancel;
+  /** The caller of `admit` sets this callback, which is called in a later turn. */
+  onResume: ((refusal: Status | undefined) => void) | undefined;
+};
+
+export type Admission = { readonly kind: "now" } | { readonly kind: "refused"; readonly status: Status } | Delay;
+
+export const ADMITTED: Admission = { kind: "now" };
 
 export interface Limiter {
-  /** @param resume is called later, and only for a delayed request. */
-  admit(account: Account, resume: (refusal: Status | undefined) => void): Admission;
-  /** Charges a response. Returns the milliseconds for which a stream should wait before its next one. */
-  sent(account: Account, bytes: number, watched: KeyRange | undefined): number;
+  admit(stage: LimitStage, account: Account): Admission;
+  /**
+   * Charges a response. Returns the milliseconds for which a stream should wait before its next one.
+   * @param message the encoded response of a stream, or only its events if `watched` is set.
+   */
+  sent(account: Account, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number;
   /** As `LoadMeter.ended`. */
   ended(account: Account, status: Status): void;
   /** The member stops: refuses the delayed requests, and delays no more. */

@@ -3,12 +3,9 @@
  * etcd's simple tokens, which the machine stores, or signed ones.
  */
 import { type Caller, NOBODY } from "@quorate/host";
-import { checkRoot, checkUser, type Login, type Machine } from "@quorate/machine";
-import type { Call, Client, GatedCall } from "../call/call.ts";
-import { faultOf } from "../call/checks.ts";
-import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
+import type { Login, Machine } from "@quorate/machine";
+import type { Call, Client } from "../call/call.ts";
 import type { EtcdServer } from "../etcd-server.ts";
-import type { Permission } from "../methods.ts";
 
 /** Receives the caller, or undefined if the token is invalid. */
 type Found = (caller: Caller | undefined) => void;
@@ -70,29 +67,6 @@ export class Identities {
     return this.#server.machine.parts.auth.isEnabled;
   }
 
-  /**
-   * Sets the call's caller and continues, or fails the call. Permissions on keys are checked where the keys are read or
-   * written.
-   */
-  admit(call: GatedCall, permission: Permission, go: () => void): void {
-    this.identify(call.client, (caller) => {
-      // The client is gone, but the call counts as work until its handler ends it.
-      if (call.isFinished) return failCall(call, "Timeout");
-      if (caller === undefined) return failCall(call, "InvalidAuthToken");
-      call.client = { ...call.client, caller };
-      if (call.account !== undefined) call.account.user = caller.user;
-      if (permission !== "user" && permission !== "root") return go();
-      const fault = this.#faultOf(permission, caller);
-      if (fault !== "PermissionDenied") return fault === undefined ? go() : failCall(call, fault);
-      // The role may just have been granted through another member.
-      this.#server.confirmRead((failure) => {
-        const code = this.#faultOf(permission, caller);
-        if (code === undefined) go();
-        else failCall(call, failure ?? code);
-      });
-    });
-  }
-
   /** Identifies the caller, synchronously if possible. */
   identify({ credentials, caller }: Client, found: Found): void {
     if (!this.areAsked) return found(caller);
@@ -120,11 +94,6 @@ export class Identities {
     if (index <= this.#server.raft.appliedIndex) return look();
     // Another member issued the token, and this one has not applied its entry yet.
     this.#server.whenApplied(this.#server.limits.requestTimeoutMs, look, index);
-  }
-
-  #faultOf(permission: Permission, caller: Caller): ServiceErrorCode | undefined {
-    const { auth } = this.#server.machine.parts;
-    return faultOf(() => (permission === "root" ? checkRoot({ auth }, caller) : checkUser({ auth }, caller)));
   }
 }
 

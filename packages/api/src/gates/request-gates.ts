@@ -1,18 +1,27 @@
 /**
- * The gates that every request passes, alone or on a stream, as its row of the table says:
+ * The gates that every request passes, alone or on a stream. This is their order:
  *
- *     who is it --> may they --> limits: now, later or never --> can it be audited --> memory --> quota --> service
+ *     1. general rates     the rules that name no user or prefix; for a login only the limit on failed logins
+ *     2. identity          the token or the certificate
+ *     3. permission        the role and the keys; a denial is confirmed with a read index
+ *     4. specific rates    the other rules
+ *     5. prefix quotas     last of the limits, so that the check is not older than the proposal
+ *     6. the member        a strict audit log, memory, and the size of the database
+ *
+ * So a caller who is denied never reaches the rules for a user or prefix: it can neither use them up nor learn of them.
+ * A rule with `per: user` needs the identity, and so belongs to step 4. If it names nobody, it also slows denied calls,
+ * at a separate rate. After each wait, steps 2 and 3 are repeated, because the caller may have lost its permission.
  */
-import { checkMayRead } from "@quorate/machine";
+import { StatusCode } from "@quorate/base";
 import { Account } from "../account/account.ts";
-import { leavesOf } from "../account/action.ts";
-import type { AccountUsers, Limiter } from "../account/ports.ts";
+import type { KeyOp } from "../account/action.ts";
+import type { AccountUsers, Delay, LimitStage } from "../account/ports.ts";
 import type { GatedCall } from "../call/call.ts";
-import { passes } from "../call/checks.ts";
-import { failCall } from "../call/statuses.ts";
+import { failCall, type Status, statusOf } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { Needs } from "../methods.ts";
 import type { Identities } from "./identities.ts";
+import { PermissionGate } from "./permission-gate.ts";
 import type { QuotaGate } from "./quota-gate.ts";
 
 export type GateDeps = AccountUsers & {
@@ -25,21 +34,26 @@ export type GatedMethod<Req, C> = {
   /** Such as "KV.Put". */
   readonly name: string;
   readonly needs: Needs<Req>;
-  /** The gates check the permission for a stream's keys. Other services check it where they read or write. */
   readonly isClientStreaming: boolean;
   readonly serve: (request: Req, call: C) => void;
 };
+
+/** This is the last stage of the limits that a request has passed, or the refusal with which its wait has ended. */
+type Progress = PassedStage | Status;
+type PassedStage = Exclude<LimitStage, "denied">;
 
 export class RequestGates<Req, C extends GatedCall> {
   readonly #method: GatedMethod<Req, C>;
   readonly #needs: Needs<Req>;
   readonly #deps: GateDeps;
+  readonly #permissions: PermissionGate<Req>;
   readonly #accountsForAll: boolean;
 
   constructor(method: GatedMethod<Req, C>, deps: GateDeps) {
     this.#method = method;
     this.#needs = method.needs;
     this.#deps = deps;
+    this.#permissions = new PermissionGate(deps.server, method.needs);
     this.#accountsForAll = deps.auditor !== undefined || deps.limiter !== undefined;
   }
 
@@ -56,46 +70,69 @@ export class RequestGates<Req, C extends GatedCall> {
 
   /** Passes the request to its service, now or later, or fails the call. */
   admit(request: Req, call: C): void {
-    if (this.#needsIdentity(request)) this.#authorize(request, call, () => this.#limit(request, call));
-    else this.#limit(request, call);
+    if (this.#passesLimits("general", request, call)) this.#authorize(request, call, "general");
   }
 
-  #needsIdentity(request: Req): boolean {
+  #authorize(request: Req, call: C, progress: Progress): void {
     const { permission, isPublic } = this.#needs;
-    return permission !== "anybody" && this.#deps.identities.areAsked && !isPublic?.(request);
+    const needsIdentity = permission !== "anybody" && this.#deps.identities.areAsked && !isPublic?.(request);
+    if (needsIdentity) this.#identify(request, call, progress);
+    else this.#continue(request, call, progress);
   }
 
-  #authorize(request: Req, call: C, go: () => void): void {
-    const { permission } = this.#needs;
-    const checksKeys = permission === "keys" && this.#method.isClientStreaming;
-    this.#deps.identities.admit(call, permission, checksKeys ? () => this.#ifMayRead(request, call, go) : go);
-  }
-
-  #ifMayRead(request: Req, call: C, go: () => void): void {
-    const { auth } = this.#deps.server.machine.parts;
-    const ops = leavesOf((call.account?.action ?? this.#needs.describe(request)).op);
-    if (ops.every(({ range }) => passes(call, () => checkMayRead({ auth }, call.client.caller, range)))) go();
-  }
-
-  #limit(request: Req, call: C): void {
-    const { limiter } = this.#deps;
-    const { account } = call;
-    if (limiter === undefined || account === undefined || account.action.isExempt) this.#serve(request, call);
-    else this.#limitBy(limiter, account, request, call);
-  }
-
-  #limitBy(limiter: Limiter, account: Account, request: Req, call: C): void {
-    const admission = limiter.admit(account, (refusal) => {
-      call.onCancel = undefined;
-      if (refusal !== undefined) call.fail(refusal.code, refusal.message);
-      // The caller may have lost its permission meanwhile.
-      else if (this.#needsIdentity(request)) this.#authorize(request, call, () => this.#serve(request, call));
-      else this.#serve(request, call);
+  #identify(request: Req, call: C, progress: Progress): void {
+    this.#deps.identities.identify(call.client, (caller) => {
+      if (endIfGone(call)) return;
+      if (caller === undefined) return this.#deny(call, statusOf("InvalidAuthToken"));
+      call.client = { ...call.client, caller };
+      if (call.account !== undefined) call.account.user = caller.user;
+      const op = this.#keysToCheck(request, call);
+      if (this.#permissions.permits(request, caller, op)) return this.#continue(request, call, progress);
+      this.#permissions.confirm(request, caller, op, (denial) => {
+        if (denial !== undefined) this.#deny(call, denial);
+        else if (!endIfGone(call)) this.#continue(request, call, progress);
+      });
     });
-    if (admission.kind === "now") this.#serve(request, call);
-    else if (admission.kind === "refused") call.fail(admission.status.code, admission.status.message);
-    // A call that can be cancelled does not count as its connection's work, which would hold back exempt calls.
-    else call.onCancel = admission.cancel;
+  }
+
+  /** Only the gates check the keys of a watch. Other services check theirs, so the gates do it only before limits. */
+  #keysToCheck(request: Req, { account }: C): KeyOp | undefined {
+    if (this.#needs.keys === undefined) return undefined;
+    if (this.#method.isClientStreaming) return (account?.action ?? this.#needs.describe(request)).op;
+    return this.#deps.limiter === undefined || account?.action.isExempt ? undefined : account?.action.op;
+  }
+
+  #deny(call: C, denial: Status): void {
+    const fail = ({ code, message }: Status = denial): void => call.fail(code, message);
+    const admission = call.account && !call.isFinished ? this.#deps.limiter?.admit("denied", call.account) : undefined;
+    if (admission?.kind === "delayed") wait(call, admission, fail);
+    else fail(admission?.kind === "refused" ? admission.status : denial);
+  }
+
+  /** Takes a permitted request through the remaining gates. */
+  #continue(request: Req, call: C, progress: Progress): void {
+    if (typeof progress !== "string") return call.fail(progress.code, progress.message);
+    if (progress === "general" && !this.#passesLimits("specific", request, call)) return;
+    if (progress === "quota" || this.#passesLimits("quota", request, call)) this.#serve(request, call);
+  }
+
+  /** Returns false if the request was refused, or will continue later. */
+  #passesLimits(stage: PassedStage, request: Req, call: C): boolean {
+    const { limiter } = this.#deps;
+    if (limiter === undefined || call.account === undefined) return true;
+    const admission = limiter.admit(stage, call.account);
+    if (admission.kind === "now") return true;
+    if (admission.kind === "refused") call.fail(admission.status.code, admission.status.message);
+    else this.#resumeAfter(admission, stage, request, call);
+    return false;
+  }
+
+  #resumeAfter(delay: Delay, stage: PassedStage, request: Req, call: C): void {
+    wait(call, delay, (refusal) => {
+      const revealsRule = stage !== "general" && refusal?.code === StatusCode.ResourceExhausted;
+      if (refusal === undefined || revealsRule) this.#authorize(request, call, refusal ?? stage);
+      else call.fail(refusal.code, refusal.message);
+    });
   }
 
   #serve(request: Req, call: C): void {
@@ -109,4 +146,20 @@ export class RequestGates<Req, C extends GatedCall> {
     if (account !== undefined) account.isAdmitted = true;
     this.#method.serve(request, call);
   }
+}
+
+/** A call that can be cancelled does not count as its connection's work, which would hold back exempt calls. */
+function wait(call: GatedCall, delay: Delay, resume: (refusal: Status | undefined) => void): void {
+  delay.onResume = (refusal) => {
+    call.onCancel = undefined;
+    if (!endIfGone(call)) resume(refusal);
+  };
+  call.onCancel = delay.cancel;
+}
+
+/** A call whose client is gone counts as work until its handler ends it. */
+function endIfGone(call: GatedCall): boolean {
+  if (!call.isFinished) return false;
+  failCall(call, "Timeout");
+  return true;
 }

@@ -6,7 +6,7 @@
  * is settled later. Otherwise all waiting reads would be released together as soon as the debt is repaid.
  */
 import type { Cancel, Timers } from "@quorate/base";
-import type { Demand, ReadShape } from "./demand.ts";
+import type { Cost, ReadShape } from "./demand.ts";
 import type { Rate } from "./rules.ts";
 import { Tokens } from "./tokens.ts";
 
@@ -21,7 +21,7 @@ const ADVANCE_DECAY = 0.75;
 export type Clock = { now(): number; readonly timers: Pick<Timers, "after" | "nextTurn"> };
 
 export type Queued = {
-  readonly demand: Demand;
+  readonly cost: Cost;
   /** It has left the queue at its head, and must now `pay`. */
   readonly onTurn: () => void;
 };
@@ -31,7 +31,7 @@ export class Bucket {
   readonly #clock: Clock;
   readonly #calls: Tokens;
   readonly #bytes: Tokens;
-  readonly #advances: Record<ReadShape, number | undefined> = { key: undefined, range: undefined };
+  readonly #advances: Record<ReadShape, number | undefined> = { key: undefined, range: undefined, wide: undefined };
   /** In order of arrival. */
   readonly #queue = new Set<Queued>();
   #queuedBytes = 0;
@@ -69,7 +69,7 @@ export class Bucket {
   }
 
   /** About how long a new call would wait; 0 only if it may go now. */
-  delayMs({ writtenBytes }: Demand): number {
+  delayMs({ writtenBytes }: Cost): number {
     const waitMs = this.#waitMs(1, writtenBytes);
     if (this.#queue.size === 0) return waitMs;
     const queueMs = Math.max(this.#calls.durationMs(this.#queue.size), this.#bytes.durationMs(this.#queuedBytes));
@@ -77,14 +77,14 @@ export class Bucket {
   }
 
   /** An empty queue takes a request of any size. */
-  hasCapacityFor({ heldBytes }: Demand): boolean {
+  hasCapacityFor({ heldBytes }: Cost): boolean {
     const { size } = this.#queue;
     if (size >= this.#rate.maxQueuedCalls) return false;
     return size === 0 || this.#queuedBytes + heldBytes <= this.#rate.maxQueuedBytes;
   }
 
   /** What a request should pay in advance for its response. */
-  advanceFor({ shape }: Demand): number {
+  advanceFor({ shape }: Cost): number {
     if (shape === undefined || !Number.isFinite(this.#rate.bytesPerSecond)) return 0;
     return this.#advances[shape] ?? (shape === "range" ? this.#bytes.capacity / FIRST_RANGE_READS : 0);
   }
@@ -93,7 +93,7 @@ export class Bucket {
     const nowMs = this.#clock.now();
     this.#calls.take(calls, nowMs);
     this.#bytes.take(bytes, nowMs);
-    if (bytes < 0) this.#schedule();
+    if (calls < 0 || bytes < 0) this.#schedule();
   }
 
   noteResponse(shape: ReadShape, bytes: number): void {
@@ -102,7 +102,7 @@ export class Bucket {
 
   add(call: Queued): void {
     this.#queue.add(call);
-    this.#queuedBytes += call.demand.heldBytes;
+    this.#queuedBytes += call.cost.heldBytes;
     if (this.#queue.size === 1) this.#schedule();
   }
 
@@ -119,7 +119,7 @@ export class Bucket {
   }
 
   #delete(call: Queued): void {
-    if (this.#queue.delete(call)) this.#queuedBytes -= call.demand.heldBytes;
+    if (this.#queue.delete(call)) this.#queuedBytes -= call.cost.heldBytes;
   }
 
   #waitMs(calls: number, bytes: number): number {
@@ -129,7 +129,7 @@ export class Bucket {
 
   /** The time until the first call is due. */
   #leftMs(first: Queued): number {
-    const waitMs = this.#waitMs(1, first.demand.writtenBytes);
+    const waitMs = this.#waitMs(1, first.cost.writtenBytes);
     const nowMs = this.#clock.now();
     this.#dueMs = Math.min(this.#dueMs, nowMs + waitMs);
     return this.#dueMs - nowMs;

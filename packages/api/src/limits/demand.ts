@@ -1,16 +1,20 @@
 /** What the rates need to know of a request: who sent it, which keys it names, and its size. */
-import type { KeyRange } from "@quorate/mvcc";
+import { contains, type KeyRange } from "@quorate/mvcc";
 import type { Account } from "../account/account.ts";
-import type { ActionKind, KeyOp } from "../account/action.ts";
+import { type ActionKind, type KeyOp, rangeOfPut } from "../account/action.ts";
 
-/** What a request gets. The responses of each shape tend to have similar sizes. */
-export type ReadShape = "key" | "range";
+/** What a request gets. The responses of each shape tend to have similar sizes. `wide` exceeds a rule's prefixes. */
+export type ReadShape = "key" | "range" | "wide";
+
+/** The part of a demand that one rule is charged for. */
+export type Cost = Readonly<Pick<Demand, "shape" | "writtenBytes" | "heldBytes">>;
 
 export type Demand = {
   /** Empty without a user, and for a login, whose name anybody can claim. */
   readonly user: string;
   readonly address: string;
   readonly kind: ActionKind;
+  readonly op: KeyOp | undefined;
   /** The request names these ranges, in any branch or comparison. */
   readonly ranges: KeyRange[];
   /** The request reads these ranges, not counting single keys. They make a writing transaction a read too. */
@@ -28,15 +32,36 @@ export function demandOf({ user, origin, action }: Account, watched?: KeyRange):
     user: action.kind === "login" ? "" : user,
     address: origin.address,
     kind: action.kind,
+    op: action.op,
     ranges: [],
     listed: [],
     shape: undefined,
     writtenBytes: 0,
-    heldBytes: 0,
+    heldBytes: action.heldBytes ?? 0,
   };
   if (watched !== undefined) demand.ranges.push(watched);
   else if (action.op !== undefined) demand.writtenBytes = add(demand, action.op);
   return demand;
+}
+
+/** Returns the demand itself if all its keys are within the prefixes, or there are no prefixes. */
+export function costWithin(prefixes: readonly KeyRange[], demand: Demand): Cost {
+  if (prefixes.length === 0 || areWithin(prefixes, demand.ranges)) return demand;
+  const { op, shape, heldBytes } = demand;
+  return { shape: shape && "wide", writtenBytes: op === undefined ? 0 : writtenWithin(prefixes, op), heldBytes };
+}
+
+function areWithin(prefixes: readonly KeyRange[], ranges: readonly KeyRange[]): boolean {
+  // The rule has matched, so a request's only key is within it.
+  if (ranges.length === 1 && ranges[0]!.single) return true;
+  return ranges.every(({ from, to }) => prefixes.some((prefix) => prefix.from <= from && to <= prefix.to));
+}
+
+function writtenWithin(prefixes: readonly KeyRange[], op: KeyOp): number {
+  const sumOf = (ops: readonly KeyOp[]): number => ops.reduce((sum, inner) => sum + writtenWithin(prefixes, inner), 0);
+  if (op.op === "txn") return Math.max(sumOf(op.success), sumOf(op.failure));
+  if (op.op !== "put" || !prefixes.some((prefix) => contains(prefix, op.range.from))) return 0;
+  return op.range.from.length + (op.valueBytes ?? 0);
 }
 
 /** Returns the bytes that the operation writes at most. */
@@ -45,7 +70,7 @@ function add(demand: Demand, op: KeyOp): number {
     for (const range of op.compare) addRange(demand, range);
     return Math.max(addAll(demand, op.success), addAll(demand, op.failure));
   }
-  addRange(demand, op.range);
+  addRange(demand, op.op === "put" ? rangeOfPut(op) : op.range);
   if (op.op === "put") {
     demand.heldBytes += op.valueBytes ?? 0;
     return op.range.from.length + (op.valueBytes ?? 0);

@@ -3,16 +3,12 @@
  * only when it is applied, so the larger one counts.
  */
 import { type Budget, contains, type KeyIndex, type RangeUsage, type Store, storedBytes } from "@quorate/mvcc";
-import type { KeyOp } from "../account/action.ts";
+import { type KeyOp, leavesOf, type PutOp, rangeOfPut } from "../account/action.ts";
 import { overlaps } from "./rules.ts";
 
 export type Growth = { readonly keys: number; readonly bytes: number };
 
-type PutOp = Extract<KeyOp, { readonly op: "put" }>;
-
 const NONE: Growth = { keys: 0, bytes: 0 };
-/** Stands for the ID of a lease that the server has yet to grant. */
-const UNKNOWN_LEASE = "0".repeat(16);
 /** The work to find what a transaction's deletions free: about 2,000 small keys. Further keys are not credited. */
 const DELETION_UNITS = 50_000;
 const DELETED_KEY_UNITS = 5;
@@ -28,10 +24,60 @@ export function growthOf(op: KeyOp, store: Store, usage: Scope["usage"], credits
   return ofOp(op, { store, usage, budget: { left: creditsDeletions ? DELETION_UNITS : 0 } }, new Set());
 }
 
-/** The key of a put. That of a lock or campaign is its name and its lease. */
-export function keyOfPut({ range, lease }: PutOp): string {
-  if (range.single) return range.from;
-  return range.from + (lease === 0n ? UNKNOWN_LEASE : lease.toString(16));
+/** Whether any branch puts or deletes a key of the range. */
+export function writesTo(range: RangeUsage["range"], op: KeyOp): boolean {
+  if (op.op === "put") return contains(range, rangeOfPut(op).from);
+  if (op.op !== "txn") return op.op === "delete" && overlaps(range, op.range);
+  return op.success.some((inner) => writesTo(range, inner)) || op.failure.some((inner) => writesTo(range, inner));
+}
+
+export function hasDeletion(op: KeyOp): boolean {
+  return op.op === "txn" ? op.success.some(hasDeletion) || op.failure.some(hasDeletion) : op.op === "delete";
+}
+
+/**
+ * The most that several writes can add together. A key counts once, with its largest value, however many of them put
+ * it. The result is valid only until the store changes.
+ */
+export class JointGrowth {
+  readonly #scope: Scope;
+  readonly #byKey = new Map<string, Growth>();
+  #total = NONE;
+
+  constructor(store: Store, usage: Scope["usage"]) {
+    this.#scope = { store, usage, budget: { left: 0 } };
+  }
+
+  add(op: KeyOp): void {
+    this.#total = this.#merge(op, this.#byKey);
+  }
+
+  /** Returns the total with one more write, which adds at most `growth`. The write is not added. */
+  with(op: KeyOp, growth: Growth): Growth {
+    return leastOf(this.#merge(op, new Map()), sumOf(this.#total, growth));
+  }
+
+  #merge(op: KeyOp, changed: Map<string, Growth>): Growth {
+    let total = this.#total;
+    for (const leaf of leavesOf(op)) {
+      if (leaf.op !== "put") continue;
+      const key = rangeOfPut(leaf).from;
+      const known = changed.get(key) ?? this.#byKey.get(key) ?? NONE;
+      const { keys, bytes } = ofPut(leaf, this.#scope, new Set());
+      const extra = { keys: Math.max(0, keys - known.keys), bytes: Math.max(0, bytes - known.bytes) };
+      changed.set(key, sumOf(known, extra));
+      total = sumOf(total, extra);
+    }
+    return total;
+  }
+}
+
+export function sumOf(a: Growth, b: Growth): Growth {
+  return { keys: a.keys + b.keys, bytes: a.bytes + b.bytes };
+}
+
+export function leastOf(a: Growth, b: Growth): Growth {
+  return { keys: Math.min(a.keys, b.keys), bytes: Math.min(a.bytes, b.bytes) };
 }
 
 /** @param credited the keys whose present size has been subtracted already. */
@@ -65,7 +111,7 @@ function ofAll(ops: readonly KeyOp[], scope: Scope, credited: Set<string>): Grow
 }
 
 function ofPut(put: PutOp, scope: Scope, credited: Set<string>): Growth {
-  const key = keyOfPut(put);
+  const key = rangeOfPut(put).from;
   if (put.valueBytes === undefined || !contains(scope.usage.range, key)) return NONE;
   const bytes = scope.usage.countsBytes ? key.length + put.valueBytes : 0;
   const before = credited.has(key) ? undefined : scope.store.index.get(key);

@@ -1,10 +1,7 @@
-/**
- * One member's limits. A request waits for its rates first, and is then checked against the quotas, so that check is
- * never older than the proposal.
- */
+/** One member's rates and quotas, and what each rule has done. gates/request-gates.ts consults them in stages. */
 import type { KeyRange, RangeUsage } from "@quorate/mvcc";
 import type { Account } from "../account/account.ts";
-import type { Admission, Limiter } from "../account/ports.ts";
+import { ADMITTED, type Admission, type Limiter, type LimitStage } from "../account/ports.ts";
 import type { Status } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import { Quotas } from "./quotas.ts";
@@ -13,6 +10,8 @@ import type { LimitOutcome, LimitRule } from "./rules.ts";
 
 export type RuleStats = {
   readonly rule: LimitRule;
+  /** Counts the calls that the rule has applied to, limited or not. A reload keeps the count of a name. */
+  readonly matched: number;
   /** What the rule did, or would have done, since it got its mode. */
   readonly counts: Readonly<Record<LimitOutcome, number>>;
   /** Undefined without a rate. */
@@ -60,27 +59,29 @@ export class Limits implements Limiter {
 
   stats(): RuleStats[] {
     this.poll();
-    return Array.from(this.#rules, ([name, counted]) => ({
-      ...counted,
-      queuedCalls: this.#rates.queuedCalls(name),
-      usage: this.#quotas.usageOf(name),
-    }));
+    return Array.from(this.#rules, ([name, counted]) => {
+      const [rate, quota] = [this.#rates.statsOf(name), this.#quotas.statsOf(name)];
+      return {
+        ...counted,
+        matched: (rate ?? quota)?.matched ?? 0,
+        queuedCalls: rate?.queuedCalls,
+        usage: quota?.usage,
+      };
+    });
   }
 
-  admit(account: Account, resume: (refusal: Status | undefined) => void): Admission {
-    const admission = this.#rates.admit(account, (refusal) => resume(refusal ?? this.#quotas.reserve(account)));
-    if (admission.kind !== "now") return admission;
-    const status = this.#quotas.reserve(account);
-    return status === undefined ? admission : { kind: "refused", status };
+  admit(stage: LimitStage, account: Account): Admission {
+    if (stage === "quota") return this.#quotas.admit(account);
+    return account.action.isExempt ? ADMITTED : this.#rates.admit(stage, account);
   }
 
-  sent(account: Account, bytes: number, watched: KeyRange | undefined): number {
+  sent(account: Account, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number {
     // The last request of a watch stream may be exempt, as a progress request is. Its events never are.
-    return account.action.isExempt && watched === undefined ? 0 : this.#rates.sent(account, bytes, watched);
+    return account.action.isExempt && watched === undefined ? 0 : this.#rates.sent(account, bytes, watched, message);
   }
 
-  ended(account: Account): void {
-    this.#rates.ended(account);
+  ended(account: Account, status: Status): void {
+    this.#rates.ended(account, status);
     this.#quotas.release(account);
   }
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { inspect } from "node:util";
+import { OK } from "../account/accounted-call.ts";
 import { type KeyOp, prefixRange } from "../account/action.ts";
 import { deleteOf, getOf, LimitsLab, putOf, txnOf, writing } from "../testing/limits-lab.ts";
 import { type LimitRule, newLimitRule, newRate } from "./rules.ts";
@@ -11,10 +12,20 @@ function quota(maxKeys: number, maxBytes: number, fields: Partial<LimitRule> = {
   return newLimitRule({ name: "q", quota: { range: prefixRange("q/"), maxKeys, maxBytes }, ...fields });
 }
 
-/** Whether a write passes. It then ends without having been applied. */
+/** This is half of the request timeout. */
+const MAX_WAIT_MS = 3_500;
+
+/** Returns what becomes of a write. It then ends without having been applied. */
+function fateOf(lab: LimitsLab, op: KeyOp): string {
+  const sent = lab.send(writing(op));
+  if (sent.fate === "waits") lab.pass(MAX_WAIT_MS);
+  lab.limiter.ended(sent.account, OK);
+  return sent.fate;
+}
+
 function passes(lab: LimitsLab, op: KeyOp): boolean {
-  const { account, fate } = lab.send(writing(op));
-  lab.limiter.ended(account);
+  const fate = fateOf(lab, op);
+  assert.match(fate, /^now$|quota exceeded/);
   return fate === "now";
 }
 
@@ -49,15 +60,51 @@ describe("api/limits/quotas", () => {
   it("counts writes in flight until they end, and names the rule and its maximum", () => {
     const lab = new LimitsLab(quota(2, 100));
     const first = lab.send(writing(putOf("q/a", 57)));
-    assert.equal(
-      lab.send(writing(putOf("q/b", 38))).fate,
-      'quorate: prefix quota exceeded: rule "q" has max-bytes 100',
-    );
+    assert.equal(fateOf(lab, putOf("q/b", 38)), 'quorate: prefix quota exceeded: rule "q" has max-bytes 100');
     assert.equal(lab.send(writing(putOf("q/b", 37))).fate, "now");
     lab.limiter.setRules([quota(2, 1_000)]);
-    assert.equal(lab.send(writing(putOf("q/c"))).fate, 'quorate: prefix quota exceeded: rule "q" has max-keys 2');
-    lab.limiter.ended(first.account);
+    assert.equal(fateOf(lab, putOf("q/c")), 'quorate: prefix quota exceeded: rule "q" has max-keys 2');
+    lab.limiter.ended(first.account, OK);
     assert.ok(passes(lab, putOf("q/c")));
+  });
+
+  it("waits for earlier writes that add or free space, and for a read index, but not for later writes", () => {
+    const deletion = { ...writing(deleteOf("q/a")), isExempt: true };
+    for (const action of [writing(putOf("q/b")), writing(putOf("q/a", 1)), deletion])
+      for (const readIndexMs of [10, 200]) {
+        const lab = new LimitsLab(quota(NONE, 100));
+        lab.readIndexMs = readIndexMs;
+        lab.store("q/a", 90);
+        const [earlier, write] = [lab.send(action), lab.send(writing(putOf("q/c", 93))), lab.send(deletion)];
+        lab.pass(100);
+        lab.store("q/a", 1);
+        lab.limiter.ended(earlier.account, OK);
+        lab.pass(100);
+        assert.deepEqual([write.fate, lab.pendingTimers.size], [`at ${Math.max(100, readIndexMs)}`, 0]);
+      }
+  });
+
+  it("counts a key that several writes in flight put once, and both branches if each may run", () => {
+    const lab = new LimitsLab(quota(1, 100));
+    lab.send(writing(putOf("q/a", 60)));
+    assert.equal(fateOf(lab, putOf("q/a", 97)), `at ${MAX_WAIT_MS}`);
+    assert.ok(!passes(lab, putOf("q/a", 98)));
+    assert.ok(!passes(lab, txnOf([putOf("q/a")], [putOf("q/b")])));
+  });
+
+  it("bounds the waiting writes, and ends a wait when its client leaves, its rule is lifted or the member stops", () => {
+    const lab = new LimitsLab(quota(0, NONE));
+    lab.readIndexMs = 60_000;
+    const huge = lab.send(writing(putOf("q/a", 60e6)));
+    assert.match(lab.send(writing(putOf("q/a"))).fate, /quota exceeded/);
+    huge.cancel();
+    const lifted = lab.send(writing(putOf("q/a")));
+    lab.limiter.setRules([]);
+    lab.pass(0);
+    lab.limiter.setRules([quota(0, NONE)]);
+    const stopped = lab.send(writing(putOf("q/a")));
+    lab.limiter.stop();
+    assert.deepEqual([huge.fate, lifted.fate, stopped.fate], ["waits", "at 0", "etcdserver: server stopped"]);
   });
 
   it("counts the key of a waiting lock once, and lets its owner ask again", () => {

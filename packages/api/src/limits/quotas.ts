@@ -1,15 +1,18 @@
 /**
  * Refuses writes that would take a prefix beyond its quota. It checks before the proposal and never on apply, where
  * members with different rules would diverge. This member's writes in flight count as stored; those of others cannot.
+ * A write that does not fit at first sight waits (quota-waits.ts), and is then checked again, more exactly.
  */
 import type { Cancel } from "@quorate/base";
 import type { RangeUsage, Store } from "@quorate/mvcc";
 import type { Account } from "../account/account.ts";
-import type { KeyOp } from "../account/action.ts";
+import { type KeyOp, rangeOfPut } from "../account/action.ts";
+import { ADMITTED, type Admission } from "../account/ports.ts";
 import { stopOnDamage } from "../call/checks.ts";
 import { type Status, statusOf } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
-import { type Growth, growthOf, keyOfPut } from "./growth.ts";
+import { type Growth, growthOf, hasDeletion, JointGrowth, leastOf, sumOf, writesTo } from "./growth.ts";
+import { type QuotaWaiter, QuotaWaits } from "./quota-waits.ts";
 import type { OnLimited } from "./rates.ts";
 import { type LimitRule, overQuota, type Quota } from "./rules.ts";
 
@@ -18,8 +21,13 @@ const SLICE_UNITS = 10_000;
 
 /** What is stored in a range, and what is on its way there. It outlasts a change of the rules. */
 type Ledger = { usage: RangeUsage; readonly inFlight: { keys: number; bytes: number } };
-type QuotaRule = { readonly rule: LimitRule; readonly quota: Quota; readonly ledger: Ledger };
+type QuotaRule = { readonly rule: LimitRule; readonly quota: Quota; readonly ledger: Ledger; matched: number };
 type Reservation = Growth & { readonly ledger: Ledger };
+/** A write that may only free space has no reservations. Later writes wait for it all the same. */
+type InFlight = { readonly serial: number; readonly reservations: readonly Reservation[] };
+type Excess = { readonly rule: LimitRule; readonly maximum: string };
+/** The writes that are decided together share this view of the writes in flight. It is filled on demand. */
+type Joints = Map<Ledger, JointGrowth>;
 
 export class Quotas {
   readonly #server: EtcdServer;
@@ -27,7 +35,10 @@ export class Quotas {
   #rules: readonly QuotaRule[] = [];
   /** The store that the ledgers follow. */
   #store: Store | undefined = undefined;
-  readonly #reservations = new Map<Account, readonly Reservation[]>();
+  /** The entries are in the order of their serial numbers. */
+  readonly #inFlight = new Map<Account, InFlight>();
+  #serial = 0;
+  readonly #waits: QuotaWaits;
   /** Reserving calls of locks and campaigns, which stay open after their key is stored. */
   readonly #entering = new Set<Account>();
   #cancelCount: Cancel | undefined = undefined;
@@ -35,10 +46,16 @@ export class Quotas {
   constructor(server: EtcdServer, onLimited: OnLimited) {
     this.#server = server;
     this.#onLimited = onLimited;
+    this.#waits = new QuotaWaits(server, {
+      oldestInFlight: () => this.#oldestInFlight(),
+      decide: (waiters) => this.#decide(waiters),
+    });
   }
 
-  usageOf(name: string): RangeUsage | undefined {
-    return this.#rules.find(({ rule }) => rule.name === name)?.ledger.usage;
+  /** Returns undefined if the rule has no quota. */
+  statsOf(name: string): { readonly usage: RangeUsage; readonly matched: number } | undefined {
+    const entry = this.#rules.find(({ rule }) => rule.name === name);
+    return entry && { usage: entry.ledger.usage, matched: entry.matched };
   }
 
   setRules(rules: readonly LimitRule[]): void {
@@ -55,10 +72,11 @@ export class Quotas {
       );
       const ledger = kept ?? { usage: store.trackUsage(range, countsBytes), inFlight: { keys: 0, bytes: 0 } };
       unused.delete(ledger);
-      return { rule, quota, ledger };
+      return { rule, quota, ledger, matched: this.statsOf(rule.name)?.matched ?? 0 };
     });
     for (const { usage } of unused) store.untrackUsage(usage);
     this.#store = this.#rules.length > 0 ? store : undefined;
+    this.#waits.keepOnly(new Set(this.#rules.flatMap(({ rule }) => (rule.isEnforced ? rule.name : []))));
     this.#count();
   }
 
@@ -72,61 +90,136 @@ export class Quotas {
     this.#count();
   }
 
-  /** Reserves what a request adds until `release`, or returns its refusal. */
-  reserve(account: Account): Status | undefined {
-    const { kind, op } = account.action;
-    if (this.#rules.length === 0 || kind !== "write" || op === undefined) return undefined;
-    this.followStore();
+  /** What an admitted request adds is reserved until `release`. */
+  admit(account: Account): Admission {
+    const { kind, op, isExempt } = account.action;
+    if (this.#rules.length === 0 || kind !== "write") return ADMITTED;
+    if (isExempt) this.#inFlight.set(account, { serial: ++this.#serial, reservations: [] });
+    if (isExempt || op === undefined) return ADMITTED;
+    const rules = this.#rulesFor(op);
+    if (rules.length === 0) return ADMITTED;
+    for (const entry of rules) entry.matched++;
     try {
-      return this.#reserve(account, op);
+      const excess = this.#reserve(account, op, rules, undefined);
+      if (excess === undefined) return ADMITTED;
+      const delay = this.#waits.add(account, excess.rule.name, ++this.#serial);
+      return delay ?? { kind: "refused", status: this.#refusal(account, excess) };
     } catch (error) {
-      stopOnDamage(this.#server, error);
-      return statusOf("Stopped");
+      return { kind: "refused", status: this.#damaged(error) };
     }
   }
 
   release(account: Account): void {
-    const reservations = this.#reservations.get(account);
-    if (reservations === undefined) return;
-    this.#reservations.delete(account);
+    const write = this.#inFlight.get(account);
+    if (write === undefined) return;
+    this.#inFlight.delete(account);
     this.#entering.delete(account);
-    for (const reservation of reservations) book(reservation, -1);
+    for (const reservation of write.reservations) book(reservation, -1);
+    this.#waits.wake();
   }
 
   stop(): void {
     this.#cancelCount?.();
     this.#rules = [];
     this.#store = undefined;
+    this.#waits.stop();
   }
 
-  #reserve(account: Account, op: KeyOp): Status | undefined {
-    const { store } = this.#server.machine.parts;
-    const reservations: Reservation[] = [];
-    for (const entry of this.#rules) {
-      const { rule, ledger } = entry;
-      let growth = growthOf(op, store, ledger.usage, false);
-      if (excessOf(entry, growth) !== undefined) {
-        this.#releaseEntered(store);
-        if (op.op === "txn") growth = growthOf(op, store, ledger.usage, true);
+  #rulesFor(op: KeyOp): QuotaRule[] {
+    return this.#rules.filter(({ quota }) => writesTo(quota.range, op));
+  }
+
+  /** Nothing waits for a lock or campaign, whose call may stay open for ever. */
+  #oldestInFlight(): number {
+    for (const [account, { serial }] of this.#inFlight) if (!this.#entering.has(account)) return serial;
+    return Number.POSITIVE_INFINITY;
+  }
+
+  /** All are decided before any continues, because a call that continues can change what is in flight. */
+  #decide(waiters: readonly QuotaWaiter[]): void {
+    const joints: Joints = new Map();
+    const refusals = waiters.map(({ account }) => {
+      const op = account.action.op!;
+      try {
+        const excess = this.#reserve(account, op, this.#rulesFor(op), joints);
+        return excess && this.#refusal(account, excess);
+      } catch (error) {
+        return this.#damaged(error);
       }
-      const excess = excessOf(entry, growth);
-      if (excess !== undefined) this.#onLimited(rule, "over_quota", account);
-      if (excess !== undefined && rule.isEnforced) return overQuota(rule, excess);
+    });
+    for (const [i, { delay }] of waiters.entries()) delay.onResume?.(refusals[i]);
+  }
+
+  /** Reserves the write's growth, or returns what it exceeds. @param joints is set for the second check. */
+  #reserve(account: Account, op: KeyOp, rules: readonly QuotaRule[], joints: Joints | undefined): Excess | undefined {
+    this.followStore();
+    const reservations: Reservation[] = [];
+    let mayFree = hasDeletion(op);
+    for (const entry of rules) {
+      const { rule, ledger } = entry;
+      const growth = this.#growthOf(op, entry);
+      let maximum = excessOf(entry, growth, growth);
+      // A reporting rule cannot wait to see what the writes in flight add, so it leaves them out.
+      if (rule.isEnforced) maximum ??= this.#excessInFlight(op, entry, growth, joints);
+      if (maximum !== undefined && rule.isEnforced) return { rule, maximum };
+      if (maximum !== undefined && joints === undefined) this.#onLimited(rule, "over_quota", account);
       if (growth.keys > 0 || growth.bytes > 0)
         reservations.push({ ledger, keys: Math.max(0, growth.keys), bytes: Math.max(0, growth.bytes) });
+      mayFree ||= growth.bytes < 0;
     }
-    if (reservations.length === 0) return undefined;
-    for (const reservation of reservations) book(reservation, 1);
-    this.#reservations.set(account, reservations);
+    if (reservations.length === 0 && !mayFree) return undefined;
+    for (const reservation of reservations) {
+      book(reservation, 1);
+      joints?.get(reservation.ledger)?.add(op);
+    }
+    this.#inFlight.set(account, { serial: ++this.#serial, reservations });
     if (op.op === "put" && !op.range.single) this.#entering.add(account);
     return undefined;
+  }
+
+  /** Deletions are credited only if the write does not fit otherwise, because that takes a scan. */
+  #growthOf(op: KeyOp, entry: QuotaRule): Growth {
+    const { store } = this.#server.machine.parts;
+    const { usage, inFlight } = entry.ledger;
+    const growth = growthOf(op, store, usage, false);
+    if (excessOf(entry, growth, sumOf(inFlight, growth)) === undefined) return growth;
+    this.#releaseEntered(store);
+    return op.op === "txn" ? growthOf(op, store, usage, true) : growth;
+  }
+
+  /** The sum of the reservations and the joint growth are both upper bounds, so the smaller one counts. */
+  #excessInFlight(op: KeyOp, entry: QuotaRule, growth: Growth, joints: Joints | undefined): string | undefined {
+    const { ledger } = entry;
+    const sum = sumOf(ledger.inFlight, growth);
+    const maximum = excessOf(entry, growth, sum);
+    if (maximum === undefined || joints === undefined) return maximum;
+    const joint = joints.get(ledger) ?? this.#jointGrowthOf(ledger);
+    joints.set(ledger, joint);
+    return excessOf(entry, growth, leastOf(sum, joint.with(op, growth)));
+  }
+
+  #jointGrowthOf(ledger: Ledger): JointGrowth {
+    const joint = new JointGrowth(this.#server.machine.parts.store, ledger.usage);
+    for (const [{ action }, { reservations }] of this.#inFlight)
+      if (reservations.some((reservation) => reservation.ledger === ledger)) joint.add(action.op!);
+    return joint;
+  }
+
+  #refusal(account: Account, { rule, maximum }: Excess): Status {
+    this.#onLimited(rule, "over_quota", account);
+    return overQuota(rule, maximum);
+  }
+
+  #damaged(error: unknown): Status {
+    stopOnDamage(this.#server, error);
+    return statusOf("Stopped");
   }
 
   /** A waiter's key must not count twice. */
   #releaseEntered({ index }: Store): void {
     for (const account of this.#entering) {
       const { op } = account.action;
-      if (op?.op === "put" && (index.get(keyOfPut(op))?.version ?? 0) > 0) this.release(account);
+      if (op?.op === "put" && (index.get(rangeOfPut(op).from)?.version ?? 0) > 0) this.release(account);
     }
   }
 
@@ -147,10 +240,10 @@ export class Quotas {
   }
 }
 
-/** The maximum that this growth would exceed, as text. */
-function excessOf({ quota, ledger: { usage, inFlight } }: QuotaRule, { keys, bytes }: Growth): string | undefined {
-  if (keys > 0 && usage.keys + inFlight.keys + keys > quota.maxKeys) return `max-keys ${quota.maxKeys}`;
-  if (bytes > 0 && usage.bytes + inFlight.bytes + bytes > quota.maxBytes) return `max-bytes ${quota.maxBytes}`;
+/** Returns the maximum that a write would exceed, as text. @param total its growth with that of other writes. */
+function excessOf({ quota, ledger: { usage } }: QuotaRule, growth: Growth, total: Growth): string | undefined {
+  if (growth.keys > 0 && usage.keys + total.keys > quota.maxKeys) return `max-keys ${quota.maxKeys}`;
+  if (growth.bytes > 0 && usage.bytes + total.bytes > quota.maxBytes) return `max-bytes ${quota.maxBytes}`;
   return undefined;
 }
 

@@ -3,6 +3,7 @@ import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { MaintenanceService as Maintenance, newSnapshotRequest } from "@quorate/proto";
 import type { Account } from "../account/account.ts";
+import { OK } from "../account/accounted-call.ts";
 import { type Action, prefixRange } from "../account/action.ts";
 import { MaintenanceService } from "../maintenance/maintenance-service.ts";
 import { getOf, LimitsLab, putOf, reading, type Sender, type Sent, txnOf, writing } from "../testing/limits-lab.ts";
@@ -75,7 +76,7 @@ describe("api/limits/rates", () => {
     const lab = new LimitsLab(rule({ bytesPerSecond: 1_000 }));
     const calls = sendMany(lab, 20, reading(getOf("k*")));
     assert.equal(calls[5]?.fate, "waits");
-    for (const { account } of calls.slice(0, 5)) lab.limiter.ended(account);
+    for (const { account } of calls.slice(0, 5)) lab.limiter.ended(account, OK);
     lab.pass(0);
     assert.deepEqual(new Set(fates(calls.slice(5))), new Set(["at 0"]));
   });
@@ -105,12 +106,19 @@ describe("api/limits/rates", () => {
     assert.deepEqual(fates(calls), ["now", "at 3910"]);
   });
 
-  it("keeps a bucket for each user, and for each address without one, and never charges a login to its user", () => {
+  it("keeps a bucket for each user, and for each address without one, and charges a login to neither", () => {
     const lab = new LimitsLab(rule({ callsPerSecond: 1, per: "user" }));
     const login = lab.send({ kind: "login" }, { user: "a", address: "10.0.0.1" });
-    const senders = [{ user: "a" }, { user: "b" }, { address: "10.0.0.2" }, { user: "a" }, { address: "10.0.0.1" }];
+    const senders = [
+      { user: "a" },
+      { user: "b" },
+      { address: "10.0.0.2" },
+      { user: "a" },
+      { address: "10.0.0.2" },
+      { address: "10.0.0.1" },
+    ];
     const calls = senders.map((sender) => lab.send(PUT, sender));
-    assert.deepEqual(fates([login, ...calls]), ["now", "now", "now", "now", "waits", "waits"]);
+    assert.deepEqual(fates([login, ...calls]), ["now", "now", "now", "now", "waits", "waits", "now"]);
   });
 
   it("limits the clients beyond its table together, until some are idle", () => {

@@ -5,37 +5,40 @@
  */
 import type { KeyRange } from "@quorate/mvcc";
 import type { Account } from "../account/account.ts";
-import type { Admission } from "../account/ports.ts";
+import { ADMITTED, type Admission, type Delay, type LimitStage } from "../account/ports.ts";
 import { type Status, statusOf } from "../call/statuses.ts";
 import { Bucket, type Clock, type Queued } from "./bucket.ts";
-import { type Demand, demandOf } from "./demand.ts";
-import { RuleBuckets } from "./rule-buckets.ts";
-import { type LimitOutcome, type LimitRule, matches, newRate, queueFull } from "./rules.ts";
+import { type Cost, type Demand, demandOf } from "./demand.ts";
+import { KeyTally } from "./key-tally.ts";
+import { type Due, duesOf, type RateGroup, RateTable } from "./rate-table.ts";
+import { type LimitOutcome, type LimitRule, newRate, queueFull } from "./rules.ts";
 
 /** The bounds of all queues together. */
-const MAX_DELAYED_CALLS = 50_000;
-const MAX_DELAYED_BYTES = 256 * 1024 * 1024;
+export const MAX_DELAYED_CALLS = 50_000;
+export const MAX_DELAYED_BYTES: number = 256 * 1024 * 1024;
 
-const NOW: Admission = { kind: "now" };
+const FAILED_LOGINS: readonly string[] = [statusOf("AuthFailed").message, statusOf("NoPasswordUser").message];
 
 export type OnLimited = (rule: LimitRule, outcome: LimitOutcome, account: Account) => void;
 
-type RatedRule = { readonly rule: LimitRule; readonly buckets: RuleBuckets };
-type Due = { readonly rule: LimitRule; readonly bucket: Bucket };
-type Advance = { readonly bucket: Bucket; readonly bytes: number };
+/** A read pays for its response in advance, and a login for its failure. */
+type Advance = Due & { readonly calls: number; readonly bytes: number };
 
 type Waiter = Queued & {
   readonly account: Account;
-  readonly resume: (refusal: Status | undefined) => void;
+  readonly demand: Demand;
+  readonly group: RateGroup;
+  readonly delay: Delay;
   /** The buckets that it has yet to pay. */
   dues: readonly Due[];
   queue: Bucket;
+  cost: Cost;
 };
 
 export class Rates {
   readonly #clock: Clock;
   readonly #onLimited: OnLimited;
-  #rules: readonly RatedRule[] = [];
+  #table: RateTable;
   /** In order of arrival. */
   readonly #waiters = new Set<Waiter>();
   #waitingBytes = 0;
@@ -46,121 +49,156 @@ export class Rates {
   constructor(clock: Clock, onLimited: OnLimited) {
     this.#clock = clock;
     this.#onLimited = onLimited;
+    this.#table = new RateTable([], clock);
     this.#released = new Bucket(newRate({}), clock);
   }
 
-  queuedCalls(name: string): number | undefined {
-    return this.#rules.find(({ rule }) => rule.name === name)?.buckets.queuedCalls;
+  statsOf(name: string): ReturnType<RateTable["statsOf"]> {
+    return this.#table.statsOf(name);
   }
 
   /** A rule keeps the buckets of its name. Waiting calls keep their order, and none is refused for a shorter queue. */
   setRules(rules: readonly LimitRule[]): void {
     // From the back, so that each queue resets its timer only once.
     for (const waiter of [...this.#waiters].reverse()) waiter.queue.remove(waiter);
-    const before = new Map(this.#rules.map(({ rule, buckets }) => [rule.name, buckets]));
-    this.#rules = rules.flatMap((rule) => {
-      if (rule.rate === undefined) return [];
-      const buckets = before.get(rule.name) ?? new RuleBuckets(rule.rate, this.#clock);
-      buckets.setRate(rule.rate);
-      return { rule, buckets };
-    });
+    this.#table = new RateTable(rules, this.#clock, this.#table);
     for (const waiter of this.#waiters) {
-      waiter.dues = this.#duesOf(waiter.demand).filter(({ rule }) => rule.isEnforced);
-      enqueue(waiter, (slowest(waiter.dues, waiter.demand) ?? waiter.dues[0])?.bucket ?? this.#released);
+      waiter.dues = this.#enforcedDues(waiter.group, waiter.demand);
+      enqueue(waiter, slowest(waiter.dues) ?? waiter.dues[0] ?? { bucket: this.#released, cost: waiter.demand });
     }
   }
 
-  admit(account: Account, resume: Waiter["resume"]): Admission {
-    if (this.#rules.length === 0) return NOW;
+  admit(stage: Exclude<LimitStage, "quota">, account: Account): Admission {
+    const isLogin = account.action.kind === "login";
+    if (isLogin && stage !== "general") return ADMITTED;
+    const group = isLogin ? "login" : stage;
+    const { groups } = this.#table;
+    // A property with a computed name is slow to read, so the two common groups are named.
+    const rules = group === "general" ? groups.general : group === "specific" ? groups.specific : groups[group];
+    if (rules.length === 0) return ADMITTED;
     const demand = demandOf(account);
-    const dues: Due[] = [];
-    for (const due of this.#duesOf(demand)) {
-      if (due.rule.isEnforced) dues.push(due);
-      else if (due.bucket.delayMs(demand) > 0) this.#onLimited(due.rule, "delayed", account);
-      else due.bucket.pay(1, demand.writtenBytes);
+    const dues = duesOf(rules, demand, true);
+    const blocker = slowest(dues);
+    for (const due of dues) {
+      if (!due.rule.isEnforced) this.#report(due, account);
+      else if (blocker === undefined) this.#pay(due, account);
     }
-    const blocker = slowest(dues, demand);
-    if (blocker === undefined) {
-      for (const { bucket } of dues) this.#pay(bucket, account, demand);
-      return NOW;
-    }
-    const isFull = this.#waiters.size >= MAX_DELAYED_CALLS || this.#waitingBytes >= MAX_DELAYED_BYTES;
-    if (isFull || !blocker.bucket.hasCapacityFor(demand))
-      return { kind: "refused", status: this.#refusal(blocker.rule, account) };
-    const waiter: Waiter = { account, demand, resume, dues, queue: blocker.bucket, onTurn: () => this.#move(waiter) };
-    this.#waiters.add(waiter);
-    this.#waitingBytes += demand.heldBytes;
-    this.#delay(waiter, blocker);
-    return { kind: "delayed", cancel: () => this.#forget(waiter) };
+    return blocker === undefined ? ADMITTED : this.#holdBack(account, demand, group, blocker);
   }
 
   /** Returns the time until the buckets that the response was charged to are out of debt. */
-  sent(account: Account, bytes: number, watched: KeyRange | undefined): number {
-    if (this.#rules.length === 0) return 0;
+  sent(account: Account, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number {
+    const rules = this.#table.groups.bytes;
+    if (rules.length === 0 || account.action.kind === "login") return 0;
     const demand = demandOf(account, watched);
-    const advances = this.#advances.get(account);
-    this.#advances.delete(account);
+    // A response without events may belong to any watch of its stream, also to a denied one.
+    if (watched === undefined && account.method === "Watch.Watch") demand.ranges.length = 0;
+    const advances = this.#takeAdvances(account);
+    let tally: KeyTally | undefined;
     let waitMs = 0;
-    for (const { rule, bucket } of this.#duesOf(demand)) {
-      if (demand.shape !== undefined && bytes > 0) bucket.noteResponse(demand.shape, bytes);
+    for (const { rule, bucket, cost } of duesOf(rules, demand)) {
+      let own = bytes;
+      if (cost !== demand && bytes > 0) {
+        tally ??= this.#tallyOf(account, watched, message);
+        own = tally.bytesIn(rule.prefixes);
+      }
+      if (cost.shape !== undefined && bytes > 0) bucket.noteResponse(cost.shape, own);
       if (rule.isEnforced) {
-        bucket.pay(0, bytes - (advances?.find((advance) => advance.bucket === bucket)?.bytes ?? 0));
-        waitMs = Math.max(waitMs, bucket.debtMs);
+        bucket.pay(0, own - (advances?.find((advance) => advance.bucket === bucket)?.bytes ?? 0));
+        if (own > 0 || bytes === 0) waitMs = Math.max(waitMs, bucket.debtMs);
       }
       // What a reporting rule would have held back is not charged, or its debt would grow without bound.
-      else if (bucket.debtMs === 0) bucket.pay(0, bytes);
-      else if (watched !== undefined && bytes > 0) this.#onLimited(rule, "delayed", account);
+      else if (bucket.debtMs === 0) bucket.pay(0, own);
+      else if (watched !== undefined && own > 0) this.#onLimited(rule, "delayed", account);
     }
     return Math.ceil(waitMs);
   }
 
-  /** Refunds the advances of a call that had no response, or an empty one. */
-  ended(account: Account): void {
-    const advances = this.#advances.get(account);
-    if (advances === undefined) return;
-    this.#advances.delete(account);
-    const { shape } = demandOf(account);
-    for (const { bucket, bytes } of advances) {
-      if (shape !== undefined) bucket.noteResponse(shape, 0);
-      bucket.pay(0, -bytes);
+  /** Refunds the advances of a read that had no response or an empty one, and of a login that did not fail. */
+  ended(account: Account, status: Status): void {
+    const advances = this.#takeAdvances(account);
+    if (advances === undefined || FAILED_LOGINS.includes(status.message)) return;
+    for (const { bucket, cost, calls, bytes } of advances) {
+      if (cost.shape !== undefined) bucket.noteResponse(cost.shape, 0);
+      bucket.pay(-calls, -bytes);
     }
   }
 
   /** Refuses the waiting calls, and delays no more. */
   stop(): void {
-    this.#rules = [];
+    this.#table = new RateTable([], this.#clock);
     for (const waiter of this.#waiters) this.#finish(waiter, statusOf("Stopped"));
   }
 
-  #duesOf(demand: Demand): Due[] {
-    const dues: Due[] = [];
-    for (const { rule, buckets } of this.#rules)
-      if (matches(rule, demand)) dues.push({ rule, bucket: buckets.of(demand) });
-    return dues;
+  #enforcedDues(group: RateGroup, demand: Demand): Due[] {
+    return duesOf(this.#table.groups[group], demand).filter(({ rule }) => rule.isEnforced);
   }
 
-  #pay(bucket: Bucket, account: Account, demand: Demand): void {
-    const bytes = bucket.advanceFor(demand);
-    bucket.pay(1, demand.writtenBytes + bytes);
-    if (bytes > 0) this.#advances.set(account, [...(this.#advances.get(account) ?? []), { bucket, bytes }]);
+  #tallyOf({ outcome, method }: Account, watched: KeyRange | undefined, message: Uint8Array | undefined): KeyTally {
+    const tally = new KeyTally(this.#table.bounds);
+    if (outcome !== undefined) tally.addOutcome(outcome);
+    else if (message !== undefined && watched !== undefined) tally.add("events", message);
+    else if (message !== undefined && method === "KV.RangeStream") tally.add("rangeStream", message);
+    return tally;
+  }
+
+  #report(due: Due, account: Account): void {
+    if (due.bucket.delayMs(due.cost) > 0) this.#onLimited(due.rule, "delayed", account);
+    else this.#pay(due, account);
+  }
+
+  #pay(due: Due, account: Account): void {
+    const { rule, bucket, cost } = due;
+    const calls = account.action.kind === "login" ? 1 : 0;
+    const bytes = rule.isEnforced ? bucket.advanceFor(cost) : 0;
+    bucket.pay(1, cost.writtenBytes + bytes);
+    if (calls + bytes === 0) return;
+    this.#advances.set(account, [...(this.#advances.get(account) ?? []), { rule, bucket, cost, calls, bytes }]);
+  }
+
+  #takeAdvances(account: Account): Advance[] | undefined {
+    const advances = this.#advances.get(account);
+    if (advances !== undefined) this.#advances.delete(account);
+    return advances;
+  }
+
+  /** Delays or refuses a call. If a specific rule holds it back, it pays the general rules only when it continues. */
+  #holdBack(account: Account, demand: Demand, arrivedIn: RateGroup, blocker: Due): Admission {
+    if (arrivedIn === "specific") this.#refundGeneral(account, demand);
+    const { rule, bucket: queue, cost } = blocker;
+    const isFull = this.#waiters.size >= MAX_DELAYED_CALLS || this.#waitingBytes >= MAX_DELAYED_BYTES;
+    if (isFull || !queue.hasCapacityFor(cost)) return { kind: "refused", status: this.#refusal(rule, account) };
+    const group = arrivedIn === "specific" ? "permitted" : arrivedIn;
+    const dues = this.#enforcedDues(group, demand);
+    const delay: Delay = { kind: "delayed", cancel: () => this.#forget(waiter), onResume: undefined };
+    const waiter: Waiter = { account, demand, group, delay, dues, queue, cost, onTurn: () => this.#move(waiter) };
+    this.#waiters.add(waiter);
+    this.#waitingBytes += demand.heldBytes;
+    this.#delay(waiter, blocker);
+    return delay;
+  }
+
+  #refundGeneral(account: Account, demand: Demand): void {
+    for (const { bucket, bytes } of this.#takeAdvances(account) ?? []) bucket.pay(0, -bytes);
+    for (const { bucket, cost } of this.#enforcedDues("general", demand)) bucket.pay(-1, -cost.writtenBytes);
   }
 
   /** The waiter's turn has come in its queue. */
   #move(waiter: Waiter): void {
-    const { account, demand, queue } = waiter;
-    this.#pay(queue, account, demand);
+    const { account, queue } = waiter;
+    for (const due of waiter.dues) if (due.bucket === queue) this.#pay(due, account);
     waiter.dues = waiter.dues.filter(({ bucket }) => bucket !== queue);
-    const blocker = slowest(waiter.dues, demand);
+    const blocker = slowest(waiter.dues);
     if (blocker === undefined) {
-      for (const { bucket } of waiter.dues) this.#pay(bucket, account, demand);
+      for (const due of waiter.dues) this.#pay(due, account);
       this.#finish(waiter, undefined);
-    } else if (blocker.bucket.hasCapacityFor(demand)) this.#delay(waiter, blocker);
+    } else if (blocker.bucket.hasCapacityFor(blocker.cost)) this.#delay(waiter, blocker);
     else this.#finish(waiter, this.#refusal(blocker.rule, account));
   }
 
-  #delay(waiter: Waiter, { rule, bucket }: Due): void {
-    enqueue(waiter, bucket);
-    this.#onLimited(rule, "delayed", waiter.account);
+  #delay(waiter: Waiter, due: Due): void {
+    enqueue(waiter, due);
+    this.#onLimited(due.rule, "delayed", waiter.account);
   }
 
   #refusal(rule: LimitRule, account: Account): Status {
@@ -170,7 +208,7 @@ export class Rates {
 
   #finish(waiter: Waiter, refusal: Status | undefined): void {
     this.#forget(waiter);
-    waiter.resume(refusal);
+    waiter.delay.onResume?.(refusal);
   }
 
   #forget(waiter: Waiter): void {
@@ -180,17 +218,18 @@ export class Rates {
   }
 }
 
-function enqueue(waiter: Waiter, queue: Bucket): void {
-  waiter.queue = queue;
-  queue.add(waiter);
+function enqueue(waiter: Waiter, { bucket, cost }: Pick<Due, "bucket" | "cost">): void {
+  waiter.queue = bucket;
+  waiter.cost = cost;
+  bucket.add(waiter);
 }
 
-/** Undefined if no bucket makes the call wait. */
-function slowest(dues: readonly Due[], demand: Demand): Due | undefined {
+/** Undefined if no enforced rule makes the call wait. */
+function slowest(dues: readonly Due[]): Due | undefined {
   let found: Due | undefined;
   let longestMs = 0;
   for (const due of dues) {
-    const delayMs = due.bucket.delayMs(demand);
+    const delayMs = due.rule.isEnforced ? due.bucket.delayMs(due.cost) : 0;
     if (delayMs <= longestMs) continue;
     found = due;
     longestMs = delayMs;

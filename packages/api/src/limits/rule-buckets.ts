@@ -8,6 +8,8 @@ export const MAX_BUCKETS = 10_000;
 const SWEEP_INTERVAL_MS = 1_000;
 
 export class RuleBuckets {
+  /** Counts the calls that the rule has applied to. */
+  matched = 0;
   #rate: Rate;
   readonly #clock: Clock;
   readonly #shared: Bucket;
@@ -34,7 +36,7 @@ export class RuleBuckets {
     for (const bucket of this.#byClient.values()) bucket.setRate(rate);
   }
 
-  /** Callers without a user are told apart by address, so that one of them cannot delay everybody's logins. */
+  /** Callers without a user are told apart by address, so that one of them cannot delay all the others. */
   of({ user, address }: Demand): Bucket {
     const { per } = this.#rate;
     if (per === undefined) return this.#shared;

@@ -1,6 +1,6 @@
 /** The rules of the limits, and which requests they apply to. */
 import { StatusCode } from "@quorate/base";
-import type { KeyRange } from "@quorate/mvcc";
+import { contains, type KeyRange } from "@quorate/mvcc";
 import type { Status } from "../call/statuses.ts";
 import type { Demand } from "./demand.ts";
 import { isInAny, type Network } from "./networks.ts";
@@ -58,8 +58,14 @@ export function matches({ users, networks, prefixes, only }: LimitRule, demand: 
   if (only === "writes" && demand.kind !== "write") return false;
   const ranges = only === "reads" && demand.kind !== "read" ? demand.listed : demand.ranges;
   if (only === "reads" && demand.kind !== "read" && ranges.length === 0) return false;
-  if (prefixes.length > 0 && !prefixes.some((prefix) => ranges.some((range) => overlaps(prefix, range)))) return false;
+  if (prefixes.length > 0 && !anyOverlap(prefixes, ranges)) return false;
   return networks.length === 0 || isInAny(demand.address, networks);
+}
+
+function anyOverlap(prefixes: readonly KeyRange[], ranges: readonly KeyRange[]): boolean {
+  for (const prefix of prefixes)
+    for (const range of ranges) if (range.single ? contains(prefix, range.from) : overlaps(prefix, range)) return true;
+  return false;
 }
 
 export function overlaps(a: KeyRange, b: KeyRange): boolean {

@@ -3,6 +3,8 @@ import { bytesFromLatin1, type Timers } from "@quorate/base";
 import { Account } from "../account/account.ts";
 import type { Action, KeyOp } from "../account/action.ts";
 import { prefixRange } from "../account/action.ts";
+import type { LimitStage } from "../account/ports.ts";
+import type { Confirmed } from "../etcd-server.ts";
 import { Limits } from "../limits/limits.ts";
 import type { LimitRule } from "../limits/rules.ts";
 import { WatchedMember } from "./watched-member.ts";
@@ -21,11 +23,16 @@ export class LimitsLab extends WatchedMember {
     nextTurn: (wake) => this.#after(0, wake),
     every: () => () => {},
   };
+  readIndexMs = 0;
   readonly limiter: Limits = new Limits(this);
 
   constructor(...rules: readonly LimitRule[]) {
     super();
     this.limiter.setRules(rules);
+  }
+
+  override confirmRead(confirmed: Confirmed): void {
+    this.#after(this.readIndexMs, () => confirmed(undefined));
   }
 
   /** Runs the timers of the next `ms`, in order. */
@@ -47,13 +54,23 @@ export class LimitsLab extends WatchedMember {
     const account = new Account("KV.Any", origin, action, 0, this.now());
     account.user = user;
     const sent: Sent = { account, fate: "waits", cancel: () => {} };
-    const admission = this.limiter.admit(account, (refusal) => {
-      sent.fate = refusal?.message ?? `at ${this.now()}`;
-      if (refusal === undefined) served?.(account);
-    });
-    if (admission.kind === "delayed") sent.cancel = admission.cancel;
-    else sent.fate = admission.kind === "now" ? "now" : admission.status.message;
-    if (admission.kind === "now") served?.(account);
+    const pass = ([stage, ...later]: readonly LimitStage[], fate: string): void => {
+      if (stage === undefined) {
+        sent.fate = fate;
+        return served?.(account);
+      }
+      const admission = this.limiter.admit(stage, account);
+      if (admission.kind === "now") pass(later, fate);
+      else if (admission.kind === "refused") sent.fate = admission.status.message;
+      else {
+        sent.cancel = admission.cancel;
+        admission.onResume = (refusal) => {
+          if (refusal === undefined) pass(later, `at ${this.now()}`);
+          else sent.fate = refusal.message;
+        };
+      }
+    };
+    pass(["general", "specific", "quota"], "now");
     return sent;
   }
 

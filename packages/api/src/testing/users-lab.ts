@@ -13,6 +13,7 @@ import {
   type PermissionType,
 } from "@quorate/proto";
 import { type Credentials, NO_CREDENTIALS } from "../call/call.ts";
+import { Limits } from "../limits/limits.ts";
 import { Services } from "../services.ts";
 import { labPasswords } from "./lab-passwords.ts";
 import { ServiceLab, type TestHooks } from "./service-lab.ts";
@@ -38,10 +39,14 @@ class RememberingMember extends SingleMember {
 export class UsersLab extends ServiceLab {
   readonly server: RememberingMember;
   readonly services: Services;
+  /** It starts without rules. */
+  readonly limiter: Limits | undefined;
 
-  constructor(t: TestHooks, options?: SingleMemberOptions) {
+  constructor(t: TestHooks, options?: SingleMemberOptions & { readonly hasLimits?: boolean }) {
     const server = new RememberingMember(options);
-    super(t, server, []);
+    const limiter = options?.hasLimits === true ? new Limits(server) : undefined;
+    super(t, server, [], { limiter });
+    this.limiter = limiter;
     this.server = server;
     this.services = new Services(this.registry, server, {
       load: this.load,

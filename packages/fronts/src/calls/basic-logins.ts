@@ -68,7 +68,8 @@ export class BasicLogins {
         if (outcome.kind === "token") this.#remember(id, outcome.token);
         done(outcome);
       });
-    return this.#pending.join(id, start, found);
+    // A login that waits for the failures of its address must not hold up the same user at another one.
+    return this.#pending.join(`${id} ${user.origin?.address}`, start, found);
   }
 
   #remember(id: string, token: string): void {

@@ -51,6 +51,8 @@ export type HttpCallOptions = { readonly client: Client; readonly budget: Respon
 export class HttpCall extends MessageCall {
   /** Called when requests may be accepted again. */
   onResume: () => void = () => {};
+  /** Called when the call begins a wait that can be cancelled, as for a limit. */
+  onWait: (() => void) | undefined = undefined;
   #isPaused = false;
   readonly #writer: ResponseWriter;
   readonly #budget: ResponseBudget;
@@ -104,6 +106,7 @@ export class HttpCall extends MessageCall {
 
   settle(): void {
     this.#work?.finish();
+    this.onWait?.();
   }
 
   override waitsForRoom(byteLength = 0, retry: () => void = () => {}): boolean {

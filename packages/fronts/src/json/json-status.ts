@@ -33,10 +33,19 @@ export function errorJson(code: StatusCode, message: string): string {
   return `{"code":${code},"message":${JSON.stringify(message)}}`;
 }
 
+/** A member cannot know when a queue or quota will have capacity again, so it names the shortest pause. */
+export function retryHeaders(status: number): Header[] {
+  return status === 429 ? [["Retry-After", "1"]] : [];
+}
+
 /** The response to a call that failed before anything was sent. */
 export function errorResponse(code: StatusCode, message: string): HandlerResponse {
   const status = httpStatusOf(code);
-  return json(status, errorJson(code, message), status === 401 ? [["WWW-Authenticate", message]] : []);
+  return json(
+    status,
+    errorJson(code, message),
+    status === 401 ? [["WWW-Authenticate", message]] : retryHeaders(status),
+  );
 }
 
 /** How responses and errors are presented to clients. */

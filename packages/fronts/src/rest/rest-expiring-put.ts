@@ -1,9 +1,15 @@
-/** `PUT ?ttl=`: grants a lease, puts the key with it, and revokes the lease if the put is refused. */
+/**
+ * `PUT ?ttl=`: grants a lease, puts the key with it, and revokes the lease if the put is refused. While a limit delays
+ * the put, the lease is kept alive, so that the key still gets its whole TTL.
+ */
+import { MessageCall } from "@quorate/api";
+import { assert, type Cancel } from "@quorate/base";
 import { StatusCode } from "@quorate/grpc";
 import { type HandlerResponse, type Header, respondTo } from "@quorate/http";
 import {
   decodeLeaseGrantResponse,
   encodeLeaseGrantRequest,
+  encodeLeaseKeepAliveRequest,
   encodeLeaseRevokeRequest,
   type LeaseGrantResponse,
   LeaseService,
@@ -23,12 +29,23 @@ const UNDECIDED: readonly StatusCode[] = [
   StatusCode.Unknown,
 ];
 
-/** Its calls are not cancelled when the client leaves, because their outcome decides what becomes of the lease. */
+const RENEWALS_PER_TTL = 3;
+/** A TTL may be longer than a timer can wait. */
+const MAX_RENEWAL_MS = 60_000;
+
+/**
+ * When the client leaves, a call that waits for a limit is dropped. A call that has passed the gates continues, because
+ * its outcome decides what becomes of the lease.
+ */
 export class ExpiringPut implements RestTask {
   readonly #context: TaskContext;
   readonly #put: Put;
   readonly #value: Uint8Array;
   #isAnswered = false;
+  /** This is the grant or put that a limit has delayed, if any. */
+  #delayed: CallTask | undefined = undefined;
+  #lease: LeaseGrantResponse | undefined = undefined;
+  #stopRenewing: Cancel | undefined = undefined;
 
   constructor(context: TaskContext, put: Put, value: Uint8Array) {
     this.#context = context;
@@ -50,16 +67,52 @@ export class ExpiringPut implements RestTask {
 
   refuse(code: StatusCode, message: string): void {
     this.#respond(restFailure(code, message));
+    this.#dropDelayed();
   }
 
   over(): void {
     this.#isAnswered = true;
+    this.#dropDelayed();
   }
 
-  #write({ ID, TTL }: LeaseGrantResponse): void {
+  #onDelay(task: CallTask): void {
+    this.#delayed = task;
+    if (this.#isAnswered) return this.#dropDelayed();
+    if (this.#lease === undefined) return;
+    const { ID, TTL } = this.#lease;
+    const intervalMs = Math.min((TTL * 1_000) / RENEWALS_PER_TTL, MAX_RENEWAL_MS);
+    this.#stopRenewing ??= this.#context.timers.every(intervalMs, () => this.#renew(ID));
+  }
+
+  /** A grant or put has a callback for its cancellation only while it waits at the gates. */
+  #dropDelayed(): void {
+    const task = this.#delayed;
+    if (task?.call.onCancel === undefined || task.call.isFinished) return;
+    task.over();
+    this.#stopRenewing?.();
+    if (this.#lease !== undefined) this.#revoke(this.#lease.ID, () => {});
+  }
+
+  /** The result is ignored: if the lease is lost, the put reports that. */
+  #renew(ID: bigint): void {
+    const { methods, client } = this.#context;
+    const method = methods.find(LeaseService.leaseKeepAlive.path);
+    assert(method !== undefined, "the methods of /kv/ are served");
+    const sink = { message() {}, end() {}, queuedBytes: () => 0 };
+    const call = new MessageCall(method, sink, { client, maxQueuedBytes: Number.POSITIVE_INFINITY });
+    call.open();
+    call.take(encodeLeaseKeepAliveRequest({ ID }));
+    call.takeEnd();
+  }
+
+  #write(granted: LeaseGrantResponse): void {
+    const { ID, TTL } = granted;
+    this.#lease = granted;
     if (this.#isAnswered) return this.#revoke(ID, () => {});
     const { path, request } = writeOf({ ...this.#put, lease: ID }, this.#value);
     this.#callOf(path, request, (code, message, bytes) => {
+      this.#stopRenewing?.();
+      if (this.#stopRenewing !== undefined && code === StatusCode.OK) this.#renew(ID);
       if (UNDECIDED.includes(code)) return this.refuse(code, message);
       const response = code === StatusCode.OK ? writeResponse(this.#put, path, bytes) : restFailure(code, message);
       const lease: Header[] = [
@@ -79,11 +132,13 @@ export class ExpiringPut implements RestTask {
   }
 
   #callOf(path: string, request: Uint8Array, onResponse: OnResponse): CallTask {
-    return new CallTask(this.#context, {
+    const task = new CallTask(this.#context, {
       path,
       request,
       newWriter: (observer) => new ResponseCollector(observer, onResponse),
     });
+    task.call.onWait = () => this.#onDelay(task);
+    return task;
   }
 
   #respond(response: HandlerResponse): void {

@@ -25,7 +25,16 @@ export class RestFront implements HttpFront {
   readonly acceptsWebSockets = false;
   readonly corsHeaders: CorsHeaders = {
     sent: ["if-match", "if-none-match"],
-    read: ["etag", "kv-revision", "kv-create-revision", "kv-mod-revision", "kv-version", "kv-lease", "kv-ttl"],
+    read: [
+      "etag",
+      "kv-revision",
+      "kv-create-revision",
+      "kv-mod-revision",
+      "kv-version",
+      "kv-lease",
+      "kv-ttl",
+      "retry-after",
+    ],
   };
   readonly #deps: RestDeps;
   readonly #grants: WatchGrants;

@@ -4,7 +4,7 @@ import { type ServiceErrorCode, statusOf } from "@quorate/api";
 import { CodedError } from "@quorate/base";
 import type { StatusCode } from "@quorate/grpc";
 import { type HandlerResponse, type Header, json, NO_SNIFF } from "@quorate/http";
-import { errorJson, httpStatusOf } from "../json/json-status.ts";
+import { errorJson, httpStatusOf, retryHeaders } from "../json/json-status.ts";
 
 /** Keyed by message, because many errors share a gRPC code and a call reports nothing else. */
 const STATUSES: ReadonlyMap<string, number> = new Map(
@@ -36,7 +36,8 @@ export function httpError(
   message: string,
   headers: readonly Header[] = [],
 ): HandlerResponse {
-  return json(status, `${errorJson(code, message)}\n`, [NO_SNIFF, ...(status === 401 ? [CHALLENGE] : []), ...headers]);
+  const advice = status === 401 ? [CHALLENGE] : retryHeaders(status);
+  return json(status, `${errorJson(code, message)}\n`, [NO_SNIFF, ...advice, ...headers]);
 }
 
 /** An invalid request. The message says what is wrong and what is expected. */

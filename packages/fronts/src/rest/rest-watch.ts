@@ -64,11 +64,11 @@ export class RestWatch implements RestTask {
     const { request, initial } = this.#watch;
     methods.identities.identify(client, (caller) => {
       if (this.#isOver) return;
-      if (caller === undefined) return this.#deny("InvalidAuthToken");
+      if (caller === undefined) return this.#denyAtGates();
       const { key, rangeEnd } = request;
       const range = watchedRange({ key, rangeEnd: rangeEnd.length === 0 ? undefined : rangeEnd });
       const watcher = { user: caller.user, usesPassword: client.credentials.token !== undefined, range };
-      this.#grant = grants.open(watcher, () => this.#deny("PermissionDenied"));
+      this.#grant = grants.open(watcher, () => this.#deny());
       if (initial === undefined || isHeadOnly) this.#follow(request.startRevision);
       else this.#list(initial);
     });
@@ -93,8 +93,26 @@ export class RestWatch implements RestTask {
     this.#events.drop();
   }
 
-  #deny(error: "InvalidAuthToken" | "PermissionDenied"): void {
-    const { code, message } = statusOf(error);
+  /** Sends a watch with an invalid token through the gates, so that it is limited and audited like any other. */
+  #denyAtGates(): void {
+    this.#start(WatchService.watch.path, this.#createRequest(0), {
+      onMessage: (bytes) => {
+        const response = decodeWatchResponse(bytes);
+        const { code, message } = statusOf("InvalidAuthToken");
+        if (response.canceled) this.#cancelled(response);
+        else this.#endSoon(code, message);
+      },
+      onEnd: (code, message) => this.#events.end(code, message),
+    });
+  }
+
+  #createRequest(startRevision: number): Uint8Array {
+    const value = { ...this.#watch.request, startRevision };
+    return encodeWatchRequest(newWatchRequest({ requestUnion: { kind: "createRequest", value } }));
+  }
+
+  #deny(): void {
+    const { code, message } = statusOf("PermissionDenied");
     this.refuse(code, message);
   }
 
@@ -125,12 +143,10 @@ export class RestWatch implements RestTask {
 
   /** @param startRevision 0 for the next one. */
   #follow(startRevision: number): void {
-    const value = { ...this.#watch.request, startRevision };
     this.#stopProgress = this.#context.timers.every(PROGRESS_MS, () => {
       if (this.#task?.call.isPaused === false) this.#task.call.take(PROGRESS);
     });
-    const request = encodeWatchRequest(newWatchRequest({ requestUnion: { kind: "createRequest", value } }));
-    this.#call(WatchService.watch.path, request, {
+    this.#call(WatchService.watch.path, this.#createRequest(startRevision), {
       onMessage: (bytes) => {
         const response = decodeWatchResponse(bytes);
         const revision = response.header?.revision ?? 0;
@@ -147,11 +163,15 @@ export class RestWatch implements RestTask {
     const ifPermitted = (bytes: Uint8Array): void => {
       if (this.#grant?.check() === true) onMessage(bytes);
     };
+    this.#start(path, request, { onMessage: ifPermitted, onEnd });
+  }
+
+  #start(path: string, request: Uint8Array, listener: SseListener): void {
     this.#task?.over();
     this.#task = new CallTask(this.#context, {
       path,
       request,
-      newWriter: (observer) => new SseWriter(this.#events, observer, { onMessage: ifPermitted, onEnd }),
+      newWriter: (observer) => new SseWriter(this.#events, observer, listener),
     });
     this.#task.start();
   }

@@ -1,7 +1,7 @@
 /** The services of one in-memory member, served by gRPC and the HTTP fronts on one port, as in the server. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { Services } from "@quorate/api";
+import { Limits, Services } from "@quorate/api";
 import { labPasswords, SingleMember, type SingleMemberOptions } from "@quorate/api/testing";
 import type { Timers } from "@quorate/base";
 import { GrpcServer, Router } from "@quorate/grpc";
@@ -34,20 +34,24 @@ export type HttpLabOptions = SingleMemberOptions & {
   readonly rules?: AccessRules;
   readonly tls?: { readonly cert: string; readonly key: string };
   readonly timers?: Timers;
+  /** With this callback the member has a limiter, which starts without rules. */
+  readonly onLimited?: ConstructorParameters<typeof Limits>[1];
 };
 
-type Parts = { readonly member: SingleMember; readonly services: Services; readonly port: number };
+type Parts = Pick<HttpLab, "member" | "services" | "limiter" | "port" | "verified">;
 
 export class HttpLab {
   readonly member: SingleMember;
   readonly services: Services;
+  readonly limiter: Limits | undefined;
   readonly port: number;
   /** The passwords that were verified. */
   readonly verified: string[];
 
-  constructor({ member, services, port, verified }: Parts & { readonly verified: string[] }) {
+  constructor({ member, services, limiter, port, verified }: Parts) {
     this.member = member;
     this.services = services;
+    this.limiter = limiter;
     this.port = port;
     this.verified = verified;
   }
@@ -66,11 +70,12 @@ export class HttpLab {
 
 export async function openHttpLab(
   t: TestContext,
-  { rules = ANYBODY, tls, timers = nodeTimers, ...options }: HttpLabOptions = {},
+  { rules = ANYBODY, tls, timers = nodeTimers, onLimited, ...options }: HttpLabOptions = {},
 ): Promise<HttpLab> {
   const member = new SingleMember(options);
   const router = new Router();
-  const registry = new ServiceRouter(router, member);
+  const limiter = onLimited && new Limits(member, onLimited);
+  const registry = new ServiceRouter(router, member, undefined, undefined, { limiter });
   const verified: string[] = [];
   const services = new Services(registry, member, {
     sha1,
@@ -105,5 +110,5 @@ export async function openHttpLab(
     await server.close(0);
   });
   const { port } = await server.listen(0, HOST);
-  return new HttpLab({ member, services, port, verified });
+  return new HttpLab({ member, services, limiter, port, verified });
 }

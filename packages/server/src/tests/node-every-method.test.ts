@@ -29,6 +29,9 @@ const NEVER_LIMITED = [
   "Maintenance.Alarm",
   "Dashboard.Report",
   "Load.Report",
+  // Only failed logins are limited.
+  "Auth.Authenticate",
+  "Dashboard.ReportByPassword",
 ];
 
 /** One request on one front. It resolves with the first response, or the error, as text. */

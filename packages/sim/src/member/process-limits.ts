@@ -51,11 +51,9 @@ export class ProcessLimits extends Limits {
     server.timers.every(settings.reloadMs, reload);
   }
 
-  override admit(account: Account, resume: Parameters<Limits["admit"]>[1]): ReturnType<Limits["admit"]> {
-    const admission = super.admit(account, (refusal) => {
-      this.#delayed.delete(account);
-      resume(refusal);
-    });
+  override admit(stage: Parameters<Limits["admit"]>[0], account: Account): ReturnType<Limits["admit"]> {
+    if (stage === "specific" || stage === "quota") this.#checkPermitted(account);
+    const admission = super.admit(stage, account);
     if (admission.kind !== "now" && NEVER_LIMITED.has(account.method))
       this.#world.broken("limits exempt", `${account.method} was ${admission.kind} by a limit.`);
     if (admission.kind !== "delayed") return admission;
@@ -64,7 +62,12 @@ export class ProcessLimits extends Limits {
       this.#delayed.delete(account);
       admission.cancel();
     };
-    return { kind: "delayed", cancel };
+    const observed = { ...admission, cancel };
+    admission.onResume = (refusal) => {
+      this.#delayed.delete(account);
+      observed.onResume?.(refusal);
+    };
+    return observed;
   }
 
   override stop(): void {
@@ -90,6 +93,16 @@ export class ProcessLimits extends Limits {
     return undefined;
   }
 
+  /** The rules for a prefix must see only the callers who may use its keys. */
+  #checkPermitted({ method, user, action: { op, isExempt } }: Account): void {
+    const { auth } = this.#server.machine.parts;
+    if (!auth.isEnabled || isExempt || op === undefined || op.op === "txn") return;
+    const access = auth.accessOf(user);
+    const spans = op.op === "put" && op.range.single ? access?.writes : access?.reads;
+    if (access?.isRoot !== true && spans?.covers(op.range) !== true)
+      this.#world.broken("limits charge a stranger", `${method} of "${user}" was charged without a permission.`);
+  }
+
   #load(rules: readonly LimitRule[]): void {
     this.setRules([WHOLE_STORE_QUOTA, ...rules]);
     if (rules.length > 0) return;
@@ -107,7 +120,9 @@ export class ProcessLimits extends Limits {
 function rulesOf(settings: LimitSettings, factor: number, range: KeyRange): LimitRule[] {
   const { callsPerSecond, bytesPerSecond, maxQueuedCalls, maxKeys, maxBytes, sparesCanary } = settings;
   const calls = newRate({ callsPerSecond: factor * callsPerSecond, maxQueuedCalls, per: "user" });
+  const shared = newRate({ callsPerSecond: 2 * factor * callsPerSecond });
   return [
+    ...(sparesCanary ? [] : [newLimitRule({ name: "shared", rate: shared })]),
     newLimitRule({ name: "calls", prefixes: sparesCanary ? [WORKLOAD_KEYS] : [], rate: calls }),
     newLimitRule({ name: "bytes", prefixes: [range], rate: newRate({ bytesPerSecond: factor * bytesPerSecond }) }),
     newLimitRule({ name: "quota", quota: { range, maxKeys, maxBytes } }),

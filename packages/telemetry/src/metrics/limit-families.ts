@@ -7,6 +7,7 @@ type RuleSample = {
     readonly isEnforced: boolean;
     readonly quota: { readonly maxKeys: number; readonly maxBytes: number } | undefined;
   };
+  readonly matched: number;
   /** By outcome. */
   readonly counts: Readonly<Record<string, number>>;
   readonly queuedCalls: number | undefined;
@@ -23,6 +24,8 @@ export function writeLimitFamilies(out: Exposition, { isFileValid, rules }: Limi
     for (const [outcome, count] of Object.entries(counts))
       out.sample(count, ["mode", mode, "outcome", outcome, "rule", rule.name]);
   }
+  out.family("quorate_limit_matched_calls_total", "counter", "Calls that a rule applied to, limited or not.");
+  for (const { rule, matched } of rules) out.sample(matched, ["rule", rule.name]);
   const gauge = (name: string, help: string, valueFor: (sample: RuleSample) => number | undefined): void => {
     out.family(name, "gauge", help);
     for (const sample of rules) {

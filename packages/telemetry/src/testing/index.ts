@@ -39,6 +39,7 @@ export const SOURCES: MetricsSources = {
 const USAGE = { usedBytes: 1, limitBytes: 2, dataBytes: 1 };
 const RULE = {
   rule: { name: "rule", isEnforced: true, quota: { maxKeys: 1, maxBytes: 1 } },
+  matched: 1,
   counts: { delayed: 1 },
   queuedCalls: 1,
   usage: { keys: 1, bytes: 1, isComplete: true },

@@ -1,0 +1,64 @@
+/**
+ * Decides whether an identified caller may send a request. This member may not have applied a fresh grant yet, so a
+ * denial is confirmed with a read index.
+ */
+import { StatusCode } from "@quorate/base";
+import { checkRoot, checkUser, type Requester } from "@quorate/machine";
+import type { KeyOp } from "../account/action.ts";
+import { faultOf } from "../call/checks.ts";
+import { type ServiceErrorCode, type Status, statusOf } from "../call/statuses.ts";
+import type { EtcdServer } from "../etcd-server.ts";
+import type { Needs } from "../methods.ts";
+
+export class PermissionGate<Req> {
+  readonly #server: EtcdServer;
+  readonly #needs: Needs<Req>;
+
+  constructor(server: EtcdServer, needs: Needs<Req>) {
+    this.#server = server;
+    this.#needs = needs;
+  }
+
+  /** Checks by this member's present state. @param op undefined leaves the keys to the service. */
+  permits(request: Req, caller: Requester, op: KeyOp | undefined): boolean {
+    return this.#roleFault(caller) === undefined && this.#keyFault(request, caller, op) === undefined;
+  }
+
+  /** Decides about a request that `permits` has rejected. `done` receives undefined if it is permitted after all. */
+  confirm(request: Req, caller: Requester, op: KeyOp | undefined, done: (denial: Status | undefined) => void): void {
+    const isLocal = this.#needs.keys?.isLocal?.(request) === true;
+    const decide = (failure?: ServiceErrorCode): void => {
+      const denial = this.#denial(request, caller, op);
+      done(denial === undefined || failure === undefined || isLocal ? denial : statusOf(failure));
+    };
+    // No grant helps a caller without a valid login. Writes and linearizable reads must also notice `auth disable`.
+    const fault = this.#roleFault(caller) ?? (isLocal ? this.#keyFault(request, caller, op) : undefined);
+    const isFinal = fault !== undefined && fault !== "PermissionDenied";
+    if (isFinal || (isLocal && this.#server.raft.lead === 0n)) decide();
+    else this.#server.confirmRead(decide);
+  }
+
+  #denial(request: Req, caller: Requester, op: KeyOp | undefined): Status | undefined {
+    const roleFault = this.#roleFault(caller);
+    if (roleFault !== undefined) return statusOf(roleFault);
+    const keyFault = this.#keyFault(request, caller, op);
+    if (keyFault === undefined) return undefined;
+    const { keys } = this.#needs;
+    const status = statusOf(faultOf(() => keys?.validate?.(request, this.#server.limits)) ?? keyFault);
+    return keys?.losesCode === true ? { ...status, code: StatusCode.Unknown } : status;
+  }
+
+  #roleFault(caller: Requester): ServiceErrorCode | undefined {
+    const { permission } = this.#needs;
+    if (permission !== "user" && permission !== "root") return undefined;
+    const { parts } = this.#server.machine;
+    return faultOf(() => (permission === "root" ? checkRoot(parts, caller) : checkUser(parts, caller)));
+  }
+
+  #keyFault(request: Req, caller: Requester, op: KeyOp | undefined): ServiceErrorCode | undefined {
+    const { keys } = this.#needs;
+    if (keys === undefined || op === undefined) return undefined;
+    const { auth, lessor: leases } = this.#server.machine.parts;
+    return faultOf(() => keys.check({ auth, leases }, caller, op, request));
+  }
+}

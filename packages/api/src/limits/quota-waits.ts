@@ -1,0 +1,115 @@
+/**
+ * Holds the writes that seem not to fit a quota. Each waits once: for this member's earlier writes, which may add less
+ * than they reserved, and for a read index, which shows what was deleted through other members.
+ */
+import type { Cancel } from "@quorate/base";
+import type { Account } from "../account/account.ts";
+import type { Delay } from "../account/ports.ts";
+import { statusOf } from "../call/statuses.ts";
+import type { EtcdServer } from "../etcd-server.ts";
+import { demandOf } from "./demand.ts";
+import { MAX_DELAYED_BYTES, MAX_DELAYED_CALLS } from "./rates.ts";
+
+/** One rule may fill this share of the queue, so that one team's flood leaves capacity for the others. */
+const RULE_SHARE = 0.2;
+
+export type QuotaWaiter = { readonly account: Account; readonly delay: Delay };
+
+export type QuotaWaitsHost = {
+  /** Returns the serial number of the oldest write in flight, or Infinity. */
+  readonly oldestInFlight: () => number;
+  /** Admits or refuses the writes whose wait is over. They are in order of arrival. */
+  readonly decide: (waiters: readonly QuotaWaiter[]) => void;
+};
+
+type Size = { calls: number; bytes: number };
+
+type Waiter = QuotaWaiter & {
+  readonly rule: string;
+  readonly bytes: number;
+  readonly cancelTimer: Cancel;
+  awaits: "read index" | "earlier writes" | "nothing";
+};
+
+export class QuotaWaits {
+  readonly #server: EtcdServer;
+  readonly #host: QuotaWaitsHost;
+  /** Callbacks know a waiter only by its serial number, so they do not retain a cancelled request. */
+  readonly #waiters = new Map<number, Waiter>();
+  readonly #sizeByRule = new Map<string, Size>();
+  #bytes = 0;
+  #cancelTurn: Cancel | undefined = undefined;
+
+  constructor(server: EtcdServer, host: QuotaWaitsHost) {
+    this.#server = server;
+    this.#host = host;
+  }
+
+  /** Returns undefined if the queue is full. @param serial is greater than those of all earlier writes. */
+  add(account: Account, rule: string, serial: number): Delay | undefined {
+    const size = this.#sizeByRule.get(rule) ?? { calls: 0, bytes: 0 };
+    if (isFull(size, RULE_SHARE) || isFull({ calls: this.#waiters.size, bytes: this.#bytes }, 1)) return undefined;
+    const { timers, limits } = this.#server;
+    const bytes = demandOf(account).heldBytes;
+    const delay: Delay = { kind: "delayed", cancel: () => this.#remove(serial), onResume: undefined };
+    // Half of the request timeout is below the five seconds after which etcdctl gives up.
+    const cancelTimer = timers.after(limits.requestTimeoutMs / 2, () => this.#advance(serial, "nothing"));
+    this.#waiters.set(serial, { account, delay, rule, bytes, cancelTimer, awaits: "read index" });
+    this.#sizeByRule.set(rule, { calls: size.calls + 1, bytes: size.bytes + bytes });
+    this.#bytes += bytes;
+    this.#server.confirmRead(() => this.#advance(serial, "earlier writes"));
+    return delay;
+  }
+
+  /** Looks for finished waits in the next turn, when the entries of this one have been applied. */
+  wake(): void {
+    if (this.#waiters.size > 0) this.#cancelTurn ??= this.#server.timers.nextTurn(() => this.#sweep());
+  }
+
+  /** Ends the waits for all rules but these. */
+  keepOnly(rules: ReadonlySet<string>): void {
+    for (const [serial, { rule }] of this.#waiters) if (!rules.has(rule)) this.#advance(serial, "nothing");
+  }
+
+  stop(): void {
+    for (const [serial, { delay }] of this.#waiters) {
+      this.#remove(serial);
+      delay.onResume?.(statusOf("Stopped"));
+    }
+    this.#cancelTurn?.();
+  }
+
+  #advance(serial: number, awaits: Waiter["awaits"]): void {
+    const waiter = this.#waiters.get(serial);
+    if (waiter === undefined || waiter.awaits === "nothing") return;
+    waiter.awaits = awaits;
+    this.wake();
+  }
+
+  #sweep(): void {
+    this.#cancelTurn = undefined;
+    const oldest = this.#host.oldestInFlight();
+    const ready: Waiter[] = [];
+    for (const [serial, waiter] of this.#waiters) {
+      if (waiter.awaits === "read index" || (waiter.awaits === "earlier writes" && oldest < serial)) continue;
+      this.#remove(serial);
+      ready.push(waiter);
+    }
+    this.#host.decide(ready);
+  }
+
+  #remove(serial: number): void {
+    const waiter = this.#waiters.get(serial);
+    if (waiter === undefined) return;
+    this.#waiters.delete(serial);
+    waiter.cancelTimer();
+    this.#bytes -= waiter.bytes;
+    const size = this.#sizeByRule.get(waiter.rule)!;
+    size.bytes -= waiter.bytes;
+    if (--size.calls === 0) this.#sizeByRule.delete(waiter.rule);
+  }
+}
+
+function isFull({ calls, bytes }: Size, share: number): boolean {
+  return calls >= share * MAX_DELAYED_CALLS || bytes >= share * MAX_DELAYED_BYTES;
+}

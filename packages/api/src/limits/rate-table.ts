@@ -1,0 +1,93 @@
+/**
+ * Finds the buckets that a request must pay. Failed logins and denied calls have buckets of their own, so that they
+ * never use up the rate that a rule gives to a user's permitted work.
+ */
+import { MAX_WAITING_CALLS } from "../auth/password-queue.ts";
+import type { Bucket, Clock } from "./bucket.ts";
+import { type Cost, costWithin, type Demand } from "./demand.ts";
+import { boundsOf } from "./key-tally.ts";
+import { RuleBuckets } from "./rule-buckets.ts";
+import { type LimitRule, matches, newRate, type Rate } from "./rules.ts";
+
+/** However low a rule's rate is, an address may have this many logins under way or recently failed. */
+export const MIN_LOGIN_BURST = 10;
+
+/** `permitted` is `general` and `specific` together, and `bytes` is those of them that limit bytes. */
+export type RateGroup = "general" | "specific" | "permitted" | "bytes" | "denied" | "login";
+
+export type Due = { readonly rule: LimitRule; readonly bucket: Bucket; readonly cost: Cost };
+
+type RatedRule = { readonly rule: LimitRule; readonly rate: Rate; readonly buckets: RuleBuckets };
+
+export class RateTable {
+  /** These are the ends of the prefixes whose bytes are limited. */
+  readonly bounds: readonly string[];
+  readonly groups: Readonly<Record<RateGroup, readonly RatedRule[]>>;
+
+  /** A rule takes over the buckets that its name has in `before`. Their queues must be empty. */
+  constructor(rules: readonly LimitRule[], clock: Clock, before?: RateTable) {
+    const build = (group: RateGroup, rateOf: (rule: LimitRule) => Rate | undefined): RatedRule[] => {
+      const kept = new Map(before?.groups[group].map(({ rule, buckets }) => [rule.name, buckets]));
+      return rules.flatMap((rule) => {
+        const rate = rateOf(rule);
+        if (rate === undefined) return [];
+        const buckets = kept.get(rule.name) ?? new RuleBuckets(rate, clock);
+        buckets.setRate(rate);
+        return { rule, rate, buckets };
+      });
+    };
+    const permitted = build("permitted", ({ rate }) => rate);
+    this.groups = {
+      permitted,
+      general: permitted.filter(isGeneral),
+      specific: permitted.filter((rated) => !isGeneral(rated)),
+      bytes: permitted.filter(({ rate }) => Number.isFinite(rate.bytesPerSecond)),
+      denied: build("denied", (rule) => (namesNobody(rule) && rule.rate?.per === "user" ? rule.rate : undefined)),
+      login: build("login", loginRateOf),
+    };
+    this.bounds = boundsOf(this.groups.bytes.flatMap(({ rule }) => rule.prefixes));
+  }
+
+  /** Returns undefined if the rule has no rate. */
+  statsOf(name: string): { readonly matched: number; readonly queuedCalls: number } | undefined {
+    const { permitted, denied, login } = this.groups;
+    const all = [permitted, denied, login].flatMap((group) => group.find(({ rule }) => rule.name === name) ?? []);
+    if (all.length === 0) return undefined;
+    return {
+      matched: all.reduce((sum, { buckets }) => sum + buckets.matched, 0),
+      queuedCalls: all.reduce((sum, { buckets }) => sum + buckets.queuedCalls, 0),
+    };
+  }
+}
+
+/** @param isArrival whether the rules see the request for the first time, and so count it. */
+export function duesOf(group: readonly RatedRule[], demand: Demand, isArrival = false): Due[] {
+  const dues: Due[] = [];
+  for (const { rule, buckets } of group) {
+    if (!matches(rule, demand)) continue;
+    if (isArrival) buckets.matched++;
+    dues.push({ rule, bucket: buckets.of(demand), cost: costWithin(rule.prefixes, demand) });
+  }
+  return dues;
+}
+
+function namesNobody({ users, prefixes }: LimitRule): boolean {
+  return users.length === 0 && prefixes.length === 0;
+}
+
+/** A general rule needs neither the caller's identity nor a permission. */
+function isGeneral({ rule, rate }: RatedRule): boolean {
+  return namesNobody(rule) && rate.per !== "user";
+}
+
+function loginRateOf(rule: LimitRule): Rate | undefined {
+  if (rule.rate === undefined || !namesNobody(rule) || !Number.isFinite(rule.rate.callsPerSecond)) return undefined;
+  const { callsPerSecond, burstMs, maxQueuedCalls } = rule.rate;
+  const rate = newRate({ callsPerSecond, per: "address" });
+  return {
+    ...rate,
+    burstMs: Math.max(burstMs, (1_000 * MIN_LOGIN_BURST) / callsPerSecond),
+    // Valid logins that arrive together wait for each other, and a short queue must not refuse them.
+    maxQueuedCalls: Math.max(maxQueuedCalls, MAX_WAITING_CALLS),
+  };
+}
