@@ -12,9 +12,9 @@ export class KeySpans {
   }
 
   /** Whether every key of an interval is among them. An empty interval has to lie inside, as in etcd. */
-  covers({ from, to }: KeyRange): boolean {
+  covers({ from, to, single }: KeyRange): boolean {
     const span = this.#lastFrom(from);
-    return span !== undefined && span.from < to && from < span.to && to <= span.to;
+    return span !== undefined && from < span.to && (single || (span.from < to && to <= span.to));
   }
 
   /** The last one that begins at a key or before it. */
