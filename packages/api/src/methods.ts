@@ -197,8 +197,8 @@ export const METHODS: {
     memberPromote: { permission: "root", describe: onMember },
     memberList: {
       permission: "user",
-      // Quorate's client probes its connections with this query, and closes one that does not respond.
-      describe: ({ history }) => (history === undefined ? read() : healthCheck()),
+      // Health checks of a cluster begin with it, and Quorate's client probes its connections with it.
+      describe: healthCheck,
       isPublic: ({ history }) => history !== undefined,
       withoutData: "whileWaiting",
     },

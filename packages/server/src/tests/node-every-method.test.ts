@@ -25,6 +25,7 @@ const NEVER_LIMITED = [
   "Health.Check",
   "Health.List",
   "Health.Watch",
+  "Cluster.MemberList",
   "Maintenance.Status",
   "Maintenance.Alarm",
   "Dashboard.Report",
