@@ -7,6 +7,9 @@ import type { Login, Machine } from "@quorate/machine";
 import type { Call, Client } from "../call/call.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 
+const MAX_INDEX_DIGITS = 15;
+const ZERO = 0x30;
+
 /** Receives the caller, or undefined if the token is invalid. */
 type Found = (caller: Caller | undefined) => void;
 
@@ -99,6 +102,14 @@ export class Identities {
 
 /** The index of the entry that issued a simple token. The token ends with the index before it. */
 function indexOf(token: string): number | undefined {
-  const digits = /^[^.]*\.(\d{1,15})$/.exec(token)?.[1];
-  return digits === undefined ? undefined : Number(digits) + 1;
+  // This runs for every request, and a regular expression takes several times as long.
+  const start = token.indexOf(".") + 1;
+  if (start === 0 || start === token.length || token.length - start > MAX_INDEX_DIGITS) return undefined;
+  let index = 0;
+  for (let i = start; i < token.length; i++) {
+    const digit = token.charCodeAt(i) - ZERO;
+    if (digit < 0 || digit > 9) return undefined;
+    index = 10 * index + digit;
+  }
+  return index + 1;
 }

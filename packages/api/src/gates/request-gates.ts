@@ -70,7 +70,8 @@ export class RequestGates<Req, C extends GatedCall> {
 
   /** Passes the request to its service, now or later, or fails the call. */
   admit(request: Req, call: C): void {
-    if (this.#passesLimits("general", request, call)) this.#authorize(request, call, "general");
+    if (this.#deps.limiter === undefined && !this.#deps.identities.areAsked) this.#serve(request, call);
+    else if (this.#passesLimits("general", request, call)) this.#authorize(request, call, "general");
   }
 
   #authorize(request: Req, call: C, progress: Progress): void {

@@ -16,7 +16,7 @@ export type Demand = {
   readonly kind: ActionKind;
   readonly op: KeyOp | undefined;
   /** The request names these ranges, in any branch or comparison. */
-  readonly ranges: KeyRange[];
+  ranges: KeyRange[];
   /** The request reads these ranges, not counting single keys. They make a writing transaction a read too. */
   readonly listed: KeyRange[];
   shape: ReadShape | undefined;
@@ -86,6 +86,8 @@ function addAll(demand: Demand, ops: readonly KeyOp[]): number {
 }
 
 function addRange(demand: Demand, range: KeyRange): void {
-  demand.ranges.push(range);
+  // Most requests have one range, and a literal allocates less than a first push.
+  if (demand.ranges.length === 0) demand.ranges = [range];
+  else demand.ranges.push(range);
   demand.heldBytes += range.from.length + (range.single ? 0 : range.to.length);
 }

@@ -62,13 +62,16 @@ export class RateTable {
 
 /** @param isArrival whether the rules see the request for the first time, and so count it. */
 export function duesOf(group: readonly RatedRule[], demand: Demand, isArrival = false): Due[] {
-  const dues: Due[] = [];
+  let dues: Due[] | undefined;
   for (const { rule, buckets } of group) {
     if (!matches(rule, demand)) continue;
     if (isArrival) buckets.matched++;
-    dues.push({ rule, bucket: buckets.of(demand), cost: costWithin(rule.prefixes, demand) });
+    const due = { rule, bucket: buckets.of(demand), cost: costWithin(rule.prefixes, demand) };
+    // Usually one rule matches, and the first push to an empty array would allocate seventeen slots.
+    if (dues === undefined) dues = [due];
+    else dues.push(due);
   }
-  return dues;
+  return dues ?? [];
 }
 
 function namesNobody({ users, prefixes }: LimitRule): boolean {
