@@ -268,6 +268,15 @@ describe("client/watch", () => {
     assert.equal(resumedAt(), 61);
   });
 
+  it("still starts at the present if a progress response overtakes its creation, as on a busy etcd", () => {
+    for (const early of [1, 2]) {
+      const { send, resumedAt, seen } = watching(0);
+      for (let n = 0; n < early; n++) send(50, {});
+      send(50, { created: true });
+      assert.deepEqual([resumedAt(), seen], [51, []]);
+    }
+  });
+
   it("holds back later writes until it is created", () => {
     const { members, send } = watching(0);
     put(members);

@@ -90,6 +90,8 @@ export class ResumingWatch implements WatchControl {
   #seenTerm = 0;
   #createLimitMs = FIRST_CREATE_LIMIT_MS;
   #cancelCreateLimit: Cancel = ignore;
+  /** etcd may send a progress response before the current stream has created the watch. That one is ignored. */
+  #isCreated = false;
   #isIdle = false;
   #fatal: ClientError | undefined;
   #releaseWrites: Cancel = ignore;
@@ -164,6 +166,7 @@ export class ResumingWatch implements WatchControl {
   #stream(route: Route): Operation<Status> {
     this.#fragments = [];
     this.#progress = 0;
+    this.#isCreated = false;
     const knownId = (this.#history ?? this.#deps.pool.history.current).historyId || this.#request.history?.knownId;
     const own = { progressNotify: true, fragment: true, history: { knownId: knownId ?? 0n } };
     const value = { ...this.#request, startRevision: this.#nextRevision, ...own };
@@ -223,7 +226,7 @@ export class ResumingWatch implements WatchControl {
     if (response.canceled) return cancelReason === "" ? ENDED : statusOfReason(cancelReason);
     if (response.created) this.#created(header?.revision ?? 0);
     else if (response.events.length > 0) this.#receiveEvents(response);
-    else this.#receiveProgress(header?.revision ?? 0);
+    else if (this.#isCreated) this.#receiveProgress(header?.revision ?? 0);
     return undefined;
   }
 
@@ -252,6 +255,7 @@ export class ResumingWatch implements WatchControl {
   }
 
   #created(revision: number): void {
+    this.#isCreated = true;
     if (this.#nextRevision === 0) this.#nextRevision = revision + 1;
     this.#cancelCreateLimit();
     this.#createLimitMs = FIRST_CREATE_LIMIT_MS;
