@@ -3,6 +3,7 @@
 export { Alarms } from "./alarms.ts";
 export type { Applied, ApplyOptions, NormalEntry, Outcome } from "./applied.ts";
 export { Machine, type MachineParts } from "./apply.ts";
+export { isRange, isSameRange } from "./auth/auth-changes.ts";
 export { openAuthRevision } from "./auth/auth-revision.ts";
 export { type AuthStore, isNameTooLong, nameOf } from "./auth/auth-store.ts";
 export {

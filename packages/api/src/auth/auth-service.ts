@@ -10,6 +10,7 @@ import {
   AuthService as AuthMethods,
   type AuthRoleGetRequest,
   type AuthRoleGetResponse,
+  type AuthRoleGrantPermissionRequest,
   type AuthStatusRequest,
   type AuthStatusResponse,
   type AuthUserAddRequest,
@@ -32,6 +33,7 @@ import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, Settled } from "../etcd-server.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
 import { authStatusNeeds, METHODS } from "../methods.ts";
+import { grantPermission } from "./grant.ts";
 import { PasswordQueue } from "./password-queue.ts";
 import type { Passwords } from "./ports.ts";
 
@@ -92,7 +94,7 @@ export class AuthService {
         this.#asRoot(call, () => call.respond({ header: this.#header(), roles: this.#auth.roles().map(nameOf) })),
       )
       .unary(AuthMethods.roleDelete, auth.roleDelete, this.#changing("authRoleDelete"))
-      .unary(AuthMethods.roleGrantPermission, auth.roleGrantPermission, this.#changing("authRoleGrantPermission"))
+      .unary(AuthMethods.roleGrantPermission, auth.roleGrantPermission, (request, call) => this.#grant(request, call))
       .unary(AuthMethods.roleRevokePermission, auth.roleRevokePermission, this.#changing("authRoleRevokePermission"));
   }
 
@@ -116,6 +118,17 @@ export class AuthService {
       if (settled.kind === "failed") return failCall(call, settled.code);
       if (settled.kind !== "done") fail(`a change of users was settled as ${settled.kind}`);
       call.respond({ header: newHeader(this.#server, settled.revision) });
+    });
+  }
+
+  #grant(value: AuthRoleGrantPermissionRequest, call: Call<never, Done>): void {
+    if (value.perm === undefined) return this.#change(call, { kind: "authRoleGrantPermission", value });
+    const { permType, key, rangeEnd } = value.perm;
+    // The request's bytes may be views of the input, and are needed again after the proposal.
+    const perm = { permType, key: Uint8Array.from(key), rangeEnd: Uint8Array.from(rangeEnd) };
+    grantPermission(this.#server, { caller: call.client.caller, name: value.name, perm }, (result) => {
+      if (result.kind === "failed") failCall(call, result.code);
+      else call.respond({ header: newHeader(this.#server, result.revision) });
     });
   }
 

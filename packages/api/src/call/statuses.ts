@@ -30,6 +30,7 @@ const SERVICE_ERROR_TEXTS = {
   VerifyOnly: "auth: token signing attempted with verify-only key",
   // Ours: etcd's backend takes longer keys.
   NameTooLong: "quorate: the name of a user or role has at most 1978 bytes",
+  GrantUnfinished: "quorate: the permission may have been replaced only in part: grant it again",
   NoMemory:
     "quorate: a member is near its memory limit: delete keys and compact, revoke leases, or give it more memory",
   TooManyLeases: "quorate: too many leases: revoke some, or let keys share a lease",
@@ -121,6 +122,7 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   InvalidAuthToken: StatusCode.Unauthenticated,
   VerifyOnly: Unknown,
   NameTooLong: InvalidArgument,
+  GrantUnfinished: Unavailable,
   NoMemory: ResourceExhausted,
   TooManyLeases: ResourceExhausted,
   DashboardOff: Unimplemented,

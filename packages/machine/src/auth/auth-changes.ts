@@ -175,12 +175,12 @@ function hashOf(text: string): Uint8Array {
 
 type Range = Pick<Permission, "key" | "rangeEnd">;
 
-function isSameRange(a: Range, b: Range): boolean {
+export function isSameRange(a: Range, b: Range): boolean {
   return equalBytes(a.key, b.key) && equalBytes(a.rangeEnd, b.rangeEnd);
 }
 
 /** Whether a permission can have this range: one key, a range that is not empty, or all keys from one on (to "\0"). */
-function isRange({ key, rangeEnd }: Range): boolean {
+export function isRange({ key, rangeEnd }: Range): boolean {
   if (key.length === 0) return false;
   return rangeEnd.length === 0 || compareBytes(key, rangeEnd) < 0 || (rangeEnd.length === 1 && rangeEnd[0] === 0);
 }

@@ -52,6 +52,21 @@ describe("server/auth, in one cluster with an etcd", { skip: skipWithoutEtcd() }
       }
     }
     const metadata = await authenticate(ours.client, "root", "r");
+    // etcd alone would keep the write access, because the key `m` comes before the range that starts there.
+    const { READ, READWRITE } = proto.PermissionType;
+    for (const [client, permType, end] of [
+      [other, READ, ""],
+      [other, READWRITE, "n"],
+      [ours.client, READ, "n"],
+    ]) {
+      const grant = { name: "r", perm: { permType, key: ascii("m"), rangeEnd: ascii(end) } };
+      await client.ok(AuthService.roleGrantPermission, grant, { metadata });
+    }
+    for (const client of clients) {
+      const role = await client.ok(AuthService.roleGet, { role: "r" }, { metadata });
+      const types = role.perm.map(({ permType }) => permType);
+      assert.deepEqual(types, [READWRITE, READ, READ]);
+    }
     const hashes = [];
     for (const client of clients) {
       // After a linearizable read, both have applied everything.
