@@ -48,6 +48,7 @@ const UNDECIDED = messagesOf([
   "TimeoutDueToLeaderFail",
   "TimeoutDueToConnectionLost",
   "TimeoutLeaderTransfer",
+  "GrantUnfinished",
   "LeaderChanged",
   "NoLeader",
   "Stopped",
