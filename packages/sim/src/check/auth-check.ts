@@ -14,7 +14,7 @@ import { type InternalRaftRequestBody, newRangeRequest, type Permission, Permiss
 import type { History, Moment, Violation } from "../history/history.ts";
 import type { Login, ServiceCall, ServiceCallOf } from "../history/service-call.ts";
 import { isHashOf } from "../member/sim-auth.ts";
-import { type AuthState, INITIAL_AUTH, type Need, needsOf, permits } from "../model/auth-model.ts";
+import { type AuthState, hasSameKeys, INITIAL_AUTH, type Need, needsOf, permits } from "../model/auth-model.ts";
 import { intervalOf } from "../model/model-range.ts";
 import { AUTH_REFUSALS } from "../model/model-result.ts";
 import { Findings } from "./findings.ts";
@@ -129,11 +129,26 @@ class AuthCheck {
       if (seen !== undefined && this.#states(low, high).every((state) => expected(call, state) !== seen))
         report("wrong state", `returned ${seen} instead of ${expected(call, this.#stateAfter(high))}.`);
     } else if (/^(auth|user|role)/.test(call.kind)) {
-      const [place] = proposedAs(this.#replay, proposals);
+      const places = proposedAs(this.#replay, proposals);
+      const place = call.kind === "roleGrantPermission" ? this.#grant(call, high, report) : places[0];
       const isAcknowledged = failure === undefined;
       if (place !== undefined && place < high) this.entry(place, { login, isAcknowledged, error }, report);
       else if (isAcknowledged) report("lost change", "was acknowledged, but was not committed by then.");
     }
+  }
+
+  /** Checks that an acknowledged grant has left no other access to its range. Returns the place of its last entry. */
+  #grant(call: ServiceCallOf<"roleGrantPermission">, high: number, report: Report): number | undefined {
+    const { name, perm } = call.request;
+    const [place] = proposedAs(this.#replay, call.proposals.slice(-1));
+    if (call.failure !== undefined || place === undefined || perm === undefined) return place;
+    const isMasked = ({ roles }: AuthState): boolean => {
+      const types = new Set(roles.get(name)?.flatMap((other) => (hasSameKeys(other, perm) ? [other.permType] : [])));
+      return perm.permType !== PermissionType.READWRITE && types.has(perm.permType) && types.size > 1;
+    };
+    if (place < high && this.#states(place + 1, high).every(isMasked))
+      report("grant without effect", "succeeded, but the role kept its earlier access to the range.");
+    return place;
   }
 
   #logIn(call: ServiceCallOf<"authenticate">, states: readonly AuthState[], report: Report): void {

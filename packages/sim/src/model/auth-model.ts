@@ -2,6 +2,7 @@
  * etcd's rules for users, roles and permissions, for the reference model. It shares no code with the state machine.
  * States are immutable, so that a checker can look at every state that the log went through.
  */
+import { equalBytes } from "@quorate/base";
 import { type InternalRaftRequestBody, type Permission, PermissionType, type RequestOp } from "@quorate/proto";
 import type { LogEntry } from "../history/history.ts";
 import type { Interval } from "./keyspace.ts";
@@ -14,7 +15,7 @@ export type AuthState = {
   readonly isEnabled: boolean;
   readonly revision: number;
   readonly users: ReadonlyMap<string, User>;
-  /** A role has one permission for each start key; clients of the simulator grant no others. */
+  /** A role's permissions are ordered by start key. As in etcd, it may have several for one range. */
   readonly roles: ReadonlyMap<string, readonly Permission[]>;
 };
 
@@ -150,15 +151,13 @@ function nextRoles(state: AuthState, body: InternalRaftRequestBody): AuthState |
       const { name, perm } = body.value;
       const granted = state.roles.get(name);
       if (granted === undefined || perm === undefined) return AUTH_REFUSALS.noRole;
-      const all = [...granted.filter((other) => startOf(other) !== startOf(perm)), perm];
-      all.sort((a, b) => (startOf(a) < startOf(b) ? -1 : 1));
-      return withRole(state, name, all);
+      return withRole(state, name, withPermission(granted, perm));
     }
     case "authRoleRevokePermission": {
       const { role } = body.value;
       const granted = state.roles.get(role);
       if (granted === undefined) return AUTH_REFUSALS.noRole;
-      const kept = granted.filter((other) => startOf(other) !== startOf(body.value));
+      const kept = granted.filter((other) => !hasSameKeys(other, body.value));
       return kept.length === granted.length ? AUTH_REFUSALS.permissionNotGranted : withRole(state, role, kept);
     }
     default:
@@ -198,6 +197,17 @@ function replaced<T>(map: ReadonlyMap<string, T>, name: string, value: T | undef
 
 function withoutRole(user: User, role: string): User {
   return { ...user, roles: user.roles.filter((other) => other !== role) };
+}
+
+/** etcd replaces a permission only if it is the first one with its start key. */
+function withPermission(granted: readonly Permission[], perm: Permission): Permission[] {
+  const first = granted.find((other) => startOf(other) === startOf(perm));
+  if (first !== undefined && hasSameKeys(first, perm)) return granted.with(granted.indexOf(first), perm);
+  return granted.toSpliced(granted.filter((other) => startOf(other) <= startOf(perm)).length, 0, perm);
+}
+
+export function hasSameKeys(a: Permission, b: Pick<Permission, "key" | "rangeEnd">): boolean {
+  return equalBytes(a.key, b.key) && equalBytes(a.rangeEnd, b.rangeEnd);
 }
 
 function startOf({ key }: { readonly key: Uint8Array }): string {

@@ -28,11 +28,11 @@ const ROLES = ["dev", "ops"];
 /** Users do not know which of them is valid at the moment. */
 const PASSWORDS = ["old", "new"];
 const KEYS = ["auth/a", "auth/b", "auth/c", "auth/d"].map((key) => encodeUtf8(key));
-/** What can be granted: a key, two adjacent ranges, and a range without an end that overlaps the last of them. */
+/** Roles get two adjacent ranges, the start key of the second, and a range without an end that overlaps the second. */
 const GRANTS = [
   { key: KEYS[0]!, rangeEnd: KEYS[1]! },
   { key: KEYS[1]!, rangeEnd: encodeUtf8("auth/dd") },
-  { key: KEYS[2]!, rangeEnd: EMPTY_BYTES },
+  { key: KEYS[1]!, rangeEnd: EMPTY_BYTES },
   { key: KEYS[3]!, rangeEnd: Uint8Array.of(0) },
 ];
 const { READ, WRITE, READWRITE } = PermissionType;
@@ -95,7 +95,12 @@ function randomRequests(random: Prng): Request[] {
     ["userGet", { name }],
     ["roleGet", { role }],
   ];
+  // etcd's way of applying grants would keep the write access of a range that shares its start key.
+  const narrow = [READWRITE, READ].map(
+    (permType): Request => ["roleGrantPermission", { name: role, perm: { ...GRANTS[2]!, permType } }],
+  );
   return weighted<Request[]>(random, [
+    [narrow, 6],
     [[["roleGrantPermission", { name: role, perm }]], 12],
     [[["roleRevokePermission", { role, ...range }]], 10],
     [[["userGrantRole", { user: name, role: anyRole }]], 12],

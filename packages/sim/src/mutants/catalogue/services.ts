@@ -17,6 +17,15 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     replace: "if (hash.length > 0)",
   },
   {
+    name: "grant-keeps-old-access",
+    bug: "A grant that narrowed a permission added a duplicate, and the role kept its access.",
+    expects: "auth grant without effect",
+    hint: USERS,
+    module: "api/dist/auth/grant.js",
+    find: "other.permType !== perm.permType",
+    replace: "false",
+  },
+  {
     name: "token-outlives-password",
     bug: "A simple token kept working after its user's password was changed.",
     expects: "auth withdrawn login",
