@@ -14,7 +14,14 @@ export type Credentials = {
   readonly token: string | undefined;
   /** The common name of its certificate, if client certificate authentication is enabled. */
   readonly commonName: string | undefined;
+  /** Holds the common name instead if the call came through a gateway. As in etcd, it then authenticates nobody. */
+  readonly gatewayName?: string | undefined;
 };
+
+/** The caller's name in records, load and limits while auth is disabled. It must never decide a permission. */
+export function certificateNameOf({ commonName, gatewayName }: Credentials): string {
+  return commonName ?? gatewayName ?? "";
+}
 
 export const NO_CREDENTIALS: Credentials = { token: undefined, commonName: undefined };
 

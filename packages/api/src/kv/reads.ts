@@ -9,7 +9,7 @@
 import { checkMayRange, type Work } from "@quorate/machine";
 import type { Budget, Store } from "@quorate/mvcc";
 import type { RangeRequest } from "@quorate/proto";
-import type { Call } from "../call/call.ts";
+import { type Call, certificateNameOf } from "../call/call.ts";
 import { failRead, passes } from "../call/checks.ts";
 import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, ReadPace } from "../etcd-server.ts";
@@ -78,7 +78,7 @@ export class KvReads {
     const { store } = this.#server.machine.parts;
     const { caller, credentials, origin } = call.client;
     const read: Read = {
-      client: `${caller.user || (credentials.commonName ?? "")}@${origin?.address}`,
+      client: `${caller.user || certificateNameOf(credentials)}@${origin?.address}`,
       connection: origin?.port ?? 0,
       call: call as Call<unknown, unknown>,
       begin,

@@ -43,10 +43,10 @@ function clientOf(metadata: Metadata, peer: GrpcPeer): Client {
 }
 
 function credentialsOf(metadata: Metadata, commonName: string | undefined): Credentials {
-  const token = metadata.get("token") ?? metadata.get("authorization");
+  const token = (metadata.get("token") ?? metadata.get("authorization"))?.replace(/^Bearer /, "");
   // A grpc-gateway proxy presents its own certificate, not the client's.
   const isProxied = metadata.get("grpcgateway-accept") !== undefined;
-  return { token: token?.replace(/^Bearer /, ""), commonName: isProxied ? undefined : commonName };
+  return isProxied ? { token, commonName: undefined, gatewayName: commonName } : { token, commonName };
 }
 
 function isAscii(text: string): boolean {

@@ -1,5 +1,5 @@
 /** Identifies the caller from HTTP headers. Any client may send gRPC metadata as `Grpc-Metadata-*` headers. */
-import type { Client, Credentials, Origin } from "@quorate/api";
+import type { Client, Origin } from "@quorate/api";
 import { bytesFromLatin1 } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
 import type { RequestHead } from "@quorate/http";
@@ -10,21 +10,23 @@ type Headers = RequestHead["header"];
 const UNKNOWN_VERSION = "unknown";
 const BEARER = /^Bearer /i;
 
-/** @param commonName of the client certificate, if it authenticates a user. */
-export function jsonClientOf(header: Headers, commonName?: string, origin?: Origin): Client {
+/** @param commonName of the client certificate. On the JSON gateway it authenticates nobody. */
+export function jsonClientOf(header: Headers, commonName: string | undefined, origin: Origin): Client {
+  const token = tokenOf(header);
+  const isGateway = origin.front === "json";
   return {
     caller: NOBODY,
     apiVersion: decodeUtf8(bytesFromLatin1(header("grpc-metadata-client-api-version") ?? UNKNOWN_VERSION)),
     wantsLeader: header("grpc-metadata-hasleader") === "true",
-    credentials: credentialsOf(header, commonName),
+    credentials: isGateway ? { token, commonName: undefined, gatewayName: commonName } : { token, commonName },
     origin,
   };
 }
 
 /** The token may have the prefix `Bearer`. */
-function credentialsOf(header: Headers, commonName: string | undefined): Credentials {
+function tokenOf(header: Headers): string | undefined {
   const token = header("grpc-metadata-token") ?? header("authorization") ?? header("grpc-metadata-authorization");
-  return { token: token?.replace(BEARER, ""), commonName };
+  return token?.replace(BEARER, "");
 }
 
 const UNIT_MS: ReadonlyMap<string, number> = new Map([

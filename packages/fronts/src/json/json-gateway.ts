@@ -129,7 +129,8 @@ export class JsonGateway implements HttpFront {
       style: this.#style,
       observer,
     });
-    const client = jsonClientOf(parsed.request.header, undefined, originOf("json", parsed.request.remote));
+    const { header, commonName, remote } = parsed.request;
+    const client = jsonClientOf(header, commonName?.(), originOf("json", remote));
     const call = new HttpCall(route.method, writer, { client, budget });
     const cancelExpiry = call.expireAfter(timeoutMs, timers);
     const deps = { stream, timers, maxJsonBytes: maxRequestBytes * JSON_GROWTH + JSON_SLACK_BYTES };

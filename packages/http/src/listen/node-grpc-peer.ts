@@ -11,8 +11,17 @@ export type GrpcPeer = {
   readonly port?: number | undefined;
 };
 
-/** An unverified certificate identifies nobody. */
+/** Reading a certificate is slow, and HTTP/1.1 needs its name for each request. */
+const PEERS = new WeakMap<Socket, GrpcPeer>();
+
 export function grpcPeerOf(socket: Socket): GrpcPeer {
+  const peer = PEERS.get(socket) ?? describePeer(socket);
+  PEERS.set(socket, peer);
+  return peer;
+}
+
+/** An unverified certificate identifies nobody. */
+function describePeer(socket: Socket): GrpcPeer {
   const isVerified = socket instanceof TLSSocket && socket.authorized;
   const commonName = isVerified ? commonNameOf(socket.getPeerCertificate().subject) || undefined : undefined;
   return { commonName, address: socket.remoteAddress, port: socket.remotePort };

@@ -12,6 +12,7 @@ import {
   AuthService,
   encodeUtf8,
   KVService,
+  LoadService,
   newAuthRoleAddRequest,
   newAuthRoleGrantPermissionRequest,
   newAuthUserAddRequest,
@@ -28,15 +29,15 @@ const stranger = createCertificateAuthority("theirs");
 type Owner = { readonly host: string; readonly port: number; readonly ca: string } & Certificate;
 type Page = { readonly status: number | undefined; readonly body: string };
 
-async function askHttp1(owner: Owner, method: string, path: string): Promise<Page> {
-  const outgoing = https.request({ ...owner, method, path, agent: false }).end();
+async function askHttp1(owner: Owner, method: string, path: string, headers = {}): Promise<Page> {
+  const outgoing = https.request({ ...owner, method, path, headers, agent: false }).end();
   const [response] = (await once(outgoing, "response")) as [IncomingMessage];
   return { status: response.statusCode, body: (await response.toArray()).join("") };
 }
 
 async function askHttp2({ host, port, ...tls }: Owner, method: string, path: string): Promise<Page> {
   const session = http2.connect(`https://${host}:${port}`, tls);
-  const stream = session.request({ ":method": method, ":path": path });
+  const stream = session.request({ ":method": method, ":path": path }, { endStream: true });
   const [headers] = (await once(stream, "response")) as [http2.IncomingHttpHeaders & { readonly ":status": number }];
   const body = (await stream.toArray()).join("");
   session.close();
@@ -66,7 +67,22 @@ describe("server/node-tls", () => {
     await client.ok(AuthService.roleGrantPermission, newAuthRoleGrantPermissionRequest({ name: "readers", perm }));
     await client.ok(AuthService.userAdd, newAuthUserAddRequest({ name: "alice", options: { noPassword: true } }));
     await client.ok(AuthService.userGrantRole, newAuthUserGrantRoleRequest({ user: "alice", role: "readers" }));
+    // While auth is disabled, every front names the caller by its certificate.
+    const named = (name: string): Owner => ({ host: HOST, port, ca: authority.ca, ...authority.issue(name) });
+    for (const [i, ask] of [askHttp1, askHttp2].entries()) {
+      await ask(named(`json${i + 1}`), "POST", "/v3/maintenance/status");
+      await ask(named(`rest${i + 1}`), "GET", "/kv/a");
+    }
+    const gateway = new LabClient(port, { tls: { ca: authority.ca, ...authority.issue("gateway") } });
+    await gateway.ok(KVService.range, get("a"), { metadata: Metadata.of([["grpcgateway-accept", "*/*"]]) });
+    gateway.close();
+    const { members } = await client.ok(LoadService.report, { cluster: false, limit: 0 });
+    const names = members[0]!.load!.users!.rows.map(({ name }) => Buffer.from(name!.text).toString());
+    assert.deepEqual(names.sort(), ["", "gateway", "json1", "json2", "rest1", "rest2"]);
+
     await enableAuth(client, "r");
+    const unnamed = await askHttp1(named("root"), "POST", "/v3/auth/user/list", { "quorate-ignore-common-name": true });
+    assert.match(unnamed.body, /user name is empty/);
     const { token } = await client.ok(AuthService.authenticate, { name: "root", password: "r" });
     const read = async (name: string, key: string, fields: readonly (readonly [string, string])[] = []) => {
       const tls = { ca: authority.ca, ...authority.issue(name) };
