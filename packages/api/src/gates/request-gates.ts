@@ -16,7 +16,7 @@ import { StatusCode } from "@quorate/base";
 import { Account } from "../account/account.ts";
 import type { KeyOp } from "../account/action.ts";
 import type { AccountUsers, Delay, LimitStage } from "../account/ports.ts";
-import type { GatedCall } from "../call/call.ts";
+import { certificateNameOf, type GatedCall } from "../call/call.ts";
 import { failCall, type Status, statusOf } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { Needs } from "../methods.ts";
@@ -64,7 +64,7 @@ export class RequestGates<Req, C extends GatedCall> {
     const weight = load === undefined ? 0 : isSmall?.(request) ? load.sample() : 1;
     if (weight === 0 && !this.#accountsForAll) return undefined;
     const account = new Account(this.#method.name, client.origin, describe(request), weight, server.now());
-    if (!identities.areAsked) account.user = client.credentials.commonName ?? "";
+    if (!identities.areAsked) account.user = certificateNameOf(client.credentials);
     return account;
   }
 
