@@ -31,6 +31,8 @@ export class Account {
   revision = 0;
   /** The result of a KV request, with the branches that ran. */
   outcome: OpOutcome | undefined = undefined;
+  /** A lock or an election has written its key. Such calls have no `outcome`. */
+  hasPutKey = false;
   /** The keys that its reads on this member have visited so far. */
   rowsScanned = 0;
   /** The bytes of its responses that are not in `outcome`. The load counters keep it. */

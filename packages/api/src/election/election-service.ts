@@ -47,7 +47,7 @@ export class ElectionService {
     const { requests } = this.#queue;
     this.#queue.enter({ name, lease, value }, call, (entry) => {
       if (!entry.hasOtherValue) return this.#wait(entry, call);
-      requests.propose(entry.caller, { kind: "txn", value: putIfSame(entry, entry.lease, value) }, (outcome) => {
+      requests.put(entry.caller, putIfSame(entry, entry.lease, value), call.account, (outcome) => {
         if (outcome.kind === "txn" && outcome.succeeded) return this.#wait(entry, call);
         failInner(call, outcome.kind === "failed" ? outcome.code : "ElectionNotLeader");
         this.#queue.leave(entry);
@@ -73,7 +73,7 @@ export class ElectionService {
     openSession(this.#queue, { caller, lease }, (session) => {
       if (session.kind === "failed") return failInner(call, session.code);
       const txn = putIfSame({ key, created }, session.lease, value);
-      requests.propose(caller, { kind: "txn", value: txn }, (outcome) => {
+      requests.put(caller, txn, call.account, (outcome) => {
         if (outcome.kind === "failed") failInner(call, outcome.code);
         else if (!outcome.succeeded) failInner(call, "ElectionNotLeader");
         else call.respond({ header: newHeader(server, outcome.revision) });

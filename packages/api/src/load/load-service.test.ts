@@ -76,6 +76,27 @@ describe("api/load", () => {
     await assert.rejects(loadOf(lab, ann), /permission denied/);
   });
 
+  it("counts as written only what was written", async (t) => {
+    const lab = new UsersLab(t);
+    const { campaign, proclaim } = proto.ElectionService;
+    await lab.ok(proto.LeaseService.leaseGrant, { ID: 7n, TTL: 600 });
+    await lab.call(KVService.put, { ...putOf("no-lease"), lease: 8n });
+    await lab.call(KVService.put, putOf("too-large", "v".repeat(2_000_000)));
+    await lab.call(proto.LockService.lock, { name: bytes("no-lease"), lease: 8n });
+    const run = (value: string) => lab.ok(campaign, { name: bytes("e"), lease: 7n, value: bytes(value) });
+    const { leader } = await run("1");
+    // A campaign that finds its key with the same value writes nothing.
+    await run("1");
+    await run("22");
+    await lab.ok(proclaim, { leader, value: bytes("333") });
+    await lab.call(proclaim, { leader: { ...leader!, rev: 99 }, value: bytes("not the leader") });
+    await lab.enable();
+    await lab.call(KVService.put, putOf("denied"));
+    const load = await loadOf(lab, { credentials: await lab.logIn("root") });
+    assert.deepEqual(column(load.keys, "bytesWritten"), { "e/7": 4 + 5 + 6 });
+    assert.equal(column(load.keys, "calls")["denied"], 1);
+  });
+
   it("counts the rows that a request visits, whatever it returns", async (t) => {
     const lab = new UsersLab(t);
     const prefixes = ["filter/", "sort/", "page/", "count/", "old/", "txn/", "write/", "stream/", "delete/"];

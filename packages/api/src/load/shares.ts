@@ -15,11 +15,11 @@ export type Share = {
 };
 
 /** Empty if the request names no key. */
-export function sharesOf({ action: { op }, outcome, isAdmitted, rowsScanned }: Account): Share[] {
+export function sharesOf({ action: { op }, outcome, hasPutKey, rowsScanned }: Account): Share[] {
   const shares: Share[] = [];
   if (op === undefined) return shares;
   if (outcome !== undefined) collect(op, outcome, shares);
-  else if (op.op === "put" && isAdmitted) shares.push(shareOf(op, undefined));
+  else if (op.op === "put" && hasPutKey) shares.push(shareOf(op, undefined));
   const range = shares.length === 0 ? mainRange(op) : undefined;
   if (range !== undefined) shares.push({ range, rows: 0, read: 0, written: 0, size: 0 });
   if (rowsScanned > 0 && shares.length > 0) spread(rowsScanned, shares);

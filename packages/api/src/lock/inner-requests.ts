@@ -15,6 +15,7 @@ import {
   type RequestOpRequest,
   type TxnRequest,
 } from "@quorate/proto";
+import type { Account } from "../account/account.ts";
 import { faultOf } from "../call/checks.ts";
 import type { ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer, Settled } from "../etcd-server.ts";
@@ -53,6 +54,14 @@ export class InnerRequests {
     const fault = faultOf(() => checkInner(request));
     if (fault === undefined) this.#server.propose(caller, request, settle);
     else refuse(fault);
+  }
+
+  /** Proposes a transaction whose success branch puts the key of a call, and notes in its account whether that ran. */
+  put(caller: Caller, txn: TxnRequest, account: Account | undefined, done: (answer: Answer<"txn">) => void): void {
+    this.propose(caller, { kind: "txn", value: txn }, (answer) => {
+      if (account !== undefined && answer.kind === "txn" && answer.succeeded) account.hasPutKey = true;
+      done(answer);
+    });
   }
 }
 

@@ -97,7 +97,7 @@ export class LockQueue {
         [{ kind: "requestPut", value: put }, keysUnder(youngestUnder(prefix, 2))],
         [{ kind: "requestRange", value: newRangeRequest({ key }) }, keysUnder(oldestUnder(prefix))],
       );
-      this.requests.propose(caller, { kind: "txn", value: txn }, (outcome) => {
+      this.requests.put(caller, txn, call.account, (outcome) => {
         if (outcome.kind === "failed") failInner(call, outcome.code);
         else entered({ prefix, key, caller, lease: session.lease, ...standingOf(outcome, value) });
       });
