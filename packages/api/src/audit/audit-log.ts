@@ -13,7 +13,7 @@ import { type Status, statusOf } from "../call/statuses.ts";
 import { type AuditCounts, AuditQueue, type AuditQueueDeps, MAX_QUEUED } from "./audit-queue.ts";
 import { AUDIT_FAILURE, AUDIT_REFUSAL, type AuditOutcome, isChange, outcomeOf } from "./outcome.ts";
 import { type Marker, type OwnMethod, ownAccount, proposalAccount } from "./own-changes.ts";
-import { type AuditRule, isRecorded } from "./policy.ts";
+import { AuditPolicy, type AuditRule, isRecorded } from "./policy.ts";
 import { AUDIT_FORMAT, formatAccount, textToJson } from "./record.ts";
 import { Repeats } from "./repeats.ts";
 import { hideUnknownName } from "./user-names.ts";
@@ -48,6 +48,7 @@ export class AuditLog implements Auditor {
   #isUser: (name: string) => boolean = () => false;
   #phase: "opening" | "started" | "finished" = "opening";
   #filteredMs = Number.NEGATIVE_INFINITY;
+  #policy: AuditPolicy;
   #serial = 0;
   /** The beginning of the lines of one millisecond. */
   #head = "";
@@ -59,6 +60,7 @@ export class AuditLog implements Auditor {
   constructor(options: AuditOptions, deps: AuditDeps) {
     this.#options = options;
     this.#deps = deps;
+    this.#policy = new AuditPolicy(options.rules);
     this.#memberField = `"member":${textToJson(options.member)}`;
     this.#queue = new AuditQueue(options.isStrict, deps);
     this.#repeats = new Repeats({
@@ -76,18 +78,30 @@ export class AuditLog implements Auditor {
     return this.#queue.counts;
   }
 
+  get policy(): Pick<AuditPolicy, "counts"> {
+    return this.#policy;
+  }
+
+  /** Replaces the policy. The change is always recorded, since it may explain why records are missing. */
+  setRules(rules: readonly AuditRule[]): void {
+    if (this.#phase === "finished") return;
+    this.#policy = new AuditPolicy(rules);
+    if (this.#queue.size >= MAX_QUEUED) this.#drop(1);
+    else this.#mark("Audit.Reload", 0, { rules: rules.length });
+  }
+
   /** A request that the policy drops needs no log. */
   refusal(account: Account): Status | undefined {
-    const { isStrict, rules } = this.#options;
-    return isStrict && this.#isBehind && isChange(account) && isRecorded(rules, account, "ok")
+    const { isStrict } = this.#options;
+    return isStrict && this.#isBehind && isChange(account) && isRecorded(this.#policy.rules, account, "ok")
       ? AUDIT_REFUSAL
       : undefined;
   }
 
   record(account: Account, status: Status): boolean {
-    const { isStrict, rules } = this.#options;
+    const { isStrict } = this.#options;
     const outcome = outcomeOf(account, status);
-    if (!isRecorded(rules, account, outcome)) {
+    if (!this.#policy.decide(account, outcome)) {
       if (outcome === "ok" && isChange(account)) this.#noteFiltered();
       return false;
     }

@@ -24,7 +24,7 @@ export const OWN_METHODS = [
 export type OwnMethod = (typeof OWN_METHODS)[number];
 
 /** These lines describe the log itself, so no policy applies to them. */
-export type Marker = "Audit.Start" | "Audit.Stop" | "Audit.Filtered";
+export type Marker = "Audit.Start" | "Audit.Stop" | "Audit.Filtered" | "Audit.Reload";
 
 const MEMBER: Origin = { front: "member", address: "", port: 0 };
 

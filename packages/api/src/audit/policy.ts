@@ -22,7 +22,40 @@ export type AuditRule = {
 
 const ALL_KEYS: KeyRange = { from: "", to: OPEN_END, single: false };
 
-export function isRecorded(rules: readonly AuditRule[], account: Account, outcome: AuditOutcome): boolean {
+/** The rules in force, and the number of requests for which each has decided. */
+export class AuditPolicy {
+  readonly rules: readonly AuditRule[];
+  readonly #tallies: ReadonlyMap<AuditRule, { matched: number; lastRequest: number }>;
+  #requests = 0;
+
+  constructor(rules: readonly AuditRule[]) {
+    this.rules = rules;
+    this.#tallies = new Map(rules.map((rule) => [rule, { matched: 0, lastRequest: 0 }]));
+  }
+
+  /** Returns whether a finished request is recorded. A rule counts it once, however many of its keys match. */
+  decide(account: Account, outcome: AuditOutcome): boolean {
+    this.#requests++;
+    return isRecorded(this.rules, account, outcome, this.#count);
+  }
+
+  counts(): { readonly action: AuditRule["action"]; readonly matched: number }[] {
+    return Array.from(this.#tallies, ([{ action }, { matched }]) => ({ action, matched }));
+  }
+
+  readonly #count = (rule: AuditRule): void => {
+    const tally = this.#tallies.get(rule)!;
+    if (tally.lastRequest !== this.#requests) tally.matched++;
+    tally.lastRequest = this.#requests;
+  };
+}
+
+export function isRecorded(
+  rules: readonly AuditRule[],
+  account: Account,
+  outcome: AuditOutcome,
+  onMatch?: (rule: AuditRule) => void,
+): boolean {
   const byDefault = account.action.kind !== "read" || outcome === "denied" || outcome === "refused";
   if (rules.length === 0) return byDefault;
   const user = userOf(account);
@@ -32,13 +65,14 @@ export function isRecorded(rules: readonly AuditRule[], account: Account, outcom
   );
   const decide = (range: KeyRange | undefined): boolean => {
     const rule = candidates.find((candidate) => matchesKeys(candidate, range));
+    if (rule !== undefined) onMatch?.(rule);
     return rule === undefined ? byDefault : rule.action === "record";
   };
   const ranges = rangesOf(account);
   return ranges.length === 0 ? decide(undefined) : ranges.some(decide);
 }
 
-/** The methods that "Put", "KV.Put", "Auth.*" or "*" stands for; none if it is unknown. */
+/** The methods that "Put", "KV.Put", "Auth.*" or "*" stands for, in any case; none if it is unknown. */
 export function methodsMatching(pattern: string): string[] {
   const capitalize = (word: string): string => (word === "kv" ? "KV" : word.charAt(0).toUpperCase() + word.slice(1));
   const served = Object.entries(METHODS).flatMap(([service, rows]) =>
@@ -46,7 +80,7 @@ export function methodsMatching(pattern: string): string[] {
   );
   return [...served, ...OWN_METHODS].filter((method) => {
     const [service, name] = method.split(".");
-    return [method, name, `${service}.*`, "*"].includes(pattern);
+    return [method, name, `${service}.*`, "*"].some((form) => form?.toLowerCase() === pattern.toLowerCase());
   });
 }
 
