@@ -38,6 +38,9 @@ export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: 
   if (sources.repairs !== undefined) writeRepairFamilies(out, sources.repairs());
   if (sources.history !== undefined) writeHistoryFamilies(out, sources.history());
   if (sources.audit !== undefined) writeAuditFamilies(out, sources.audit());
+  const isPolicyValid = sources.isPolicyValid?.();
+  if (isPolicyValid !== undefined)
+    out.gauge("quorate_audit_policy_valid", "0 while the audit policy is missing or invalid.", Number(isPolicyValid));
   writeProcessFamilies(out, stats);
   writeScrapeFamilies(out, metrics);
   return out.text();

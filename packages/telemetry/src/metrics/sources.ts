@@ -51,6 +51,8 @@ export interface MetricsSources {
   isCatchingUp?(): boolean;
   leadership?(): LeadershipStats;
   readonly limits?: (() => LimitsStats) | undefined;
+  /** Undefined without an audit policy. */
+  readonly isPolicyValid?: (() => boolean) | undefined;
   repairs?(): RepairStatus;
   history?(): HistoryStats;
   /** Undefined without an audit log. */

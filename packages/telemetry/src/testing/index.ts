@@ -68,6 +68,7 @@ export const EVERY_SOURCE: Required<MetricsSources> = {
   }),
   isCatchingUp: () => false,
   leadership: () => ({ slowness: undefined, counts: { slow: 0, priority: 0 }, priority: 0 }),
+  isPolicyValid: () => true,
   limits: () => ({ isFileValid: true, rules: [RULE] }),
   repairs: () => ({ isInProgress: false, recent: 0, totals: { damage: 0, divergence: 0 }, lastEndedMs: 0 }),
   audit: () => ({ written: 0, dropped: 0, isBlocked: false, isRefusing: false }),
