@@ -81,7 +81,7 @@ export class LoadCounters implements LoadMeter {
   }
 
   /** @param limit of the names for each count, and of the slow requests. */
-  report(limit: number): Omit<MemberLoad, "watchers"> {
+  report(limit: number): Omit<MemberLoad, "watchers" | "limits" | "auditPolicy"> {
     const nowMs = this.#clock.now();
     const first = Math.max(0, this.#indexAt(nowMs) - PERIODS + 1);
     const periods = this.#periods.flatMap((period) => (period !== undefined && period.index >= first ? [period] : []));

@@ -29,11 +29,15 @@ export type AskLoad = (
   done: (result: LoadResult) => void,
 ) => void;
 
+type RuleFiles = () => Pick<MemberLoad, "limits" | "auditPolicy">;
+
 export type LoadDeps = {
   /** The counters that the gates feed. Without them every report is empty. */
   readonly load?: LoadCounters | undefined;
   /** Without it, a member reports only its own load. */
   readonly askLoad?: AskLoad | undefined;
+  /** Reports the rules of this member, and how often each has matched. */
+  readonly ruleFiles?: RuleFiles | undefined;
 };
 
 type LoadCall = Call<LoadRequest, LoadResponse>;
@@ -43,12 +47,14 @@ export class LoadService {
   readonly #pump: WatchPump;
   readonly #counters: LoadCounters;
   readonly #askLoad: AskLoad | undefined;
+  readonly #ruleFiles: RuleFiles;
 
-  constructor(server: EtcdServer, pump: WatchPump, { load, askLoad }: LoadDeps) {
+  constructor(server: EtcdServer, pump: WatchPump, { load, askLoad, ruleFiles }: LoadDeps) {
     this.#server = server;
     this.#pump = pump;
     this.#counters = load ?? new LoadCounters(server);
     this.#askLoad = askLoad;
+    this.#ruleFiles = ruleFiles ?? (() => ({ limits: undefined, auditPolicy: undefined }));
   }
 
   register(registry: MethodRegistry): void {
@@ -84,7 +90,7 @@ export class LoadService {
 
   #ownLoad(limit: number, done: (load: MemberLoad) => void): void {
     findLaggingWatchers(this.#pump.streams, { limit, timers: this.#server.timers }, (watchers) =>
-      done({ ...this.#counters.report(limit), watchers }),
+      done({ ...this.#counters.report(limit), ...this.#ruleFiles(), watchers }),
     );
   }
 }

@@ -286,6 +286,10 @@ export type MemberLoad = {
   slow: SlowRequest[];
   /** Those that lag most first. */
   watchers: LaggingWatcher[];
+  /** Absent without --limits, and in release 0.2.0. */
+  limits: RuleFileReport | undefined;
+  /** Absent without --audit-policy, and in release 0.2.0. */
+  auditPolicy: RuleFileReport | undefined;
 };
 
 /** A MemberLoad with defaults for what `init` leaves out. */
@@ -300,6 +304,8 @@ export function newMemberLoad(init: Partial<MemberLoad> = {}): MemberLoad {
     isSampled: init.isSampled ?? false,
     slow: init.slow ?? [],
     watchers: init.watchers ?? [],
+    limits: init.limits,
+    auditPolicy: init.auditPolicy,
   };
 }
 
@@ -334,6 +340,14 @@ export function sizeMemberLoad(x: MemberLoad): number {
   }
   for (let i = 0; i < x.watchers.length; i++) {
     const length = sizeLaggingWatcher(x.watchers[i]!);
+    size += 1 + sizeNumber(length) + length;
+  }
+  if (x.limits !== undefined) {
+    const length = sizeRuleFileReport(x.limits);
+    size += 1 + sizeNumber(length) + length;
+  }
+  if (x.auditPolicy !== undefined) {
+    const length = sizeRuleFileReport(x.auditPolicy);
     size += 1 + sizeNumber(length) + length;
   }
   return size;
@@ -384,6 +398,16 @@ export function writeMemberLoad(w: Writer, x: MemberLoad): void {
     w.number(sizeLaggingWatcher(x.watchers[i]!));
     writeLaggingWatcher(w, x.watchers[i]!);
   }
+  if (x.limits !== undefined) {
+    w.number(82);
+    w.number(sizeRuleFileReport(x.limits));
+    writeRuleFileReport(w, x.limits);
+  }
+  if (x.auditPolicy !== undefined) {
+    w.number(90);
+    w.number(sizeRuleFileReport(x.auditPolicy));
+    writeRuleFileReport(w, x.auditPolicy);
+  }
 }
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
@@ -397,6 +421,8 @@ export function readMemberLoad(r: Reader): MemberLoad {
   let isSampled = false;
   const slow: SlowRequest[] = [];
   const watchers: LaggingWatcher[] = [];
+  let limits: RuleFileReport | undefined;
+  let auditPolicy: RuleFileReport | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -447,8 +473,20 @@ export function readMemberLoad(r: Reader): MemberLoad {
         r.leave(outer);
         break;
       }
+      case 82: {
+        const outer = r.enter();
+        limits = readRuleFileReport(r);
+        r.leave(outer);
+        break;
+      }
+      case 90: {
+        const outer = r.enter();
+        auditPolicy = readRuleFileReport(r);
+        r.leave(outer);
+        break;
+      }
       default:
-        r.skip(tag, 9);
+        r.skip(tag, 11);
     }
   }
   return {
@@ -461,6 +499,8 @@ export function readMemberLoad(r: Reader): MemberLoad {
     isSampled,
     slow,
     watchers,
+    limits,
+    auditPolicy,
   };
 }
 
@@ -474,6 +514,201 @@ export function encodeMemberLoad(x: MemberLoad): Uint8Array {
 /** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
 export function decodeMemberLoad(bytes: Uint8Array): MemberLoad {
   return readMemberLoad(new Reader(bytes));
+}
+
+export type RuleFileReport = {
+  /** The rules in force, in the order of the file. */
+  rules: RuleCounts[];
+  /** Why the file cannot be reloaded; empty if it is valid. */
+  error: string;
+  /** Each begins with the file and the line. */
+  warnings: string[];
+};
+
+/** A RuleFileReport with defaults for what `init` leaves out. */
+export function newRuleFileReport(init: Partial<RuleFileReport> = {}): RuleFileReport {
+  return {
+    rules: init.rules ?? [],
+    error: init.error ?? "",
+    warnings: init.warnings ?? [],
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeRuleFileReport(x: RuleFileReport): number {
+  let size = 0;
+  for (let i = 0; i < x.rules.length; i++) {
+    const length = sizeRuleCounts(x.rules[i]!);
+    size += 1 + sizeNumber(length) + length;
+  }
+  if (x.error !== "") size += 1 + sizeString(x.error);
+  for (let i = 0; i < x.warnings.length; i++) size += 1 + sizeString(x.warnings[i]!);
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeRuleFileReport` bytes. */
+export function writeRuleFileReport(w: Writer, x: RuleFileReport): void {
+  for (let i = 0; i < x.rules.length; i++) {
+    w.number(10);
+    w.number(sizeRuleCounts(x.rules[i]!));
+    writeRuleCounts(w, x.rules[i]!);
+  }
+  if (x.error !== "") {
+    w.number(18);
+    w.string(x.error);
+  }
+  for (let i = 0; i < x.warnings.length; i++) {
+    w.number(26);
+    w.string(x.warnings[i]!);
+  }
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readRuleFileReport(r: Reader): RuleFileReport {
+  const rules: RuleCounts[] = [];
+  let error = "";
+  const warnings: string[] = [];
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10: {
+        const outer = r.enter();
+        rules.push(readRuleCounts(r));
+        r.leave(outer);
+        break;
+      }
+      case 18:
+        error = r.string();
+        break;
+      case 26:
+        warnings.push(r.string());
+        break;
+      default:
+        r.skip(tag, 3);
+    }
+  }
+  return {
+    rules,
+    error,
+    warnings,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeRuleFileReport(x: RuleFileReport): Uint8Array {
+  const bytes = new Uint8Array(sizeRuleFileReport(x));
+  writeRuleFileReport(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeRuleFileReport(bytes: Uint8Array): RuleFileReport {
+  return readRuleFileReport(new Reader(bytes));
+}
+
+/** Calls since the rule was loaded. */
+export type RuleCounts = {
+  /** A rule of the audit policy is named by its position, from 1. */
+  name: string;
+  /** "enforce" or "report" for a limit; "record" or "drop" in the audit policy. */
+  action: string;
+  matched: number;
+  delayed: number;
+  refused: number;
+};
+
+/** A RuleCounts with defaults for what `init` leaves out. */
+export function newRuleCounts(init: Partial<RuleCounts> = {}): RuleCounts {
+  return {
+    name: init.name ?? "",
+    action: init.action ?? "",
+    matched: init.matched ?? 0,
+    delayed: init.delayed ?? 0,
+    refused: init.refused ?? 0,
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeRuleCounts(x: RuleCounts): number {
+  let size = 0;
+  if (x.name !== "") size += 1 + sizeString(x.name);
+  if (x.action !== "") size += 1 + sizeString(x.action);
+  if (x.matched !== 0) size += 1 + sizeInt(x.matched);
+  if (x.delayed !== 0) size += 1 + sizeInt(x.delayed);
+  if (x.refused !== 0) size += 1 + sizeInt(x.refused);
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeRuleCounts` bytes. */
+export function writeRuleCounts(w: Writer, x: RuleCounts): void {
+  if (x.name !== "") {
+    w.number(10);
+    w.string(x.name);
+  }
+  if (x.action !== "") {
+    w.number(18);
+    w.string(x.action);
+  }
+  if (x.matched !== 0) {
+    w.number(24);
+    w.int(x.matched);
+  }
+  if (x.delayed !== 0) {
+    w.number(32);
+    w.int(x.delayed);
+  }
+  if (x.refused !== 0) {
+    w.number(40);
+    w.int(x.refused);
+  }
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readRuleCounts(r: Reader): RuleCounts {
+  let name = "";
+  let action = "";
+  let matched = 0;
+  let delayed = 0;
+  let refused = 0;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10:
+        name = r.string();
+        break;
+      case 18:
+        action = r.string();
+        break;
+      case 24:
+        matched = r.int();
+        break;
+      case 32:
+        delayed = r.int();
+        break;
+      case 40:
+        refused = r.int();
+        break;
+      default:
+        r.skip(tag, 5);
+    }
+  }
+  return {
+    name,
+    action,
+    matched,
+    delayed,
+    refused,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeRuleCounts(x: RuleCounts): Uint8Array {
+  const bytes = new Uint8Array(sizeRuleCounts(x));
+  writeRuleCounts(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeRuleCounts(bytes: Uint8Array): RuleCounts {
+  return readRuleCounts(new Reader(bytes));
 }
 
 export type LoadCounts = {
