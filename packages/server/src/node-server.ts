@@ -138,6 +138,7 @@ class QuorateServer implements RunningServer {
   #health: HealthDeps | undefined;
   #traces: Traces | undefined;
   #readyTimer: NodeJS.Timeout | undefined;
+  #stopPolicy: (() => void) | undefined;
   #stopPolling: (() => void) | undefined;
   #corruptionChecker: CorruptionChecker | undefined;
   #resolveReady: () => void = () => {};
@@ -335,9 +336,10 @@ class QuorateServer implements RunningServer {
   #openServices(member: MemberServer): void {
     const own = { router: this.#router, metrics: this.#metrics, slow: this.#slow, passwords: this.#passwords };
     const deps = { ...this.#deps, ...own, tracer: this.#tracing?.tracer, clientCredentials: this.#ports.credentials };
-    const { services, inspector, health, traces } = openServices(member, this.#options, deps);
+    const { services, inspector, health, traces, stopPolicy } = openServices(member, this.#options, deps);
     this.#services = services;
     this.#inspector = inspector;
+    this.#stopPolicy = stopPolicy;
     this.#health = health;
     this.#traces = traces;
   }
@@ -441,6 +443,7 @@ class QuorateServer implements RunningServer {
       await Promise.race([this.member.handOver(), timeout]);
     }
     this.#stopPolling?.();
+    this.#stopPolicy?.();
     this.#services?.stop();
     await closed;
   }

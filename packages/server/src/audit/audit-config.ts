@@ -1,12 +1,15 @@
 /** The audit log's flags. */
+import type { AuditRule } from "@quorate/api";
 import type { FlagValues, Parsed } from "@quorate/flags";
 import type { LogRotation } from "@quorate/telemetry";
 import { parseRotation } from "../config/logging.ts";
+import type { RuleSource } from "../rules/rule-set.ts";
 
 export type AuditConfig = {
   /** "-" is standard output. */
   readonly path: string;
-  readonly policyFile: string | undefined;
+  /** It has no rules until the log is opened. */
+  readonly policy: RuleSource<AuditRule> | undefined;
   readonly isStrict: boolean;
   readonly rotation: LogRotation;
 };
@@ -22,6 +25,7 @@ export function auditOf(values: FlagValues): Parsed<{ readonly audit?: AuditConf
   if (values.texts("log-outputs").includes(path)) return { problem: "--audit-log must not be one of --log-outputs" };
   const rotation = parseRotation(values.text("audit-rotation-config-json"));
   if ("problem" in rotation) return { problem: `--audit-rotation-config-json: ${rotation.problem}` };
-  const policyFile = values.text("audit-policy") || undefined;
-  return { value: { audit: { path, policyFile, isStrict: values.isOn("audit-strict"), rotation: rotation.value } } };
+  const file = values.text("audit-policy");
+  const policy = file === "" ? undefined : { file, loaded: { rules: [], notes: [] } };
+  return { value: { audit: { path, policy, isStrict: values.isOn("audit-strict"), rotation: rotation.value } } };
 }

@@ -21,7 +21,7 @@ export type OpenedAudit = { readonly log: AuditLog; readonly close: (revision?: 
 /** @throws StartError `BadAudit` */
 export async function openAudit(config: AuditConfig, member: string, logger: Logger): Promise<OpenedAudit> {
   const { path, rotation, isStrict } = config;
-  const rules = rulesOf(config);
+  const rules = loadPolicy(config);
   const worker = await startThread({ path, rotation, syncs: isStrict });
   const log = new AuditLog(
     { member, runId: randomBytes(RUN_ID_BYTES).toString("hex"), rules, isStrict },
@@ -47,11 +47,12 @@ export async function openAudit(config: AuditConfig, member: string, logger: Log
   return { log, close };
 }
 
-function rulesOf({ policyFile }: AuditConfig): readonly AuditRule[] {
-  if (policyFile === undefined) return [];
-  const rules = readRuleFile(policyFile, readPolicy);
+function loadPolicy({ policy }: AuditConfig): readonly AuditRule[] {
+  if (policy === undefined) return [];
+  const rules = readRuleFile(policy.file, readPolicy);
   if ("problem" in rules) throw new StartError("BadAudit", `--audit-policy: ${rules.problem}`);
-  return rules.value;
+  policy.loaded = rules.value;
+  return policy.loaded.rules;
 }
 
 async function startThread(workerData: AuditThreadData): Promise<Worker> {

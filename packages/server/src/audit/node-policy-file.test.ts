@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { examplesRunBy } from "@quorate/testkit";
 import { parseRuleFile } from "../config/file/node-rule-file.ts";
-import { readPolicy } from "./policy-file.ts";
+import { POLICY_FORMAT, readPolicy } from "./policy-file.ts";
 
 const POLICY = `# Reads of secrets.
 rules:
@@ -13,7 +13,10 @@ rules:
     user: 007
 `;
 
-const parse = (text: string | Buffer) => parseRuleFile(Buffer.from(text), "p.yaml", readPolicy);
+function parse(text: string | Buffer) {
+  const parsed = parseRuleFile(Buffer.from(text), "p.yaml", readPolicy);
+  return "problem" in parsed ? parsed : { value: parsed.value.rules };
+}
 
 describe("server/audit/policy-file", () => {
   it("reads a policy as editors save it", () => {
@@ -31,6 +34,23 @@ describe("server/audit/policy-file", () => {
     for (const empty of ["", "\ufeff", "# Nothing yet.\r\n", "---\n", "rules:\n#  - action: drop\n"]) {
       assert.deepEqual(parse(empty), { value: [] });
     }
+  });
+
+  it("reads methods as people write them", () => {
+    for (const form of ["Methods: range, watch.*", "method: [/etcdserverpb.KV/Range, Watch/Watch]"])
+      assert.deepEqual(parse(POLICY.replace("method: [Range, Watch.*]", form)), parse(POLICY), form);
+  });
+
+  it("distrusts a half-written policy, but not one that only records more", () => {
+    const rulesOf = (text: string) => {
+      const parsed = parse(text);
+      return "value" in parsed ? parsed.value : assert.fail(parsed.problem);
+    };
+    const mayWeaken = (text: string): boolean => POLICY_FORMAT.mayWeaken(rulesOf(POLICY), rulesOf(text));
+    for (const end of ["rules", "    prefix", "    user", "07"])
+      assert.ok(mayWeaken(POLICY.slice(0, POLICY.indexOf(end))), end);
+    assert.ok(mayWeaken(`${POLICY}  - action: drop`));
+    assert.ok(!mayWeaken(POLICY.replace("rules:", "rules:\n  - {action: record, user: a}")));
   });
 
   it("reads the manual's example", () => {

@@ -1,43 +1,101 @@
-/** Converts the tree of an `--audit-policy` file to rules. */
-import { AUDIT_OUTCOMES, type AuditRule, keyFromText, methodsMatching, prefixRange } from "@quorate/api";
+/** Converts the tree of an `--audit-policy` file to rules, and warns of those that can decide nothing. */
+import { AUDIT_OUTCOMES, type AuditRule, methodsMatching } from "@quorate/api";
 import { quote } from "@quorate/flags";
-import { choiceOf, fieldsOf, itemsOf, RuleError, textOf } from "../config/file/rule-tree.ts";
+import {
+  choiceOf,
+  fieldsOf,
+  itemsOf,
+  RuleError,
+  rootFieldsOf,
+  textOf,
+  valuesOf,
+  wordsOf,
+} from "../config/file/rule-tree.ts";
 import type { FileNode } from "../config/file/tree.ts";
+import { prefixOf, userOf } from "../rules/conditions.ts";
+import { type RuleFormat, type RuleNote, type RuleSet, warningAt } from "../rules/rule-set.ts";
 
-export function readPolicy(root: FileNode | undefined): AuditRule[] {
-  return root === undefined ? [] : itemsOf(fieldsOf(root, "the policy", ["rules"]).rules, "rules").map(readRule);
+const RULE_KEYS = ["action", "user", "method", "prefix", "outcome"] as const;
+/** The records of these methods can have keys. */
+const WITH_KEYS =
+  /^(?:KV\.(?!Compact)|Watch\.|Lock\.|Election\.|Lease\.LeaseRevoke|Member\.(?:ExpireLease|DeleteKeys))/;
+
+export const POLICY_FORMAT: RuleFormat<AuditRule> = {
+  title: "the audit policy",
+  read: readPolicy,
+  mayWeaken: (before, after) => !onlyAddsRecords(before, after),
+  describe: (rules) => ({ rules: rules.length }),
+};
+
+export function readPolicy(root: FileNode | undefined): RuleSet<AuditRule> {
+  const rules: AuditRule[] = [];
+  const notes: RuleNote[] = [];
+  for (const node of itemsOf(rootFieldsOf(root, "the policy", []).rules, "rules")) {
+    const rule = readRule(node, notes);
+    const mistake = mistakeOf(rule, rules);
+    if (mistake !== undefined) notes.push(warningAt(node, `rule ${rules.length + 1} ${mistake}`));
+    rules.push(rule);
+  }
+  return { rules, notes };
 }
 
-function readRule(node: FileNode): AuditRule {
-  const fields = fieldsOf(node, "a rule", ["action", "user", "method", "prefix", "outcome"]);
-  if (fields.action === undefined) throw new RuleError(node, "a rule needs an action: record or drop");
-  const users = valuesOf(fields.user, "user", textOf);
-  const methods = valuesOf(fields.method, "method", methodsOf);
-  const outcomes = valuesOf(fields.outcome, "outcome", (item, what) => choiceOf(item, what, AUDIT_OUTCOMES));
+function readRule(node: FileNode, notes: RuleNote[]): AuditRule {
+  const { action, user, method, prefix, outcome } = fieldsOf(node, "a rule", RULE_KEYS);
+  if (action === undefined) throw new RuleError(node, "a rule needs an action: record or drop");
   return {
-    action: choiceOf(fields.action, "action", ["record", "drop"]),
-    users: users && new Set(users),
-    methods: methods && new Set(methods.flat()),
-    outcomes: outcomes && new Set(outcomes),
-    prefixes: valuesOf(fields.prefix, "prefix", (item, what) => prefixRange(keyFromText(textOf(item, what)))),
+    action: choiceOf(action, "action", ["record", "drop"]),
+    users: user && new Set(valuesOf(user, "user").map((item) => userOf(item, notes))),
+    methods: method && new Set(wordsOf(method, "method").flatMap(methodsOf)),
+    outcomes: outcome && new Set(wordsOf(outcome, "outcome").map((item) => choiceOf(item, "outcome", AUDIT_OUTCOMES))),
+    prefixes: prefix && valuesOf(prefix, "prefix").map((item) => prefixOf(item, notes)),
   };
 }
 
-/** A condition is one value or a list of them. */
-function valuesOf<T>(
-  node: FileNode | undefined,
-  what: string,
-  read: (item: FileNode, what: string) => T,
-): T[] | undefined {
-  if (node === undefined) return undefined;
-  const items = node.kind === "list" ? node.items : [node];
-  if (items.length === 0) throw new RuleError(node, `${what} is an empty list, which nothing would match`);
-  return items.map((item) => read(item, what));
-}
-
-function methodsOf(node: FileNode, what: string): string[] {
-  const pattern = textOf(node, what);
-  const methods = methodsMatching(pattern);
+function methodsOf(node: FileNode): string[] {
+  const pattern = textOf(node, "method");
+  // A gRPC path, such as /etcdserverpb.KV/Put, names a method too.
+  const methods = methodsMatching(pattern.replace(/^\/?(?:\w+\.)*(\w+)\//, "$1."));
   if (methods.length === 0) throw new RuleError(node, `unknown method ${quote(pattern)}; write Put, KV.Put or KV.*`);
   return methods;
+}
+
+function mistakeOf(rule: AuditRule, earlier: readonly AuditRule[]): string | undefined {
+  const { action, methods, prefixes } = rule;
+  const first = earlier.findIndex((other) => covers(other, rule));
+  if (first >= 0) return `is hidden by rule ${first + 1}: the first rule that matches decides`;
+  if (prefixes === undefined) return undefined;
+  if (methods !== undefined && ![...methods].some((method) => WITH_KEYS.test(method)))
+    return "never matches: it has a prefix, but its methods have no keys";
+  const dropsAll = action === "drop" && prefixes.some(({ from }) => from === "");
+  return dropsAll ? "has an empty prefix, so it drops the records of all keys" : undefined;
+}
+
+/** Whether each condition of `wide` includes that of `narrow`. */
+function covers(wide: AuditRule, narrow: AuditRule): boolean {
+  return (
+    includes(wide.users, narrow.users, Object.is) &&
+    includes(wide.methods, narrow.methods, Object.is) &&
+    includes(wide.outcomes, narrow.outcomes, Object.is) &&
+    includes(wide.prefixes, narrow.prefixes, (outer, inner) => outer.from <= inner.from && inner.to <= outer.to)
+  );
+}
+
+function includes<T>(
+  wide: Iterable<T> | undefined,
+  narrow: Iterable<T> | undefined,
+  contains: (outer: T, inner: T) => boolean,
+): boolean {
+  if (wide === undefined || narrow === undefined) return wide === undefined;
+  return [...narrow].every((inner) => [...wide].some((outer) => contains(outer, inner)));
+}
+
+/** Whether all rules are kept in their order, and each new one records. */
+function onlyAddsRecords(before: readonly AuditRule[], after: readonly AuditRule[]): boolean {
+  let kept = 0;
+  for (const rule of after) {
+    const old = before[kept];
+    if (old?.action === rule.action && covers(old, rule) && covers(rule, old)) kept++;
+    else if (rule.action === "drop") return false;
+  }
+  return kept === before.length;
 }

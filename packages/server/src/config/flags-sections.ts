@@ -199,7 +199,7 @@ export const TRACING: readonly FlagRow[] = [
 
 export const AUDIT: readonly FlagRow[] = [
   ["audit-log", "string", "", "Record writes, logins, refusals and administration in this file; - is standard output."],
-  ["audit-policy", "string", "", "A YAML file of rules that add records to the audit log, or drop them."],
+  ["audit-policy", "string", "", "YAML file of rules that add or drop audit records. It is reloaded when it changes."],
   [
     "audit-rotation-config-json",
     "string",

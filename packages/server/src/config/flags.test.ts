@@ -13,7 +13,7 @@ function hostWith(text: string): ConfigHost {
     readFile: () => text,
     readBytes: () => new TextEncoder().encode(text),
     parseYaml,
-    readLimits: () => ({ value: [] }),
+    readLimits: () => ({ value: { rules: [], notes: [] } }),
     defaultAddress: () => undefined,
     build: { version: "0.0.0", node: "v20", os: "linux", arch: "amd64" },
   };

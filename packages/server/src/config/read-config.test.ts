@@ -16,7 +16,7 @@ function hostWith(files: Readonly<Record<string, string>> = {}): ConfigHost {
     readFile,
     readBytes: (path) => new TextEncoder().encode(readFile(path)),
     parseYaml,
-    readLimits: () => ({ value: [] }),
+    readLimits: () => ({ value: { rules: [], notes: [] } }),
     defaultAddress: () => "10.1.2.3",
     build: { version: "9.9.9", node: "v20.19.0", os: "linux", arch: "amd64" },
   };

@@ -5,6 +5,7 @@
 import type { LimitRule } from "@quorate/api";
 import { messageOf } from "@quorate/base";
 import type { Environment, FlagValues, Parsed, TlsHost } from "@quorate/flags";
+import type { RuleSet } from "../rules/rule-set.ts";
 import type { AuthHost } from "./auth.ts";
 import { buildConfig } from "./build-config.ts";
 import type { Config } from "./config.ts";
@@ -23,7 +24,7 @@ export type ConfigHost = TlsHost &
     /** Reads a whole file, or throws. */
     readonly readBytes: (path: string) => Uint8Array;
     readonly parseYaml: ParseYaml;
-    readonly readLimits: (path: string) => Parsed<readonly LimitRule[]>;
+    readonly readLimits: (path: string) => Parsed<RuleSet<LimitRule>>;
     /** The IPv4 address of the default route's interface. Called only for members that listen on 0.0.0.0. */
     readonly defaultAddress: () => string | undefined;
     readonly build: Build;
@@ -76,7 +77,7 @@ function limitsOf(file: string, host: ConfigHost): Parsed<Pick<Config, "limits">
   if (file === "") return { value: { limits: undefined } };
   const rules = host.readLimits(file);
   if ("problem" in rules) return { problem: `--limits: ${rules.problem}` };
-  return { value: { limits: { file, rules: rules.value } } };
+  return { value: { limits: { file, loaded: rules.value } } };
 }
 
 function refuse(message: string): Reading {

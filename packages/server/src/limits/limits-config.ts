@@ -1,20 +1,30 @@
 /** Converts the tree of a limits file into rules (docs/limits.md). Each function throws a `RuleError`. */
-import { keyFromText, type LimitRule, newRate, parseNetwork, prefixRange, type Quota, type Rate } from "@quorate/api";
+import { type LimitRule, newRate, parseNetwork, type Quota, type Rate } from "@quorate/api";
 import { parseGoDuration, quote } from "@quorate/flags";
-import { choiceOf, fieldsOf, itemsOf, RuleError, textOf } from "../config/file/rule-tree.ts";
+import {
+  choiceOf,
+  fieldsOf,
+  isNull,
+  itemsOf,
+  RuleError,
+  rootFieldsOf,
+  textOf,
+  valuesOf,
+  wordsOf,
+} from "../config/file/rule-tree.ts";
 import type { FileNode } from "../config/file/tree.ts";
+import { prefixOf, userOf } from "../rules/conditions.ts";
+import { type RuleFormat, type RuleNote, type RuleSet, type RuleSource, warningAt } from "../rules/rule-set.ts";
+import { parseNumber, parseSize } from "./quantities.ts";
 
-export type LimitsConfig = {
-  readonly file: string;
-  /** The last valid rules. A reload replaces them, so the restart for a repair does not depend on the file. */
-  rules: readonly LimitRule[];
-};
+export type LimitsConfig = RuleSource<LimitRule>;
 
 const MODES = ["enforce", "report"] as const;
 const CONDITIONS = ["user", "address", "only"] as const;
 const RATES = ["calls-per-second", "bytes-per-second"] as const;
 const RATE_OPTIONS = ["per", "burst", "max-queued-calls", "max-queued-bytes"] as const;
 const QUOTAS = ["max-keys", "max-bytes"] as const;
+const AMOUNTS = [...RATES, ...RATE_OPTIONS, ...QUOTAS].filter((key) => key !== "per");
 const RULE_KEYS = ["name", "mode", "prefix", ...CONDITIONS, ...RATES, ...RATE_OPTIONS, ...QUOTAS] as const;
 
 type Key = (typeof RULE_KEYS)[number];
@@ -26,43 +36,56 @@ const MAX_RULES = 1_000;
 const MIN_BURST_MS = 10;
 /** A name is a metric label, and part of error messages. */
 const NAME = /^[\w.:/-]{1,63}$/;
-const SIZE = /^(\d+(?:\.\d+)?) ?(?:([kKMGT])(i?))?B?$/;
+/** A lower rate counts as 0: a call would wait for weeks. */
+const MIN_RATE = 1e-6;
 
-export function readLimits(root: FileNode | undefined): readonly LimitRule[] {
-  if (root === undefined) return [];
-  const { mode, rules } = fieldsOf(root, "the file", ["mode", "rules"]);
+export const LIMITS_FORMAT: RuleFormat<LimitRule> = {
+  title: "the limits",
+  read: readLimits,
+  mayWeaken: (before, after) => before.some((rule) => isLifted(rule, after)),
+  describe: (rules) => {
+    const enforced = rules.filter(({ isEnforced }) => isEnforced).length;
+    return { enforced, reporting: rules.length - enforced };
+  },
+};
+
+export function readLimits(root: FileNode | undefined): RuleSet<LimitRule> {
+  const { mode, rules } = rootFieldsOf(root, "the file", ["mode"]);
+  const notes: RuleNote[] = [];
   const isEnforced = enforces(mode);
   const read: LimitRule[] = [];
   for (const node of itemsOf(rules, "rules")) {
     if (read.length === MAX_RULES) throw new RuleError(node, `there are more than ${MAX_RULES} rules`);
-    const rule = ruleOf(node, isEnforced);
+    const rule = ruleOf(node, isEnforced, notes);
     if (read.some(({ name }) => name === rule.name)) throw new RuleError(node, `two rules are named ${rule.name}`);
     read.push(rule);
   }
-  return read;
+  return { rules: read, notes };
 }
 
 /** @param mayEnforce false if the whole file only reports, whatever its rules say. */
-function ruleOf(node: FileNode, mayEnforce: boolean): LimitRule {
-  const fields = fieldsOf(node, "a rule", RULE_KEYS);
+function ruleOf(node: FileNode, mayEnforce: boolean, notes: RuleNote[]): LimitRule {
+  const fields = withoutBlanks(fieldsOf(node, "a rule", RULE_KEYS), notes);
   if (fields.name === undefined) throw new RuleError(node, "a rule needs a name");
-  const name = textOf(fields.name, "name");
+  const name = textOf(fields.name, "name").trim();
   if (!NAME.test(name)) throw new RuleError(fields.name, "a name has up to 63 letters, digits and any of _ . : / -");
-  const prefixes = valuesOf(fields, "prefix").map((item) => prefixRange(keyFromText(textOf(item, "prefix"))));
+  const prefixes = valuesOf(fields.prefix, "prefix").map((item) => prefixOf(item, notes));
   const rate = rateOf(fields);
   const quota = quotaOf(fields, prefixes);
   if (rate === undefined && quota === undefined)
     throw new RuleError(node, `rule ${name} limits nothing; it needs one of ${[...RATES, ...QUOTAS].join(", ")}`);
-  return {
+  const rule = {
     name,
     isEnforced: enforces(fields.mode) && mayEnforce,
-    users: valuesOf(fields, "user").map((item) => textOf(item, "user")),
-    networks: valuesOf(fields, "address").map(networkOf),
+    users: valuesOf(fields.user, "user").map((item) => userOf(item, notes)),
+    networks: wordsOf(fields.address, "address").map((item) => networkOf(item, notes)),
     prefixes,
     only: fields.only && choiceOf(fields.only, "only", ["reads", "writes"] as const),
     rate,
     quota,
   };
+  noteSurprises(fields, rule, notes);
+  return rule;
 }
 
 function enforces(mode: FileNode | undefined): boolean {
@@ -104,40 +127,67 @@ function forbid(fields: Fields, keys: readonly Key[], why: string): void {
   }
 }
 
-/** One value or a list. An empty list would match everything, which its author cannot have meant. */
-function valuesOf(fields: Fields, key: Key): readonly FileNode[] {
-  const node = fields[key];
-  if (node?.kind !== "list") return node === undefined ? [] : [node];
-  if (node.items.length === 0) throw new RuleError(node, `${key} is an empty list`);
-  return node.items;
+/** A template leaves a key blank if its variable is not set. That is an error only where it would widen the rule. */
+function withoutBlanks(written: Fields, notes: RuleNote[]): Fields {
+  const fields = { ...written };
+  for (const key of AMOUNTS) {
+    const node = fields[key];
+    if (node?.kind !== "value" || !(isNull(node) || node.text === "")) continue;
+    notes.push(warningAt(node, `${key} has no value, and is ignored`));
+    delete fields[key];
+  }
+  return fields;
 }
 
-function networkOf(node: FileNode): string {
+/** Warns of values that are valid, but often mean something else. */
+function noteSurprises(fields: Fields, { prefixes, quota }: LimitRule, notes: RuleNote[]): void {
+  const warn = (key: Key, text: string): void => void notes.push(warningAt(fields[key]!, `${key} ${text}`));
+  if (quota === undefined && prefixes.some(({ from }) => from === "")) warn("prefix", "is empty, and matches all keys");
+  if (quota?.maxKeys === 0) warn("max-keys", "is 0, which allows no new key; leave it out for no limit");
+  if (quota?.maxBytes === 0) warn("max-bytes", "is 0, which allows no growth; leave it out for no limit");
+  for (const key of AMOUNTS) {
+    const text = amountText(fields, key) ?? "";
+    if (/^[1-9]\d{0,2}\.\d00$/.test(text)) warn(key, `${text} is read as ${Number(text)}`);
+  }
+}
+
+function networkOf(node: FileNode, notes: RuleNote[]): string {
   const text = textOf(node, "address");
-  const network = parseNetwork(text);
+  const network = parseNetwork(text.replace(/^\[(.*)\]/, "$1"));
   if (network === undefined) throw new RuleError(node, `${quote(text)} is no IP address or CIDR block`);
+  const [address = "", length] = text.split("/");
+  if (length === undefined && /(?:\.0|::)$/.test(address))
+    notes.push(warningAt(node, `address ${text} is one host; a network needs a length, as in 10.1.0.0/16`));
+  else if (parseNetwork(address)?.includes("1", network.length))
+    notes.push(warningAt(node, `address ${text} is a whole network; leave out /${length} for one host`));
   return network;
 }
 
 function burstOf(node: FileNode): number {
-  const ms = parseGoDuration(textOf(node, "burst"));
+  const ms = parseGoDuration(
+    textOf(node, "burst")
+      .trim()
+      .replaceAll(/\s+(?=[a-z])/g, ""),
+  );
   if ("value" in ms && ms.value >= MIN_BURST_MS) return ms.value;
   throw new RuleError(node, `burst must be a duration of at least ${MIN_BURST_MS}ms, such as 5s`);
 }
 
 function positive(fields: Fields, key: Key, read: typeof numberOf): number | undefined {
   const value = read(fields, key);
-  if (value === 0) throw new RuleError(fields[key]!, `${key} must be above 0; leave it out for no limit`);
+  if (value !== undefined && value < MIN_RATE)
+    throw new RuleError(fields[key]!, `${key} must be above 0; leave it out for no limit`);
   return value;
 }
 
+/** A rate may repeat its unit, as in 5MiB/s. */
+function amountText(fields: Fields, key: Key): string | undefined {
+  const text = fields[key] && textOf(fields[key], key).trim();
+  return key.endsWith("-per-second") ? text?.replace(/\/\s*s(?:ec(?:ond)?)?$/, "") : text;
+}
+
 function numberOf(fields: Fields, key: Key): number | undefined {
-  const node = fields[key];
-  if (node === undefined) return undefined;
-  const text = textOf(node, key);
-  if (!/^\d[\d_]{0,18}(\.\d{1,6})?$/.test(text))
-    throw new RuleError(node, `${key} must be a number such as 100, not ${quote(text)}`);
-  return Number(text.replaceAll("_", ""));
+  return amountOf(fields, key, parseNumber, "a number such as 1000, 0.5 or 10k");
 }
 
 function countOf(fields: Fields, key: Key): number | undefined {
@@ -147,12 +197,23 @@ function countOf(fields: Fields, key: Key): number | undefined {
 }
 
 function sizeOf(fields: Fields, key: Key): number | undefined {
-  const node = fields[key];
-  if (node === undefined) return undefined;
-  const text = textOf(node, key);
-  const [, digits, unit, binary] = SIZE.exec(text.replaceAll("_", "")) ?? [];
-  const exponent = unit === undefined ? 0 : 1 + "KMGT".indexOf(unit.toUpperCase());
-  const bytes = Math.round(Number(digits) * (binary === "i" ? 1_024 : 1_000) ** exponent);
-  if (Number.isSafeInteger(bytes)) return bytes;
-  throw new RuleError(node, `${key} must be a size such as 4096, 500kB or 10MiB, not ${quote(text)}`);
+  return amountOf(fields, key, parseSize, "a size such as 4096, 500kB or 10MiB");
+}
+
+function amountOf(fields: Fields, key: Key, parse: typeof parseNumber, wanted: string): number | undefined {
+  const text = amountText(fields, key);
+  if (text === undefined) return undefined;
+  const amount = parse(text);
+  if (amount === undefined) throw new RuleError(fields[key]!, `${key} must be ${wanted}, not ${quote(text)}`);
+  return amount;
+}
+
+/** Whether the rule, or one of its limits, is not among these. */
+function isLifted(rule: LimitRule, rules: readonly LimitRule[]): boolean {
+  const next = maximaOf(rules.find(({ name }) => name === rule.name));
+  return maximaOf(rule).some((max, i) => Number.isFinite(max) && !Number.isFinite(next[i]));
+}
+
+function maximaOf({ rate, quota }: Partial<LimitRule> = {}): (number | undefined)[] {
+  return [rate?.callsPerSecond, rate?.bytesPerSecond, quota?.maxKeys, quota?.maxBytes];
 }

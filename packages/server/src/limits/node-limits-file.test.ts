@@ -1,21 +1,22 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { appendFileSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { type LimitRule, newLimitRule, newRate, parseNetwork } from "@quorate/api";
-import { examplesRunBy, tempFolder } from "@quorate/testkit";
+import { examplesRunBy, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { parseRuleFile } from "../config/file/node-rule-file.ts";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
-import { readLimits } from "./limits-config.ts";
-import { LimitsFile } from "./node-limits-file.ts";
+import { FollowedFile } from "../rules/node-followed-file.ts";
+import { LIMITS_FORMAT, readLimits } from "./limits-config.ts";
 
 const FIRST = "rules:\n  - name: a\n    calls-per-second: 5\n";
 const SECOND = "  - name: b\n    prefix: /caf\u00e9/\n    max-keys: 7\n";
 
 function parse(content: string | Uint8Array): readonly LimitRule[] | string {
   const parsed = parseRuleFile(Buffer.from(content), "f", readLimits);
-  return "problem" in parsed ? parsed.problem : parsed.value;
+  return "problem" in parsed ? parsed.problem : parsed.value.rules;
 }
 
 /** Follows a file as a member does. `loads` has the names of the rules of each reload. */
@@ -24,10 +25,13 @@ function follow(file: string) {
   assert.ok(reading.kind === "run" && reading.config.limits !== undefined);
   const loads: string[] = [];
   const errors: string[] = [];
-  const logger = { info() {}, error: (_line: string, fields?: object) => void errors.push(JSON.stringify(fields)) };
-  const limits = new LimitsFile(reading.config.limits, logger, (rules) =>
-    loads.push(rules.map(({ name }) => name).join()),
-  );
+  const logger = {
+    info() {},
+    warn() {},
+    error: (_line: string, fields?: object) => void errors.push(JSON.stringify(fields)),
+  };
+  const apply = (rules: readonly LimitRule[]): void => void loads.push(rules.map(({ name }) => name).join());
+  const limits = new FollowedFile({ source: reading.config.limits, format: LIMITS_FORMAT, logger, apply });
   const poll = async (times: number): Promise<void> => {
     for (let i = 0; i < times; i++) await limits.poll();
   };
@@ -92,6 +96,32 @@ describe("server/limits/file", () => {
       assert.deepEqual(parse(empty), [], JSON.stringify(empty));
   });
 
+  it("reads a file as people and templates write it", () => {
+    const text = `rules:
+  - name: a
+    address: [10.0.0.1, "::1"]
+    only: reads
+    calls-per-second: 1000000
+    bytes-per-second: 10MiB
+    burst: 5s
+`;
+    assert.equal(parse(text).length, 1);
+    for (const [plain, ...forms] of [
+      ["1000000", "1e+06", "1000000.0", '"1000000 "', "1M", "1000k/s", "|\n      1000000"],
+      ["10MiB", "1.048576e+07", "10 mib", "10Mi", "10\u00a0MiB/s"],
+      ["calls-per-second", "callsPerSecond", "CALLS_PER_SECOND"],
+      ["address", "addresses"],
+      ['[10.0.0.1, "::1"]', "10.0.0.1, [::1]", "[10.0.0.1 ::1]"],
+      ["reads", "Read"],
+      ["5s", "5 s", "5s\n---\n# The end.", "5s\n  - # name: b", "5s\n    max-keys: null", "5s\n    <<: {burst: 9s}"],
+      ["rules:", "", "---\n# Source: chart\n---\nrules:", "x-defaults: &defaults {burst: 1s}\nrules:"],
+    ] as const)
+      for (const form of forms) assert.deepEqual(parse(text.replace(plain, form)), parse(text), form);
+    assert.deepEqual(parse("rules: {}"), []);
+    const third = newLimitRule({ name: "a", rate: newRate({ callsPerSecond: 1 / 3 }) });
+    assert.deepEqual(parse(FIRST.replace("5", `${1 / 3}`)), [third]);
+  });
+
   it("names the line and the cause of a mistake", () => {
     for (const [line, cause] of [
       ["    calls-per-sec: 1", "unknown key"],
@@ -102,6 +132,15 @@ describe("server/limits/file", () => {
       ["    address: db.example.com", "no IP address"],
       ["    bytes-per-second: 0", "above 0"],
       ["    bytes-per-second: 10Mbit", "must be a size"],
+      ["    bytes-per-second: 10Mb", "must be a size"],
+      ["    bytes-per-second: 500m", "must be a size"],
+      ["    max-queued-calls: 1,000", "must be a number"],
+      ["    max-queued-calls: 1e999", "must be a number"],
+      ["    callsPerSecond: 6", "given twice"],
+      ["    user: {{ .Values.user }}", "template expression"],
+      ['    address: ""', "address has no value"],
+      ["    mode:", "mode has no value"],
+      ["--- {rules: []}", "a second document"],
       ["    max-queued-calls: -1", "must be a number"],
       ["    max-queued-calls: 1.5", "whole number"],
       ["    burst: 100", "must be a duration"],
@@ -115,6 +154,7 @@ describe("server/limits/file", () => {
       ["  - {name: b, prefix: x, max-keys: 1, per: user}", "per needs"],
     ])
       assert.match(String(parse(`${FIRST}${line}\n`)), new RegExp(`^f:4:\\d+: .*${cause}`));
+    assert.match(String(parse(`mode:\u00a0report # for now\n${FIRST}`)), /^f:1:6: .*no-break space/);
   });
 
   it("refuses to start with a bad or missing file", () => {
@@ -173,6 +213,17 @@ describe("server/limits/file", () => {
     assert.deepEqual(loads, [""]);
   });
 
+  it("does not read a pipe or a device again", { skip: skipWithoutLinux("mkfifo") }, async () => {
+    const file = newFile(FIRST);
+    const { loads, errors, poll } = follow(file);
+    for (const create of [() => symlinkSync("/dev/null", file), () => execFileSync("mkfifo", [file])]) {
+      rmSync(file);
+      create();
+      await poll(10);
+      assert.deepEqual([loads, errors], [[], []]);
+    }
+  });
+
   it("keeps the rules while the file is missing or bad, and says so once", async () => {
     const file = newFile(FIRST);
     const { loads, errors, limits, poll } = follow(file);
@@ -180,10 +231,10 @@ describe("server/limits/file", () => {
     await poll(10);
     writeFileSync(file, `${FIRST}    brust: 1s`);
     await poll(10);
-    assert.deepEqual([loads.length, errors.length, limits.isValid], [0, 2, false]);
+    assert.deepEqual([loads.length, errors.length, limits.problem === undefined], [0, 2, false]);
     assert.match(errors.join("\n"), /ENOENT.*\n.*limits.yaml:4:\d+: unknown key/);
     writeFileSync(file, FIRST);
     await poll(2);
-    assert.deepEqual([loads, limits.isValid], [["a"], true]);
+    assert.deepEqual([loads, limits.problem === undefined], [["a"], true]);
   });
 });

@@ -1,12 +1,10 @@
 /** Connects a member's limits to their file, the log and the metrics. */
 import { type Account, type LimitOutcome, type LimitRule, Limits } from "@quorate/api";
-import type { Cancel } from "@quorate/base";
-import { type LimitsStats, RateLimiter, type StructuredLogger } from "@quorate/telemetry";
-import type { MemberServer } from "../member/node-member-server.ts";
-import type { LimitsConfig } from "./limits-config.ts";
-import { describeLimits, LimitsFile } from "./node-limits-file.ts";
+import type { RuleFileReport } from "@quorate/proto";
+import { type LimitsStats, RateLimiter } from "@quorate/telemetry";
+import { type MonitorDeps, RuleMonitor } from "../rules/node-rule-monitor.ts";
+import { LIMITS_FORMAT, type LimitsConfig } from "./limits-config.ts";
 
-const POLL_MS = 1_000;
 /** Each rule logs each outcome at most once in this time. */
 const LOG_INTERVAL_MS = 10_000;
 
@@ -17,40 +15,46 @@ const LINES: Readonly<Record<LimitOutcome, readonly [enforced: string, reported:
 };
 
 export class MemberLimits extends Limits {
-  readonly #file: LimitsFile;
-  readonly #stopPolling: Cancel;
+  readonly #monitor: RuleMonitor<LimitRule>;
 
-  constructor(member: MemberServer, config: LimitsConfig, logger: StructuredLogger) {
-    const log = new LimitLog(logger);
-    super(member, (rule, outcome, account) => log.write(rule, outcome, account));
-    this.setRules(config.rules);
-    logger.info("loaded the limits", describeLimits(config));
-    this.#file = new LimitsFile(config, logger, (rules) => {
+  constructor(source: LimitsConfig, deps: MonitorDeps) {
+    const log = new LimitLog(deps.logger);
+    super(deps.member, (rule, outcome, account) => log.write(rule, outcome, account));
+    this.setRules(source.loaded.rules);
+    const apply = (rules: readonly LimitRule[]): void => {
       log.reset();
       this.setRules(rules);
-    });
-    this.#stopPolling = member.housekeeping.every(POLL_MS, () => {
-      this.poll();
-      this.#file.poll().catch((error: unknown) => member.fail(error));
-    });
+    };
+    this.#monitor = new RuleMonitor({ ...deps, source, format: LIMITS_FORMAT, apply, onPoll: () => this.poll() });
   }
 
   report(): LimitsStats {
-    return { isFileValid: this.#file.isValid, rules: this.stats() };
+    return { isFileValid: this.#monitor.isValid, rules: this.stats() };
+  }
+
+  fileReport(): RuleFileReport {
+    const rules = this.stats().map(({ rule, matched, counts }) => ({
+      name: rule.name,
+      action: rule.isEnforced ? "enforce" : "report",
+      matched,
+      delayed: counts.delayed,
+      refused: counts.queue_full + counts.over_quota,
+    }));
+    return { ...this.#monitor.report(), rules };
   }
 
   override stop(): void {
-    this.#stopPolling();
+    this.#monitor.stop();
     super.stop();
   }
 }
 
 /** Logs who was limited, but no keys. */
 class LimitLog {
-  readonly #logger: StructuredLogger;
+  readonly #logger: MonitorDeps["logger"];
   readonly #paces = new Map<string, RateLimiter>();
 
-  constructor(logger: StructuredLogger) {
+  constructor(logger: MonitorDeps["logger"]) {
     this.#logger = logger;
   }
 

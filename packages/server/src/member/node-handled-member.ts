@@ -32,6 +32,7 @@ const PEER = { front: "peer", address: "", port: 0 } as const;
 export type HandledOptions = {
   readonly quotaBytes: number;
   readonly features: readonly FeatureGate[];
+  readonly isPolicyValid?: MetricsSources["isPolicyValid"];
   readonly limits?: MetricsSources["limits"];
   readonly audit?: AuditLog | undefined;
 };
@@ -118,7 +119,7 @@ export function promotionCounter({ server }: Metrics): Confirmed {
 function metricsSourcesOf(
   server: MemberServer,
   services: Services,
-  { quotaBytes, features, limits, audit }: HandledOptions,
+  { quotaBytes, features, limits, audit, isPolicyValid }: HandledOptions,
 ): MetricsSources {
   const { raft: member } = server;
   /** As in etcd, those whose queue is full count too. */
@@ -151,6 +152,7 @@ function metricsSourcesOf(
     isCatchingUp: () => server.serving.isCatchingUp,
     leadership: () => server.leadership.policy,
     limits,
+    isPolicyValid,
     history: () => server.history,
     repairs: () => server.repairs,
     audit: audit && (() => ({ ...audit.counts, isRefusing: audit.state === "refusing" })),

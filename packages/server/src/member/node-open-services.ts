@@ -8,6 +8,7 @@ import type { Traces } from "@quorate/http";
 import type { MemberInspector } from "@quorate/inspect";
 import { newSha256, sha1 } from "@quorate/storage";
 import { type RecentLogs, type SlowLog, type StructuredLogger, type Tracer, TurnClock } from "@quorate/telemetry";
+import { followPolicy } from "../audit/node-follow-policy.ts";
 import { auditOwnChanges } from "../audit/node-own-changes.ts";
 import { newSecret } from "../auth/node-secret.ts";
 import type { Config } from "../config/config.ts";
@@ -40,6 +41,8 @@ export type OpenedServices = {
   readonly inspector: MemberInspector;
   readonly health: HealthDeps;
   readonly traces: Traces | undefined;
+  /** Stops following the file of the audit policy. */
+  readonly stopPolicy: (() => void) | undefined;
 };
 
 export function openServices(member: MemberServer, config: Config, deps: OpenServicesDeps): OpenedServices {
@@ -50,7 +53,9 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
   const { observer, traces } = observersOf(deps, () => services.methods);
   const tracing = tracer && new TracedCalls(tracer, observer);
   const inspector = openInspector(member, config, { ...deps, find: (path) => services.served.find(path) });
-  const limiter = config.limits && new MemberLimits(member, config.limits, logger);
+  const monitoring = { member, logger, takesCommonNames: config.auth.takesCommonNames };
+  const limiter = config.limits && new MemberLimits(config.limits, monitoring);
+  const policy = audit && config.audit?.policy && followPolicy(config.audit.policy, audit, monitoring);
   const services: Services = new Services(deps.router, member, {
     // The dashboards of its peers still see a member whose own is turned off.
     inspector: config.dashboard === "off" ? undefined : inspector,
@@ -60,6 +65,7 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
     load: new LoadCounters(member),
     auditor: audit,
     askLoad: inspector.askLoad,
+    ruleFiles: () => ({ limits: limiter?.fileReport(), auditPolicy: policy?.fileReport() }),
     onPromotion: promotionCounter(metrics),
     isServingWhileDefragmenting: !featureGates.StopGRPCServiceOnDefrag,
     sha1,
@@ -71,12 +77,13 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
   });
   const limits = limiter && (() => limiter.report());
   const features = featureMetrics(featureGates);
-  const handled = handledMember(member, services, metrics, { quotaBytes, features, limits, audit });
+  const isPolicyValid = policy?.isValid;
+  const handled = handledMember(member, services, metrics, { quotaBytes, features, limits, audit, isPolicyValid });
   const strictAudit = audit?.isStrict
     ? { isRefusing: () => audit.state === "refusing", peerAcceptsWrites: inspector.peerAcceptsWrites.bind(inspector) }
     : undefined;
   const health = { server: { ...handled, inspect: inspector.peerHandler, strictAudit }, metrics, logger };
-  return { services, inspector, health, traces };
+  return { services, inspector, health, traces, stopPolicy: policy?.stop };
 }
 
 /** Counts calls, and records them for /debug/requests if that endpoint is enabled. */

@@ -2,15 +2,13 @@
 import { readFileSync } from "node:fs";
 import { messageOf } from "@quorate/base";
 import type { Parsed } from "@quorate/flags";
+import type { RuleReader, RuleSet } from "../../rules/rule-set.ts";
 import { parseYaml } from "./node-yaml.ts";
 import { isNull, RuleError } from "./rule-tree.ts";
 import { decodeText } from "./text-encoding.ts";
-import type { FileNode, FilePlace } from "./tree.ts";
+import type { FilePlace } from "./tree.ts";
 
-/** Converts the tree with the functions of rule-tree.ts. The root is undefined if the file has only comments. */
-export type RuleReader<Rules> = (root: FileNode | undefined) => Rules;
-
-export function readRuleFile<Rules>(file: string, read: RuleReader<Rules>): Parsed<Rules> {
+export function readRuleFile<Rule>(file: string, read: RuleReader<Rule>): Parsed<RuleSet<Rule>> {
   let bytes: Uint8Array;
   try {
     bytes = readFileSync(file);
@@ -21,11 +19,11 @@ export function readRuleFile<Rules>(file: string, read: RuleReader<Rules>): Pars
 }
 
 /** `file` is used only in error messages. */
-export function parseRuleFile<Rules>(bytes: Uint8Array, file: string, read: RuleReader<Rules>): Parsed<Rules> {
+export function parseRuleFile<Rule>(bytes: Uint8Array, file: string, read: RuleReader<Rule>): Parsed<RuleSet<Rule>> {
   const at = ({ line, column }: FilePlace): string => `${file}:${line}:${column}`;
   const text = decodeText(bytes);
   if ("problem" in text) return { problem: `${file}: ${text.problem}` };
-  const tree = parseYaml(text.value);
+  const tree = parseYaml(text.value, "rules");
   if ("problem" in tree) return { problem: `${at(tree.place)}: invalid YAML: ${tree.problem}` };
   const [remark] = tree.remarks;
   if (remark !== undefined) return { problem: `${at(remark.place)}: ${remark.what} would be ignored` };

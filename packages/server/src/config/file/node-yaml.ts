@@ -10,8 +10,14 @@ import { resolveScalar } from "./yaml-scalars.ts";
 
 const MERGE_KEY = "<<";
 const TEXT_TAG = "tag:yaml.org,2002:str";
+const BYTE_ESCAPE = /(?<!\\)(?:\\\\)*\\x[89a-f]/i;
 
-export function parseYaml(text: string): FileTree | FileError {
+/** etcd reads no rule files, so in those empty documents are skipped, and a map's own keys override merged ones. */
+type Dialect = "etcd" | "rules";
+
+type Source = { readonly text: string; readonly dialect: Dialect; readonly placeOf: (offset: number) => FilePlace };
+
+export function parseYaml(text: string, dialect: Dialect = "etcd"): FileTree | FileError {
   // Loaded on demand: the parser takes 5% of the start-up time.
   const yaml: typeof Yaml = createRequire(import.meta.url)("yaml");
   const lines = new yaml.LineCounter();
@@ -27,14 +33,16 @@ export function parseYaml(text: string): FileTree | FileError {
     prettyErrors: false,
     lineCounter: lines,
   });
-  const [first, second] = documents;
+  const [first, second] = dialect === "etcd" ? documents : documents.filter(hasContent);
   if (first === undefined) return { root: undefined, remarks: [] };
   const [error] = first.errors;
   if (error !== undefined) {
-    const place = placeOf(error.pos[0]);
+    // After a key, a no-break space makes the parser fail only on a later line.
+    const noBreak = source.search(/(?<=^[ -]*[\w-]+:)\u00a0/m);
+    const place = placeOf(noBreak < 0 ? error.pos[0] : Math.min(noBreak, error.pos[0]));
     return { problem: describeError(error, source.split("\n")[place.line - 1] ?? ""), place };
   }
-  const reader = new TreeReader(yaml, placeOf);
+  const reader = new TreeReader(yaml, { text: source, dialect, placeOf });
   try {
     const root = first.contents === null ? undefined : reader.read(first.contents);
     const more = second === undefined ? [] : [{ what: "a second document", place: placeOf(second.range[0]) }];
@@ -45,9 +53,14 @@ export function parseYaml(text: string): FileTree | FileError {
   }
 }
 
-/** The parser's message, except for two mistakes that it does not explain. */
+function hasContent({ contents, errors }: Yaml.Document.Parsed): boolean {
+  return errors.length > 0 || (contents !== null && contents.range[0] < contents.range[1]);
+}
+
+/** The parser's message, except for the mistakes that it does not explain. */
 function describeError({ code, message }: Yaml.YAMLParseError, line: string): string {
   if (code === "BAD_ALIAS") return '* starts an alias; write "*" in quotes for the string';
+  if (/\{[{%]/.test(line)) return "the line has a template expression that was not filled in";
   return line.includes("\u00a0") ? "the line has a no-break space where YAML requires a plain one" : message;
 }
 
@@ -64,17 +77,17 @@ class TreeError extends Error {
 class TreeReader {
   readonly repeated: { readonly what: string; readonly place: FilePlace }[] = [];
   readonly #yaml: typeof Yaml;
-  readonly #placeOf: (offset: number) => FilePlace;
+  readonly #source: Source;
   /** The nodes read so far, by anchor. An alias shares its node and never copies it. */
   readonly #anchors = new Map<string, FileNode>();
 
-  constructor(yaml: typeof Yaml, placeOf: (offset: number) => FilePlace) {
+  constructor(yaml: typeof Yaml, source: Source) {
     this.#yaml = yaml;
-    this.#placeOf = placeOf;
+    this.#source = source;
   }
 
   read(node: Yaml.ParsedNode): FileNode {
-    const place = this.#placeOf(node.range[0]);
+    const place = this.#source.placeOf(node.range[0]);
     if (this.#yaml.isAlias(node)) {
       const found = this.#anchors.get(node.source);
       if (found === undefined) throw new TreeError(`undefined anchor &${node.source}`, place);
@@ -89,6 +102,8 @@ class TreeReader {
     if (this.#yaml.isMap(node)) return { kind: "section", place, entries: this.#entries(node) };
     if (this.#yaml.isSeq(node)) return { kind: "list", place, items: node.items.map((item) => this.read(item)) };
     const text = String(node.value);
+    if (node.type === "QUOTE_DOUBLE" && BYTE_ESCAPE.test(this.#source.text.slice(node.range[0], node.range[1])))
+      return { kind: "value", place, text, value: text, hasByteEscape: true };
     const isWord = node.type === "PLAIN" && node.tag !== TEXT_TAG;
     return { kind: "value", place, text, value: isWord ? resolveScalar(text) : text };
   }
@@ -97,12 +112,14 @@ class TreeReader {
     const entries = new Map<string, FileNode>();
     const written = new Set<string>();
     for (const { key: keyNode, value } of map.items) {
-      const place = this.#placeOf(keyNode.range[0]);
+      const place = this.#source.placeOf(keyNode.range[0]);
       const key = this.#yaml.isScalar(keyNode) ? String(keyNode.value) : "";
       const found: FileNode = value === null ? { kind: "value", place, text: "", value: null } : this.read(value);
       if (key === MERGE_KEY) {
-        // Overrides earlier keys and is overridden by later ones, as in etcd.
-        for (const [name, merged] of mergedEntries(found)) entries.set(name, merged);
+        // In etcd a merge overrides earlier keys, and is overridden by later ones.
+        for (const [name, merged] of mergedEntries(found)) {
+          if (this.#source.dialect === "etcd" || !written.has(name)) entries.set(name, merged);
+        }
         continue;
       }
       if (written.has(key)) this.repeated.push({ what: `an earlier value of the duplicate key ${key}`, place });

@@ -14,6 +14,20 @@ export class RuleError extends Error {
   }
 }
 
+/** The keys of a whole file, which may also be just the list of rules. Keys that begin with `x-` only hold anchors. */
+export function rootFieldsOf<Key extends string>(
+  root: FileNode | undefined,
+  what: string,
+  otherKeys: readonly Key[],
+): Partial<Record<Key | "rules", FileNode>> {
+  if (root === undefined) return {};
+  const keys = [...otherKeys, "rules" as const];
+  if (root.kind === "value") return fieldsOf(root, what, keys);
+  const all = root.kind === "list" ? [["rules", root] as const] : [...root.entries];
+  const entries = new Map(all.filter(([name]) => !name.startsWith("x-")));
+  return fieldsOf({ kind: "section", place: root.place, entries }, what, keys);
+}
+
 /** The entries of a map that may have only these keys. @param what names the node in errors, such as "a rule". */
 export function fieldsOf<Key extends string>(
   node: FileNode,
@@ -23,18 +37,35 @@ export function fieldsOf<Key extends string>(
   if (node.kind !== "section") throw new RuleError(node, `${what} must be a map of keys: ${keys.join(", ")}`);
   const fields: Partial<Record<Key, FileNode>> = {};
   for (const [name, value] of node.entries) {
-    const key = keys.find((known) => known === name);
+    const key = keys.find((known) => known === name) ?? keys.find((known) => isSpellingOf(known, name));
     if (key === undefined) throw new RuleError(value, `unknown key ${quote(name)}; ${what} has ${keys.join(", ")}`);
+    if (fields[key] !== undefined) throw new RuleError(value, `${key} is given twice`);
     fields[key] = value;
   }
   return fields;
 }
 
-/** The items of a list. It has none if it is absent, or if all of them are commented out. */
+/** The items of a list. It has none if it is absent or `{}`, and an item that is commented out is skipped. */
 export function itemsOf(node: FileNode | undefined, what: string): readonly FileNode[] {
-  if (node === undefined || isNull(node)) return [];
-  if (node.kind !== "list") throw new RuleError(node, `${what} must be a list`);
+  if (node === undefined || isNull(node) || (node.kind === "section" && node.entries.size === 0)) return [];
+  if (node.kind !== "list") throw new RuleError(node, `${what} must be a list: begin each item with "- "`);
+  return node.items.filter((item) => !isNull(item));
+}
+
+/** A condition is one value or a list. An empty list could mean everything or nothing, so it is refused. */
+export function valuesOf(node: FileNode | undefined, what: string): readonly FileNode[] {
+  if (node?.kind !== "list") return node === undefined ? [] : [node];
+  if (node.items.length === 0) throw new RuleError(node, `${what} is an empty list; remove it, or the whole rule`);
   return node.items;
+}
+
+/** As `valuesOf`, for values that cannot contain commas or spaces, so that those separate them too. */
+export function wordsOf(node: FileNode | undefined, what: string): readonly FileNode[] {
+  return valuesOf(node, what).flatMap((item) => {
+    const words = textOf(item, what).match(/[^\s,]+/g);
+    if (words === null) throw new RuleError(item, `${what} has no value`);
+    return words.map((text): FileNode => ({ kind: "value", place: item.place, text, value: text }));
+  });
 }
 
 /** A value as it is written, so `007` and `no` are names. */
@@ -46,9 +77,23 @@ export function textOf(node: FileNode, what: string): string {
 
 export function choiceOf<Choice extends string>(node: FileNode, what: string, choices: readonly Choice[]): Choice {
   const text = textOf(node, what);
-  const choice = choices.find((known) => known === text);
+  const choice = choices.find((known) => isSpellingOf(known, text));
   if (choice === undefined) throw new RuleError(node, `${what} must be ${choices.join(" or ")}, not ${quote(text)}`);
   return choice;
+}
+
+/** Case, separators and the plural do not matter: `maxKeys` is `max-keys`, and `users` is `user`. */
+function isSpellingOf(known: string, written: string): boolean {
+  const [a, b] = [lettersOf(known), lettersOf(written)];
+  return a === b || pluralOf(a) === b || a === pluralOf(b);
+}
+
+function lettersOf(word: string): string {
+  return word.toLowerCase().replaceAll(/[-_\s]/g, "");
+}
+
+function pluralOf(word: string): string {
+  return /[sx]$/.test(word) ? `${word}es` : `${word}s`;
 }
 
 export function isNull(node: FileNode): boolean {

@@ -10,6 +10,8 @@ export type FileNode = { readonly place: FilePlace } & (
       readonly value: YamlValue;
       /** The source text, without quotes. */
       readonly text: string;
+      /** The source has an escape from `\x80` to `\xff`, which YAML has turned into a character. */
+      readonly hasByteEscape?: true;
     }
   | { readonly kind: "list"; readonly items: readonly FileNode[] }
   | { readonly kind: "section"; readonly entries: ReadonlyMap<string, FileNode> }
