@@ -1,6 +1,6 @@
 /** `quorate top` against real members. The tests of a cluster build on each other. */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, describe, it } from "node:test";
 import { idToHex } from "@quorate/base";
@@ -11,6 +11,8 @@ import {
   LabCluster,
   type LabMember,
   MixedCluster,
+  metricSum,
+  put,
   putOp,
   suiteCluster,
   tlsFlags,
@@ -186,4 +188,36 @@ it("cli/process-top names a member of etcd, whichever member it connects to", {
     const text = outputOf(await ctl.run("top", `--endpoints=${ours.clientUrl}`));
     assert.match(text, /^Load on 1 of 2 .*\nm2 is not reporting: it runs etcd/);
   }
+});
+
+it("cli/process-top shows each rule's matches and warnings, through a reload of the audit policy", async (t) => {
+  const dir = tempFolder();
+  const [limits, policy, log] = [join(dir, "limits.yaml"), join(dir, "policy.yaml"), join(dir, "audit.log")];
+  writeFileSync(limits, "- {name: a, prefix: /a/, max-keys: 1}\n- {name: b, prefix: /b/*, calls-per-second: 9}");
+  writeFileSync(policy, "- action: drop");
+  const cluster = await LabCluster.placeFor(t, { mode: "inside", size: 2, flags: [`--limits=${limits}`] });
+  const [first, second] = cluster.members as [LabMember, LabMember];
+  await Promise.all([cluster.boot(first), cluster.boot(second, [`--audit-log=${log}`, `--audit-policy=${policy}`])]);
+  await cluster.leader();
+  await second.client.ok(KVService.put, put("/a/dropped", ""));
+  await first.client.ok(KVService.range, get("sync"));
+  assert.match(await first.client.failure(KVService.put, put("/a/2", "")), /quota/);
+
+  writeFileSync(policy, "- {action: record, prefix: /c/}\n- action: drop");
+  await second.logged("reloaded the audit policy");
+  writeFileSync(policy, "- action: recrod");
+  await second.logged("cannot reload the audit policy");
+  await second.logged("a rule of the limits may be mistaken");
+  assert.equal(await metricSum(second, "quorate_audit_policy_valid"), 0);
+  await second.client.ok(KVService.txn, newTxnRequest({ success: [putOp("/c/1", ""), putOp("/c/2", "")] }));
+  const methods = await second.wait("the write is recorded", () => {
+    const found = readFileSync(log, "utf8").match(/(?<="method":")(KV\.\w+|Audit\.Reload)/g);
+    return found?.includes("KV.Txn") ? found : undefined;
+  });
+  assert.deepEqual(methods, ["Audit.Reload", "KV.Txn"]);
+
+  const text = outputOf(await ctl.run("top", "--by=rule", `--endpoints=${first.clientUrl}`)).replaceAll(/ +/g, " ");
+  assert.match(text, /LIMIT\n 2 0 1 enforce all a\n 0 0 0 enforce all b\n/);
+  assert.match(text, /AUDIT RULE\n 1 record m2 1\n/);
+  assert.match(text, /WARNING\nm2 not reloaded: .*policy.yaml:1:11: action .*\nall .*limits.yaml:2: .*no wildcards/);
 });

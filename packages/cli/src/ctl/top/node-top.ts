@@ -8,11 +8,12 @@ import { EXIT, Failure, failureOf, usageError } from "../failure.ts";
 import { jsonOf } from "../text.ts";
 import { choice, duration, option, toggle, whole } from "../values.ts";
 import { LoadGatherer } from "./gather.ts";
-import { fitted, type Layout, loadJson, loadLines } from "./render.ts";
+import { fitted, type Layout, loadJson, loadLines, type Summary } from "./render.ts";
+import { summarizeRules } from "./rules.ts";
 
-/** In the order of `LOAD_MEASURES` and `LOAD_DIMENSIONS`. */
+/** In the order of `LOAD_MEASURES` and `LOAD_DIMENSIONS`. The rules are no dimension, and come last. */
 const SORTS = ["calls", "rows", "read", "written", "watched"] as const;
-const GROUPS = ["user", "address", "prefix", "key"] as const;
+const GROUPS = ["user", "address", "prefix", "key", "rule"] as const;
 const DEFAULT_LIMIT = 10;
 const MAX_LIMIT = 100;
 /** Members list more than is shown, so that a name that leads only in their sum is found. */
@@ -22,16 +23,21 @@ const DEFAULT_INTERVAL_MS = 2_000;
 const MAX_INTERVAL_MS = 2 ** 31 - 1;
 const CTRL_C = "\x03";
 
-type View = Omit<Layout, "height"> & { readonly limit: number; sort: LoadMeasure | undefined };
+type View = Omit<Layout, "height"> & {
+  readonly limit: number;
+  readonly hasRules: boolean;
+  sort: LoadMeasure | undefined;
+};
 
 export const top: Command = command({
   name: "top",
   summary: "show who causes the load",
   about:
     "Shows the users, addresses, prefixes and keys with the most calls, rows scanned, and bytes read, written and " +
-    "sent to watchers in the last minute, on all members. Also lists slow requests and the watchers that lag most. " +
+    "sent to watchers in the last minute, on all members. Also lists slow requests, the watchers that lag most, " +
+    "and how often each rule of --limits and --audit-policy has matched. " +
     "Needs the root role. On a terminal it refreshes: s changes the order, and q ends it. Otherwise it prints once.",
-  examples: ["quorate top", "quorate top --by prefix --sort rows", "quorate top --json"],
+  examples: ["quorate top", "quorate top --by prefix --sort rows", "quorate top --by rule", "quorate top --json"],
   flags: {
     by: choice(GROUPS, "show only this table"),
     sort: choice(SORTS, "order by this, not by the largest share of any total"),
@@ -43,12 +49,19 @@ export const top: Command = command({
     if (limit < 1 || limit > MAX_LIMIT) throw usageError(`--limit must be from 1 to ${MAX_LIMIT}, not ${limit}`);
     const { out } = context;
     const dimensions = LOAD_DIMENSIONS.filter((_, i) => by === undefined || by === GROUPS[i]);
-    const view: View = { dimensions, isHex: out.isHex, limit, sort: sort && LOAD_MEASURES[SORTS.indexOf(sort)] };
+    const hasRules = by === undefined || by === "rule";
+    const view: View = {
+      dimensions,
+      hasRules,
+      isHex: out.isHex,
+      limit,
+      sort: sort && LOAD_MEASURES[SORTS.indexOf(sort)],
+    };
     const gatherer = new LoadGatherer(await context.connect(), Math.max(MIN_ASKED, limit), context.timeoutMs);
     try {
       const members = await gatherer.gather(context.interruption());
       if (members.every(({ load }) => load === undefined)) throw noReports(members);
-      const summary = summarizeLoad(members, view);
+      const summary = summarize(members, view);
       if (out.isJson) out.line(printable(jsonOf(loadJson(summary, dimensions))));
       else if (out.isTerminal && !once) await new LiveTop(context, view, members).run(gatherer, interval);
       else for (const line of loadLines(summary, { ...view, height: Number.POSITIVE_INFINITY })) out.line(line);
@@ -57,6 +70,10 @@ export const top: Command = command({
     }
   },
 });
+
+function summarize(members: readonly LoadMember[], view: View): Summary {
+  return { ...summarizeLoad(members, view), ...summarizeRules(view.hasRules ? members : []) };
+}
 
 function noReports(members: readonly LoadMember[]): Failure {
   const reasons = members.map(({ name, error }) => printable(`${name}: ${error}`));
@@ -131,7 +148,7 @@ class LiveTop {
     const order = view.sort === undefined ? "largest share" : SORTS[LOAD_MEASURES.indexOf(view.sort)];
     const help = `Sorted by ${order}.${isInteractive ? " s: change the order, q: quit" : ""}`;
     const status = this.#problem === undefined ? help : printable(`Out of date: ${this.#problem}`);
-    const lines = loadLines(summarizeLoad(this.#members, view), { ...view, height: Math.max(1, rows - 1) });
+    const lines = loadLines(summarize(this.#members, view), { ...view, height: Math.max(1, rows - 1) });
     // Erasing the rest of a full line would erase its last character.
     out.screen([...lines, status].map((line) => fitted(line, columns - 1)));
   }

@@ -10,6 +10,9 @@ import {
 } from "@quorate/client";
 import type { LoadName } from "@quorate/proto";
 import { columnsOf, shown } from "../text.ts";
+import type { RuleSummary, RuleTotal } from "./rules.ts";
+
+export type Summary = LoadSummary & RuleSummary;
 
 export type Layout = {
   readonly dimensions: readonly LoadDimension[];
@@ -35,10 +38,10 @@ const MAX_TEXT_COLUMNS = 24;
 const ELLIPSIS = "...";
 
 /** Shortens all tables alike until they fit, and then drops the empty lines between them. */
-export function loadLines(summary: LoadSummary, layout: Layout): string[] {
-  const { slow, watchers } = summary;
-  const longest = Math.max(1, slow.length, watchers.length, ...layout.dimensions.map((one) => summary[one].length));
-  for (let limit = longest; ; limit--) {
+export function loadLines(summary: Summary, layout: Layout): string[] {
+  const lists = [...layout.dimensions, "slow", "watchers", "limits", "auditPolicy", "warnings"] as const;
+  const longest = Math.max(1, ...lists.map((one) => summary[one].length));
+  for (let limit = Math.min(longest, layout.height); ; limit--) {
     const tables = sectionsOf(summary, layout, limit).map(tableLines);
     const spaced = [...headLines(summary), ...tables.flatMap((lines) => ["", ...lines])];
     if (spaced.length <= layout.height) return spaced;
@@ -47,8 +50,8 @@ export function loadLines(summary: LoadSummary, layout: Layout): string[] {
   }
 }
 
-export function loadJson(summary: LoadSummary, dimensions: readonly LoadDimension[]): object {
-  const { members, total, windowMs, isSampled, slow, watchers } = summary;
+export function loadJson(summary: Summary, dimensions: readonly LoadDimension[]): object {
+  const { members, total, windowMs, isSampled, slow, watchers, limits, auditPolicy, warnings } = summary;
   const keyOf = (key: LoadName | undefined): object => ({ key: key?.text, isRange: key?.isRange, isCut: key?.isCut });
   const rowOf = ({ name: { text, ...marks }, rates, error }: RankedLoad): object => ({
     ...{ name: text, ...marks },
@@ -60,6 +63,7 @@ export function loadJson(summary: LoadSummary, dimensions: readonly LoadDimensio
     ...Object.fromEntries(dimensions.map((dimension) => [dimension, summary[dimension].map(rowOf)])),
     slow: slow.map((request) => ({ ...request, ...keyOf(request.key), error: request.error || undefined })),
     watchers: watchers.map((watcher) => ({ ...watcher, ...keyOf(watcher.key) })),
+    ...{ limits, auditPolicy, warnings },
   };
 }
 
@@ -83,7 +87,7 @@ function headLines({ members, windowMs, isSampled }: LoadSummary): string[] {
   ];
 }
 
-function sectionsOf(summary: LoadSummary, { dimensions, isHex }: Layout, limit: number): Section[] {
+function sectionsOf(summary: Summary, { dimensions, isHex }: Layout, limit: number): Section[] {
   const keyText = (key: LoadName | undefined): string => (key === undefined ? "-" : nameText(key, isHex));
   const members = summary.members.flatMap(({ name, rates }) => (rates ? [[...rateCells(rates), shown(name)]] : []));
   const tables = dimensions.map((dimension) => {
@@ -119,7 +123,30 @@ function sectionsOf(summary: LoadSummary, { dimensions, isHex }: Layout, limit: 
     ...tables,
     { heading: ["TOOK", "ROWS", "BYTES", "SLOW REQUEST", ...client], rows: slow, numbers: 3 },
     { heading: ["WATCH LAG", "BLOCKED", ...client], rows: watchers, numbers: 1 },
+    ...ruleSections(summary).map((section) => ({ ...section, rows: section.rows.slice(0, limit) })),
   ].filter(({ rows }) => rows.length > 0);
+}
+
+function ruleSections({ limits, auditPolicy, warnings, members }: Summary): Section[] {
+  const reporting = members.filter(({ rates }) => rates !== undefined).length;
+  const where = (names: readonly string[]): string => (names.length === reporting ? "all" : shown(names.join(",")));
+  const cells = (rule: RuleTotal, ...counts: number[]): Cells => [
+    ...[rule.matched, ...counts].map(formatCount),
+    ...[shown(rule.action), where(rule.members), shown(rule.name)],
+  ];
+  return [
+    {
+      heading: ["MATCHED", "DELAYED", "REFUSED", "MODE", "MEMBERS", "LIMIT"],
+      rows: limits.map((rule) => cells(rule, rule.delayed, rule.refused)),
+      numbers: 3,
+    },
+    {
+      heading: ["MATCHED", "ACTION", "MEMBERS", "AUDIT RULE"],
+      rows: auditPolicy.map((rule) => cells(rule)),
+      numbers: 1,
+    },
+    { heading: ["MEMBERS", "WARNING"], rows: warnings.map((one) => [where(one.members), shown(one.text)]), numbers: 0 },
+  ];
 }
 
 /** The numbers come first, so that a long name is cut at the edge of the screen and moves nothing. */
