@@ -52,7 +52,7 @@ export class AccountedCall<Req, Res> extends ForwardingCall<Req, Res> {
     if (!this.#hasEnded) this.#noteResponse(response);
     if (!this.#end(OK)) return this.inner.respond(response);
     this.#isHeld = true;
-    this.deps.auditor?.whenWritten((failure) => {
+    this.deps.auditor?.whenWritten(this.account, (failure) => {
       if (failure === undefined) this.inner.respond(response);
       else this.inner.fail(failure.code, failure.message);
     });

@@ -47,7 +47,7 @@ export interface Auditor {
   /** Called once for each request. Returns true if the response must wait for `whenWritten`. */
   record(account: Account, status: Status): boolean;
   /** Calls back when the records so far are written, or are no longer waited for. A failure replaces the response. */
-  whenWritten(release: (failure: Status | undefined) => void): void;
+  whenWritten(account: Account, release: (failure: Status | undefined) => void): void;
 }
 
 /** Each is undefined if it is not enabled. */

@@ -49,7 +49,7 @@ class Lab {
 
   /** Ends a call as AccountedCall does. */
   async respond(account: Account = write(put("k"))): Promise<void> {
-    if (this.log.record(account, OK)) this.log.whenWritten((failure) => this.responses.push(failure));
+    if (this.log.record(account, OK)) this.log.whenWritten(account, (failure) => this.responses.push(failure));
     else this.responses.push(undefined);
   }
 
@@ -142,6 +142,14 @@ describe("api/audit/audit-log", () => {
       lab.batch?.failing("ENOSPC");
       assert.deepEqual(lab.responses, [isStrict ? AUDIT_FAILURE : undefined]);
     }
+  });
+
+  it("does not fail the login whose record is the first that a strict log cannot write", async () => {
+    const lab = new Lab(true);
+    await lab.respond(accountOf({ kind: "login" }));
+    assert.deepEqual(lab.responses, []);
+    lab.batch.failing("ENOSPC");
+    assert.deepEqual(lab.responses, [undefined]);
   });
 
   it("sums up a caller's denials for as long as they continue, and no other caller's", async () => {

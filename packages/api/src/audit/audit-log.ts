@@ -115,7 +115,9 @@ export class AuditLog implements Auditor {
     return outcome === "ok" && account.action.kind !== "read" && (isEvidence || !this.#isBehind);
   }
 
-  whenWritten(release: (failure: Status | undefined) => void): void {
+  /** Only a change fails with its record. A login succeeds, because reads must continue. */
+  whenWritten(account: Account, done: (failure: Status | undefined) => void): void {
+    const release: typeof done = isChange(account) ? done : () => done(undefined);
     if (this.#gap === undefined) this.#queue.hold(release);
     else release(this.#options.isStrict ? AUDIT_FAILURE : undefined);
   }
