@@ -1,12 +1,12 @@
 /** Gives each file of contrib/ to the program that will read it. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { describe, it } from "node:test";
 import { LabCluster, spawnMember } from "@quorate/harness";
-import { findOnPath, freePort, notInstalled, request } from "@quorate/testkit";
+import { findOnPath, freePort, notInstalled, request, tempFolder } from "@quorate/testkit";
 import { parse } from "yaml";
 import { findKubeApiserver, KubeApiserver } from "../applications/kube-apiserver.ts";
 import { COMPOSE_FILE, CONTRIB, kubernetesObjects, NAMESPACE } from "./testing/containers.ts";
@@ -63,7 +63,10 @@ describe("conformance/contrib/validation", () => {
   });
 
   it("every alert has a test, and names only series that a member or the backup reports", async (t) => {
-    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: ["--audit-log=-"] });
+    const noRules = join(tempFolder(), "rules.yaml");
+    writeFileSync(noRules, "rules: []");
+    const optional = ["--audit-log=-", `--audit-policy=${noRules}`, `--limits=${noRules}`];
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: optional });
     const ports = [cluster.members[0]!.place.clientPort, await freePort()];
     const flags = [`--endpoints=127.0.0.1:${ports[0]}`, `--listen-metrics=127.0.0.1:${ports[1]}`];
     const backup = spawnMember(

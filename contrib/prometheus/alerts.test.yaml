@@ -121,6 +121,18 @@ tests:
               summary: The member cannot write its audit log, so it refuses changes or loses records. Check that disk or pipe.
   - interval: 1m
     input_series:
+      - { series: "quorate_limits_file_valid", values: 1x30 }
+      - { series: "quorate_audit_policy_valid", values: 1x9 0x20 }
+    alert_rule_test:
+      - { alertname: QuorateRuleFileInvalid, eval_time: 11m }
+      - alertname: QuorateRuleFileInvalid
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: The limits file or the audit policy is invalid, so the member cannot start again. quorate top shows the error.
+  - interval: 1m
+    input_series:
       - { series: "quorate_repair_in_progress", values: 0x9 1x20 }
     alert_rule_test:
       - { alertname: QuorateRepairStuck, eval_time: 24m }

@@ -66,6 +66,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The member cannot write its audit log, so it refuses changes or loses records. Check that disk or pipe.
+      - alert: QuorateRuleFileInvalid
+        expr: quorate_limits_file_valid == 0 or quorate_audit_policy_valid == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The limits file or the audit policy is invalid, so the member cannot start again. quorate top shows the error.
       - alert: QuorateRepairStuck
         expr: quorate_repair_in_progress == 1
         for: 15m
