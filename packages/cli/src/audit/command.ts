@@ -65,7 +65,8 @@ function queryOf(values: FlagValues, clock: LocalClock): Parsed<Query> {
   if (values.isGiven("key") && values.text("key") === "") return { problem: "--key is empty" };
   const [methods, outcomes] = [values.texts("method"), values.texts("outcome")];
   const badMethod = methods.find((pattern) => methodsMatching(pattern).length === 0);
-  if (badMethod !== undefined) return { problem: `unknown method ${quote(badMethod)}; write Put, KV.Put or KV.*` };
+  if (badMethod !== undefined)
+    return { problem: `unknown method ${quote(badMethod)}; write a name such as Put, KV.DeleteRange or KV.*` };
   const badOutcome = outcomes.find((outcome) => !AUDIT_OUTCOMES.some((known) => known === outcome));
   if (badOutcome !== undefined) {
     return { problem: `unknown outcome ${quote(badOutcome)}; there are ${AUDIT_OUTCOMES.join(", ")}` };

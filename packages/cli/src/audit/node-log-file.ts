@@ -1,6 +1,6 @@
 /** Reads the records of one audit log, a chunk at a time. Lines that are no records are skipped and counted. */
 import type { AuditRecord } from "@quorate/api";
-import { messageOf } from "@quorate/base";
+import { hasCode, messageOf } from "@quorate/base";
 import { readText } from "./node-file-text.ts";
 import { parseRecord } from "./record-text.ts";
 
@@ -50,7 +50,8 @@ export class LogFile {
     try {
       while (this.#entries.length === 0 && !this.#isAtEnd) await this.#readChunk();
     } catch (error) {
-      this.failure = `${this.path}: ${messageOf(error)}`;
+      const why = hasCode(error, "EISDIR") ? "it is a directory; name the log file in it" : messageOf(error);
+      this.failure = `${this.path}: ${why}`;
       this.#isAtEnd = true;
       await this.#chunks.return(undefined);
     }

@@ -55,7 +55,8 @@ function methodsOf(node: FileNode): string[] {
   const pattern = textOf(node, "method");
   // A gRPC path, such as /etcdserverpb.KV/Put, names a method too.
   const methods = methodsMatching(pattern.replace(/^\/?(?:\w+\.)*(\w+)\//, "$1."));
-  if (methods.length === 0) throw new RuleError(node, `unknown method ${quote(pattern)}; write Put, KV.Put or KV.*`);
+  if (methods.length === 0)
+    throw new RuleError(node, `unknown method ${quote(pattern)}; write a name such as Put, KV.DeleteRange or KV.*`);
   return methods;
 }
 
