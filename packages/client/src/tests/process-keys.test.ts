@@ -261,6 +261,8 @@ forEachTarget("client/keys", (target) => {
     const db = await server.empty(t);
     const { revision } = await db.put("k", "v");
     const wrong = (value: unknown): never => value as never;
+    const read = db.get("k");
+    await read;
     const cases: [RegExp, () => unknown][] = [
       [/key must not be empty/, () => db.get("")],
       [/key must be a string/, () => db.delete(wrong(undefined))],
@@ -274,7 +276,7 @@ forEachTarget("client/keys", (target) => {
       [/unknown option "prefix"/, () => db.delete("k", wrong({ prefix: true }))],
       [/must be an object/, () => db.list(wrong("config/")).next()],
       [/unknown option "if"/, () => db.txn(wrong({ if: [], success: [op.delete("k")] }))],
-      [/array of operations/, () => db.txn({ success: [wrong(db.get("k"))] })],
+      [/array of operations/, () => db.txn({ success: [wrong(read)] })],
       [/operator/, () => compare.value("k", wrong("=="), "v")],
       [/modRevision must be/, () => db.compareAndSwap("k", wrong(null), "w")],
       [/isolation/, () => db.transact(() => {}, { isolation: wrong("snapshot") })],
