@@ -73,8 +73,8 @@ describe("tools/reference", () => {
         assert.ok(isExpected, `${method} ${path}: ${status}`);
       }
     }
-    // The handlers use their dependencies only when they are called.
-    const unused = {} as never;
+    // Only a strict audit log adds a route. The handlers use their other dependencies when they are called.
+    const unused = { server: {} } as never;
     const routes = [
       ...clientEndpoints(unused),
       ...profileHandlers(unused, []),
