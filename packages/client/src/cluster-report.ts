@@ -50,6 +50,7 @@ function stateOf({ version, report }: ReportedMember): MemberState | undefined {
     quota: store.quota || undefined,
     memory: MEMORY_LEVELS.find((level) => level === store.memory),
     repair: report?.repair,
+    ...(store.needsRetention && { needsRetention: true }),
     ...(report?.isCatchingUp === true && { isCatchingUp: true }),
     ...((auditLog === "blocked" || auditLog === "refusing") && { auditLog }),
     slowness: report?.slowness,

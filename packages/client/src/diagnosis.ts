@@ -24,6 +24,8 @@ export type MemberState = {
   readonly isDiskLow?: boolean | undefined;
   /** From Quorate only: the member serves no keys, because its data may be old. */
   readonly isCatchingUp?: boolean | undefined;
+  /** From Quorate only: old revisions are filling the quota, and nobody compacts them. */
+  readonly needsRetention?: boolean | undefined;
   /** It is set while the audit log cannot be written. With --audit-strict the member is then refusing changes. */
   readonly auditLog?: "blocked" | "refusing" | undefined;
   /** From Quorate only. `recent` counts the last 24 hours. During a repair the other fields are empty. */
@@ -89,6 +91,7 @@ export type Problem = {
     | "Learner"
     | "NoSpace"
     | "NearQuota"
+    | "NoRetention"
     | "Corrupt"
     | "Repairing"
     | "Repaired"
@@ -125,6 +128,7 @@ export function diagnose(cluster: Observations): Problem[] {
     ...(cluster.supersededEndpoints ?? []).map(otherHistoryAt),
     ...checkCorruption(cluster),
     ...checkSpace(cluster),
+    ...checkRetention(cluster),
     ...cluster.members.flatMap((member) => [
       ...checkMember(member, cluster),
       ...checkSlowness(member),
@@ -325,6 +329,15 @@ function checkSpace({ alarms = [], members }: Observations): Problem[] {
   const cause = usage || "a database reached its quota, or a disk was full";
   const summary = `The NOSPACE alarm blocks all writes except deletions: ${cause}`;
   return [{ code: "NoSpace", severity: "error", summary, advice: [...free, DISARM, more] }];
+}
+
+function checkRetention({ members }: Observations): Problem[] {
+  if (!members.some(({ state }) => state?.needsRetention)) return [];
+  const summary = "The database is over half full, mostly with old revisions, and nothing compacts them";
+  const text =
+    "Restart the members one at a time with --auto-compaction-retention=1h, which keeps an hour of history. " +
+    "A compaction by hand helps only until the database has filled again";
+  return [{ code: "NoRetention", severity: "warning", summary, advice: [{ text }] }];
 }
 
 const CHECK_CPU = "Check its CPU limit, other load on its machine, and whether it is swapping";

@@ -1,11 +1,13 @@
 /**
- * Drives a member's memory guard and automatic defragmentation from one timer, and tells services and peers the result.
+ * Drives a member's memory guard, automatic defragmentation and advice on retention from one timer, and tells services
+ * and peers the result.
  */
 import type { Cancel } from "@quorate/base";
 import type { DefragOptions } from "./defrag-policy.ts";
 import { Defragmenter, type DefragmenterDeps } from "./defragmenter.ts";
 import type { MemberStatus } from "./member-status.ts";
 import { MemoryGuard } from "./memory-guard.ts";
+import { RetentionAdvisor, type RetentionPort } from "./nospace/retention-advisor.ts";
 import { PeerMemory } from "./peer-memory.ts";
 import type { MemoryPort } from "./ports.ts";
 
@@ -20,11 +22,16 @@ export type ControllerOptions = {
   readonly autoDefrag: DefragOptions | undefined;
 };
 
-export type ControllerDeps = DefragmenterDeps & { readonly memory: MemoryPort };
+export type ControllerDeps = DefragmenterDeps & {
+  readonly memory: MemoryPort;
+  /** Undefined if the member compacts automatically. */
+  readonly retention: RetentionPort | undefined;
+};
 
 export class Controller {
   readonly defragmenter: Defragmenter;
   readonly #guard: MemoryGuard | undefined;
+  readonly #retention: RetentionAdvisor | undefined;
   readonly #peers: PeerMemory;
   readonly #timers: ControllerDeps["timers"];
   readonly #cluster: ControllerDeps["cluster"];
@@ -36,6 +43,7 @@ export class Controller {
   constructor({ guardsMemory, autoDefrag }: ControllerOptions, deps: ControllerDeps) {
     this.defragmenter = new Defragmenter(autoDefrag, deps);
     this.#guard = guardsMemory ? new MemoryGuard(deps.memory, deps) : undefined;
+    this.#retention = deps.retention && new RetentionAdvisor(deps.retention, deps);
     this.#peers = new PeerMemory(deps.cluster, deps);
     this.#timers = deps.timers;
     this.#cluster = deps.cluster;
@@ -44,6 +52,11 @@ export class Controller {
   /** Whether requests that add data must be refused, for this member's sake or another voter's. */
   get isMemoryLow(): boolean {
     return this.#isMemoryLow;
+  }
+
+  /** Whether old revisions are filling the quota while nobody compacts them. */
+  get needsRetention(): boolean {
+    return this.#retention?.needsRetention ?? false;
   }
 
   get status(): MemberStatus {
@@ -73,6 +86,7 @@ export class Controller {
   #tick(): void {
     if (this.#guard !== undefined) this.#sample(this.#guard);
     this.#peers.tick();
+    this.#retention?.tick();
     const isExhausted = this.#guard?.level === "exhausted";
     this.#isMemoryLow = isExhausted || this.#peers.isAnyExhausted;
     // A defragmentation needs memory for its thread and its buffers.

@@ -112,6 +112,7 @@ function storeOf({ machine, watchable, backendSize, limits, controller }: Inspec
     dbSizeInUse: backendSize.sizeInUseBytes,
     quota: Number.isFinite(limits.quotaBytes) ? limits.quotaBytes : 0,
     memory: controller.status.memory,
+    needsRetention: controller.needsRetention,
   };
 }
 

@@ -12,6 +12,7 @@ export type { CompactionDigest } from "./digest.ts";
 export { MvccError, type MvccErrorCode } from "./errors.ts";
 export { EventBatch, WatchEvent } from "./event.ts";
 export { type HashResult, HashRun } from "./hash.ts";
+export { HistorySample } from "./history-sample.ts";
 export { emptyIndexes, type Indexes } from "./indexes.ts";
 export { IntervalTree } from "./interval-tree.ts";
 export type { KeyIndex } from "./key-index.ts";

@@ -7,8 +7,8 @@ import type { Recipe } from "./node-supervisor.ts";
 
 const PROBE_TIMEOUT_MS = 10_000;
 
-/** `command` is how the user calls `quorate`. */
-export function serverRecipe(root: string, command: string): Recipe {
+/** `command` is how the user calls `quorate`. Each member also gets `flags`. */
+export function serverRecipe(root: string, command: string, flags: readonly string[]): Recipe {
   return {
     preferred: { client: [2379, 22379, 32379], peer: [2380, 22380, 32380] },
     command: (i, { client, peer }, dataDir) => {
@@ -19,6 +19,7 @@ export function serverRecipe(root: string, command: string): Recipe {
         ...["--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl],
         ...["--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl],
         ...["--initial-cluster", cluster.join(","), "--initial-cluster-token", "npm-start"],
+        ...flags,
       ];
     },
     isReady: async (port) => (await getJson(port, "/health?exclude=NOSPACE")).health === "true",

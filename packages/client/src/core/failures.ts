@@ -23,6 +23,8 @@ export type Failure = {
   readonly remedy: Remedy;
   /** False only if the member guarantees that the request had no effect. */
   readonly mayHaveApplied: boolean;
+  /** The error has it on a line after the member's message. */
+  readonly advice?: string;
 };
 
 function refused(code: ClientErrorCode, remedy: Remedy = "none"): Failure {
@@ -34,6 +36,8 @@ function uncertain(code: ClientErrorCode, remedy: Remedy = "none"): Failure {
 }
 
 const NO_LEADER = "etcdserver: no leader";
+const RETENTION_ADVICE =
+  "Old revisions count until they are compacted. If nothing compacts them, set --auto-compaction-retention=1h on each member.";
 const TIMEOUT = uncertain("Timeout", "otherMember");
 const LOST = uncertain("Unavailable", "otherMember");
 const NOT_SERVED = refused("Unavailable", "otherMember");
@@ -67,7 +71,7 @@ const BY_MESSAGE: readonly (readonly [start: string, failure: Failure])[] = [
   ["etcdserver: mvcc: required revision has been compacted", refused("Compacted")],
   ["etcdserver: mvcc: required revision is a future revision", refused("FutureRevision")],
   // The write that crosses the quota is applied, and still gets this error.
-  ["etcdserver: mvcc: database space exceeded", uncertain("NoSpace")],
+  ["etcdserver: mvcc: database space exceeded", { ...uncertain("NoSpace"), advice: RETENTION_ADVICE }],
   ["quorate: a member is near its memory limit", refused("NoSpace")],
   ["quorate: rate limit exceeded", refused("Overloaded", "later")],
   ["quorate: prefix quota exceeded", refused("NoSpace")],

@@ -86,9 +86,10 @@ export class Retries {
     return result;
   }
 
-  errorOf({ code }: Failure, message: string, cause?: unknown): ClientError {
+  errorOf({ code, advice }: Failure, message: string, cause?: unknown): ClientError {
     const isRenewable = code === "Unauthenticated" && this.#deps.login.canRenew;
-    return new (isRenewable ? LoginError : ClientError)(code, message, { cause });
+    const text = advice === undefined ? message : `${message}\n${advice}`;
+    return new (isRenewable ? LoginError : ClientError)(code, text, { cause });
   }
 
   /** Applies what a failure says about the endpoint or the token. Returns whether another attempt may succeed. */

@@ -1639,6 +1639,8 @@ export type StoreReport = {
   quota: number;
   /** "ok", "high" or "exhausted". */
   memory: string;
+  /** Old revisions are filling the quota, and nobody compacts them. */
+  needsRetention: boolean;
 };
 
 /** A StoreReport with defaults for what `init` leaves out. */
@@ -1652,6 +1654,7 @@ export function newStoreReport(init: Partial<StoreReport> = {}): StoreReport {
     dbSizeInUse: init.dbSizeInUse ?? 0,
     quota: init.quota ?? 0,
     memory: init.memory ?? "",
+    needsRetention: init.needsRetention ?? false,
   };
 }
 
@@ -1666,6 +1669,7 @@ export function sizeStoreReport(x: StoreReport): number {
   if (x.dbSizeInUse !== 0) size += 1 + sizeInt(x.dbSizeInUse);
   if (x.quota !== 0) size += 1 + sizeInt(x.quota);
   if (x.memory !== "") size += 1 + sizeString(x.memory);
+  if (x.needsRetention) size += 2;
   return size;
 }
 
@@ -1703,6 +1707,10 @@ export function writeStoreReport(w: Writer, x: StoreReport): void {
     w.number(66);
     w.string(x.memory);
   }
+  if (x.needsRetention) {
+    w.number(72);
+    w.bool(x.needsRetention);
+  }
 }
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
@@ -1715,6 +1723,7 @@ export function readStoreReport(r: Reader): StoreReport {
   let dbSizeInUse = 0;
   let quota = 0;
   let memory = "";
+  let needsRetention = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -1741,8 +1750,11 @@ export function readStoreReport(r: Reader): StoreReport {
       case 66:
         memory = r.string();
         break;
+      case 72:
+        needsRetention = r.bool();
+        break;
       default:
-        r.skip(tag, 8);
+        r.skip(tag, 9);
     }
   }
   return {
@@ -1754,6 +1766,7 @@ export function readStoreReport(r: Reader): StoreReport {
     dbSizeInUse,
     quota,
     memory,
+    needsRetention,
   };
 }
 

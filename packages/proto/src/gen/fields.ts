@@ -161,7 +161,7 @@ export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
   EntrySummary: "1 uint64 index number, 2 uint64 term number, 3 string kind, 4 int64 size int",
   ProgressReport: "1 uint64 ID, 2 ProgressMode state, 3 uint64 match number, 4 uint64 next number, 5 int64 inflight int, 6 bool is_paused, 7 bool is_connected",
   RoleChange: "1 int64 age_ms int, 2 uint64 term number, 3 RaftRole role, 4 uint64 leader, 5 uint64 vote",
-  StoreReport: "1 int64 revision int, 2 int64 compact_revision int, 3 int64 keys int, 4 int64 watchers int, 5 int64 db_size int, 6 int64 db_size_in_use int, 7 int64 quota int, 8 string memory",
+  StoreReport: "1 int64 revision int, 2 int64 compact_revision int, 3 int64 keys int, 4 int64 watchers int, 5 int64 db_size int, 6 int64 db_size_in_use int, 7 int64 quota int, 8 string memory, 9 bool needs_retention",
   LoadReport: "1 DurationHistogram reads, 2 DurationHistogram writes, 3 int64 failures int, 4 DurationHistogram wal_fsyncs, 5 DurationHistogram backend_commits",
   LoadHistory: "1 LoadInterval* intervals",
   LoadInterval: "1 int64 duration_ms int, 2 int64* reads int, 3 int64* writes int, 4 int64 failures int, 5 int64* wal_fsyncs int",

@@ -147,6 +147,7 @@ function metricsSourcesOf(
       raftLogBytes: member.logBytes,
       level: server.controller.status.memory,
       isRefusing: server.isMemoryLow,
+      needsRetention: server.controller.needsRetention,
       autoDefrags: server.controller.defragmenter.counts,
     }),
     isCatchingUp: () => server.serving.isCatchingUp,

@@ -180,7 +180,8 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   }
 
   #newController(): Controller {
-    const { memoryLimitBytes, autoDefrag } = this.#options.config;
+    const { memoryLimitBytes, autoDefrag, autoCompaction } = this.#options.config;
+    const retention = { store: () => this.machine.parts.store, quotaBytes: () => this.limits.quotaBytes };
     return new Controller(
       { guardsMemory: memoryLimitBytes >= 0, autoDefrag: autoDefrag ? DEFAULT_DEFRAG_OPTIONS : undefined },
       {
@@ -189,6 +190,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
         random: { below: (bound) => randomInt(bound) },
         logger: this.#deps.logger,
         memory: this.memory,
+        retention: autoCompaction.mode === "off" ? retention : undefined,
         cluster: clusterPortOf(this, (id, done) => this.#requestStatus(id, done)),
         backend: {
           size: () => this.backendSize,

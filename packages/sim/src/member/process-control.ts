@@ -12,6 +12,7 @@ const AUTO_DEFRAG: DefragOptions = {
   horizonMs: 200,
   backoffMs: 100,
 };
+const ADVISED_QUOTA_BYTES = 256 * 1024;
 const MAX_COPY_MS = 3_000;
 /** Commits wait while the copy replaces the file. */
 const SWITCH_MS = 10;
@@ -43,6 +44,7 @@ export function controllerOf(process: Process, cluster: ClusterPort, world: Cont
       logger: silentLogger,
       cluster,
       memory: memoryOf(process, world),
+      retention: { store: () => host.machine.parts.store, quotaBytes: () => ADVISED_QUOTA_BYTES },
       backend: {
         size: () => ({ sizeBytes: host.backend.fileBytes, sizeInUseBytes: host.backend.liveBytes }),
         isCompacting: () => host.machine.parts.store.compacting,

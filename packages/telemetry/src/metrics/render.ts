@@ -93,7 +93,7 @@ function writeScrapeFamilies(out: Exposition, { scrape }: Metrics): void {
 /** Metrics of the memory guard and of automatic defragmentation. etcd has neither. */
 function writeControlFamilies(
   out: Exposition,
-  { memory, indexBytes, raftLogBytes, level, isRefusing, autoDefrags }: ControlStats,
+  { memory, indexBytes, raftLogBytes, level, isRefusing, needsRetention, autoDefrags }: ControlStats,
 ): void {
   out.family("quorate_memory_used_bytes", "gauge", "Memory in use, including garbage and the reserve for deletions.");
   for (const kind of MEMORY_KINDS) out.sample(memory[kind].usedBytes, ["kind", kind]);
@@ -103,6 +103,7 @@ function writeControlFamilies(
   out.gauge("quorate_memory_raft_log_bytes", "Size of the raft log in memory.", raftLogBytes);
   out.gauge("quorate_memory_level", "This member's memory: 0 ok, 1 high, 2 exhausted.", MEMORY_LEVELS.indexOf(level));
   out.gauge("quorate_memory_refusing_writes", "1 while this member or another voter lacks memory.", Number(isRefusing));
+  out.gauge("quorate_retention_needed", "1 while uncompacted history is filling the quota.", Number(needsRetention));
   out.family("quorate_auto_defrag_total", "counter", "Automatic defragmentations by result.");
   out.sample(autoDefrags.succeeded, ["result", "success"]).sample(autoDefrags.failed, ["result", "failure"]);
 }

@@ -111,5 +111,6 @@ export type ControlStats = {
   readonly raftLogBytes: number;
   readonly level: MemoryLevel;
   readonly isRefusing: boolean;
+  readonly needsRetention: boolean;
   readonly autoDefrags: { readonly succeeded: number; readonly failed: number };
 };

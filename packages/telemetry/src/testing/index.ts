@@ -64,6 +64,7 @@ export const EVERY_SOURCE: Required<MetricsSources> = {
     raftLogBytes: 1,
     level: "ok",
     isRefusing: false,
+    needsRetention: false,
     autoDefrags: { succeeded: 0, failed: 0 },
   }),
   isCatchingUp: () => false,

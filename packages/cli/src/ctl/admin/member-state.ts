@@ -31,6 +31,7 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
     compactRevision: gaugeIn(metrics, "etcd_debugging_mvcc_compact_revision"),
     memory: MEMORY_LEVELS[gaugeIn(metrics, "quorate_memory_level") ?? -1],
     ...(isCatchingUpIn(metrics) && { isCatchingUp: true }),
+    ...(gauge("quorate_retention_needed") === 1 && { needsRetention: true }),
     ...(auditLog && { auditLog }),
     repair: repairIn(metrics),
     slowness: cause === undefined ? undefined : { cause },

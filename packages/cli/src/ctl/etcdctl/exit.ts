@@ -21,6 +21,8 @@ export class Exit extends Failure {}
 export function reasonOf(error: unknown): string {
   if (hasCode(error, "OutcomeUnknown")) return reasonOf(error.cause);
   const message = messageOf(error);
+  // The client adds a line of advice to this message.
+  if (hasCode(error, "NoSpace")) return message.split("\n", 1).join();
   const isSilence =
     error instanceof ClientError
       ? (error.code === "Timeout" || error.code === "Unavailable") && !message.startsWith("etcdserver:")

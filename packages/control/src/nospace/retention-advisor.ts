@@ -1,0 +1,70 @@
+/**
+ * Notices that old revisions are filling the quota while nobody compacts them. It reads nothing until the database is
+ * half full.
+ */
+import { messageOf } from "@quorate/base";
+import { HistorySample, type Store } from "@quorate/mvcc";
+import type { BackendPort, Runtime } from "../ports.ts";
+
+export type RetentionPort = { readonly store: () => Store; readonly quotaBytes: () => number };
+
+type Deps = Pick<Runtime, "now" | "logger"> & { readonly backend: Pick<BackendPort, "size"> };
+
+const HOUR_MS = 3_600_000;
+/** Another member's periodic compaction may pause for an hour. */
+const UNATTENDED_MS = 2 * HOUR_MS;
+/** The history is estimated again, and the warning repeated, after an hour or a growth by this part of the quota. */
+const GROWTH_PART = 0.05;
+/** Rows can take twice their size in pages, so old rows of this part of the used size may occupy half of it. */
+const MIN_OBSOLETE_PART = 0.25;
+const WARNING =
+  "old revisions are filling the database, and nothing compacts them; set --auto-compaction-retention=1h on each member";
+
+export class RetentionAdvisor {
+  readonly #port: RetentionPort;
+  readonly #deps: Deps;
+  #compaction = { revision: 0, seenMs: Number.NEGATIVE_INFINITY };
+  #sample: HistorySample | undefined;
+  #verdict: { readonly needsRetention: boolean; readonly atMs: number; readonly usedBytes: number } | undefined;
+
+  constructor(port: RetentionPort, deps: Deps) {
+    this.#port = port;
+    this.#deps = deps;
+  }
+
+  get needsRetention(): boolean {
+    return this.#verdict?.needsRetention ?? false;
+  }
+
+  tick(): void {
+    const [store, quotaBytes, nowMs] = [this.#port.store(), this.#port.quotaBytes(), this.#deps.now()];
+    if (store.compactRev > this.#compaction.revision) this.#compaction = { revision: store.compactRev, seenMs: nowMs };
+    const usedBytes = this.#deps.backend.size().sizeInUseBytes;
+    if (2 * usedBytes < quotaBytes || nowMs - this.#compaction.seenMs < UNATTENDED_MS) {
+      this.#sample = undefined;
+      this.#verdict = undefined;
+      return;
+    }
+    const last = this.#verdict;
+    if (last && nowMs - last.atMs < HOUR_MS && usedBytes - last.usedBytes < GROWTH_PART * quotaBytes) return;
+    const needsRetention = this.#isMostlyHistory(store, usedBytes);
+    if (needsRetention === undefined) return;
+    this.#sample = undefined;
+    this.#verdict = { needsRetention, atMs: nowMs, usedBytes };
+    if (needsRetention)
+      this.#deps.logger.warn(WARNING, { "current-db-size-in-use-bytes": usedBytes, "quota-size-bytes": quotaBytes });
+  }
+
+  /** Undefined until the sample is complete. */
+  #isMostlyHistory(store: Store, usedBytes: number): boolean | undefined {
+    this.#sample ??= new HistorySample();
+    try {
+      const estimate = this.#sample.step(store);
+      return estimate && estimate.obsoleteBytes > Math.max(estimate.currentBytes, MIN_OBSOLETE_PART * usedBytes);
+    } catch (error) {
+      // Damage is a matter for the store's scan and for the repair.
+      this.#deps.logger.debug("cannot estimate the size of the history", { error: messageOf(error) });
+      return false;
+    }
+  }
+}
