@@ -8,6 +8,7 @@ export type { EndpointState, EndpointStatus } from "./core/endpoint.ts";
 export { ClientError, type ClientErrorCode } from "./core/errors.ts";
 export type { Election } from "./election.ts";
 export type { Entry, WatchEvent } from "./entry.ts";
+export type { IncrementOptions } from "./increment.ts";
 export type { Schema } from "./json.ts";
 export type { JsonValues } from "./json-values.ts";
 export type { Keyspace, ListOptions, SessionOptions } from "./keyspace.ts";

@@ -7,7 +7,7 @@ import { type Entry, entryOf } from "./entry.ts";
 import { abortable } from "./iterators.ts";
 import { type LockOptions, lockRequest, waitForLock } from "./lock.ts";
 import { type CallOptions, checkTimeout, onAbort, type Scope } from "./scope.ts";
-import { Leadership } from "./session.ts";
+import { Leadership, REVOKE_TIMEOUT_MS } from "./session.ts";
 import { View } from "./view.ts";
 
 export class Election {
@@ -91,13 +91,25 @@ export class Election {
     const forget = onAbort(signal, () => leadership.stepDown());
     try {
       await work(leadership);
+      // Work can learn of the loss from its guard, and end because of it, before the signal has fired.
+      if (!leadership.signal.aborted) return await leadership.isLost({ signal, timeoutMs: REVOKE_TIMEOUT_MS });
     } catch (error) {
-      // Work that is stopped by its signal usually throws.
-      if (!leadership.signal.aborted) throw error;
+      // Work that is stopped by its signal or its guard usually throws.
+      if (!leadership.signal.aborted && !(await losesTerm(leadership))) throw error;
     } finally {
       forget?.();
       await leadership.resign();
     }
-    return (leadership.signal.reason as ClientError).code !== "Closed";
+    return wasLost(leadership);
   }
+}
+
+/** Waits until the cluster has confirmed the term, or the term has ended. */
+async function losesTerm(leadership: Leadership): Promise<boolean> {
+  await leadership.isLost({ signal: leadership.signal, timeoutMs: Number.POSITIVE_INFINITY });
+  return wasLost(leadership);
+}
+
+function wasLost({ signal }: Leadership): boolean {
+  return signal.aborted && (signal.reason as ClientError).code !== "Closed";
 }

@@ -2,7 +2,7 @@
 export { observationsOf } from "./cluster-report.ts";
 export { Batches } from "./core/batches.ts";
 export { type Caller, ClientCore } from "./core/client-core.ts";
-export { incrementStep } from "./core/counter.ts";
+export { type Increment, incrementStep } from "./core/counter.ts";
 export { sendTxn } from "./core/expiring-puts.ts";
 export { classify } from "./core/failures.ts";
 export { getMany } from "./core/get-many.ts";

@@ -12,7 +12,6 @@ import {
   keyOf,
   RANGE_OPTIONS,
 } from "./bytes.ts";
-import { countOf, incrementStep, sumOf } from "./core/counter.ts";
 import { guardFailed, invalidArgument } from "./core/errors.ts";
 import { getMany } from "./core/get-many.ts";
 import { tryLock } from "./core/lock.ts";
@@ -21,6 +20,7 @@ import { openSession, resumeSession } from "./core/session.ts";
 import { operationOf } from "./core/task.ts";
 import { Election } from "./election.ts";
 import { Entry, entryOf } from "./entry.ts";
+import { type IncrementOptions, increment } from "./increment.ts";
 import type { Schema } from "./json.ts";
 import { JsonValues } from "./json-values.ts";
 import { Leases } from "./leases.ts";
@@ -214,15 +214,8 @@ export class Keyspace {
   }
 
   /** Adds `by` to a whole number that is stored as text, and resolves to the sum. A missing key counts as 0. */
-  async increment(key: Bytes, by = 1, options: UpdateOptions = {}): Promise<number> {
-    checkOptions(options, ["ttl"], GUARD_OPTION, CALL_OPTIONS);
-    if (!Number.isSafeInteger(by)) throw invalidArgument(`the increment must be a whole number, not ${describe(by)}`);
-    const [scope, name] = [this.#scope, keyOf(key)];
-    if (options.ttl !== undefined || options.guard !== undefined)
-      return Number(await this.update(name, (entry) => String(sumOf(countOf(name, entry?.value), by)), options));
-    const call = { input: by, timeoutMs: checkTimeout(options.timeoutMs) ?? scope.rpc.timeoutMs };
-    const sum = scope.shared.increments.submit(scope.nameOf(name), call, () => incrementStep(scope.rpc, name));
-    return promiseOf(sum, options.signal, true);
+  increment(key: Bytes, by = 1, options: IncrementOptions = {}): Promise<number> {
+    return increment(this.#scope, key, by, options);
   }
 
   /** Runs `work`, and commits its writes if nothing that it read has changed. Otherwise runs it again. */

@@ -2,7 +2,7 @@
 import { type Bytes, bytesOf, checkOptions, checkWhole, keyOf } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
 import { acquireLock, type Hold, type LockRequest } from "./core/lock.ts";
-import { delay, type Operation, operationOf, perform, race } from "./core/task.ts";
+import { type Operation, operationOf, perform, within } from "./core/task.ts";
 import { CALL_OPTIONS, type CallOptions, checkTimeout, type Scope } from "./scope.ts";
 
 export type LockOptions = {
@@ -38,8 +38,6 @@ export function withinTimeout<T>(
   failure = "the lock was not taken",
 ): Promise<T> {
   const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
-  const limit = delay(scope.rpc.host, checkTimeout(timeoutMs));
-  const timeout: Operation<T> = (done) =>
-    limit(() => done({ error: new ClientError("Timeout", `${failure} within ${timeoutMs} ms`) }));
-  return scope.run(perform(race(operation, timeout)), signal);
+  const late = (): ClientError => new ClientError("Timeout", `${failure} within ${timeoutMs} ms`);
+  return scope.run(perform(within(scope.rpc.host, checkTimeout(timeoutMs), operation, late)), signal);
 }

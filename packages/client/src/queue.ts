@@ -61,7 +61,7 @@ export class Job extends Leased {
     this.id = textOf(claim.id);
     this.key = this.#entry.key;
     this.value = this.#entry.value;
-    this.guard = { compare: createdAt(claim.key, claim.token) };
+    this.guard = scope.guardOf(createdAt(claim.key, claim.token));
   }
 
   text(): string {

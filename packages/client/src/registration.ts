@@ -1,11 +1,21 @@
 /** A key that exists for as long as this process does. */
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Cancel } from "@quorate/base";
-import { type Bytes, bytesOf, keyOf, textOf } from "./bytes.ts";
+import { type Bytes, bytesOf, checkOptions, keyOf, textOf } from "./bytes.ts";
+import { outcomeUnknown } from "./core/errors.ts";
 import { type KeptKey, register } from "./core/registration.ts";
-import { operationOf } from "./core/task.ts";
+import { timedOut } from "./core/retries.ts";
+import { operationOf, within } from "./core/task.ts";
 import { type LockOptions, ttlOf, withinTimeout } from "./lock.ts";
-import { deferred, promiseOf, type Scope, type StatusOption } from "./scope.ts";
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  checkTimeout,
+  deferred,
+  promiseOf,
+  type Scope,
+  type StatusOption,
+} from "./scope.ts";
 import { REVOKE_TIMEOUT_MS } from "./session.ts";
 
 export type RegisterOptions = LockOptions & StatusOption;
@@ -13,6 +23,7 @@ export type RegisterOptions = LockOptions & StatusOption;
 /** The key is put again after a lost lease, a deletion or a restore. */
 export class Registration {
   readonly key: string;
+  readonly #scope: Scope;
   readonly #kept: KeptKey;
   readonly #forget: Cancel;
   #closing: Promise<void> | undefined;
@@ -27,6 +38,7 @@ export class Registration {
 
   private constructor(scope: Scope, key: string, kept: KeptKey) {
     this.key = key;
+    this.#scope = scope;
     this.#kept = kept;
     this.#forget = scope.add(() => this.close());
   }
@@ -34,6 +46,19 @@ export class Registration {
   /** Whether the key is known to exist with this registration's lease. */
   get isCurrent(): boolean {
     return this.#kept.isCurrent;
+  }
+
+  /**
+   * Changes the value, also for when the key is put again. After a timeout or an abort it is still stored as soon as
+   * possible. While a newer registration has the key, the value is only remembered.
+   */
+  async update(value: Bytes, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, CALL_OPTIONS);
+    const { host, timeoutMs: defaultMs } = this.#scope.rpc;
+    const timeoutMs = checkTimeout(options.timeoutMs) ?? defaultMs;
+    const update = operationOf(this.#kept.update(bytesOf(value, "value")));
+    const limited = within(host, timeoutMs, update, () => outcomeUnknown(timedOut(timeoutMs)));
+    await promiseOf(limited, options.signal, true);
   }
 
   /** Removes the key. It never fails: if the cluster is unreachable, the key expires. */

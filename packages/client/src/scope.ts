@@ -2,12 +2,13 @@
  * Connects the pure core to promises and AbortSignals, and owns what a client has open: watches, sessions, locks and
  * the waits for them. Closing the scope closes those.
  */
-import { type Cancel, latin1FromBytes } from "@quorate/base";
-import { KVService, kindOf, type TxnRequest, type TxnResponse } from "@quorate/proto";
+import { bytesFromLatin1, type Cancel, latin1FromBytes } from "@quorate/base";
+import { type Compare, KVService, kindOf, type TxnRequest, type TxnResponse } from "@quorate/proto";
 import { Batches } from "./core/batches.ts";
+import type { Increment } from "./core/counter.ts";
 import { ClientError, clientClosed, invalidArgument, outcomeUnknown } from "./core/errors.ts";
 import { sendTxn } from "./core/expiring-puts.ts";
-import { inNamespace } from "./core/namespace.ts";
+import { inNamespace, type PlacedCompare } from "./core/namespace.ts";
 import type { Host, RpcMethod } from "./core/ports.ts";
 import type { Rpc } from "./core/rpc.ts";
 import { type Operation, operationOf, type Result, type Task } from "./core/task.ts";
@@ -31,7 +32,7 @@ type Close = () => void | Promise<void>;
 type Shared = {
   readonly open: Set<Close>;
   readonly updates: Turns;
-  readonly increments: Batches<number, number>;
+  readonly increments: Batches<Increment, number>;
   readonly pushes: Batches<Uint8Array, string>;
 };
 
@@ -58,6 +59,11 @@ export class Scope {
     return this.#prefix + latin1FromBytes(key);
   }
 
+  /** Turns a comparison of one key of this scope into a guard, which names that key in every namespace. */
+  guardOf(compare: Compare): { readonly compare: PlacedCompare } {
+    return { compare: { ...compare, key: bytesFromLatin1(this.nameOf(compare.key)), isAbsolute: true } };
+  }
+
   call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: CallOptions = {}): Promise<Res> {
     const { signal, timeoutMs } = options;
     const operation = this.rpc.call(method, request, { timeoutMs: checkTimeout(timeoutMs) });
@@ -66,12 +72,12 @@ export class Scope {
 
   /** A transaction whose puts may have a `ttl`. @param doubts see `RequestOptions`. */
   txn(request: TxnRequest, { signal, timeoutMs }: CallOptions, doubts?: number): Promise<TxnResponse> {
-    const operation = sendTxn(this.rpc, request, { timeoutMs: checkTimeout(timeoutMs), doubts }, this.#background);
+    const operation = sendTxn(this.rpc, request, { timeoutMs: checkTimeout(timeoutMs), doubts }, this.background);
     return promiseOf(operation, signal, signal !== undefined && kindOf(KVService.txn.path, request) === "write");
   }
 
   /** Closing the scope waits for the task. */
-  readonly #background = (task: Task<void>): void => {
+  readonly background = (task: Task<void>): void => {
     const ended = promiseOf(operationOf(task));
     void ended.then(this.add(() => ended));
   };

@@ -1,10 +1,10 @@
 /** A lease that the client keeps alive, and the locks and leaderships that depend on one. */
 /// <reference lib="esnext.disposable" preserve="true" />
-import { KVService } from "@quorate/proto";
+import { KVService, type RequestOp } from "@quorate/proto";
 import { type Bytes, bytesOf, textOf } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
 import type { Hold } from "./core/lock.ts";
-import { createdAt, putOp } from "./core/requests.ts";
+import { createdAt, putOp, rangeOp } from "./core/requests.ts";
 import type { LeaseSession } from "./core/session.ts";
 import { ignore, operationOf } from "./core/task.ts";
 import type { Comparison } from "./op.ts";
@@ -77,7 +77,7 @@ export class Lock extends Leased {
   readonly key: string;
   /** A fencing token: each later holder of the lock has a greater one. */
   readonly token: number;
-  /** Holds in a transaction only while the lock is held. */
+  /** Holds in a transaction only while the lock is held. It works in every namespace. */
   readonly guard: Comparison;
 
   /** @internal */
@@ -85,7 +85,7 @@ export class Lock extends Leased {
     super(scope, session);
     this.key = textOf(key);
     this.token = token;
-    this.guard = { compare: createdAt(key, token) };
+    this.guard = scope.guardOf(createdAt(key, token));
   }
 
   /**
@@ -115,11 +115,13 @@ export class Leadership extends Lock {
   /** Changes the leader's value. Rejects with `LockLost` if the term is over. */
   async proclaim(value: Bytes, options?: CallOptions): Promise<void> {
     const success = [putOp({ key: this.#hold.key, value: bytesOf(value, "value"), lease: this.lease })];
-    const request = { compare: [this.guard.compare], success, failure: [] };
-    if ((await this.#scope.call(KVService.txn, request, options)).succeeded) return;
-    const error = new ClientError("LockLost", "this is no longer the leader");
-    operationOf(this.#hold.session.close(error))(ignore);
-    throw error;
+    if (!(await this.#ifLeader(success, options))) throw notLeader();
+  }
+
+  /** @internal Asks the cluster whether the term is over, and then fires `signal`. False if there is no answer. */
+  async isLost(options: CallOptions): Promise<boolean> {
+    // The range makes the transaction linearizable.
+    return !(await this.#ifLeader([rangeOp({ key: this.#hold.key, countOnly: true })], options).catch(() => true));
   }
 
   /** @internal Fires `signal`, but keeps the key until `resign` or the TTL, so that the work can stop first. */
@@ -131,4 +133,15 @@ export class Leadership extends Lock {
   resign(): Promise<void> {
     return this.release();
   }
+
+  async #ifLeader(success: RequestOp[], options: CallOptions | undefined): Promise<boolean> {
+    const request = { compare: [this.guard.compare], success, failure: [] };
+    const { succeeded } = await this.#scope.call(KVService.txn, request, options);
+    if (!succeeded) operationOf(this.#hold.session.close(notLeader()))(ignore);
+    return succeeded;
+  }
+}
+
+function notLeader(): ClientError {
+  return new ClientError("LockLost", "this is no longer the leader");
 }

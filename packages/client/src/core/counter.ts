@@ -9,14 +9,30 @@ import {
   encodeUtf8,
   KVService,
   newCompare,
+  newPutRequest,
   newRangeRequest,
   type TxnRequest,
 } from "@quorate/proto";
 import type { Batch, BatchedCall, Step } from "./batches.ts";
 import { ClientError, invalidArgument } from "./errors.ts";
-import { createdAt, firstKey, putOp, rangeOp } from "./requests.ts";
+import { type Background, type ExpiringPut, sendTxn } from "./expiring-puts.ts";
+import { createdAt, firstKey, rangeOp } from "./requests.ts";
 import type { Rpc } from "./rpc.ts";
 import { pauseAfterConflicts, perform, type Task } from "./task.ts";
+
+/** `ttl` starts the key's time again, and `initialTtl` starts it only if the key is created. Both are in seconds. */
+export type Increment = {
+  readonly by: number;
+  readonly ttl?: number | undefined;
+  readonly initialTtl?: number | undefined;
+};
+
+type Counter = { readonly rpc: Rpc; readonly key: Uint8Array; readonly background: Background };
+
+/** Returns the TTL that the key gets from these increments in this order, or undefined if it keeps its lease. */
+export function ttlAfter(increments: readonly Increment[], exists: boolean): number | undefined {
+  return increments.findLast(({ ttl }) => ttl !== undefined)?.ttl ?? (exists ? undefined : increments[0]?.initialTtl);
+}
 
 /** The number in a stored value. A missing key counts as 0. */
 export function countOf(key: Uint8Array, value: Uint8Array | undefined): number {
@@ -32,7 +48,7 @@ export function sumOf(count: number, by: number): number {
 }
 
 /** Each call gives an amount, and gets the count after it. */
-export function incrementStep(rpc: Rpc, key: Uint8Array): Step<number, number> {
+export function incrementStep(rpc: Rpc, key: Uint8Array, background: Background): Step<Increment, number> {
   /** What the key was last seen to hold. */
   let seen: { readonly value: Uint8Array | undefined } | undefined;
   let conflicts = 0;
@@ -44,7 +60,7 @@ export function incrementStep(rpc: Rpc, key: Uint8Array): Step<number, number> {
     }
     const before = seen.value;
     seen = undefined;
-    const after = yield* addUp(rpc, key, before, batch);
+    const after = yield* addUp({ rpc, key, background }, before, batch);
     conflicts = after.isConflict ? conflicts + 1 : 0;
     if (conflicts > 1) yield* perform(pauseAfterConflicts(rpc.host, conflicts - 1));
     else seen = after;
@@ -53,16 +69,15 @@ export function incrementStep(rpc: Rpc, key: Uint8Array): Step<number, number> {
 
 /** Returns what the key holds afterwards. */
 function* addUp(
-  rpc: Rpc,
-  key: Uint8Array,
+  { rpc, key, background }: Counter,
   before: Uint8Array | undefined,
-  batch: Batch<number, number>,
+  batch: Batch<Increment, number>,
 ): Task<{ readonly value: Uint8Array | undefined; readonly isConflict: boolean }> {
   let count = countOf(key, before);
-  const counts = new Map<BatchedCall<number, number>, number>();
+  const counts = new Map<BatchedCall<Increment, number>, number>();
   for (const call of batch.calls()) {
     try {
-      count = sumOf(count, call.input);
+      count = sumOf(count, call.input.by);
       counts.set(call, count);
     } catch (error) {
       call.end({ error: error as ClientError });
@@ -70,17 +85,18 @@ function* addUp(
   }
   if (counts.size === 0) return { value: before, isConflict: false };
   const value = encodeUtf8(String(count));
-  const result = yield* batch.write([...counts.keys()], (timeoutMs) =>
-    rpc.call(KVService.txn, swap(key, before, value), { timeoutMs }),
-  );
+  const calls = [...counts.keys()];
+  const increments = calls.map(({ input }) => input);
+  const txn = swap(key, before, value, ttlAfter(increments, before !== undefined));
+  const result = yield* batch.write(calls, (timeoutMs) => sendTxn(rpc, txn, { timeoutMs }, background));
   if (result.error !== undefined) throw result.error;
   if (!result.value.succeeded) return { value: firstKey(result.value, 0)?.value, isConflict: true };
   for (const [call, own] of counts) call.end({ value: own });
   return { value, isConflict: false };
 }
 
-/** The key keeps its lease. */
-function swap(key: Uint8Array, before: Uint8Array | undefined, value: Uint8Array): TxnRequest {
+/** Without `ttl` the key keeps its lease. */
+function swap(key: Uint8Array, before: Uint8Array | undefined, value: Uint8Array, ttl: number | undefined): TxnRequest {
   const isUnchanged =
     before === undefined
       ? createdAt(key, 0)
@@ -90,9 +106,11 @@ function swap(key: Uint8Array, before: Uint8Array | undefined, value: Uint8Array
           result: CompareResult.EQUAL,
           targetUnion: { kind: "value", value: before },
         });
+  const ignoreLease = before !== undefined && ttl === undefined;
+  const put: ExpiringPut = { ...newPutRequest({ key, value, ignoreLease }), ttl };
   return {
     compare: [isUnchanged],
-    success: [putOp({ key, value, ignoreLease: before !== undefined })],
+    success: [{ request: { kind: "requestPut", value: put } }],
     failure: [rangeOp({ key })],
   };
 }

@@ -33,6 +33,9 @@ export type Translation<Req = unknown, Res = unknown> = {
   readonly response: (response: Res) => Res;
 };
 
+/** If `isAbsolute` is set, the key has all its prefixes already, so the comparison is the same in every namespace. */
+export type PlacedCompare = Compare & { readonly isAbsolute?: true };
+
 /** The calls and watches of `rpc` within a namespace. */
 export function inNamespace(rpc: Rpc, prefix: Uint8Array): Rpc {
   if (prefix.length === 0) return rpc;
@@ -154,7 +157,7 @@ class Namespace {
   });
 
   readonly txnIn = ({ compare, success, failure }: TxnRequest): TxnRequest => ({
-    compare: compare.map((one: Compare) => this.interval(one)),
+    compare: compare.map((one: PlacedCompare) => (one.isAbsolute === true ? one : this.interval(one))),
     success: success.map(this.#opIn),
     failure: failure.map(this.#opIn),
   });

@@ -45,6 +45,18 @@ export function createdAt(key: Uint8Array, token: number): Compare {
   return newCompare({ key, target: CompareTarget.CREATE, result: CompareResult.EQUAL, targetUnion });
 }
 
+/** True in a transaction while the last change of `key` is that of `revision`. */
+export function modifiedAt(key: Uint8Array, revision: number): Compare {
+  const targetUnion = { kind: "modRevision", value: revision } as const;
+  return newCompare({ key, target: CompareTarget.MOD, result: CompareResult.EQUAL, targetUnion });
+}
+
+/** True in a transaction while `key` has this lease. A missing key has the lease 0. */
+export function leasedTo(key: Uint8Array, lease: bigint): Compare {
+  const targetUnion = { kind: "lease", value: lease } as const;
+  return newCompare({ key, target: CompareTarget.LEASE, result: CompareResult.EQUAL, targetUnion });
+}
+
 /** The response to the range at `index` of the branch that was applied. */
 export function rangeAt({ responses }: TxnResponse, index: number): RangeResponse | undefined {
   const response = responses[index]?.response;

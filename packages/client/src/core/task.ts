@@ -132,6 +132,11 @@ export function delay(host: Host, ms: number): Operation<undefined> {
   return (done) => (Number.isFinite(ms) ? host.after(ms, () => done(DONE)) : ignore);
 }
 
+/** Cancels `operation` after `ms`, and then fails with the error of `late`. */
+export function within<T>(host: Host, ms: number, operation: Operation<T>, late: () => ClientError): Operation<T> {
+  return race(operation, (done) => delay(host, ms)(() => done({ error: late() })));
+}
+
 /** The pause after some failures in a row. It doubles, and is random so that clients do not retry together. */
 export function backoffMs(host: Host, failures: number, maxMs: number = MAX_BACKOFF_MS): number {
   const ms = Math.min(maxMs, FIRST_BACKOFF_MS * 2 ** failures);

@@ -34,6 +34,30 @@ forEachTarget("client/services", (target) => {
     return { db: await server.connect(t, { endpoints: [relay.url], sync: false }), relay };
   }
 
+  it("changes the value of a registration, and keeps the last one that was accepted", async (t) => {
+    const [direct, { db, relay }] = [await server.empty(t), await relayed(t)];
+    const registration = await db.register("k", "up", LONG);
+    const { lease, createRevision } = (await direct.get("k"))!;
+    const holds = (text: string) => eventually(text, async () => (await direct.get("k"))?.text() === text);
+    await Promise.all(["busy", "draining"].map((value) => registration.update(value)));
+    const entry = (await direct.get("k"))!;
+    assert.deepEqual([entry.text(), entry.lease, entry.createRevision], ["draining", lease, createRevision]);
+    await failsWith("RequestTooLarge", registration.update("x".repeat(1_600_000)));
+    await direct.leases.revoke(lease!);
+    await holds("draining");
+    relay.lose("everything");
+    await failsWith("OutcomeUnknown", registration.update("late", { timeoutMs: 50 }));
+    relay.reset();
+    await holds("late");
+    const newer = await direct.register("k", "newer", LONG);
+    await registration.update("waiting");
+    assert.equal((await direct.get("k"))?.text(), "newer");
+    await newer.close();
+    await holds("waiting");
+    await registration.close();
+    await failsWith("Closed", registration.update("gone"));
+  });
+
   it("puts a registered key again after a deletion, a lost lease or a put without one", async (t) => {
     const db = await server.empty(t);
     const registration = await db.namespace("services/").register("a", "here", LONG);
@@ -171,6 +195,24 @@ forEachTarget("client/services", (target) => {
     );
     assert.equal((await db.get("a/n"))?.version, 2);
     assert.equal(await db.increment("a/n", -402), -2);
+  });
+
+  it("counts in a window with initialTtl, and batches increments with either TTL", async (t) => {
+    const db = await server.empty(t);
+    const add = (options) => Promise.all(times(500, () => db.increment("n", 1, options)));
+    const read = async () => (await db.get("n")) ?? assert.fail("no counter");
+    await add({ initialTtl: 600 });
+    const lease = (await read()).lease ?? assert.fail("no lease");
+    await add({ initialTtl: 600 });
+    assert.equal(await db.increment("n", 1, { initialTtl: 600, guard: compare.exists("n") }), 1_001);
+    assert.deepEqual([(await read()).lease, (await read()).version], [lease, 3]);
+    await db.leases.revoke(lease);
+    assert.equal(await db.increment("n", 1, { initialTtl: 600, guard: compare.missing("n") }), 1);
+    const next = (await read()).lease ?? assert.fail("no lease");
+    assert.equal((await add(LONG)).at(-1), 501);
+    assert.notEqual((await read()).lease ?? next, next);
+    assert.equal((await read()).version, 2);
+    await failsWith("InvalidArgument", db.increment("n", 1, { ttl: 5, initialTtl: 5 }));
   });
 
   it("keeps a counter's lease, and refuses what is not a whole number", async (t) => {

@@ -2,10 +2,10 @@
  * What the client promises about registrations, counters, puts with a TTL and reads of many keys. The profiles check
  * what must happen eventually (client/profiles/recipe.ts).
  */
-import { equalBytes, latin1FromBytes } from "@quorate/base";
+import { latin1FromBytes } from "@quorate/base";
 import type { TxnRequest } from "@quorate/proto";
 import type { History, Operation, Violation } from "../history/history.ts";
-import { COUNTER_KEY, callsOf, EXPIRING_PREFIX, REGISTRY_PREFIX } from "../history/recipe-call.ts";
+import { COUNTER_KEY, callsOf, EXPIRING_PREFIX, REGISTRY_PREFIX, registrationOf } from "../history/recipe-call.ts";
 import { isSameKv } from "./difference.ts";
 import { Findings } from "./findings.ts";
 import { checkJobs } from "./job-check.ts";
@@ -38,20 +38,21 @@ function checkRegistrations({ history, replay, findings }: CheckContext): void {
     const at = senders.get(entry.requestId);
     if (kv === undefined || at === undefined) continue;
     const { called } = history.operations[at]!;
-    const closedAt = closed.get(latin1FromBytes(kv.value));
+    const owner = registrationOf(kv.value);
+    const closedAt = closed.get(owner);
     const isEarlierPut = ({ call, answer, returned }: Operation): boolean =>
-      answer?.kind === "txn" && isBefore(returned!, called) && call.kind === "txn" && hasValue(call.request, kv.value);
+      answer?.kind === "txn" && isBefore(returned!, called) && call.kind === "txn" && isPutOf(call.request, owner);
     if (kv.lease === 0n || closedAt === undefined)
       findings.about(at, "wrong registration", `put ${key} without a lease, or with a value that nobody registered.`);
     else if (isBefore(closedAt, called))
       findings.about(at, "closed registration", `put ${key} for a registration that had ended.`);
-    else if (before !== undefined && !equalBytes(before.value, kv.value) && history.operations.some(isEarlierPut))
+    else if (before !== undefined && registrationOf(before.value) !== owner && history.operations.some(isEarlierPut))
       findings.about(at, "registrations fight", `took ${key} from another lease, but its registration was not new.`);
   }
 }
 
-function hasValue({ success: [first] }: TxnRequest, value: Uint8Array): boolean {
-  return first?.request?.kind === "requestPut" && equalBytes(first.request.value.value, value);
+function isPutOf({ success: [first] }: TxnRequest, owner: string): boolean {
+  return first?.request?.kind === "requestPut" && registrationOf(first.request.value.value) === owner;
 }
 
 /** All amounts are positive, so the increments cover disjoint intervals of the counter's values. */

@@ -1,4 +1,6 @@
 /** Calls of the client's recipes, as their users saw them. Values are latin1 strings, unique to each call. */
+
+import { latin1FromBytes } from "@quorate/base";
 import type { ClientErrorCode } from "@quorate/client";
 import type { KeyValue } from "@quorate/proto";
 import type { Moment } from "./moment.ts";
@@ -52,4 +54,9 @@ export function callsOf<K extends keyof Kinds>(
   kind: K,
 ): RecipeCallOf<K>[] {
   return recipeCalls.filter((call): call is RecipeCallOf<K> => call.kind === kind);
+}
+
+/** A registration is known by its first value. An update appends " update N" to that. */
+export function registrationOf(value: Uint8Array): string {
+  return latin1FromBytes(value).replace(/ update \d+$/, "");
 }

@@ -1,11 +1,11 @@
 /**
- * Profile "registration": clients register keys, often the same ones. Keys are deleted, leases revoked, and processes
- * cut off or killed. Each time the client waits until the key is back, or gone.
+ * Profile "registration": clients register keys, often the same ones, and update them. Keys are deleted, leases
+ * revoked, and processes cut off or killed. Each time the client waits until the key is back, or gone.
  */
-import { latin1FromBytes, type Prng } from "@quorate/base";
-import { type KeptKey, register } from "@quorate/client";
+import { bytesFromLatin1, latin1FromBytes, type Prng } from "@quorate/base";
+import { attempt, type KeptKey, operationOf, register } from "@quorate/client";
 import { encodeUtf8, type KeyValue, newDeleteRangeRequest } from "@quorate/proto";
-import { REGISTRY_PREFIX } from "../../history/recipe-call.ts";
+import { REGISTRY_PREFIX, registrationOf } from "../../history/recipe-call.ts";
 import { ask, type Script, sleep } from "../script.ts";
 import { type ClientContext, type CreateTurn, sideRequest } from "./context.ts";
 import { outlast, randomDeadline, randomTtl, recordCall, seekToken, untilRead } from "./recipe.ts";
@@ -13,6 +13,7 @@ import { outlast, randomDeadline, randomTtl, recordCall, seekToken, untilRead } 
 const MAX_ROUNDS = 3;
 const MAX_CALM_MS = 600;
 
+type Values = { readonly value: string; readonly latest: string };
 type Registered = { readonly key: Uint8Array; readonly ttl: number; readonly kept: KeptKey };
 
 export function registrationTurns(): CreateTurn {
@@ -33,22 +34,28 @@ function* live(ctx: ClientContext, random: Prng, key: Uint8Array, open: Set<stri
   open.add(value);
   client.calls += 4;
   const { value: kept } = yield* outlast(ctx, register(client.core, request), randomDeadline(ctx, random, 0.1));
+  let latest = value;
   for (let rounds = 1 + random.below(MAX_ROUNDS); kept !== undefined && rounds > 0; rounds--) {
     if (!ctx.isStopping()) yield* disturb(ctx, random, { ...request, kept });
-    yield* untilRead(ctx, { key }, ({ kvs }) => isRight(kvs[0], value, kept, open));
+    if (!ctx.isStopping() && random.chance(0.4)) {
+      const next = `${value} update ${rounds}`;
+      if ((yield* attempt(operationOf(kept.update(bytesFromLatin1(next))))).error === undefined) latest = next;
+    }
+    yield* untilRead(ctx, { key }, ({ kvs }) => isRight(kvs[0], { value, latest }, kept, open));
   }
   open.delete(value);
   if (random.chance(0.15)) client.restart();
   else if (kept !== undefined) yield* kept.close();
   recordCall(ctx, world.history.now(), { kind: "unregister", value });
-  yield* untilRead(ctx, { key }, ({ kvs: [row] }) => row === undefined || latin1FromBytes(row.value) !== value);
+  yield* untilRead(ctx, { key }, ({ kvs: [row] }) => row === undefined || registrationOf(row.value) !== value);
 }
 
-/** The key belongs to an open registration, and this one knows whether it is the one. */
-function isRight(row: KeyValue | undefined, own: string, kept: KeptKey, open: ReadonlySet<string>): boolean {
+/** The key belongs to an open registration, and this one knows whether it is the one, with its latest value. */
+function isRight(row: KeyValue | undefined, own: Values, kept: KeptKey, open: ReadonlySet<string>): boolean {
   if (row === undefined) return false;
-  const value = latin1FromBytes(row.value);
-  return value === own ? kept.isCurrent && row.lease === kept.lease : open.has(value) && !kept.isCurrent;
+  const owner = registrationOf(row.value);
+  if (owner !== own.value) return open.has(owner) && !kept.isCurrent;
+  return kept.isCurrent && row.lease === kept.lease && latin1FromBytes(row.value) === own.latest;
 }
 
 function* disturb(ctx: ClientContext, random: Prng, { key, ttl, kept }: Registered): Script {

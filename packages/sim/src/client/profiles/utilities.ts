@@ -9,6 +9,7 @@ import {
   DONE,
   delay,
   getMany,
+  type Increment,
   ignore,
   incrementStep,
   Mirror,
@@ -55,11 +56,13 @@ export function utilitiesTurn(ctx: ClientContext): Turn {
 
 function increment(ctx: ClientContext, random: Prng): Script {
   const { core, host } = ctx.client;
-  const batches = new Batches<number, number>(host);
-  const newStep = () => incrementStep(core, encodeUtf8(COUNTER_KEY));
+  const batches = new Batches<Increment, number>(host);
+  const newStep = () => incrementStep(core, encodeUtf8(COUNTER_KEY), (task) => run(task, ctx.world));
   return burst(ctx, random, function* () {
     const [by, called] = [1 + random.below(3), ctx.world.history.now()];
-    const result = rethrowBug(yield* attempt(batches.submit("", { input: by, timeoutMs: core.timeoutMs }, newStep)));
+    const result = rethrowBug(
+      yield* attempt(batches.submit("", { input: { by }, timeoutMs: core.timeoutMs }, newStep)),
+    );
     const count = result.error === undefined ? result.value : undefined;
     recordCall(ctx, called, { kind: "increment", by, count, error: result.error?.code });
   });
