@@ -24,6 +24,8 @@ export type RequestOptions = {
   readonly isIdempotent?: boolean | undefined;
   /** The request depends on earlier reads, when `history.doubts` was this. Otherwise it fails with `ClusterChanged`. */
   readonly doubts?: number | undefined;
+  /** Called if an attempt of this write may have been applied, even if a later one succeeds. */
+  readonly onUnknown?: (() => void) | undefined;
 };
 
 export type CallDeps = RetryDeps & {
@@ -38,7 +40,13 @@ export function* call<Req, Res>(
   deps: CallDeps,
   method: RpcMethod<Req, Res>,
   request: Req,
-  { timeoutMs = deps.timeoutMs, attemptMs = Number.POSITIVE_INFINITY, isIdempotent = false, doubts }: RequestOptions,
+  {
+    timeoutMs = deps.timeoutMs,
+    attemptMs = Number.POSITIVE_INFINITY,
+    isIdempotent = false,
+    doubts,
+    onUnknown,
+  }: RequestOptions,
 ): Task<Res> {
   const { path } = method;
   const kind = kindOf(path, request);
@@ -73,6 +81,7 @@ export function* call<Req, Res>(
       const isTimeout = end.status.code === StatusCode.DeadlineExceeded;
       const error = isTimeout ? timedOut(timeoutMs) : retries.errorOf(failure, end.status.message, end.status);
       mayHaveApplied ||= kind === "write" && failure.mayHaveApplied && !end.isUnsent;
+      if (mayHaveApplied) onUnknown?.();
       if (!retries.learn(route, failure) || (mayHaveApplied && !isRepeatable)) throw error;
       if (isTimeout) limitMs *= 2;
       yield* retries.backOff(error);

@@ -100,7 +100,7 @@ function attach(txn: TxnRequest, leases: ReadonlyMap<number, bigint>, readsPrevi
     if (ttl === undefined) return op;
     return { request: { ...request, value: { ...put, lease: leases.get(ttl)!, prevKv: put.prevKv || readsPrevious } } };
   };
-  return { compare: txn.compare, success: txn.success.map(withLease), failure: txn.failure.map(withLease) };
+  return { ...txn, success: txn.success.map(withLease), failure: txn.failure.map(withLease) };
 }
 
 /** The new leases by TTL that no applied put has, and how many replaced values had each old lease. */

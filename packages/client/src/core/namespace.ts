@@ -36,6 +36,9 @@ export type Translation<Req = unknown, Res = unknown> = {
 /** If `isAbsolute` is set, the key has all its prefixes already, so the comparison is the same in every namespace. */
 export type PlacedCompare = Compare & { readonly isAbsolute?: true };
 
+/** If `isAbsolute` is set, all keys of the request have their prefixes already. It must return no keys. */
+export type PlacedRequest<Request> = Request & { readonly isAbsolute?: true };
+
 /** The calls and watches of `rpc` within a namespace. */
 export function inNamespace(rpc: Rpc, prefix: Uint8Array): Rpc {
   if (prefix.length === 0) return rpc;
@@ -202,6 +205,7 @@ class Namespace {
   });
 
   readonly #opIn = ({ request }: RequestOp): RequestOp => {
+    if ((request?.value as PlacedRequest<object> | undefined)?.isAbsolute === true) return { request };
     switch (request?.kind) {
       case "requestRange":
         return { request: { ...request, value: this.interval<RangeRequest>(request.value) } };

@@ -63,6 +63,12 @@ export function rangeAt({ responses }: TxnResponse, index: number): RangeRespons
   return response?.kind === "responseRange" ? response.value : undefined;
 }
 
+/** The response to the nested transaction at `index` of the branch that was applied. */
+export function txnAt({ responses }: TxnResponse, index: number): TxnResponse | undefined {
+  const response = responses[index]?.response;
+  return response?.kind === "responseTxn" ? response.value : undefined;
+}
+
 export function rowsAt(response: TxnResponse, index: number): readonly KeyValue[] {
   return rangeAt(response, index)?.kvs ?? [];
 }

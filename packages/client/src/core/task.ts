@@ -127,6 +127,24 @@ export function race<T>(...operations: readonly Operation<T>[]): Operation<T> {
   };
 }
 
+/** Runs the tasks at the same time, and returns their results in order when all have ended. */
+export function allSettled<T>(tasks: readonly Task<T>[]): Task<Result<T>[]> {
+  return perform((done) => {
+    const results: Result<T>[] = [];
+    let running = tasks.length;
+    if (running === 0) done({ value: results });
+    const cancels = tasks.map((task, i) =>
+      operationOf(task)((result) => {
+        results[i] = result;
+        if (--running === 0) done({ value: results });
+      }),
+    );
+    return () => {
+      for (const cancel of cancels) cancel();
+    };
+  });
+}
+
 /** Never ends if `ms` is infinite. */
 export function delay(host: Host, ms: number): Operation<undefined> {
   return (done) => (Number.isFinite(ms) ? host.after(ms, () => done(DONE)) : ignore);
