@@ -6,9 +6,12 @@ export type { Cluster, Member } from "./cluster.ts";
 export type { Isolation } from "./core/access-set.ts";
 export type { EndpointState, EndpointStatus } from "./core/endpoint.ts";
 export { ClientError, type ClientErrorCode } from "./core/errors.ts";
+export type { JobCounts, JobState } from "./core/queue/inspect.ts";
 export type { Election } from "./election.ts";
 export type { Entry, WatchEvent } from "./entry.ts";
 export type { IncrementOptions } from "./increment.ts";
+export type { Job, JobInfo } from "./job.ts";
+export type { JobOptions, JobRef, PushResult, QueueRef } from "./job-op.ts";
 export type { Schema } from "./json.ts";
 export type { JsonValues } from "./json-values.ts";
 export type { Keyspace, ListOptions, SessionOptions } from "./keyspace.ts";
@@ -35,10 +38,11 @@ export {
   type TxnResult,
 } from "./op.ts";
 export type { ClientOptions, SecretOption } from "./options.ts";
-export type { Job, Queue } from "./queue.ts";
+export type { PushOptions, Queue } from "./queue.ts";
 export type { RegisterOptions, Registration } from "./registration.ts";
 export type { CallOptions, StatusOption } from "./scope.ts";
 export type { Leadership, Lock, Session } from "./session.ts";
 export type { Transaction, TransactOptions, UpdateOptions } from "./transaction.ts";
 export type { View } from "./view.ts";
 export type { Watch, WatchBatch, WatchOptions } from "./watch.ts";
+export type { Worker, WorkOptions } from "./worker.ts";

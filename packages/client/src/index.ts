@@ -25,7 +25,12 @@ export type {
   StreamListener,
   UnaryEnd,
 } from "./core/ports.ts";
-export { type Claim, JobQueue } from "./core/queue.ts";
+export type { Claim } from "./core/queue/claim.ts";
+export { CLOCK_LEASE_SECONDS } from "./core/queue/clock.ts";
+export { Consumers } from "./core/queue/consumers.ts";
+export { ackOp, pushOp, sendWithJobs } from "./core/queue/job-ops.ts";
+export { JobQueue } from "./core/queue/job-queue.ts";
+export { QueueWorker, type Thrown } from "./core/queue/worker.ts";
 export { type KeptKey, register } from "./core/registration.ts";
 export { persist, persistentCall, type Rpc } from "./core/rpc.ts";
 export { grantLease, LeaseSession, openSession } from "./core/session.ts";

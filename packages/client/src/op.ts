@@ -31,6 +31,15 @@ import {
 import { invalidArgument } from "./core/errors.ts";
 import type { ExpiringPut } from "./core/expiring-puts.ts";
 import { Entry, entryOf } from "./entry.ts";
+import {
+  ackRequest,
+  type JobOptions,
+  type JobRef,
+  type PushResult,
+  pushRequest,
+  pushResult,
+  type QueueRef,
+} from "./job-op.ts";
 
 export type ReadOptions = {
   /** Reads the state at this revision, which must not be compacted. */
@@ -146,6 +155,10 @@ export type OpBuilders = {
   put(key: Bytes, value: Bytes, options?: PutOptions): Op<PutResult>;
   delete(keys: Bytes | KeyRange, options?: DeleteOptions): Op<DeleteResult>;
   txn<const S extends readonly Op[] = [], const F extends readonly Op[] = []>(txn: Txn<S, F>): Op<TxnResult<S, F>>;
+  /** Pushes a job. The queue may be in any namespace of the transaction's client. */
+  push(queue: QueueRef, value: Bytes, options?: JobOptions): Op<PushResult>;
+  /** Finishes a job. If the job was lost, neither branch is applied and the transaction rejects with `LockLost`. */
+  ack(job: JobRef): Op<undefined>;
 };
 
 export const op: OpBuilders = {
@@ -172,6 +185,8 @@ export const op: OpBuilders = {
     return opOf({ kind: "requestDeleteRange", value: deleteRequest(keys, options) }, deleteResult);
   },
   txn: (txn) => opOf({ kind: "requestTxn", value: txnRequest(txn) }, txnDecoder(txn)),
+  push: (queue, value, options = {}) => ({ request: pushRequest(queue, value, options), decode: pushResult }),
+  ack: (job) => ({ request: ackRequest(job), decode: () => undefined }),
 };
 
 /** Given a range, a comparison must hold for all its keys. The version and the revisions of a missing key are 0. */

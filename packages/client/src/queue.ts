@@ -1,102 +1,110 @@
-/** A queue of jobs among processes, and a job that was taken from one. */
-/// <reference lib="esnext.disposable" preserve="true" />
-import { type Bytes, bytesOf, checkOptions, keyOf, type StoredBytes, textOf } from "./bytes.ts";
-import { type Claim, JobQueue } from "./core/queue.ts";
-import { createdAt } from "./core/requests.ts";
+/** A queue of jobs among processes. */
+import { type Bytes, bytesOf, checkOptions, keyOf } from "./bytes.ts";
+import { guardFailed } from "./core/errors.ts";
+import { Consumers } from "./core/queue/consumers.ts";
+import { countJobs, INDEXES, type JobCounts, JobPages, type JobState, resolveFailed } from "./core/queue/inspect.ts";
+import { JobQueue } from "./core/queue/job-queue.ts";
 import { operationOf } from "./core/task.ts";
-import { Entry } from "./entry.ts";
-import type { Schema } from "./json.ts";
+import { Job, JobInfo } from "./job.ts";
+import { JOB_OPTIONS, type JobOptions, pushRequest, pushResult, storedId } from "./job-op.ts";
 import { type LockOptions, ttlOf, withinTimeout } from "./lock.ts";
-import type { Comparison } from "./op.ts";
+import { choose, comparesOf, type GuardOption } from "./op.ts";
 import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
-import { Leased } from "./session.ts";
+import { Worker, type WorkOptions } from "./worker.ts";
+
+export type PushOptions = JobOptions & GuardOption & CallOptions;
+
+/** A `take` with a shorter timeout is taken for a poll. */
+const BRIEF_MS = 2_000;
+
+const consumersByClient = new WeakMap<Scope["shared"], Consumers>();
+
+function consumersOf(scope: Scope): Consumers {
+  const consumers =
+    consumersByClient.get(scope.shared) ?? new Consumers((close) => scope.add(() => promiseOf(operationOf(close()))));
+  consumersByClient.set(scope.shared, consumers);
+  return consumers;
+}
 
 /** Jobs are taken in the order in which they were pushed, each at least once. */
 export class Queue {
   readonly #scope: Scope;
-  readonly #name: Uint8Array;
   readonly #queue: JobQueue;
 
   /** @internal */
   constructor(scope: Scope, name: Bytes) {
     this.#scope = scope;
-    this.#name = keyOf(name, "name");
-    this.#queue = new JobQueue(scope.rpc, this.#name);
+    this.#queue = new JobQueue(scope.rpc, scope.nameOf(keyOf(name, "name")));
+  }
+
+  /** @internal */
+  get core(): JobQueue {
+    return this.#queue;
   }
 
   /** Resolves to the id of the job when it is stored. */
-  async push(value: Bytes, options: CallOptions = {}): Promise<string> {
-    checkOptions(options, CALL_OPTIONS);
-    const scope = this.#scope;
-    const call = { input: bytesOf(value, "value"), timeoutMs: checkTimeout(options.timeoutMs) ?? scope.rpc.timeoutMs };
-    const push = scope.shared.pushes.submit(scope.nameOf(this.#name), call, () => this.#queue.pushStep());
-    return promiseOf(push, options.signal, true);
+  async push(value: Bytes, options: PushOptions = {}): Promise<string> {
+    checkOptions(options, JOB_OPTIONS, ["guard"], CALL_OPTIONS);
+    const { id, delayMs, guard } = options;
+    if (id === undefined && delayMs === undefined && guard === undefined) return this.#pushInBatch(value, options);
+    const compare = comparesOf(guard === undefined ? [] : [guard].flat());
+    const success = [pushRequest(this, value, { id, delayMs })];
+    const { succeeded, responses } = await this.#scope.txn({ compare, success, failure: [] }, options);
+    if (!succeeded) throw guardFailed();
+    return pushResult(responses[0]!).id;
+  }
+
+  /**
+   * Calls `handler` for each job, through outages, until the worker is closed. A job is done when the handler returns.
+   * If it throws, the job is tried again after a delay, and after its last attempt it is kept as failed.
+   */
+  work(handler: (job: Job) => unknown, options: WorkOptions = {}): Worker {
+    return new Worker(this.#scope, { queue: this.#queue, consumers: consumersOf(this.#scope) }, handler, options);
   }
 
   /** Waits for a job. It returns to the queue `ttl` seconds after this process has died. */
   async take(options: LockOptions = {}): Promise<Job> {
-    const take = operationOf(this.#queue.take(ttlOf(options)));
-    return new Job(this.#scope, this.#queue, await withinTimeout(this.#scope, take, options, "no job was taken"));
-  }
-}
-
-/** No other consumer gets it until it is released or `signal` fires. */
-export class Job extends Leased {
-  /** A job keeps its ID when it is delivered again. */
-  readonly id: string;
-  readonly key: string;
-  readonly value: StoredBytes;
-  /** Holds in a transaction only while this consumer has the job. */
-  readonly guard: Comparison;
-  readonly #queue: JobQueue;
-  readonly #claim: Claim;
-  readonly #entry: Entry;
-
-  /** @internal */
-  constructor(scope: Scope, queue: JobQueue, claim: Claim) {
-    super(scope, claim.session);
-    this.#queue = queue;
-    this.#claim = claim;
-    this.#entry = new Entry(claim.job);
-    this.id = textOf(claim.id);
-    this.key = this.#entry.key;
-    this.value = this.#entry.value;
-    this.guard = scope.guardOf(createdAt(claim.key, claim.token));
+    const scope = this.#scope;
+    const take = consumersOf(scope).take(this.#queue, ttlOf(options), (options.timeoutMs ?? BRIEF_MS) < BRIEF_MS);
+    return new Job(scope, await withinTimeout(scope, take, options, "no job was taken"));
   }
 
-  text(): string {
-    return this.#entry.text();
-  }
-
-  /** As `Entry.json`. */
-  json<T = unknown>(schema?: Schema<unknown, T>): T {
-    return this.#entry.json(schema);
-  }
-
-  /**
-   * Removes the job from the queue. Rejects with `LockLost` if it has returned there. After any other error it
-   * returns there, unless it was removed after all.
-   */
-  async ack(options: CallOptions = {}): Promise<void> {
+  /** Resolves to the number of jobs in each state. */
+  async counts(options: CallOptions = {}): Promise<JobCounts> {
     checkOptions(options, CALL_OPTIONS);
-    const ack = operationOf(this.#queue.ack(this.#claim, checkTimeout(options.timeoutMs)));
-    try {
-      await promiseOf(ack, options.signal, true);
-    } finally {
-      await this.revoke("the job was acknowledged");
-    }
+    return promiseOf(operationOf(countJobs(this.#queue, checkTimeout(options.timeoutMs))), options.signal);
   }
 
-  /** Returns the job to its place in the queue, unless it was acknowledged. It never fails. */
-  release(): Promise<void> {
-    return this.revoke("the job was released");
+  /** Yields the jobs of one state at one revision: delayed ones as they become due, and others as they were pushed. */
+  async *list(state: JobState, options: CallOptions = {}): AsyncGenerator<JobInfo, void> {
+    checkOptions(options, CALL_OPTIONS);
+    choose(INDEXES, state, "state");
+    const pages = new JobPages(this.#queue, state, checkTimeout(options.timeoutMs));
+    while (!pages.isDone)
+      for (const job of await promiseOf(operationOf(pages.next()), options.signal))
+        yield new JobInfo(this.#scope, state, job);
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.release();
+  /** Returns a failed job to the queue, with all its attempts. Resolves to false if no failed job has this ID. */
+  retry(id: string, options: CallOptions = {}): Promise<boolean> {
+    return this.#resolveFailed(id, "retry", options);
   }
 
-  override toJSON(): object {
-    return { ...super.toJSON(), value: this.text() };
+  /** Deletes a failed job. Resolves to false if no failed job has this ID. */
+  remove(id: string, options: CallOptions = {}): Promise<boolean> {
+    return this.#resolveFailed(id, "remove", options);
+  }
+
+  #pushInBatch(value: Bytes, { timeoutMs, signal }: CallOptions): Promise<string> {
+    const [{ shared, rpc }, queue] = [this.#scope, this.#queue];
+    const call = { input: bytesOf(value, "value"), timeoutMs: checkTimeout(timeoutMs) ?? rpc.timeoutMs };
+    const push = shared.pushes.submit(queue.layout.prefix, call, () => queue.pushStep());
+    return promiseOf(push, signal, true);
+  }
+
+  async #resolveFailed(id: string, action: "retry" | "remove", options: CallOptions): Promise<boolean> {
+    checkOptions(options, CALL_OPTIONS);
+    const task = resolveFailed(this.#queue, storedId(id), action, checkTimeout(options.timeoutMs));
+    return promiseOf(operationOf(task), options.signal, true);
   }
 }

@@ -10,6 +10,7 @@ import { ClientError, clientClosed, invalidArgument, outcomeUnknown } from "./co
 import { sendTxn } from "./core/expiring-puts.ts";
 import { inNamespace, type PlacedCompare } from "./core/namespace.ts";
 import type { Host, RpcMethod } from "./core/ports.ts";
+import { closeAcked, hasJobOps, type Sender, sendWithJobs } from "./core/queue/job-ops.ts";
 import type { Rpc } from "./core/rpc.ts";
 import { type Operation, operationOf, type Result, type Task } from "./core/task.ts";
 import { Turns } from "./core/turns.ts";
@@ -70,10 +71,14 @@ export class Scope {
     return promiseOf(operation, signal, signal !== undefined && kindOf(method.path, request) === "write");
   }
 
-  /** A transaction whose puts may have a `ttl`. @param doubts see `RequestOptions`. */
+  /** Sends a transaction that may have jobs, and puts with a `ttl`. @param doubts see `RequestOptions`. */
   txn(request: TxnRequest, { signal, timeoutMs }: CallOptions, doubts?: number): Promise<TxnResponse> {
-    const operation = sendTxn(this.rpc, request, { timeoutMs: checkTimeout(timeoutMs), doubts }, this.background);
-    return promiseOf(operation, signal, signal !== undefined && kindOf(KVService.txn.path, request) === "write");
+    const { rpc } = this;
+    const options = { timeoutMs: checkTimeout(timeoutMs), doubts };
+    const send = (txn: TxnRequest): Operation<TxnResponse> => sendTxn(rpc, txn, options, this.background);
+    if (!hasJobOps(request))
+      return promiseOf(send(request), signal, signal !== undefined && kindOf(KVService.txn.path, request) === "write");
+    return commitJobs(request, { rpc, timeoutMs: timeoutMs ?? rpc.timeoutMs, send }, signal);
   }
 
   /** Closing the scope waits for the task. */
@@ -114,6 +119,12 @@ export class Scope {
       await Promise.all(open.map(async (close) => close()));
     }
   }
+}
+
+async function commitJobs(request: TxnRequest, sender: Sender, signal: AbortSignal | undefined): Promise<TxnResponse> {
+  const response = await promiseOf(operationOf(sendWithJobs(request, sender)), signal, true);
+  await promiseOf(operationOf(closeAcked(request)));
+  return response;
 }
 
 function newShared(host: Host): Shared {

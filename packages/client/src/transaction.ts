@@ -6,6 +6,7 @@ import { ClientError, guardFailed, invalidArgument } from "./core/errors.ts";
 import { refreshHistory } from "./core/rpc.ts";
 import { operationOf, pauseAfterConflicts, perform } from "./core/task.ts";
 import { type Entry, entryOf } from "./entry.ts";
+import { ackRequest, type JobOptions, type JobRef, pushRequest, type QueueRef } from "./job-op.ts";
 import { comparesOf, type GuardOption, op, type PutOptions, type TtlOption } from "./op.ts";
 import { CALL_OPTIONS, type CallOptions, promiseOf, type Scope } from "./scope.ts";
 
@@ -85,6 +86,18 @@ export class Transaction {
   delete(key: Bytes): void {
     this.#checkOpen();
     this.#accesses.addWrite(keyOf(key), op.delete(key).request);
+  }
+
+  /** Pushes a job with the commit. The queue may be in any namespace of this client. */
+  push(queue: QueueRef, value: Bytes, options: JobOptions = {}): void {
+    this.#checkOpen();
+    this.#accesses.addJobOp(pushRequest(queue, value, options));
+  }
+
+  /** Finishes a job with the commit. If the job was lost, nothing is written and the call rejects with `LockLost`. */
+  ack(job: JobRef): void {
+    this.#checkOpen();
+    this.#accesses.addJobOp(ackRequest(job));
   }
 
   /** Undefined after a conflict. */

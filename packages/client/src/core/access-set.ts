@@ -33,6 +33,7 @@ export class AccessSet {
   readonly #guards: readonly Compare[];
   readonly #reads = new Map<string, Access>();
   readonly #writes = new Map<string, Access & { readonly op: RequestOp }>();
+  readonly #jobOps: RequestOp[] = [];
   /** Holds the revision of the first read, if all reads are at one revision. */
   #revision = 0;
 
@@ -63,11 +64,16 @@ export class AccessSet {
     this.#writes.set(latin1FromBytes(key), { key, row, op });
   }
 
+  /** `op` pushes or acknowledges a job. Reads do not see it, and it conflicts with nothing. */
+  addJobOp(op: RequestOp): void {
+    this.#jobOps.push(op);
+  }
+
   /**
    * Undefined if there is nothing to commit or to check. Guards enclose the rest, so that their failure is distinct.
    */
   commitRequest(): TxnRequest | undefined {
-    const success = [...this.#writes.values()].map(({ op }) => op);
+    const success = [...this.#writes.values()].map(({ op }) => op).concat(this.#jobOps);
     const txn = { compare: this.#conflictChecks(), success, failure: [] };
     if (this.#guards.length > 0)
       return { compare: [...this.#guards], success: [{ request: { kind: "requestTxn", value: txn } }], failure: [] };

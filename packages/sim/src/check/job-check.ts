@@ -100,13 +100,18 @@ function checkOrder(
   }
 }
 
-/** An acknowledgement succeeds also if another consumer has finished the job. */
+/** An acknowledgement succeeds only if its own claim has finished the job, and fails with `LockLost` only if not. */
 function checkAcks({ history, replay, findings }: CheckContext): void {
+  const finishedAt = new Map<number | undefined, number>();
+  for (const { key, kv, revision } of changesUnder(replay, JOBS)) {
+    const claim = replay.model.valueAt(CLAIMS + key.slice(JOBS.length), revision - 1);
+    if (kv === undefined) finishedAt.set(claim?.createRevision, revision);
+  }
   for (const { client, id, token, error, returned } of callsOf(history, "ack")) {
-    if (error !== undefined) continue;
-    let revision = revisionBefore(replay, returned);
-    while (revision > token && replay.model.valueAt(JOBS + id, revision) !== undefined) revision--;
-    if (revision <= token)
-      findings.add("job not removed", `client ${client} acknowledged job ${id}, which stayed`, [], returned);
+    const revision = finishedAt.get(token);
+    if (error === undefined && (revision === undefined || revision > revisionBefore(replay, returned)))
+      findings.add("job not removed", `client ${client} acknowledged job ${id}, but did not finish it`, [], returned);
+    if (error !== undefined && error !== "OutcomeUnknown" && revision !== undefined)
+      findings.add("failed ack applied", `client ${client} finished job ${id}, but got ${error}`, [], returned);
   }
 }

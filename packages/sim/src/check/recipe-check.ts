@@ -12,6 +12,7 @@ import { checkJobs } from "./job-check.ts";
 import type { LeaseCheckOptions } from "./lease-check.ts";
 import { type CheckContext, changesUnder, isBefore, type Replay } from "./replay.ts";
 import { revisionBefore } from "./service-findings.ts";
+import { checkWorkers } from "./worker-check.ts";
 
 export function checkRecipes(history: History, replay: Replay, leases: LeaseCheckOptions): Violation[] {
   if ((history.recipeCalls ?? []).length === 0) return [];
@@ -20,6 +21,7 @@ export function checkRecipes(history: History, replay: Replay, leases: LeaseChec
     run.findings.add(rule, `client ${client} ${predicate}`, [], returned);
   checkRegistrations(run);
   checkJobs(run, leases.toleranceMs);
+  checkWorkers(run, leases);
   checkCounter(run);
   checkExpiry(run, leases);
   checkGetMany(run);

@@ -89,6 +89,10 @@ describe("sim/client/recipes", () => {
     "job out of order": () =>
       rulesAfter("queue", "push", ({ called }) => ({ called: { ...called, order: -called.order } })),
     "job not removed": () => rulesAfter("queue", "ack", ({ called }) => ({ returned: called })),
+    "failed ack applied": () => rulesAfter("queue", "ack", () => ({ error: "LockLost" })),
+    "wrong push": () => rulesAfter("worker", "submit", () => ({ isStored: false })),
+    "wrong attempt": () => rulesAfter("worker", "run", () => ({ attempt: 1 })),
+    "delay ended early": () => rulesAfter("worker", "submit", () => ({ delayMs: 60_000 })),
     "increment lost": () => rulesAfter("utilities", "increment", ({ by }) => ({ by: by + 1 })),
     "wrong count": () => rulesAfter("utilities", "increment", () => ({ count: undefined, error: "Timeout" })),
     "key expired early": () => rulesAfter("utilities", "expiringPut", () => ({ ttl: 60 })),

@@ -9,7 +9,7 @@
 import { assert } from "@quorate/base";
 import { persistentCall } from "@quorate/client";
 import { encodeUtf8, KVService, newRangeRequest } from "@quorate/proto";
-import { QUEUE_NAME, REGISTRY_PREFIX } from "../history/recipe-call.ts";
+import { QUEUE_NAME, REGISTRY_PREFIX, WORKER } from "../history/recipe-call.ts";
 import { isRecipe, type Profile, type WorkloadOptions } from "../run/plan.ts";
 import type { Counts } from "./attempts.ts";
 import type { ClientWorld, Workload } from "./client-world.ts";
@@ -27,6 +27,7 @@ import { registrationTurns } from "./profiles/registration.ts";
 import { SEMAPHORE, semaphoreTurns } from "./profiles/semaphore.ts";
 import { uniformTurn } from "./profiles/uniform.ts";
 import { UTILITIES_PREFIX, utilitiesTurn } from "./profiles/utilities.ts";
+import { workerTurns } from "./profiles/worker.ts";
 import { newKeySpace } from "./requests/keys.ts";
 import { Leases } from "./requests/leases.ts";
 import { Values } from "./requests/values.ts";
@@ -59,6 +60,7 @@ function turnsOf({ profile, users = 0 }: WorkloadOptions): CreateTurn {
     registration: registrationTurns(),
     semaphore: semaphoreTurns(),
     queue: queueTurns(),
+    worker: workerTurns(),
     utilities: utilitiesTurn,
   };
   return (ctx, options) => {
@@ -98,6 +100,7 @@ const WATCHED: Readonly<Record<Profile, (options: WorkloadOptions) => string>> =
   registration: () => REGISTRY_PREFIX,
   semaphore: () => `${SEMAPHORE}/`,
   queue: () => `${QUEUE_NAME}/`,
+  worker: () => `${WORKER.queue}/`,
   utilities: () => UTILITIES_PREFIX,
 };
 

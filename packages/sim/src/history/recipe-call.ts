@@ -7,6 +7,8 @@ import type { Moment } from "./moment.ts";
 
 export const REGISTRY_PREFIX = "services/";
 export const QUEUE_NAME = "work";
+export const WORKER = { queue: "tasks", attempts: 3, backoffMs: 1_000 } as const;
+export const EFFECTS_PREFIX = "effects/";
 export const COUNTER_KEY = "misc/count";
 export const EXPIRING_PREFIX = "misc/expiring/";
 
@@ -27,6 +29,12 @@ type Kinds = {
     released: Moment | undefined;
   };
   readonly ack: { readonly id: string; readonly token: number; readonly error: ClientErrorCode | undefined };
+  /** A push in a transaction. `isStored` is undefined if its outcome is unknown. */
+  readonly submit: { readonly value: string; readonly delayMs: number; readonly isStored: boolean | undefined };
+  /** A worker has called its handler. */
+  readonly run: { readonly value: string; readonly attempt: number };
+  /** The process of a worker or a producer has ended without cleaning up. */
+  readonly restart: object;
   readonly increment: {
     readonly by: number;
     readonly count: number | undefined;

@@ -210,7 +210,7 @@ export const PROFILES = ["uniform", "hotKey", "bank", "lock", "kubernetes", "lea
  * Profiles for the client's recipes. They repeat writes, so they do not run on real clusters, where a value must
  * identify its write.
  */
-export const RECIPES = ["registration", "semaphore", "queue", "utilities"] as const;
+export const RECIPES = ["registration", "semaphore", "queue", "worker", "utilities"] as const;
 export type Profile = (typeof PROFILES | typeof RECIPES)[number];
 
 export function isRecipe(profile: Profile): boolean {

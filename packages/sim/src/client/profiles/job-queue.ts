@@ -3,8 +3,18 @@
  * cut off or die. Producers sometimes wait for the queue to be empty, and consumers end only when it is.
  */
 import { latin1FromBytes, type Prng } from "@quorate/base";
-import { attempt, Batches, type Claim, JobQueue, operationOf } from "@quorate/client";
-import { encodeUtf8, newRangeRequest } from "@quorate/proto";
+import {
+  attempt,
+  Batches,
+  type Claim,
+  Consumers,
+  ignore,
+  JobQueue,
+  operationOf,
+  perform,
+  type Rpc,
+} from "@quorate/client";
+import { newRangeRequest } from "@quorate/proto";
 import type { Moment } from "../../history/history.ts";
 import { QUEUE_NAME } from "../../history/recipe-call.ts";
 import { prefixed } from "../requests/keys.ts";
@@ -13,7 +23,6 @@ import { type ClientContext, type CreateTurn, FINISHED, sideRequest } from "./co
 import { holdWhileCutOff } from "./lock.ts";
 import { burst, outlast, randomDeadline, randomTtl, recordCall, seekToken, until, untilRead } from "./recipe.ts";
 
-const NAME = encodeUtf8(QUEUE_NAME);
 const COUNT_JOBS = { ...prefixed(`${QUEUE_NAME}/jobs/`), countOnly: true };
 /** Few enough for one consumer to finish while the cluster recovers. */
 const MAX_BACKLOG = 8;
@@ -41,7 +50,7 @@ function* produce(ctx: ClientContext, random: Prng, busy: Busy): Script {
     // Each consumer reads the queue for a job, and one takes and acknowledges it.
     client.calls += 4;
     const [input, called] = [ctx.inputs.values.next(), world.history.now()];
-    const newStep = () => new JobQueue(core, NAME).pushStep();
+    const newStep = () => new JobQueue(core, QUEUE_NAME).pushStep();
     const result = rethrowBug(yield* attempt(batches.submit("", { input, timeoutMs: core.timeoutMs }, newStep)));
     const id = result.error === undefined ? result.value : undefined;
     recordCall(ctx, called, { kind: "push", value: latin1FromBytes(input), id, error: result.error?.code });
@@ -57,25 +66,27 @@ function* consume(ctx: ClientContext, random: Prng, busy: Busy): Script {
     yield* untilRead(ctx, COUNT_JOBS, ({ count }) => count === 0);
     isOver = true;
   }
+  let consumers: { readonly rpc: Rpc; readonly all: Consumers; readonly ttl: number } | undefined;
   busy.consumers++;
   while (!isOver) {
     seekToken(ctx, random);
-    const queue = new JobQueue(ctx.client.core, NAME);
+    const queue = new JobQueue(ctx.client.core, QUEUE_NAME);
     const called = ctx.world.history.now();
     const ends = [randomDeadline(ctx, random, ctx.isStopping() ? 0 : 0.15), operationOf(drained())];
-    const { value: claim, hasFailed } = yield* outlast(ctx, queue.take(randomTtl(random)), ...ends);
-    if (claim !== undefined) yield* work(ctx, random, { queue, claim, called });
+    if (consumers?.rpc !== queue.rpc)
+      consumers = { rpc: queue.rpc, all: new Consumers(() => ignore), ttl: randomTtl(random) };
+    const take = consumers.all.take(queue, consumers.ttl, random.chance(0.2));
+    const { value: claim, hasFailed } = yield* outlast(ctx, perform(take), ...ends);
+    if (claim !== undefined) yield* work(ctx, random, claim, called);
     isOver ||= hasFailed;
   }
   busy.consumers--;
 }
 
-type Taken = { readonly queue: JobQueue; readonly claim: Claim; readonly called: Moment };
-
-function* work(ctx: ClientContext, random: Prng, { queue, claim, called }: Taken): Script {
+function* work(ctx: ClientContext, random: Prng, claim: Claim, called: Moment): Script {
   const { history } = ctx.world;
   const { token, session } = claim;
-  const [id, value] = [latin1FromBytes(claim.id), latin1FromBytes(claim.job.value)];
+  const [id, value] = [claim.name, latin1FromBytes(claim.job.value)];
   const released = undefined as Moment | undefined;
   const take = recordCall(ctx, called, { kind: "take", id, value, token, lease: session.id, released });
   session.ended(() => (take.released ??= history.now()));
@@ -89,7 +100,7 @@ function* work(ctx: ClientContext, random: Prng, { queue, claim, called }: Taken
   else if (dice < 20) return yield* session.close(FINISHED);
   const ackCalled = history.now();
   take.released ??= ackCalled;
-  const { error } = rethrowBug(yield* attempt(operationOf(queue.ack(claim))));
+  const { error } = rethrowBug(yield* attempt(operationOf(claim.ack())));
   recordCall(ctx, ackCalled, { kind: "ack", id, token, error: error?.code });
   yield* session.close(FINISHED);
 }

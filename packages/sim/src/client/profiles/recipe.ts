@@ -15,7 +15,7 @@ const POLL_MS = 250;
 const MAX_WAIT_MS = 2_000;
 const MAX_STAGGER_MS = 20;
 /** Alarms, and errors that the client does not know. A wait outlasts all others. */
-const ENDS_A_WAIT: readonly string[] = ["NoSpace", "Corrupt", "Internal"];
+export const ENDS_A_WAIT: readonly string[] = ["NoSpace", "Corrupt", "Internal"];
 
 export function randomTtl(random: Prng): number {
   return 2 + random.below(3);

@@ -1,0 +1,194 @@
+/**
+ * The time of a queue, in whole seconds. It may fall behind real time, but never runs faster, and no client's clock has
+ * a part in it. It is the age of a long lease that nobody renews, plus the time at which that lease began.
+ *
+ * An election or a restore resets the age. So readers save the time now and then, and the first one that finds another
+ * term or history starts a new lease from the saved time.
+ */
+import { type Compare, type KeyValue, KVService, LeaseService, newRangeRequest, type RequestOp } from "@quorate/proto";
+import { underlying } from "../errors.ts";
+import { createdAt, deleteOp, firstKey, modifiedAt, putOp, rangeOp, together } from "../requests.ts";
+import { IDEMPOTENT, persist, type Rpc, refreshHistory } from "../rpc.ts";
+import { grantLease, randomId, revokeLease } from "../session.ts";
+import { attempt, ignore, operationOf, perform, type Task } from "../task.ts";
+import { type Delay, decodeRecord, encodeRecord, type Layout, noteIn, wholeOrZero } from "./layout.ts";
+
+/** The value of the key `clock`. The IDs are hexadecimal, and 0 stands for an unknown one. */
+type Saved = {
+  readonly lease: string;
+  readonly history: string;
+  readonly term: number;
+  /** The queue's time when the lease was granted. */
+  readonly start: number;
+  /** The latest time that a reader has saved. */
+  readonly time: number;
+};
+
+/** The key `clock` and the cluster's state at one moment. */
+type Stored = {
+  readonly row: KeyValue | undefined;
+  readonly saved: Saved;
+  readonly term: number;
+  readonly doubts: number;
+};
+
+/** The time is between `now` and `now + 1`. It is undefined if the clock has stopped or is missing. */
+export type Reading = Stored & { readonly now: number | undefined };
+
+/** A write that stores a due time must check `exists`, because a new clock starts at another time. */
+export type Time = { readonly now: number; readonly exists: Compare };
+
+/** The clock runs for this long without a reader. */
+export const CLOCK_LEASE_SECONDS: number = 90 * 86_400;
+const SAVE_SECONDS = 10;
+const MAX_KNOWN_LEASES = 64;
+
+export class QueueClock {
+  readonly #rpc: Rpc;
+  readonly #layout: Layout;
+  /** The latest time that this client has read, and the leases that led to it. A restore brings back one of those. */
+  #known: { readonly time: number; readonly leases: readonly string[] } = { time: 0, leases: [] };
+
+  constructor(rpc: Rpc, layout: Layout) {
+    this.#rpc = rpc;
+    this.#layout = layout;
+  }
+
+  /** Reads the time without writing. */
+  *read(): Task<Reading> {
+    for (let before = yield* this.#stored(); ; ) {
+      const { lease, start, time } = before.saved;
+      if (lease === "0") return { ...before, now: undefined };
+      const request = { ID: BigInt(`0x${lease}`), keys: false };
+      const { TTL, grantedTTL } = yield* perform(this.#rpc.call(LeaseService.leaseTimeToLive, request));
+      yield* refreshHistory(this.#rpc);
+      // Only a later read shows that the TTL is from the term in which the lease was granted.
+      const after = yield* this.#stored();
+      if (after.saved.lease === lease && after.doubts === before.doubts) {
+        // A member rounds the remaining time down.
+        const now = start + Math.max(0, grantedTTL - TTL - 1);
+        const isRunning = TTL > 0 && now >= time && this.#hasSameLeader(after);
+        if (isRunning) this.#remember(lease, now);
+        return { ...after, now: isRunning ? now : undefined };
+      }
+      before = after;
+    }
+  }
+
+  /** Reads the time, after starting the clock if necessary. */
+  *time(): Task<Time> {
+    for (;;) {
+      const reading = yield* this.read();
+      const { now, row } = reading;
+      if (needsWrite(reading)) yield* this.maintain(reading);
+      if (now !== undefined) return { now, exists: createdAt(this.#layout.clock, row!.createRevision) };
+    }
+  }
+
+  /** Saves the time of a running clock, or starts a stopped one. It does nothing if another client was faster. */
+  *maintain(reading: Reading): Task<void> {
+    if (reading.now === undefined) yield* this.#start(reading);
+    else yield* this.#replace(reading, this.#put({ ...reading.saved, time: reading.now }));
+  }
+
+  /** Deletes the clock and its lease, unless a job is delayed. */
+  *remove(): Task<void> {
+    const stored = yield* this.#stored();
+    const { lease } = stored.saved;
+    const timers = this.#layout.range("timers");
+    let isInUse = false;
+    try {
+      const isUnused = { ...createdAt(timers.key, 0), ...timers };
+      isInUse = (yield* this.#replace(stored, deleteOp(this.#layout.clock), isUnused)) === lease;
+    } finally {
+      if (!isInUse) this.#discard(lease);
+    }
+  }
+
+  *#start(stored: Stored): Task<void> {
+    const { row, saved, term } = stored;
+    const known = this.#known.leases.includes(saved.lease) ? this.#known.time : 0;
+    const start = row === undefined ? yield* this.#timeOfFirstTimer() : Math.max(saved.time, known);
+    const id = randomId(this.#rpc.host);
+    const lease = id.toString(16);
+    let isInUse = false;
+    this.#discard(saved.lease);
+    try {
+      yield* grantLease(this.#rpc, CLOCK_LEASE_SECONDS, undefined, id);
+      const put = this.#put({ lease, history: this.#history, term, start, time: start });
+      isInUse = (yield* this.#replace(stored, put)) === lease;
+    } finally {
+      if (!isInUse) this.#discard(lease);
+    }
+  }
+
+  /** There are timers without a clock only if the key was deleted, or was left out of a copy. */
+  *#timeOfFirstTimer(): Task<number> {
+    const read = together([rangeOp({ ...this.#layout.range("timers"), limit: 1 })]);
+    return noteIn(firstKey(yield* perform(this.#rpc.call(KVService.txn, read)), 0)).since;
+  }
+
+  /** Writes if the key is as it was read. Returns the lease that it names afterwards. */
+  *#replace({ row, doubts }: Stored, write: RequestOp, ...conditions: readonly Compare[]): Task<string | undefined> {
+    const key = this.#layout.clock;
+    const read = rangeOp({ key });
+    const compare = [modifiedAt(key, row?.modRevision ?? 0), ...conditions];
+    const txn = { compare, success: [write, read], failure: [read] };
+    const result = yield* attempt(this.#rpc.call(KVService.txn, txn, { ...IDEMPOTENT, doubts }));
+    if (result.error === undefined) return savedIn(firstKey(result.value, result.value.succeeded ? 1 : 0)).lease;
+    if (result.error.reason === "ClusterChanged") return undefined;
+    throw underlying(result.error);
+  }
+
+  *#stored(): Task<Stored> {
+    const rpc = this.#rpc;
+    const { kvs, header } = yield* perform(rpc.call(KVService.range, newRangeRequest({ key: this.#layout.clock })));
+    return { row: kvs[0], saved: savedIn(kvs[0]), term: header?.raftTerm ?? 0, doubts: rpc.history.doubts };
+  }
+
+  get #history(): string {
+    return this.#rpc.history.current.historyId.toString(16);
+  }
+
+  /** etcd has no history ID, and a proxy may leave the term out. */
+  #hasSameLeader({ saved, term }: Stored): boolean {
+    const agree = (a: string, b: string): boolean => a === b || a === "0" || b === "0";
+    return agree(`${saved.term}`, `${term}`) && agree(saved.history, this.#history);
+  }
+
+  #remember(lease: string, time: number): void {
+    const earlier = time < this.#known.time ? [] : this.#known.leases.filter((other) => other !== lease);
+    this.#known = { time, leases: [lease, ...earlier].slice(0, MAX_KNOWN_LEASES) };
+  }
+
+  #put(saved: Saved): RequestOp {
+    return putOp({ key: this.#layout.clock, value: encodeRecord(saved) });
+  }
+
+  /** Revoking a lease that is still in use only stops the clock, and the next reader starts it again. */
+  #discard(lease: string): void {
+    const rpc = this.#rpc;
+    if (lease !== "0") operationOf(persist(rpc.host, () => revokeLease(rpc, BigInt(`0x${lease}`))))(ignore);
+  }
+}
+
+export function needsWrite({ now, saved }: Reading): boolean {
+  return now === undefined || now - saved.time >= SAVE_SECONDS;
+}
+
+/** The current second may be nearly over, so it does not count. */
+export function delayFrom({ now }: Time, ms: number): Delay {
+  return { since: now, due: now + 1 + Math.ceil(ms / 1_000) };
+}
+
+function savedIn(row: KeyValue | undefined): Saved {
+  const { lease, history, term, start, time } = decodeRecord(row);
+  const idOf = (id: unknown): string => (typeof id === "string" && /^[\da-f]{1,16}$/.test(id) ? id : "0");
+  return {
+    lease: idOf(lease),
+    history: idOf(history),
+    term: wholeOrZero(term),
+    start: wholeOrZero(start),
+    time: wholeOrZero(time),
+  };
+}

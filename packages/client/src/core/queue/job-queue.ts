@@ -1,0 +1,110 @@
+/**
+ * One queue as a client sees it: its keys, its clock, the names of new jobs, and pushes without options.
+ *
+ * A name starts with the revision that the cluster had just before the push. So the order of the keys is that of the
+ * pushes, without a clock and without a counter for which producers would compete.
+ */
+import { KVService, newRangeRequest, SortOrder, type TxnRequest } from "@quorate/proto";
+import type { Batch, BatchedCall, Step } from "../batches.ts";
+import { IDEMPOTENT, type Rpc } from "../rpc.ts";
+import { randomId } from "../session.ts";
+import { perform, type Task } from "../task.ts";
+import { QueueClock } from "./clock.ts";
+import { Layout, numberAtStart, sortable } from "./layout.ts";
+
+type Push = BatchedCall<Uint8Array, string>;
+
+/** Half of a member's default limit of operations, and a sixth of its limit of bytes. */
+const MAX_PUSH_JOBS = 64;
+const MAX_PUSH_BYTES = 256 * 1024;
+/** A member sorts all jobs after a remembered position, so only a recent one saves work. */
+const RECENT_MS = 1_000;
+/** This character follows the digits. */
+const AFTER_POSITIONS = ":";
+
+export class JobQueue {
+  readonly rpc: Rpc;
+  readonly layout: Layout;
+  readonly clock: QueueClock;
+  #last = { position: 0, atMs: Number.NEGATIVE_INFINITY };
+  #maxPushJobs = MAX_PUSH_JOBS;
+  /** A producer of format 1 needed a permission only for `jobs/`. */
+  #readsOnlyJobs = false;
+
+  /** @param name includes its namespace, as a latin1 string. */
+  constructor(rpc: Rpc, name: string) {
+    this.rpc = rpc.root;
+    this.layout = new Layout(name);
+    this.clock = new QueueClock(this.rpc, this.layout);
+  }
+
+  /** Each call gives a value, and gets the name of its job. */
+  pushStep(): Step<Uint8Array, string> {
+    return (batch) => this.#push(batch);
+  }
+
+  /** Returns ascending names that follow those of all waiting jobs. */
+  *newNames(count: number, timeoutMs?: number): Task<string[]> {
+    const start = `${sortable(yield* this.#nextPosition(timeoutMs))}-${randomId(this.rpc.host).toString(36)}`;
+    const digits = Math.max(2, String(count - 1).length);
+    return Array.from({ length: count }, (_, i) => `${start}-${String(i).padStart(digits, "0")}`);
+  }
+
+  /** Jobs that were copied from another cluster can have positions above this cluster's revision. */
+  *#nextPosition(timeoutMs: number | undefined): Task<number> {
+    const { rpc, layout } = this;
+    const rangeEnd = layout.key("jobs", AFTER_POSITIONS);
+    let from = rpc.host.now() - this.#last.atMs < RECENT_MS ? this.#last.position : Number.MAX_SAFE_INTEGER;
+    for (;;) {
+      const key = layout.key("jobs", sortable(from));
+      const read = newRangeRequest({ key, rangeEnd, keysOnly: true, limit: 1, sortOrder: SortOrder.DESCEND });
+      const { kvs, header } = yield* perform(rpc.call(KVService.range, read, { timeoutMs }));
+      const [last, revision] = [kvs[0], header?.revision ?? 0];
+      if (last !== undefined || from <= revision) {
+        const position = Math.max(revision, last === undefined ? 0 : numberAtStart(layout.nameIn("jobs", last)) + 1);
+        this.#last = { position, atMs: rpc.host.now() };
+        return position;
+      }
+      from = revision;
+    }
+  }
+
+  *#push(batch: Batch<Uint8Array, string>): Task<void> {
+    const count = Math.min(this.#maxPushJobs, batch.calls().length);
+    if (count === 0) return;
+    const names = yield* this.newNames(count, batch.timeoutMs);
+    const calls = fitting(batch.calls(), count);
+    if (calls.length === 0) return;
+    const { error } = yield* batch.write(calls, (timeoutMs) =>
+      this.rpc.call(KVService.txn, this.#pushRequest(calls, names), { ...IDEMPOTENT, timeoutMs }),
+    );
+    if (error === undefined) for (const [i, call] of calls.entries()) call.end({ value: names[i]! });
+    else if (error.code === "PermissionDenied" && !this.#readsOnlyJobs) this.#readsOnlyJobs = true;
+    // The member has lower limits.
+    else if (calls.length > 1 && ["InvalidArgument", "RequestTooLarge"].includes(error.code))
+      this.#maxPushJobs = calls.length >> 1;
+    else throw error;
+  }
+
+  /** The request may be repeated. That stores the jobs again only if all of them were finished meanwhile. */
+  #pushRequest(calls: readonly Push[], names: readonly string[]): TxnRequest {
+    const areMissing = this.layout.areMissing(names[0]!, names.at(-1));
+    return {
+      compare: this.#readsOnlyJobs ? areMissing.slice(0, 1) : areMissing,
+      success: calls.flatMap(({ input }, i) => this.layout.putWaiting(names[i]!, input, 0)),
+      failure: [],
+    };
+  }
+}
+
+/** Returns the first calls that fit into one request, and at least one if there is any. */
+function fitting(calls: readonly Push[], maxJobs: number): Push[] {
+  const chosen: Push[] = [];
+  let bytes = 0;
+  for (const call of calls) {
+    bytes += call.input.length;
+    if (chosen.length === maxJobs || (chosen.length > 0 && bytes > MAX_PUSH_BYTES)) break;
+    chosen.push(call);
+  }
+  return chosen;
+}

@@ -1,0 +1,126 @@
+/**
+ * Moves delayed jobs back to their places when they are due, keeps the queue's clock running meanwhile, and removes it
+ * afterwards. Every consumer has a timekeeper, which leaves each write to those ahead in the line for a while.
+ */
+import { type KeyValue, KVService } from "@quorate/proto";
+import { type ClientError, underlying } from "../errors.ts";
+import { deleteOp, firstKey, modifiedAt, rangeOp, rowsAt, together } from "../requests.ts";
+import { IDEMPOTENT } from "../rpc.ts";
+import { allSettled, attempt, delay, operationOf, pauseAfter, perform, race, type Task } from "../task.ts";
+import { needsWrite } from "./clock.ts";
+import { Flag } from "./flag.ts";
+import type { JobQueue } from "./job-queue.ts";
+import { noteIn } from "./layout.ts";
+
+/** `id` stays the same for as long as nobody has made the write. */
+type Write = { readonly kind: "write"; readonly id: string; readonly task: Task<void>; readonly graceMs?: number };
+type Plan = Write | { readonly kind: "wait"; readonly ms: number };
+
+const MAX_TIMERS = 32;
+const MIN_POLL_MS = 200;
+const MAX_POLL_MS = 5_000;
+/** A producer that has started the clock gets this long to store its job. */
+const NEW_CLOCK_MS = 2_000;
+/** These errors keep delayed jobs from running until somebody acts, so they are reported. */
+const REFUSALS: readonly string[] = ["NoSpace", "Corrupt", "RequestTooLarge", "PermissionDenied", "FailedPrecondition"];
+
+export class Timekeeper {
+  /** This is lowered from a write until nothing more is to be written. Stopping then could leave the clock behind. */
+  readonly resting: Flag = new Flag();
+  readonly #queue: JobQueue;
+  readonly #patienceMs: () => number;
+  readonly #changed = new Flag();
+  #nextDue: number | undefined;
+  #undone: { readonly id: string; readonly untilMs: number } | undefined;
+
+  constructor(queue: JobQueue, patienceMs: () => number) {
+    this.#queue = queue;
+    this.#patienceMs = patienceMs;
+    this.resting.raise();
+  }
+
+  /** Notes that a job may have been delayed until `due`. */
+  notice(due: number): void {
+    if (this.#nextDue === undefined || due < this.#nextDue || due === Number.POSITIVE_INFINITY) this.#changed.raise();
+  }
+
+  *run(onRefused: (error: ClientError) => void): Task<never> {
+    const { host } = this.#queue.rpc;
+    yield* perform(this.#changed.raised);
+    for (let failures = 0; ; ) {
+      const result = yield* attempt(operationOf(this.#catchUp()));
+      this.resting.raise();
+      if (result.error !== undefined) {
+        if (REFUSALS.includes(result.error.reason)) onRefused(underlying(result.error) as ClientError);
+        yield* perform(pauseAfter(host, result.error, failures++));
+      } else {
+        failures = 0;
+        yield* perform(race(this.#changed.raised, delay(host, result.value)));
+      }
+    }
+  }
+
+  /** Makes the writes that are this consumer's turn, and returns the time until it must look again. */
+  *#catchUp(): Task<number> {
+    for (;;) {
+      this.#changed.lower();
+      this.#nextDue = undefined;
+      const plan = yield* this.#plan();
+      const waitMs = plan.kind === "wait" ? plan.ms : this.#waitBefore(plan);
+      if (plan.kind === "wait" || waitMs > 0) return waitMs;
+      this.resting.lower();
+      yield* plan.task;
+    }
+  }
+
+  #waitBefore({ id, graceMs = 0 }: Write): number {
+    if (!this.resting.isRaised) return 0;
+    const nowMs = this.#queue.rpc.host.now();
+    if (this.#undone?.id !== id) this.#undone = { id, untilMs: nowMs + graceMs + this.#patienceMs() };
+    return Math.floor(this.#undone.untilMs - nowMs);
+  }
+
+  /** The timers are read before the clock, so none is compared with a time from before it was set. */
+  *#plan(): Task<Plan> {
+    const { rpc, layout, clock } = this.#queue;
+    const reads = [rangeOp({ ...layout.range("timers"), limit: MAX_TIMERS }), rangeOp({ key: layout.clock })];
+    const response = yield* perform(rpc.call(KVService.txn, together(reads), IDEMPOTENT));
+    const [timers, row] = [rowsAt(response, 0), firstKey(response, 1)];
+    const [first] = timers;
+    if (first === undefined) {
+      if (row === undefined) return { kind: "wait", ms: Number.POSITIVE_INFINITY };
+      return { kind: "write", id: `remove ${row.modRevision}`, task: clock.remove(), graceMs: NEW_CLOCK_MS };
+    }
+    const reading = yield* clock.read();
+    if (reading.row?.createRevision !== row?.createRevision) return { kind: "wait", ms: 0 };
+    const { now } = reading;
+    if (now === undefined || needsWrite(reading))
+      return { kind: "write", id: `save ${reading.row?.modRevision}`, task: clock.maintain(reading) };
+    const due = timers.filter((timer) => layout.timerOf(timer).due <= now);
+    if (due.length > 0) return { kind: "write", id: layout.nameIn("timers", first), task: this.#endDelays(due) };
+    this.#nextDue = layout.timerOf(first).due;
+    return { kind: "wait", ms: Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, (this.#nextDue - now - 1) * 1_000)) };
+  }
+
+  /** The first job goes alone. If another consumer was faster with it, the rest is left to that one too. */
+  *#endDelays([first, ...others]: readonly KeyValue[]): Task<void> {
+    if (!(yield* this.#endDelay(first!))) {
+      this.resting.raise();
+      return yield* perform(delay(this.#queue.rpc.host, MIN_POLL_MS));
+    }
+    for (const { error } of yield* allSettled(others.map((timer) => this.#endDelay(timer)))) if (error) throw error;
+  }
+
+  *#endDelay(timer: KeyValue): Task<boolean> {
+    const { rpc, layout } = this.#queue;
+    const { name } = layout.timerOf(timer);
+    const key = layout.key("delayed", name);
+    const read = yield* perform(rpc.call(KVService.txn, together([rangeOp({ key }), rangeOp({ key: timer.key })])));
+    if (firstKey(read, 1)?.modRevision !== timer.modRevision) return false;
+    const job = firstKey(read, 0);
+    const puts = job === undefined ? [] : layout.putWaiting(name, job.value, noteIn(timer).attempts);
+    const success = [deleteOp(timer.key), deleteOp(key), ...puts];
+    const txn = { compare: [modifiedAt(timer.key, timer.modRevision)], success, failure: [] };
+    return (yield* perform(rpc.call(KVService.txn, txn, IDEMPOTENT))).succeeded;
+  }
+}

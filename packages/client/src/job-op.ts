@@ -1,0 +1,70 @@
+/** Turns a user's push or acknowledgement into an operation of a transaction, and converts the IDs of jobs. */
+import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
+import type { RequestOp, ResponseOp } from "@quorate/proto";
+import { type Bytes, bytesOf, checkOptions, describe, keyOf, textOf } from "./bytes.ts";
+import { invalidArgument } from "./core/errors.ts";
+import type { Claim } from "./core/queue/claim.ts";
+import { ackOp, type PushResponse, pushOp } from "./core/queue/job-ops.ts";
+import type { JobQueue } from "./core/queue/job-queue.ts";
+import { givenIdOf } from "./core/queue/layout.ts";
+
+export type JobOptions = {
+  /** The push does nothing while a job with this ID waits, runs, is delayed or has failed. */
+  readonly id?: string | undefined;
+  /** No consumer gets the job before this time has passed. It is rounded up to whole seconds. */
+  readonly delayMs?: number | undefined;
+};
+
+export type PushResult = { readonly id: string; readonly isDuplicate: boolean };
+
+/** A queue, as `db.queue(name)` returns it. */
+export type QueueRef = { push(value: Bytes): Promise<string> };
+/** A job, as `take` and `work` deliver it. */
+export type JobRef = { ack(): Promise<void> };
+
+export const JOB_OPTIONS: readonly string[] = ["id", "delayMs"];
+/** An ID is part of several keys, which a member keeps in memory. */
+const MAX_ID_BYTES = 512;
+
+export function pushRequest(queue: QueueRef, value: Bytes, options: JobOptions): RequestOp {
+  checkOptions(options, JOB_OPTIONS);
+  const core = coreOf<JobQueue>(queue);
+  if (core?.layout === undefined)
+    throw invalidArgument(`expected a queue, such as db.queue("name"), not ${describe(queue)}`);
+  const id = options.id === undefined ? undefined : storedId(options.id);
+  if (id !== undefined && id.length > MAX_ID_BYTES)
+    throw invalidArgument(`the ID of a job has at most ${MAX_ID_BYTES} bytes`);
+  return pushOp(core, { value: bytesOf(value, "value"), id, delayMs: checkDelay(options.delayMs ?? 0, "delayMs") });
+}
+
+export function pushResult({ response }: ResponseOp): PushResult {
+  const { name = "", succeeded } = response!.value as PushResponse;
+  return { id: idOf(name), isDuplicate: !succeeded };
+}
+
+export function ackRequest(job: JobRef): RequestOp {
+  const core = coreOf<Claim>(job);
+  if (core?.guard !== undefined) return ackOp(core);
+  throw invalidArgument(`expected a job from take or work, not ${describe(job)}`);
+}
+
+/** The callers check a field and not the class, so that a bundle without queues can leave the classes out. */
+function coreOf<Core>(given: QueueRef | JobRef): Core | undefined {
+  return (given as { readonly core?: Core } | undefined)?.core;
+}
+
+/** Returns the ID that users see of the job with this name. */
+export function idOf(name: string): string {
+  return textOf(bytesFromLatin1(givenIdOf(name) ?? name));
+}
+
+export function storedId(id: string): string {
+  if (typeof id !== "string") throw invalidArgument(`the ID of a job must be a string, not ${describe(id)}`);
+  return latin1FromBytes(keyOf(id, "ID of a job"));
+}
+
+/** A negative delay counts as none, because it is often the difference to a date that has just passed. */
+export function checkDelay(ms: number, name: string): number {
+  if (typeof ms === "number" && ms <= Number.MAX_SAFE_INTEGER) return Math.max(0, ms);
+  throw invalidArgument(`${name} must be a finite number of milliseconds, not ${describe(ms)}`);
+}

@@ -1,0 +1,142 @@
+/** A job that a consumer has taken from a queue, and one that was only listed. */
+/// <reference lib="esnext.disposable" preserve="true" />
+import type { KeyValue } from "@quorate/proto";
+import { checkOptions, type StoredBytes } from "./bytes.ts";
+import { ClientError } from "./core/errors.ts";
+import type { PlacedCompare } from "./core/namespace.ts";
+import type { Claim } from "./core/queue/claim.ts";
+import type { JobState, ListedJob } from "./core/queue/inspect.ts";
+import { operationOf } from "./core/task.ts";
+import { Entry } from "./entry.ts";
+import { idOf } from "./job-op.ts";
+import type { Schema } from "./json.ts";
+import type { Comparison } from "./op.ts";
+import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
+import { Leased } from "./session.ts";
+
+/** No other consumer gets it until it is released or `signal` fires. */
+export class Job extends Leased {
+  /** A job keeps its ID when it is delivered again. */
+  readonly id: string;
+  readonly key: string;
+  readonly value: StoredBytes;
+  /** Counts the deliveries of this job, from 1. */
+  readonly attempt: number;
+  /** Holds in a transaction only while this consumer has the job. It works in every namespace. */
+  readonly guard: Comparison;
+  readonly #claim: Claim;
+  readonly #entry: Entry;
+  #isDetached = false;
+
+  /** @internal */
+  constructor(scope: Scope, claim: Claim) {
+    super(scope, claim.session);
+    this.#claim = claim;
+    this.#entry = entryIn(scope, claim.job);
+    this.id = idOf(claim.name);
+    this.key = this.#entry.key;
+    this.value = this.#entry.value;
+    this.attempt = claim.attempt;
+    const compare: PlacedCompare = { ...claim.guard, isAbsolute: true };
+    this.guard = { compare };
+  }
+
+  /** @internal */
+  get core(): Claim {
+    return this.#claim;
+  }
+
+  text(): string {
+    return this.#entry.text();
+  }
+
+  /** As `Entry.json`. */
+  json<T = unknown>(schema?: Schema<unknown, T>): T {
+    return this.#entry.json(schema);
+  }
+
+  /**
+   * Removes the job from the queue. Rejects with `LockLost` if this consumer has lost it. After any other error it
+   * returns to the queue, unless it was removed after all; another call tells which.
+   */
+  async ack(options: CallOptions = {}): Promise<void> {
+    checkOptions(options, CALL_OPTIONS);
+    const ack = operationOf(this.#claim.ack(checkTimeout(options.timeoutMs)));
+    try {
+      await promiseOf(ack, options.signal, true);
+    } catch (error) {
+      if (error instanceof ClientError && error.code === "LockLost") this.#claim.session.stop(error);
+      throw error;
+    } finally {
+      await this.revoke("the job was acknowledged");
+    }
+  }
+
+  /** Returns the job to its place in the queue, unless it was acknowledged. It never fails. */
+  release(): Promise<void> {
+    return this.revoke("the job was released");
+  }
+
+  override detach(): void {
+    this.#isDetached = true;
+    super.detach();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
+  }
+
+  override toJSON(): object {
+    return { ...super.toJSON(), value: this.text() };
+  }
+
+  /** A transaction or a worker may have revoked the lease already. */
+  protected override async revoke(why: string): Promise<void> {
+    if (!this.#isDetached) await promiseOf(this.#claim.close(new ClientError("Closed", why)));
+  }
+}
+
+/** A job as `queue.list` has found it. */
+export class JobInfo {
+  readonly id: string;
+  readonly state: JobState;
+  readonly value: StoredBytes;
+  /** Counts the attempts that have begun. */
+  readonly attempts: number;
+  /** Tells why the last attempt of a delayed or failed job has failed. */
+  readonly error: string | undefined;
+  /** What is left of the delay of a delayed job. */
+  readonly delayMs: number | undefined;
+  readonly #entry: Entry;
+
+  /** @internal */
+  constructor(scope: Scope, state: JobState, { name, row, attempts, error, delayMs }: ListedJob) {
+    this.#entry = entryIn(scope, row);
+    this.id = idOf(name);
+    this.state = state;
+    this.value = this.#entry.value;
+    this.attempts = attempts;
+    this.error = error;
+    this.delayMs = delayMs;
+  }
+
+  text(): string {
+    return this.#entry.text();
+  }
+
+  /** As `Entry.json`. */
+  json<T = unknown>(schema?: Schema<unknown, T>): T {
+    return this.#entry.json(schema);
+  }
+
+  /** For `JSON.stringify`: the value as text. */
+  toJSON(): object {
+    return { ...this, value: this.text() };
+  }
+}
+
+/** The key loses the namespace's prefix. The value is a copy, because the original is stored again if the job fails. */
+function entryIn(scope: Scope, row: KeyValue): Entry {
+  const prefixLength = scope.nameOf(new Uint8Array(0)).length;
+  return new Entry({ ...row, key: row.key.subarray(prefixLength), value: new Uint8Array(row.value) });
+}

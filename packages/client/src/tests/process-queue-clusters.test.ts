@@ -1,0 +1,137 @@
+/** Queues beside the client of 0.2.0, through restarts and restores, and what they write to the raft log. */
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { pathToFileURL } from "node:url";
+import { LabCluster } from "@quorate/harness";
+import { AlarmAction, AlarmType, MaintenanceService } from "@quorate/proto";
+import { findInstalled, notInstalled, waitUntil } from "@quorate/testkit";
+import { connect } from "../node-connect.ts";
+import { PATIENT, Restorable } from "../testing/node-restorable.ts";
+import { collect, failsWith, LONG, PATIENT_MS, SINGLE_FLAGS, times } from "../testing/node-suite.ts";
+
+const RELEASED = findInstalled("quorate-44280a5/dist/client.js");
+const withRelease = { skip: !RELEASED && notInstalled("earlier release", "releases") };
+const HOUR_MS = 3_600_000;
+
+const eventually = (what, check) => waitUntil(what, PATIENT_MS, async () => (await check()) || undefined);
+const start = (t) =>
+  LabCluster.startFor(t, {
+    mode: "spawned",
+    size: 1,
+    flags: [...SINGLE_FLAGS, "--bcrypt-cost=4", "--auto-disarm-nospace=false"],
+  });
+
+describe("client/queue-clusters", () => {
+  it("writes at most 8 entries for a job with 50 idle clients, and none for a poll", async (t) => {
+    const cluster = await start(t);
+    const [db, ...others] = await Promise.all(times(51, () => cluster.connect(PATIENT)));
+    const index = async () => Number((await cluster.members[0].status()).raftIndex);
+    const isIdle = async () => (await db.count({ prefix: "q/waiters/" })) === 50 && (await db.count()) === 50;
+    const workers = others.map((other) => other.queue("q").work(() => {}, LONG));
+    await eventually("all are in line", isIdle);
+    const atRest = await index();
+    await failsWith("Timeout", db.queue("q").take({ timeoutMs: 200 }));
+    assert.equal(await index(), atRest);
+    const costs = [];
+    for (let i = 0; i < 11; i++) {
+      const before = await index();
+      await db.queue("q").push("job");
+      await eventually("the job is done", isIdle);
+      costs.push((await index()) - before);
+    }
+    // A stall of the machine looks like a paused worker, and then others step in.
+    assert.ok(costs.sort((a, b) => a - b)[5] <= 8, costs.join());
+    await Promise.all(workers.map((worker) => worker.close()));
+    assert.deepEqual([await db.count(), await db.leases.list()], [0, []]);
+  });
+
+  it("shares a queue with producers and consumers of 0.2.0", withRelease, async (t) => {
+    const cluster = await start(t);
+    const db = await cluster.connect(PATIENT);
+    const oldDb = await (await import(pathToFileURL(RELEASED).href)).connect({
+      ...PATIENT,
+      endpoints: cluster.clientUrls,
+    });
+    t.after(() => oldDb.close({ force: true }));
+    const [queue, old] = [db.queue("q"), oldDb.queue("q")];
+    const finish = async (from) => {
+      const job = await from.take(LONG);
+      await job.ack();
+      return job.text();
+    };
+    await old.push("bad");
+    const failing = queue.work(() => Promise.reject(new Error("no")), { ...LONG, attempts: 1 });
+    await eventually("it has failed", async () => (await queue.counts()).failed);
+    await failing.close();
+    await queue.push("late", { delayMs: HOUR_MS });
+    const kept = await db.count();
+
+    await queue.push("a", { id: "one" });
+    await old.push("b");
+    await (await queue.take(LONG)).release();
+    assert.equal(await finish(old), "a");
+    await queue.push("c", { id: "one" });
+    assert.deepEqual([await finish(queue), await finish(old)], ["b", "c"]);
+
+    const values = times(60, (i) => `${100 + i}`);
+    await Promise.all(values.map((value, i) => (i % 2 === 0 ? old.push(value) : queue.push(value, { id: value }))));
+    const done = [];
+    const consume = async (from) => {
+      for (let i = 0; i < 15; i++) done.push(await finish(from));
+    };
+    await Promise.all([old, queue, old, queue].map(consume));
+    assert.deepEqual(done.sort(), values);
+    const worker = queue.work(assert.fail, LONG);
+    await eventually("the leftovers are gone", async () => (await db.count({ prefix: "q/tries/" })) === 0);
+    await worker.close();
+    assert.equal(await db.count(), kept);
+  });
+
+  it("lets a producer push with a permission only for jobs/, and ends a worker without one", async (t) => {
+    const cluster = await start(t);
+    const { auth } = await cluster.connect(PATIENT);
+    await auth.roles.add("ann");
+    await auth.roles.grant("ann", "readwrite", { prefix: "q/jobs/" });
+    for (const user of ["root", "ann"])
+      await auth.users.add(user, "secret").then(() => auth.users.grantRole(user, user));
+    await auth.enable();
+    const queue = (await cluster.connect({ ...PATIENT, user: "ann", password: "secret" })).queue("q");
+    await queue.push("job");
+    await failsWith("PermissionDenied", queue.work(assert.fail).closed);
+  });
+
+  it("refuses pushes at the quota, and still finishes jobs", async (t) => {
+    const cluster = await start(t);
+    const db = await cluster.connect({ ...PATIENT, namespace: "app/" });
+    const queue = db.queue("q");
+    await queue.push("a");
+    const job = await queue.take(LONG);
+    await db.call(MaintenanceService.alarm, { action: AlarmAction.ACTIVATE, memberID: 1n, alarm: AlarmType.NOSPACE });
+    await assert.rejects(queue.push("b", { id: "b" }), { reason: "NoSpace" });
+    await db.transact((tx) => tx.ack(job));
+    assert.equal(await db.count(), 0);
+  });
+
+  it("continues a delay after an election, and after a restore of an earlier state", async (t) => {
+    const cluster = await Restorable.start({ mode: "spawned" });
+    const db = await connect({ ...PATIENT, endpoints: [cluster.endpoint] });
+    t.after(() => db.close({ force: true }).then(() => cluster.stop()));
+    const queue = db.queue("q");
+    const clock = async () => (await db.get("q/clock")).json();
+    await queue.push("late", { delayMs: HOUR_MS });
+    const seen = [(await clock()).lease];
+    await cluster.save();
+    const done = [];
+    queue.work((job) => done.push(job.text()), LONG);
+    await queue.push("soon", { delayMs: 2_000 });
+    await eventually("some time has passed", () => done.length);
+    for (const fault of [() => cluster.restart(), () => cluster.restore()]) {
+      await fault();
+      await eventually("the clock runs again", async () => !seen.includes((await clock()).lease));
+      const { lease, start } = await clock();
+      seen.push(lease);
+      assert.ok(start >= 3, `it has started at ${start}`);
+    }
+    assert.ok((await collect(queue.list("delayed")))[0].delayMs <= HOUR_MS - 3_000);
+  });
+});

@@ -1,0 +1,171 @@
+/**
+ * Profile "worker": clients with odd numbers push jobs in transactions, some with an ID or a delay, and the others run
+ * workers. A handler writes its effect together with the acknowledgement, throws, hangs, is cut off, or kills its
+ * process. The workers end only when nothing but failed jobs is left.
+ */
+import { bytesFromLatin1, latin1FromBytes, type Prng } from "@quorate/base";
+import {
+  ackOp,
+  attempt,
+  type Claim,
+  ClientError,
+  Consumers,
+  DONE,
+  ignore,
+  JobQueue,
+  type Operation,
+  operationOf,
+  pushOp,
+  QueueWorker,
+  type Result,
+  type Rpc,
+  sendWithJobs,
+  type Thrown,
+  Waiters,
+} from "@quorate/client";
+import {
+  KVService,
+  newPutRequest,
+  newRangeRequest,
+  type RangeResponse,
+  type RequestOp,
+  type TxnResponse,
+} from "@quorate/proto";
+import { EFFECTS_PREFIX, WORKER } from "../../history/recipe-call.ts";
+import { prefixed } from "../requests/keys.ts";
+import { range, rethrowBug, run, type Script, sleep } from "../script.ts";
+import { type ClientContext, type CreateTurn, sideRequest } from "./context.ts";
+import { holdWhileCutOff } from "./lock.ts";
+import { ENDS_A_WAIT, outlast, randomTtl, recordCall, report, until, untilRead } from "./recipe.ts";
+
+const ALL_KEYS = { ...prefixed(`${WORKER.queue}/`), keysOnly: true };
+/** One worker can finish this many while the cluster recovers. */
+const MAX_BACKLOG = 8;
+const MAX_WORK_MS = 200;
+const MAX_DELAY_MS = 3_000;
+const TIMEOUT_MS = 3_000;
+const IDS = 12;
+
+/** Counts the clients that are pushing, and those that are working. */
+type Busy = { producers: number; workers: number };
+
+export function workerTurns(): CreateTurn {
+  const busy: Busy = { producers: 0, workers: 0 };
+  return (ctx) => (random) => (ctx.client.clientId % 2 === 1 ? produce : work)(ctx, random, busy);
+}
+
+function* produce(ctx: ClientContext, random: Prng, busy: Busy): Script {
+  const { client, world } = ctx;
+  if (client.lacksToken && random.chance(0.3)) restart(ctx);
+  if (random.chance(0.2)) return yield* sideRequest(ctx, random);
+  const read = yield* range(ctx, newRangeRequest(ALL_KEYS));
+  if (read === undefined || countIn(read, ["jobs", "delayed"]) >= MAX_BACKLOG || ctx.isStopping()) return;
+  const [value, called] = [ctx.inputs.values.next(), world.history.now()];
+  const id = random.chance(0.4) ? `id${random.below(IDS)}` : undefined;
+  const delayMs = random.chance(0.3) ? random.below(MAX_DELAY_MS) : 0;
+  client.calls += 6;
+  busy.producers++;
+  const result = yield* commit(client.core, [pushOp(new JobQueue(client.core, WORKER.queue), { value, id, delayMs })]);
+  busy.producers--;
+  const push = result.error === undefined ? result.value.responses[0]?.response : undefined;
+  const isStored =
+    result.error?.code === "OutcomeUnknown" ? undefined : push?.kind === "responseTxn" && push.value.succeeded;
+  recordCall(ctx, called, { kind: "submit", value: latin1FromBytes(value), delayMs, isStored });
+}
+
+function* commit(rpc: Rpc, success: RequestOp[]): Script<Result<TxnResponse>> {
+  const task = sendWithJobs(
+    { compare: [], success, failure: [] },
+    { rpc, timeoutMs: rpc.timeoutMs, send: (txn) => rpc.call(KVService.txn, txn) },
+  );
+  return rethrowBug(yield* attempt(operationOf(task)));
+}
+
+/** One turn lasts to the end of the run, or to an alarm. */
+function* work(ctx: ClientContext, random: Prng, busy: Busy): Script {
+  busy.workers++;
+  let end: End;
+  do {
+    end = yield* runProcess(ctx, random, busy);
+  } while (end === "crashed");
+  if (--busy.workers === 0 && end === "drained") yield* untilNone(ctx, ["waiters", "claims"]);
+}
+
+type End = "crashed" | "drained" | "alarm";
+
+function* runProcess(ctx: ClientContext, random: Prng, busy: Busy): Script<End> {
+  const crashed = new Waiters();
+  let end = "crashed" as End;
+  const stop = (why: End): void => {
+    end = why;
+    worker.stop();
+  };
+  const worker: QueueWorker = new QueueWorker(
+    new JobQueue(ctx.client.core, WORKER.queue),
+    new Consumers(() => ignore),
+    {
+      concurrency: 1 + random.below(3),
+      attempts: WORKER.attempts,
+      backoffMs: () => WORKER.backoffMs,
+      timeoutMs: TIMEOUT_MS,
+      ttl: randomTtl(random),
+      handle: (claim) =>
+        detached(
+          ctx,
+          handle(ctx, random, claim, () => crashed.wake(DONE)),
+        ),
+      onError: (error, claim) => {
+        if (!(error instanceof ClientError)) return;
+        ctx.world.after(0, () => rethrowBug({ error }));
+        if (ENDS_A_WAIT.includes(error.reason)) stop("alarm");
+        else if (claim === undefined) report(ctx, "wait ended", `stopped waiting: ${error.code}, ${error.message}`);
+      },
+    },
+  );
+  const cancel = operationOf(drain(ctx, busy))(() => stop("drained"));
+  yield* outlast(ctx, worker.run(), crashed.next);
+  cancel();
+  if (end !== "drained") restart(ctx);
+  return end;
+}
+
+function restart(ctx: ClientContext): void {
+  recordCall(ctx, ctx.world.history.now(), { kind: "restart" });
+  ctx.client.restart();
+}
+
+function* drain(ctx: ClientContext, busy: Busy): Script {
+  yield* until(ctx, () => ctx.isStopping() && busy.producers === 0);
+  yield* untilNone(ctx, ["jobs", "claims", "tries", "delayed", "timers", "clock"]);
+}
+
+function* untilNone(ctx: ClientContext, folders: readonly string[]): Script {
+  yield* untilRead(ctx, ALL_KEYS, (read) => countIn(read, folders) === 0);
+}
+
+function countIn({ kvs }: RangeResponse, folders: readonly string[]): number {
+  return kvs.filter(({ key }) => folders.includes(latin1FromBytes(key).split("/")[1]!)).length;
+}
+
+/** Like a user's function, the script continues after the worker has stopped waiting for it. */
+function detached<T>({ world }: ClientContext, script: Script<T>): Operation<T> {
+  const ended = new Waiters<T>();
+  world.after(0, () => run(script, world, (value) => ended.wake({ value })));
+  return ended.next;
+}
+
+function* handle(ctx: ClientContext, random: Prng, claim: Claim, crash: () => void): Script<Thrown | undefined> {
+  const { history } = ctx.world;
+  const value = latin1FromBytes(claim.job.value);
+  recordCall(ctx, history.now(), { kind: "run", value, attempt: claim.attempt });
+  const dice = ctx.isStopping() ? Number.POSITIVE_INFINITY : random.below(100);
+  yield* sleep(ctx, random.below(MAX_WORK_MS));
+  // Only a new process gets a token after auth was enabled.
+  if (dice < (ctx.client.lacksToken ? 15 : 5)) crash();
+  if (dice < 35) return { cause: "a fault of the job" };
+  if (dice < 41) yield* sleep(ctx, TIMEOUT_MS + random.below(2 * TIMEOUT_MS) - MAX_WORK_MS);
+  else if (dice < 44) yield* holdWhileCutOff(ctx, random, claim);
+  const effect = newPutRequest({ key: bytesFromLatin1(EFFECTS_PREFIX + claim.name), value: claim.job.value });
+  const { error } = yield* commit(claim.queue.rpc, [{ request: { kind: "requestPut", value: effect } }, ackOp(claim)]);
+  return error && { cause: error };
+}
