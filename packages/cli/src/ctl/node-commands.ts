@@ -11,13 +11,28 @@ import { lease } from "./data/lease.ts";
 import { load } from "./data/node-load.ts";
 import { elect, lock } from "./data/node-lock.ts";
 import { watch } from "./data/node-watch.ts";
+import { queue } from "./data/queue.ts";
 import { get, ls } from "./data/read.ts";
 import { txn } from "./data/txn.ts";
 import { del, put } from "./data/write.ts";
 import { globalFlagsHelp, overview, type Sections } from "./help.ts";
 import { parseCommandLine } from "./node-parse.ts";
 
-const DATA_COMMANDS: readonly Command[] = [get, put, del, ls, watch, history, txn, dump, load, lease, lock, elect];
+const DATA_COMMANDS: readonly Command[] = [
+  get,
+  put,
+  del,
+  ls,
+  watch,
+  history,
+  txn,
+  dump,
+  load,
+  lease,
+  lock,
+  elect,
+  queue,
+];
 
 const SECTIONS: Sections = [
   ["Data", DATA_COMMANDS],
