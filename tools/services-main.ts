@@ -143,7 +143,8 @@ async function run(cluster: LabCluster, supervisor: Supervisor): Promise<string[
   const { reports, totals: workers, abandoned, maxLeases } = supervisor;
   const { kills, restarts, rotations, slowestSeconds } = faults;
   const store = await supervisor.readStore();
-  const findings = findingsOf({ reports, workers, abandoned, rotations, maxLeases, store, goals });
+  const tasks = await supervisor.readTasks();
+  const findings = findingsOf({ reports, workers, abandoned, rotations, maxLeases, store, tasks, goals });
   console.log(`faults: ${kills} leader kills, ${restarts} full restart, ${rotations.length} new passwords`);
   console.log(
     `registrations, views, watches and the leader: current after each, within ${slowestSeconds.toFixed(1)} s`,

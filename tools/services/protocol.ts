@@ -11,6 +11,13 @@ export const VALUE_TTL = 12;
 export const SEMAPHORE_LIMIT = 2;
 
 export const QUEUE = "queue";
+/** The queue of `work`. One transaction pushes a task and writes its order, and another finishes it and writes its effect. */
+export const TASKS = "tasks";
+export const ORDERS = "orders/";
+export const EFFECTS = "effects/";
+export const TASK_ATTEMPTS = 3;
+/** The ID of a task starts with its kind, which tells the handler what to do. */
+export const TASK_KINDS = ["plain", "delayed", "failsOnce", "hangsOnce", "failsAlways"] as const;
 export const ELECTION = "election";
 /** The range that each worker views and watches. */
 export const STATE = "state/";
@@ -31,6 +38,8 @@ export const ACTIVITIES = [
   "semaphore",
   "push",
   "take",
+  "order",
+  "work",
   "expire",
   "session",
   "view",

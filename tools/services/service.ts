@@ -94,7 +94,7 @@ export async function round(activity: Activity, work: () => Promise<unknown>): P
   }
 }
 
-function reportFailure(activity: Activity, error: ClientError): void {
+export function reportFailure(activity: Activity, error: ClientError): void {
   const { code, reason, message } = error;
   // The end of a wait that the worker has cancelled itself.
   if (code === "Aborted" && error.cause === STOPPED) return;

@@ -12,9 +12,11 @@ import {
   type Activity,
   COUNTERS,
   type Command,
+  EFFECTS,
   ELECTION,
   type Memory,
   NAMESPACE,
+  ORDERS,
   PASSWORD_FILE,
   PROCESSED,
   PROCESSED_COUNT,
@@ -24,9 +26,10 @@ import {
   registrationKey,
   STATE,
   type Status,
+  TASKS,
   USER,
 } from "./protocol.ts";
-import type { Observations, WorkerTotals } from "./verdict.ts";
+import type { Attempt, Observations, WorkerTotals } from "./verdict.ts";
 
 export const WORKERS: readonly string[] = ["a", "b", "c"];
 const POLL_MS = 250;
@@ -46,6 +49,7 @@ type Lacking = (string | false)[];
 export class Supervisor {
   readonly reports: Report[] = [];
   readonly abandoned: string[] = [];
+  readonly crashedTasks: Attempt[] = [];
   maxLeases = 0;
   readonly #trial: InstalledCluster;
   readonly #cluster: LabCluster;
@@ -154,8 +158,9 @@ export class Supervisor {
 
   async killConsumerWithJob(): Promise<void> {
     const child = this.#trial.fork("services/doomed-main.js", "doomed");
-    child.once("message", (job: string) => {
+    child.once("message", ({ job, task }: { job: string; task: Attempt }) => {
       this.abandoned.push(job);
+      this.crashedTasks.push(task);
       child.kill("SIGKILL");
     });
     await this.#until("a fourth consumer takes a job", () => [!child.killed && "it has none"]);
@@ -178,9 +183,16 @@ export class Supervisor {
   async finish(): Promise<void> {
     const db = this.#db;
     await this.#command("stop", ({ isStopped }) => isStopped);
-    await this.#until("the queue drains", async () => {
-      const keys = await db.count({ prefix: `${QUEUE}/` });
-      return [keys > 0 && `it has ${keys} keys`];
+    await this.#until("the queues drain", async () => {
+      const jobs = await db.count({ prefix: `${QUEUE}/jobs/` });
+      const { waiting, running, delayed } = await db.queue(TASKS).counts();
+      const tasks = waiting + running + delayed;
+      const hasClock = (await db.get(`${TASKS}/clock`)) !== undefined;
+      return [
+        jobs > 0 && `${jobs} jobs are left`,
+        tasks > 0 && `${tasks} tasks are left`,
+        hasClock && "a clock is left",
+      ];
     });
     const revision = await this.#mark();
     await this.#until("the workers are current at the end", () => this.#outdated(revision));
@@ -200,6 +212,26 @@ export class Supervisor {
       counters,
       processed: entries.map((entry) => entry.text()),
       processedCount: await numberAt(PROCESSED_COUNT),
+    };
+  }
+
+  /** Also removes the failed tasks, after which the queues must have no keys. */
+  async readTasks(): Promise<Observations["tasks"]> {
+    const db = this.#db;
+    const under = async (prefix: string) => (await db.namespace(prefix).range({ prefix: "" })).entries;
+    const failed = [];
+    for await (const { id, attempts, error } of db.queue(TASKS).list("failed")) failed.push({ id, attempts, error });
+    for (const { id } of failed) await settle(() => db.queue(TASKS).remove(id));
+    return {
+      ordered: (await under(ORDERS)).map(({ key }) => key),
+      effects: (await under(EFFECTS)).map((entry) => ({
+        id: entry.key,
+        attempt: entry.json<number>(),
+        times: entry.version,
+      })),
+      failed,
+      crashed: this.crashedTasks,
+      keysLeft: [...(await under(`${QUEUE}/`)), ...(await under(`${TASKS}/`))].map(({ key }) => key),
     };
   }
 

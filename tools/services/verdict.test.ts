@@ -28,12 +28,20 @@ const GOOD: Observations = {
   rotations: [{ fromMs: 5, toMs: 7 }],
   maxLeases: 30,
   store: { counters: { increment: 3, update: 0, compareAndSwap: 0, lock: 0 }, processed: ["j"], processedCount: 1 },
+  tasks: {
+    ordered: ["hangsOnce", "f"],
+    effects: [{ id: "hangsOnce", attempt: 2, times: 1 }],
+    failed: [{ id: "f", attempts: 3, error: "e" }],
+    crashed: [{ id: "hangsOnce", attempt: 1 }],
+    keysLeft: [],
+  },
   goals: { calls: 10, logins: 5 },
 };
 const also = (report: Report): Partial<Observations> => ({ reports: [...GOOD.reports, report] });
 const stored = (change: Partial<Observations["store"]>): Partial<Observations> => ({
   store: { ...GOOD.store, ...change },
 });
+const tasks = (change: Partial<Observations["tasks"]>) => ({ tasks: { ...GOOD.tasks, ...change } });
 const problemsWith = (change: Partial<Observations>): string =>
   findingsOf({ ...GOOD, ...change })
     .flatMap(({ problems }) => problems)
@@ -49,6 +57,13 @@ describe("tools/services/verdict", () => {
     [/jobs were lost, such as u/, { abandoned: ["u"] }],
     [/whose push had failed/, also({ kind: "pushed", job: "j", outcome: "refused" })],
     [/1 jobs were counted as 2/, stored({ processedCount: 2 })],
+    [/task f ended 0 times/, tasks({ failed: [] })],
+    [/ended 2 times/, tasks({ effects: [{ id: "hangsOnce", attempt: 2, times: 2 }] })],
+    [/task f has no order/, tasks({ ordered: ["hangsOnce"] })],
+    [/failed after 2 attempts/, tasks({ failed: [{ id: "f", attempts: 2, error: "e" }] })],
+    [/did not count as an attempt/, tasks({ crashed: [{ id: "hangsOnce", attempt: 2 }] })],
+    [/an attempt that was over/, tasks({ effects: [{ id: "hangsOnce", attempt: 1, times: 1 }] })],
+    [/keys left, such as clock/, tasks({ keysLeft: ["clock"] })],
     [/wrong counter by increment: 5/, stored({ counters: { ...GOOD.store.counters, increment: 5 } })],
     [/wrong counter by increment: 3/, also(counted(2, 4))],
     [/3 was returned twice/, also(counted(3))],

@@ -8,6 +8,7 @@ import {
   type Outcome,
   type Report,
   SEMAPHORE_LIMIT,
+  TASK_ATTEMPTS,
 } from "./protocol.ts";
 
 export type WorkerTotals = {
@@ -17,6 +18,8 @@ export type WorkerTotals = {
   /** An early and a late sample. */
   readonly memory: readonly Memory[];
 };
+
+export type Attempt = { readonly id: string; readonly attempt: number };
 
 export type Observations = {
   readonly reports: readonly Report[];
@@ -30,6 +33,14 @@ export type Observations = {
     readonly counters: Readonly<Record<Counter, number>>;
     readonly processed: readonly string[];
     readonly processedCount: number;
+  };
+  readonly tasks: {
+    readonly ordered: readonly string[];
+    readonly effects: readonly (Attempt & { readonly times: number })[];
+    readonly failed: readonly { readonly id: string; readonly attempts: number; readonly error: string | undefined }[];
+    /** The attempts during which a worker was killed. */
+    readonly crashed: readonly Attempt[];
+    readonly keysLeft: readonly string[];
   };
   readonly goals: { readonly calls: number; readonly logins: number };
 };
@@ -51,6 +62,7 @@ export function findingsOf(observations: Observations): Finding[] {
   return [
     finding(`calls: ${calls} succeeded`, calls < goals.calls && `only ${calls} of ${goals.calls} calls succeeded`),
     jobFinding(observations),
+    taskFinding(observations.tasks),
     ...COUNTERS.map((counter) => counterFinding(counter, observations)),
     holderFinding(all(reports, "held").map(({ hold }) => hold)),
     resultFinding(reports),
@@ -86,6 +98,24 @@ function jobFinding({ reports, abandoned, store }: Observations): Finding {
     lost.length > 0 && `${lost.length} jobs were lost, such as ${lost[0]}`,
     invented.length > 0 && `${invented.length} jobs were processed whose push had failed, such as ${invented[0]}`,
     store.processedCount !== processed.size && `${processed.size} jobs were counted as ${store.processedCount}`,
+  );
+}
+
+function taskFinding({ ordered, effects, failed, crashed, keysLeft }: Observations["tasks"]): Finding {
+  const ends = new Map(ordered.map((id) => [id, 0]));
+  for (const { id, times } of [...effects, ...failed.map(({ id }) => ({ id, times: 1 }))])
+    ends.set(id, (ends.get(id) ?? Number.NaN) + times);
+  const wrong = [...ends].find(([, times]) => times !== 1);
+  const early = failed.find(({ attempts, error }) => attempts < TASK_ATTEMPTS || error === undefined);
+  const uncounted = crashed.find(({ id, attempt }) => effects.some((one) => one.id === id && one.attempt <= attempt));
+  const late = effects.find(({ id, attempt }) => id.startsWith("hangsOnce") && attempt === 1);
+  return finding(
+    `tasks: ${ordered.length} ordered, ${effects.length} done, ${failed.length} failed, ${crashed.length} crashes`,
+    wrong !== undefined && `task ${wrong[0]} ${Number.isNaN(wrong[1]) ? "has no order" : `ended ${wrong[1]} times`}`,
+    early !== undefined && `task ${early.id} failed after ${early.attempts} attempts, with ${early.error}`,
+    uncounted !== undefined && `the crash of task ${uncounted.id} did not count as an attempt`,
+    late !== undefined && `task ${late.id} had its effect in an attempt that was over`,
+    keysLeft.length > 0 && `the queues have ${keysLeft.length} keys left, such as ${keysLeft[0]}`,
   );
 }
 

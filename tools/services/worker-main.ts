@@ -5,6 +5,7 @@ import { push, take } from "./jobs.ts";
 import { type Activity, type Command, nowMs, payloadText, registrationKey, STATE } from "./protocol.ts";
 import { db, name, repeat, report, STOPPED, totals } from "./service.ts";
 import { checkView, expire, lead, mirror, observe, seen, useSession } from "./state.ts";
+import { order, work } from "./tasks.ts";
 
 /** The bounds of one round of traffic. Large rounds catch up after an outage. */
 const MIN_ROUND_CALLS = 8;
@@ -62,12 +63,14 @@ await Promise.all([
     every(50, "semaphore", () => useSemaphore(stop.signal)),
     every(50, "semaphore", () => useSemaphore(stop.signal)),
     every(1_000, "push", push),
+    every(500, "order", order),
     every(200, "expire", expire),
     every(0, "session", useSession),
     every(1_000, "view", (n) => checkView(view, n)),
   ]).then(() => report({ kind: "stopped" })),
   repeat("take", { pauseMs: 20, signal: close.signal }, (n) => take(n, close.signal)),
   repeat("watch", { pauseMs: 100, signal: close.signal }, () => mirror(close.signal)),
+  work(close.signal),
   lead(close.signal),
   observe(close.signal),
 ]);
