@@ -1,7 +1,7 @@
 /** Bundles the dashboard for browsers. Scripts and styles have a hash in their names, so that they can be cached. */
 import { existsSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { type BuildOptions, build } from "esbuild";
+import { type BuildOptions, build, type Plugin } from "esbuild";
 import { extractExcerpts } from "./tour-excerpts.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -21,6 +21,15 @@ export const BROWSER_BUILD: BuildOptions & { metafile: true; write: false } = {
   write: false,
 };
 
+/** No page uses the client's queues, but a bundler cannot tell that the method `queue` is never called. */
+const WITHOUT_QUEUES: Plugin = {
+  name: "without-queues",
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /client[\\/]dist[\\/]queue\.js$/ }, () => ({
+      contents: 'export function Queue() { throw new Error("the dashboard is bundled without queues"); }',
+    })),
+};
+
 /** Returns the files of `dist/ui` by their names. */
 export async function bundleDashboard(): Promise<Map<string, string>> {
   const { outputFiles, metafile } = await build({
@@ -28,6 +37,7 @@ export async function bundleDashboard(): Promise<Map<string, string>> {
     entryPoints: [join(SOURCES, "main.ts"), join(SOURCES, "styles/app.css")],
     entryNames: "[name]-[hash]",
     splitting: true,
+    plugins: [WITHOUT_QUEUES],
   });
   const files = new Map(outputFiles.map(({ path, text }) => [basename(path), text]));
   const hashed = (_: string, stem: string): string =>
