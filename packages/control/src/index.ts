@@ -41,6 +41,7 @@ export { Founding, type FoundingVerdict } from "./join/founding.ts";
 export { type Admission, finishJoin, type JoinDeps, type JoinedMember, join } from "./join/join.ts";
 export { LEARNER_LEASE_SECONDS } from "./join/learner-lease.ts";
 export type { JoinRuntime } from "./join/ports.ts";
+export { confirmRemoval, type RemovedMember } from "./join/removal.ts";
 export { DEFAULT_LEADER_TUNING, type LeaderPolicyOptions, type LeaderTuning } from "./leadership/options.ts";
 export { LeaderPolicy } from "./leadership/policy.ts";
 export type { LeaderPolicyDeps } from "./leadership/ports.ts";

@@ -66,7 +66,7 @@ const CLOCK_STEP_HEARTBEATS = 3;
  */
 export async function openServer(
   options: Config,
-  deps: ServerDeps & Pick<OpenDeps, "journal" | "audit"> & { readonly onForced: () => void },
+  deps: ServerDeps & Pick<OpenDeps, "journal" | "audit" | "onLeader"> & { readonly onForced: () => void },
 ): Promise<RunningServer> {
   const recentLines = options.log.level === "debug" ? new RecentLogs(deps.logger, Date.now) : undefined;
   const { logger } = recentLines ?? deps;
@@ -80,7 +80,7 @@ export async function openServer(
     lock = plan.lock;
     // If a repair is still pending, the operator has chosen to use the data as it is.
     deps.journal.cancel();
-    const { claimed, journal, audit } = deps;
+    const { claimed, journal, audit, onLeader } = deps;
     const effective = { ...options, forceNewCluster: plan.forced !== undefined };
     const server = new QuorateServer(effective, {
       dir,
@@ -92,6 +92,7 @@ export async function openServer(
       claimed,
       journal,
       audit,
+      onLeader,
     });
     await server.open(plan);
     if (effective.forceNewCluster) deps.onForced();
@@ -115,6 +116,7 @@ type OpenDeps = {
   readonly claimed: ServerDeps["claimed"];
   readonly journal: RepairJournal;
   readonly audit?: AuditLog | undefined;
+  readonly onLeader: () => void;
 };
 
 class QuorateServer implements RunningServer {
@@ -398,6 +400,7 @@ class QuorateServer implements RunningServer {
   #leadChanged(): void {
     const { raft: member } = this.member;
     this.#inspector?.reporter.leadChanged();
+    if (member.lead !== 0n) this.#deps.onLeader();
     this.#deps.logger.info(
       member.lead === 0n
         ? `lost leader at term ${member.term}`

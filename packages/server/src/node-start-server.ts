@@ -10,6 +10,7 @@ import { createNodeDisk, hasWal } from "@quorate/storage";
 import { type OpenedAudit, openAudit } from "./audit/node-audit.ts";
 import { recordStart } from "./bootstrap/node-forced-start.ts";
 import type { Config } from "./config/config.ts";
+import { Rejoin } from "./join/node-rejoin.ts";
 import type { MemberServer } from "./member/node-member-server.ts";
 import { openServer } from "./node-server.ts";
 import { dataDirOf } from "./node-server-options.ts";
@@ -41,6 +42,7 @@ class RepairingServer implements RunningServer {
   readonly ended: Promise<ServerEnd>;
   readonly #deps: ServerDeps & { readonly journal: RepairJournal; readonly audit: AuditLog | undefined };
   readonly #exiting = new AbortController();
+  readonly #rejoin: Rejoin | undefined;
   #config: Config;
   #current: RunningServer | undefined;
   #exit: Exit | undefined;
@@ -51,6 +53,7 @@ class RepairingServer implements RunningServer {
   constructor(config: Config, deps: ServerDeps, audit: OpenedAudit | undefined) {
     this.#config = config;
     this.#deps = { ...deps, journal: new RepairJournal(dataDirOf(config)), audit: audit?.log };
+    if (config.join?.rejoinToken !== undefined) this.#rejoin = new Rejoin(dataDirOf(config), config.join, deps.logger);
     this.ready = new Promise((resolve) => {
       this.#resolveReady = resolve;
     });
@@ -105,11 +108,12 @@ class RepairingServer implements RunningServer {
     const onForced = (): void => {
       this.#wasForced = true;
     };
+    const onLeader = (): void => this.#rejoin?.sawLeader();
     for (let error = failure; ; ) {
       if (error !== undefined) await this.#repair(error);
       if (this.#exit !== undefined) return this.#resolveEnded({ kind: "stopped" });
       try {
-        return this.#follow(await openServer(this.#config, { ...this.#deps, onForced }));
+        return this.#follow(await openServer(this.#config, { ...this.#deps, onForced, onLeader }));
       } catch (thrown) {
         error = thrown;
       }
@@ -129,6 +133,7 @@ class RepairingServer implements RunningServer {
     if (this.#exit !== undefined) server[this.#exit]();
     void server.ready.then(this.#resolveReady);
     server.ended
+      .then((end) => (end.kind === "removed" && this.#rejoin ? this.#rejoin.afterRemoval(server.member) : end))
       .then((end) => (end.kind === "failed" ? this.#open(end.error) : this.#resolveEnded(end)))
       .catch((error: unknown) => this.#resolveEnded({ kind: "failed", error }));
   }

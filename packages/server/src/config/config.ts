@@ -35,6 +35,8 @@ export type JoinConfig = RemoteCluster & {
   readonly learnerTimeoutMs: number;
   /** Whether it bootstraps `initialCluster` instead, if none of those members has data. */
   readonly mayBootstrap: boolean;
+  /** A removed member joins again if it has not had a leader with this token. */
+  readonly rejoinToken?: string;
 };
 
 /** The backup that the initial members restore if all of them are empty. */

@@ -49,6 +49,8 @@ describe("server/config/join", () => {
   for (const [line, message] of [
     ["--replace", /--replace needs --join/],
     ["--join=a:1 --join-learner-timeout=1s", /must be at least 5s/],
+    ["--rejoin-token=1", /--rejoin-token needs --join/],
+    ["--join=a:1 --rejoin-token=1 --wal-dir=w", /cannot be combined with --wal-dir/],
     ["--join=a", /--join: /],
     ["--join=a:1 --join-cert=c", /--join-cert and --join-key must both be present/],
     ["--join=a:1 --join-password=p", /needs --join-user/],

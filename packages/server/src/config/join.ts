@@ -11,6 +11,11 @@ type Cluster = Pick<Config, "initialCluster" | "initialClusterState" | "discover
 
 export function joinOf(values: FlagValues, name: string, cluster: Cluster): Parsed<Pick<Config, "join">> {
   const replaces = values.isOn("replace");
+  const rejoinToken = values.text("rejoin-token");
+  if (rejoinToken !== "" && values.texts("join").length === 0) return { problem: "--rejoin-token needs --join" };
+  // Two directories cannot be moved aside in one step.
+  if (rejoinToken !== "" && values.text("wal-dir") !== "")
+    return { problem: "--rejoin-token cannot be combined with --wal-dir" };
   if (values.texts("join").length === 0) return replaces ? { problem: "--replace needs --join" } : { value: {} };
   if (cluster.discovery !== undefined) return { problem: "--join cannot be combined with discovery" };
   if (name === "") return { problem: "--join needs a --name" };
@@ -23,5 +28,5 @@ export function joinOf(values: FlagValues, name: string, cluster: Cluster): Pars
   // A member that is listed alone has nobody to confirm that the cluster is new.
   const mayBootstrap = initialClusterState === "new" && initialCluster.has(name) && initialCluster.size > 1;
   const own = { skipsVerification: false, replaces, learnerTimeoutMs, mayBootstrap };
-  return { value: { join: { ...access.value, ...TIMEOUTS, ...own } } };
+  return { value: { join: { ...access.value, ...TIMEOUTS, ...own, ...(rejoinToken !== "" && { rejoinToken }) } } };
 }

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, rmSync } from "node:fs";
+import { createServer as createHttpServer } from "node:http";
 import { createServer } from "node:net";
 import { describe, it } from "node:test";
 import { type Client, createClient } from "@quorate/client";
@@ -103,6 +104,46 @@ describe("server/process-join", { concurrency: true }, () => {
     await logs(joiner, "nothing is changed until a member with a quorum responds");
     assert.deepEqual(await joiner.stop(), { code: null, signal: "SIGTERM" });
     assert.equal((await db.cluster.members({ serializable: true })).length, 2);
+  });
+
+  it("joins again after a removal only with a new --rejoin-token, and keeps the old data", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 2 });
+    const [first, joiner] = [cluster.members[0]!, await cluster.place()];
+    const db = await cluster.connect({ endpoints: first.clientUrl, sync: false });
+    const withToken = (token: number): string[] => [joinFlag([first]), `--rejoin-token=${token}`];
+    const has = (path: string): boolean => existsSync(`${joiner.place.dataDir}/${path}`);
+    for (const [token, isRunning] of [true, false].entries()) {
+      await joiner.start(withToken(token));
+      await logs(joiner, JOINED);
+      const { id } = (await db.cluster.members()).find(({ name }) => name === "m3")!;
+      if (!isRunning) await joiner.kill();
+      // The cluster refuses until its members have been connected for five seconds.
+      await cluster.wait("it is removed", async () => {
+        await db.cluster.remove(id).catch(() => {});
+        return (await rolesOf(db)).length === 2 || undefined;
+      });
+      if (isRunning) assert.deepEqual(await joiner.ended(), { code: 0, signal: null });
+      await joiner.start(withToken(token));
+      assert.deepEqual(await joiner.ended(), { code: 0, signal: null });
+      assert.ok(has("member/wal"));
+      await assertRefused(joiner, withToken(token + 1), /its next start joins/);
+      assert.deepEqual([has("member"), has("member.removed/wal")], [false, true]);
+    }
+  });
+
+  it("keeps its data under a new --rejoin-token if only a proxy says that it was removed", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 2 });
+    const other = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
+    const [member, peer] = cluster.members as [LabMember, LabMember];
+    await Promise.all([member.loggedReady(), peer.loggedReady()]);
+    await Promise.all([member.stop(), peer.kill()]);
+    const proxy = createHttpServer((_, response) => response.writeHead(403).end());
+    t.after(() => proxy.close());
+    await once(proxy.listen(peer.place.peerPort, "127.0.0.1"), "listening");
+    for (const endpoints of [cluster.members, other.members]) {
+      await assertRefused(member, [joinFlag(endpoints), "--rejoin-token=new"], /cannot confirm/);
+      assert.ok(existsSync(`${member.place.dataDir}/member/wal`));
+    }
   });
 
   it("needs root under auth, by a password from the environment or by a certificate", async (t) => {

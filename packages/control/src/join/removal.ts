@@ -1,0 +1,18 @@
+/**
+ * Confirms a member's removal before it gives up its data. The peer protocol reports a removal by an HTTP status alone,
+ * which a proxy between the members can send too, and to all of them at once.
+ */
+import { ClusterService } from "@quorate/proto";
+import type { JoinRuntime } from "./ports.ts";
+
+export type RemovedMember = { readonly clusterId: bigint; readonly memberId: bigint };
+
+/** Calls back with undefined if a quorum of the member's own cluster works without it, and otherwise with the doubt. */
+export function confirmRemoval(own: RemovedMember, call: JoinRuntime["call"], done: (doubt?: string) => void): void {
+  call(ClusterService.memberList, { linearizable: true }, (result) => {
+    if (result.error !== undefined) return done(result.error.message);
+    const { header, members } = result.value;
+    if (header?.clusterId !== own.clusterId) return done("the endpoints of --join serve another cluster");
+    done(members.some(({ ID }) => ID === own.memberId) ? "the cluster still lists it" : undefined);
+  });
+}

@@ -1,0 +1,66 @@
+/**
+ * Carries out --rejoin-token. `member/rejoin.json` has the token with which the member last had a leader. A removed
+ * member that runs with another token moves its data aside, so that its next start joins. See docs/adr/0019.
+ */
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { messageOf, StartError } from "@quorate/base";
+import { confirmRemoval, type RemovedMember } from "@quorate/control";
+import { createNodeDisk, type DataDir, lockDataDir } from "@quorate/storage";
+import type { StructuredLogger } from "@quorate/telemetry";
+import type { JoinConfig } from "../config/config.ts";
+import type { ServerEnd } from "../running-server.ts";
+import { withJoinRuntime } from "./node-joining.ts";
+
+export class Rejoin {
+  readonly #root: string;
+  readonly #join: JoinConfig;
+  readonly #logger: StructuredLogger;
+  readonly #record: { readonly path: string; readonly text: string };
+  #hasSeenLeader = false;
+
+  constructor({ root }: DataDir, join: JoinConfig, logger: StructuredLogger) {
+    this.#root = root;
+    this.#join = join;
+    this.#logger = logger;
+    const text = `${JSON.stringify({ format: 1, token: join.rejoinToken })}\n`;
+    this.#record = { path: `${root}/member/rejoin.json`, text };
+  }
+
+  /** A leader contacts only its members, so from now on a removal is meant for the holder of the current token. */
+  sawLeader(): void {
+    if (this.#hasSeenLeader) return;
+    this.#hasSeenLeader = true;
+    try {
+      // A sync would stall the event loop. After a power loss, the member at worst joins once more.
+      writeFileSync(this.#record.path, this.#record.text, { mode: 0o600 });
+    } catch (error) {
+      this.#logger.warn("cannot record --rejoin-token", { error: messageOf(error) });
+    }
+  }
+
+  /** Returns how the closed server of a removed member ends. A failure makes its supervisor start it again. */
+  async afterRemoval(member: RemovedMember): Promise<ServerEnd> {
+    const { path, text } = this.#record;
+    if (this.#hasSeenLeader || (existsSync(path) && readFileSync(path, "utf8") === text)) return { kind: "removed" };
+    const lock = await lockDataDir(this.#root);
+    try {
+      const doubt = await withJoinRuntime<string | undefined>(
+        this.#join,
+        this.#logger,
+        ({ call }) => new Promise((done) => confirmRemoval(member, call, done)),
+      );
+      if (doubt !== undefined) return failure(`cannot confirm that this member was removed: ${doubt}`);
+      const aside = `${this.#root}/member.removed`;
+      rmSync(aside, { recursive: true, force: true });
+      renameSync(`${this.#root}/member`, aside);
+      createNodeDisk().syncDir(this.#root);
+      return failure(`this member was removed: its data is now in ${aside}, and its next start joins the cluster`);
+    } finally {
+      await lock.release();
+    }
+  }
+}
+
+function failure(message: string): ServerEnd {
+  return { kind: "failed", error: new StartError("JoinFailed", message) };
+}
