@@ -42,6 +42,7 @@ export { type Admission, finishJoin, type JoinDeps, type JoinedMember, join } fr
 export { LEARNER_LEASE_SECONDS } from "./join/learner-lease.ts";
 export type { JoinRuntime } from "./join/ports.ts";
 export { confirmRemoval, type RemovedMember } from "./join/removal.ts";
+export { type MemberSet, nextShrinkStep, type ShrinkView, surplusOf } from "./join/shrink.ts";
 export { DEFAULT_LEADER_TUNING, type LeaderPolicyOptions, type LeaderTuning } from "./leadership/options.ts";
 export { LeaderPolicy } from "./leadership/policy.ts";
 export type { LeaderPolicyDeps } from "./leadership/ports.ts";

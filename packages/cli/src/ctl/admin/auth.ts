@@ -1,10 +1,10 @@
-/** `user`, `role` and `auth`. */
+/** `user` and `role`. */
 import { concatBytes } from "@quorate/base";
 import type { Access, Auth, KeyRange, Permission } from "@quorate/client";
 import { quote } from "@quorate/flags";
 import { type Command, type Context, command } from "../command.ts";
 import { RANGE_FLAGS, rangeOf } from "../data/range.ts";
-import { Failure, hasCode, usageError } from "../failure.ts";
+import { usageError } from "../failure.ts";
 import type { Cell } from "../output.ts";
 import { utf8Of } from "../text.ts";
 import { type Flag, option, text, toggle, type ValuesOf } from "../values.ts";
@@ -16,7 +16,7 @@ const PERMISSION_HEADING = ["ROLE", "ACCESS", "MATCH", "KEY", "END"];
 const INTERACTIVE = toggle("=false: read the password from standard input, even on a terminal", { initial: true });
 
 /** A command that makes one change. `apply` resolves when it is made, and `done` describes it. */
-function change(
+export function change(
   row: { readonly name: string; readonly summary: string; readonly args?: string },
   apply: (auth: Auth, first: string, second: string) => Promise<void>,
   done: (first: string, second: string) => string,
@@ -197,44 +197,6 @@ export const role: Command = {
     revokePermission,
   ],
 };
-
-export const auth: Command = {
-  name: "auth",
-  summary: "turn auth on or off",
-  commands: [
-    change(
-      { name: "enable", summary: "require a login; gives the user root the role root" },
-      enable,
-      () => "Authentication Enabled",
-    ),
-    change(
-      { name: "disable", summary: "give everyone full access" },
-      (api) => api.disable(),
-      () => "Authentication Disabled",
-    ),
-    command({
-      name: "status",
-      summary: "show whether auth is enabled",
-      async run({ connect, out }) {
-        const status = await (await connect()).auth.status();
-        out.result(status, `Authentication Status: ${status.enabled}`, `AuthRevision: ${status.revision}`);
-      },
-    }),
-  ],
-};
-
-/** As etcdctl does, gives the user root the role root if it lacks it. */
-async function enable(api: Auth): Promise<void> {
-  try {
-    await api.enable();
-  } catch (error) {
-    if (!hasCode(error, "FailedPrecondition")) throw error;
-    if (!(await api.users.list()).includes("root"))
-      throw new Failure(`${error.message}\nCreate it first: quorate user add root`);
-    await api.users.grantRole("root", "root");
-    await api.enable();
-  }
-}
 
 type Role = { readonly name: string; readonly permissions: readonly Permission[] };
 

@@ -3,9 +3,10 @@ import { idToHex, parseMemberUrl } from "@quorate/base";
 import type { Client, Member } from "@quorate/client";
 import { quote, shellWord } from "@quorate/flags";
 import { type Command, type Context, command } from "../command.ts";
-import { EXIT, Failure, hasCode, usageError } from "../failure.ts";
+import { Failure, hasCode, usageError } from "../failure.ts";
 import { choice, list, option, toggle } from "../values.ts";
-import { findMember, healthyEndpoint, locate, memberLabel, via } from "./members.ts";
+import { findMember, healthyEndpoint, memberLabel, transferLeadership, via } from "./members.ts";
+import { shrink } from "./shrink.ts";
 
 const PEER_URLS = option("URLS", "where the other members reach it, such as http://10.0.0.4:2380", list);
 
@@ -93,7 +94,7 @@ export const member: Command = {
   name: "member",
   summary: "list and change members",
   about: "Lists and changes the members. A member is given by its name or its hexadecimal id.",
-  commands: [listMembers, add, remove, update, promote],
+  commands: [listMembers, add, remove, shrink, update, promote],
 };
 
 export const moveLeader: Command = command({
@@ -108,21 +109,6 @@ export const moveLeader: Command = command({
     out.result(json, `Leadership transferred from ${memberLabel(from)} to ${memberLabel(to)}`);
   },
 });
-
-/** Does nothing if the member leads already. */
-export async function transferLeadership(db: Client, word: string): Promise<Record<"from" | "to", Member>> {
-  const members = await db.cluster.members();
-  const to = findMember(members, word);
-  if (to.isLearner) throw usageError(`${memberLabel(to)} is a learner: promote it first`);
-  const { leader } = await db.maintenance.status({ endpoint: await healthyEndpoint(db) });
-  const from = members.find(({ id }) => id === leader);
-  if (from === undefined) throw new Failure("the cluster has no leader", EXIT.unavailable);
-  if (from === to) return { from, to };
-  // A leader accepts no writes while it waits for its successor, so a dead one is refused here.
-  await locate(db, to);
-  await via(db, (await locate(db, from)).url, (client) => client.maintenance.moveLeader(to.id));
-  return { from, to };
-}
 
 async function change(
   { connect, out }: Context,

@@ -111,3 +111,18 @@ export async function via<T>(db: Client, url: string | undefined, work: (client:
     await client.close({ force: true });
   }
 }
+
+/** Does nothing if the member leads already. */
+export async function transferLeadership(db: Client, word: string): Promise<Record<"from" | "to", Member>> {
+  const members = await db.cluster.members();
+  const to = findMember(members, word);
+  if (to.isLearner) throw usageError(`${memberLabel(to)} is a learner: promote it first`);
+  const { leader } = await db.maintenance.status({ endpoint: await healthyEndpoint(db) });
+  const from = members.find(({ id }) => id === leader);
+  if (from === undefined) throw new Failure("the cluster has no leader", EXIT.unavailable);
+  if (from === to) return { from, to };
+  // A leader accepts no writes while it waits for its successor, so a dead one is refused here.
+  await locate(db, to);
+  await via(db, (await locate(db, from)).url, (client) => client.maintenance.moveLeader(to.id));
+  return { from, to };
+}

@@ -1,10 +1,11 @@
 /** The commands that administer a cluster, in the order of `quorate help`. */
 import type { Command } from "../command.ts";
 import { top } from "../top/node-top.ts";
-import { auth, role, user } from "./auth.ts";
+import { role, user } from "./auth.ts";
 import { endpoint } from "./endpoint.ts";
 import { alarm, compact, defrag } from "./maintenance.ts";
 import { member, moveLeader } from "./member.ts";
+import { auth } from "./node-auth-switch.ts";
 import { dev } from "./node-dev.ts";
 import { snapshot } from "./node-snapshot.ts";
 import { status } from "./node-status.ts";

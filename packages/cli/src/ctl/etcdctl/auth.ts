@@ -3,6 +3,7 @@ import { compareBytes, prefixEnd } from "@quorate/base";
 import type { RpcMethod } from "@quorate/client";
 import { type AuthRoleGetResponse, AuthService, type Permission, PermissionType } from "@quorate/proto";
 import { accessOf, type NEW_USER_FLAGS, newUserOf, readPassword } from "../admin/auth.ts";
+import type { ENABLE_FLAGS } from "../admin/node-auth-switch.ts";
 import type { Context } from "../command.ts";
 import type { RANGE_FLAGS } from "../data/range.ts";
 import { hasCode, usageError } from "../failure.ts";
@@ -96,7 +97,8 @@ const revokePermission: Runner<typeof RANGE_FLAGS> = (context, [role = "", ...ke
 };
 
 /** Adds the role root, and gives it to the user root, if that lacks it. */
-const enable: Runner = async ({ connect, out }) => {
+const enable: Runner<typeof ENABLE_FLAGS> = async ({ connect, out }, _, { rootPasswordFile }, runOwn) => {
+  if (rootPasswordFile !== undefined) return runOwn();
   const { auth } = await connect();
   await auth.enable().catch(async (error: unknown) => {
     if (!hasCode(error, "FailedPrecondition") || !(await auth.users.list()).includes("root")) throw error;

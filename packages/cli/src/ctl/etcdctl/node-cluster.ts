@@ -10,8 +10,8 @@ import {
   type MemberAddResponse,
   type MemberListResponse,
 } from "@quorate/proto";
-import { checkPeerUrls, transferLeadership } from "../admin/member.ts";
-import { findMember, healthyEndpoint, via } from "../admin/members.ts";
+import { checkPeerUrls } from "../admin/member.ts";
+import { findMember, healthyEndpoint, transferLeadership, via } from "../admin/members.ts";
 import { saveTo } from "../admin/node-snapshot.ts";
 import type { Context } from "../command.ts";
 import type { Flag } from "../values.ts";

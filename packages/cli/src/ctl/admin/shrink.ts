@@ -1,0 +1,78 @@
+/** `member shrink` observes the cluster, and carries out the steps that `control` chooses. */
+import { idToHex, messageOf } from "@quorate/base";
+import type { Client, Member } from "@quorate/client";
+import { type MemberSet, nextShrinkStep, type ShrinkView, surplusOf } from "@quorate/control";
+import { type Command, type Context, command } from "../command.ts";
+import { EXIT, Failure, failureOf, hasCode, usageError } from "../failure.ts";
+import type { Output } from "../output.ts";
+import { toggle, whole } from "../values.ts";
+import { locate, memberLabel, transferLeadership, via } from "./members.ts";
+
+/** Attempts fail during an election, and until the members have been connected for five seconds. */
+const MAX_FAILURES = 10;
+const PAUSE_MS = 1_000;
+
+export const shrink: Command = command({
+  name: "shrink",
+  summary: "remove the highest of numbered members",
+  about:
+    "Keeps SIZE of the members NAME-0, NAME-1 and so on, and removes those with higher numbers, one at a time. It moves " +
+    "the leadership first. Unless all that stay are healthy voters, it exits with 1. Running it again is safe.",
+  args: "<name> <size>",
+  flags: {
+    yes: toggle("do not ask", { short: "y" }),
+    ifAvailable: toggle("succeed without a change if no member with a quorum responds"),
+  },
+  examples: ["quorate member shrink quorate 3"],
+  async run(context, [name = "", size = ""], { yes, ifAvailable }) {
+    const set = { name, size: whole(size, "the size") };
+    if (set.size === 0) throw usageError("the size must be at least 1");
+    const surplus = surplusOf(set, await listMembers(context, ifAvailable));
+    if (surplus.length === 0) return context.out.result({ removed: [] }, "No member removed");
+    const labels = surplus.map(memberLabel).join(", ");
+    if (!yes) await context.confirm(`Remove ${labels} from the cluster for good?`);
+    await removeSurplus(await context.connect(), set, context.out);
+    context.out.result({ removed: surplus }, `Removed ${labels}`);
+  },
+});
+
+async function listMembers({ connect, out }: Context, mayBeUnavailable: boolean): Promise<Member[]> {
+  try {
+    return await (await connect()).cluster.members();
+  } catch (error) {
+    if (!mayBeUnavailable || failureOf(error).exitCode !== EXIT.unavailable) throw error;
+    out.note(messageOf(error));
+    return [];
+  }
+}
+
+async function removeSurplus(db: Client, set: MemberSet, out: Output): Promise<void> {
+  for (let failures = 0; ; ) {
+    try {
+      const step = nextShrinkStep(set, await observe(db));
+      if (step.kind === "done") return;
+      if (step.kind === "refuse") throw new Failure(`${step.reason}; see \`quorate status\``, EXIT.no);
+      if (step.kind === "transfer") await transferLeadership(db, idToHex(step.to.id));
+      else {
+        out.note(`Removing ${memberLabel(step.member)}`);
+        await via(db, (await locate(db, step.through)).url, (client) => client.cluster.remove(step.member.id));
+        failures = 0;
+      }
+    } catch (error) {
+      // A change that failed may still have been applied. The next list shows it.
+      if (hasCode(error, "PermissionDenied") || ++failures > MAX_FAILURES) throw error;
+      out.note(messageOf(error));
+      await new Promise((resume) => setTimeout(resume, PAUSE_MS));
+    }
+  }
+}
+
+async function observe(db: Client): Promise<ShrinkView<Member>> {
+  const members = await db.cluster.members();
+  const located = await Promise.all(members.map((member) => locate(db, member).catch(() => undefined)));
+  const statuses = located.flatMap((one) => one?.status ?? []);
+  const leader = statuses.find((status) => status.leader === status.memberId)?.memberId;
+  if (leader === undefined) throw new Failure("the leader does not respond", EXIT.unavailable);
+  const healthy = statuses.filter((status) => status.leader !== undefined).map(({ memberId }) => memberId);
+  return { members, leader, healthy: new Set(healthy) };
+}

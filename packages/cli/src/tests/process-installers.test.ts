@@ -1,0 +1,31 @@
+/** Installers repeat these commands. conformance/contrib runs them as the hooks of the Helm chart. */
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { LabCluster, writeIn } from "@quorate/harness";
+import { freePort } from "@quorate/testkit";
+import { Ctl } from "../testing/node-ctl.ts";
+
+describe("cli/process-installers", () => {
+  it("auth enable adds root, and changes its password only if the file has another", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: ["--bcrypt-cost=4"] });
+    const ctl = new Ctl({ ETCDCTL_ENDPOINTS: cluster.members[0]!.clientUrl });
+    const enable = async (text: string, ...flags: string[]) =>
+      (await ctl.run("auth", "enable", `--root-password-file=${writeIn(cluster.root, "password", text)}`, ...flags))
+        .code;
+    const status = async (password: string) => (await ctl.run("auth", "status", `--user=root:${password}`)).out;
+    assert.deepEqual([await enable("\n"), await enable("a\nb"), await enable("first\r\n", "-w", "fields")], [2, 2, 0]);
+    const before = await status("first");
+    assert.match(before, /true/);
+    assert.deepEqual([await enable("first", "--user=root:first"), await enable("second")], [0, 4]);
+    assert.equal(await status("first"), before);
+    assert.equal(await enable("second", "--user=root:first"), 0);
+    assert.match(await status("second"), /true/);
+    assert.equal((await ctl.run("member", "shrink", "db", "1", "--if-available", "--user=root:first")).code, 4);
+  });
+
+  it("member shrink fails without a cluster, unless --if-available is given", async () => {
+    const ctl = new Ctl({ ETCDCTL_ENDPOINTS: `127.0.0.1:${await freePort()}` });
+    const shrink = async (...words: string[]) => (await ctl.run("member", "shrink", "db", ...words)).code;
+    assert.deepEqual([await shrink("0"), await shrink("3"), await shrink("3", "--if-available")], [2, 3, 0]);
+  });
+});

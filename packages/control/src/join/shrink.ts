@@ -1,0 +1,54 @@
+/**
+ * Chooses the next step that shrinks a set of numbered members, such as the pods of a StatefulSet. It keeps no record
+ * of earlier steps, so an interrupted run continues wherever the cluster is. It never removes a member of another name.
+ */
+import type { ClusterMember } from "@quorate/machine";
+
+type Listed = Pick<ClusterMember, "id" | "name" | "peerUrls" | "isLearner">;
+
+/** The members from `NAME-0` up to, but not including, `NAME-size` stay. */
+export type MemberSet = { readonly name: string; readonly size: number };
+
+export type ShrinkView<M> = {
+  /** The list comes from a linearizable read. */
+  readonly members: readonly M[];
+  /** These members have just responded, and have a leader. */
+  readonly healthy: ReadonlySet<bigint>;
+  readonly leader: bigint | undefined;
+};
+
+export type ShrinkStep<M> =
+  | { readonly kind: "done" }
+  | { readonly kind: "refuse"; readonly reason: string }
+  | { readonly kind: "transfer"; readonly to: M }
+  | { readonly kind: "remove"; readonly member: M; readonly through: M };
+
+export function surplusOf<M extends Listed>(set: MemberSet, members: readonly M[]): M[] {
+  return members.filter((member) => (ordinalOf(set, member) ?? -1) >= set.size);
+}
+
+export function nextShrinkStep<M extends Listed>(set: MemberSet, view: ShrinkView<M>): ShrinkStep<M> {
+  const { members, healthy, leader } = view;
+  const surplus = surplusOf(set, members);
+  // Members that are down go first, because the quorum may depend on the others until then.
+  const member = surplus.find(({ id }) => !healthy.has(id)) ?? surplus[0];
+  if (member === undefined) return { kind: "done" };
+  const staying: M[] = [];
+  for (let ordinal = 0; ordinal < set.size; ordinal++) {
+    const found = members.find((one) => ordinalOf(set, one) === ordinal && !one.isLearner && healthy.has(one.id));
+    if (found === undefined)
+      return { kind: "refuse", reason: `${set.name}-${ordinal} would stay, but is not a healthy voter` };
+    staying.push(found);
+  }
+  const [first] = staying;
+  if (first === undefined) return { kind: "refuse", reason: "at least one member must stay" };
+  if (surplus.some(({ id }) => id === leader)) return { kind: "transfer", to: first };
+  return { kind: "remove", member, through: first };
+}
+
+/** A member that has never started has no name, so the first label of its host stands for it. */
+function ordinalOf(set: MemberSet, { name, peerUrls }: Listed): number | undefined {
+  const label = name || (/\/\/([^.:]+)/.exec(peerUrls[0] ?? "")?.[1] ?? "");
+  const [, prefix, digits] = /^(.+)-(0|[1-9]\d*)$/.exec(label) ?? [];
+  return prefix === set.name ? Number(digits) : undefined;
+}
