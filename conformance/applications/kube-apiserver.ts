@@ -2,7 +2,7 @@
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
-import { request } from "node:https";
+import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { findProgram, freePort, type Spawned, spawnLogged, waitUntil } from "@quorate/testkit";
 
@@ -23,6 +23,7 @@ export class KubeApiserver {
   readonly #process: Spawned;
   readonly #port: number;
   readonly #token = randomUUID();
+  readonly #agent = new Agent({ keepAlive: true, timeout: 30_000 });
   /** It makes this certificate when it starts. */
   readonly #certificateFile: string;
 
@@ -70,14 +71,31 @@ export class KubeApiserver {
     return this.#process.output();
   }
 
+  /** Writes the file with which Helm and the controllers reach this server. */
+  writeKubeconfig(path: string, namespace: string): void {
+    const cluster = { server: `https://${HOST}:${this.#port}`, "certificate-authority": this.#certificateFile };
+    const config = {
+      clusters: [{ name: "test", cluster }],
+      users: [{ name: "test", user: { token: this.#token } }],
+      contexts: [{ name: "test", context: { cluster: "test", user: "test", namespace } }],
+      "current-context": "test",
+    };
+    writeFileSync(path, JSON.stringify(config), { mode: 0o600 });
+  }
+
   /** Resolves with the head of the response. */
-  open(method: string, path: string, body?: unknown): Promise<IncomingMessage> {
+  open(method: string, path: string, body?: unknown, type = "application/json"): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
-      const headers = { authorization: `Bearer ${this.#token}`, "content-type": "application/json" };
+      const text = JSON.stringify(body) ?? "";
+      const headers = {
+        authorization: `Bearer ${this.#token}`,
+        "content-type": type,
+        "content-length": Buffer.byteLength(text),
+      };
       const ca = readFileSync(this.#certificateFile);
-      request({ host: HOST, port: this.#port, method, path, headers, ca, agent: false }, resolve)
+      request({ host: HOST, port: this.#port, method, path, headers, ca, agent: this.#agent }, resolve)
         .on("error", reject)
-        .end(JSON.stringify(body));
+        .end(text);
     });
   }
 

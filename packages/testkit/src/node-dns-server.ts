@@ -37,17 +37,22 @@ export class DnsServer {
     });
   }
 
-  /** @param port fixed only in a network namespace of the test's own. */
-  static async start(records: Readonly<Record<string, readonly SrvRecord[]>>, port = 0): Promise<DnsServer> {
+  /** Give a port or a host only in a network namespace of the test's own. */
+  static async start(
+    records: Readonly<Record<string, readonly SrvRecord[]>>,
+    port = 0,
+    host = "127.0.0.1",
+  ): Promise<DnsServer> {
     const server = new DnsServer(new Map(Object.entries(records)));
-    server.#socket.bind(port, "127.0.0.1");
+    server.#socket.bind(port, host);
     await once(server.#socket, "listening");
     return server;
   }
 
   /** For a resolver. */
   get address(): string {
-    return `127.0.0.1:${this.#socket.address().port}`;
+    const { address, port } = this.#socket.address();
+    return `${address}:${port}`;
   }
 
   close(): void {
