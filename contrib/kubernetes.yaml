@@ -1,32 +1,48 @@
-# Three members and a continuous backup. Build the repository's Dockerfile, push the image, put its name into both
-# `image:` lines, and apply this file in any namespace. Clients connect to quorate-client:2379.
-#
-# The same flags serve the first start, a restart and a lost volume. To replace a member, delete its claim and its pod.
-# Traffic is not encrypted. Before you enable auth, create the secret that joins and the backup need, and restart the
-# pods. Its keys are ETCD_JOIN_USER (root), ETCD_JOIN_PASSWORD, and ETCDCTL_USER (root:PASSWORD):
-#
-#     kubectl create secret generic quorate-root --from-env-file=FILE
-#
-# The backup goes to a volume. With these two secrets it goes to a bucket instead, encrypted, and if all members lose
-# their volumes they restore it by themselves. Keep a copy of identity.txt outside the cluster.
-#
-#     age-keygen --output identity.txt
-#     kubectl create secret generic quorate-identity --from-file=identity.txt
-#     kubectl create secret generic quorate-bucket --from-env-file=FILE
-#
-# FILE has these lines, and AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL:
-#
-#     QUORATE_BACKUP_TO=s3://BUCKET/PREFIX
-#     QUORATE_BACKUP_ENCRYPT_TO=age1...
-#     QUORATE_BACKUP_IDENTITY=/run/secrets/quorate/identity.txt
-#
-# To grow, raise `replicas` and extend --initial-cluster and --join. To shrink, run `quorate member remove` first,
-# and delete the claim afterwards.
-#
-# To put deleted keys back (with a bucket, give its URL in place of the second `backup`):
-#
-#     kubectl exec -it deployment/quorate-backup -- \
-#       quorate backup restore backup --endpoints=quorate-client:2379 --time="10m ago" --prefix=PREFIX
+# Three members and a continuous backup, without TLS. Build the repository's Dockerfile, push the image, put its name
+# into both `image:` lines, and apply this file in any namespace. Clients connect to quorate-client:2379.
+# docs/kubernetes.md describes buckets, auth and scaling. `npm run chart` generates this file from contrib/chart.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: quorate
+spec:
+  maxUnavailable: 1
+  selector: { matchLabels: { app.kubernetes.io/name: quorate } }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: quorate-backup
+data:
+  QUORATE_BACKUP_TO: /var/lib/quorate/backup
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: quorate
+  annotations: { helm.sh/resource-policy: keep }
+data:
+  # Helm compares new values with these, which describe the members' volumes.
+  replicas: "3"
+  peerScheme: http
+  auth: "false"
+  storage: '{"className":"","size":"10Gi"}'
+  # The rule files always exist, because pods of the previous revision may still read them.
+  limits.yaml: |
+    rules: []
+  audit-policy.yaml: |
+    rules: []
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: quorate-backup
+  annotations: { helm.sh/resource-policy: keep }
+spec:
+  accessModes: [ReadWriteOnce]
+  resources:
+    requests: { storage: 80Gi }
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -49,14 +65,75 @@ spec:
   ports:
     - { name: client, port: 2379 }
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
+apiVersion: apps/v1
+kind: Deployment
 metadata:
-  name: quorate
+  name: quorate-backup
 spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: quorate }
+  replicas: 1
+  # Only one process may write to a backup.
+  strategy: { type: Recreate }
+  selector: { matchLabels: { app.kubernetes.io/name: quorate-backup } }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: quorate-backup }
+    spec:
+      automountServiceAccountToken: false
+      # A service named etcd would set ETCD_* variables.
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: backup
+          image: quorate:0.2.0
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          args:
+            - backup
+            - run
+            - --listen-metrics=0.0.0.0:2381
+            - --retention=7d
+          env:
+            - name: NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            - name: DOMAIN
+              value: quorate.$(NAMESPACE).svc
+            - name: ETCDCTL_ENDPOINTS
+              value: quorate-0.$(DOMAIN):2379,quorate-1.$(DOMAIN):2379,quorate-2.$(DOMAIN):2379
+          envFrom:
+            - secretRef: { name: quorate-root, optional: true }
+            - configMapRef: { name: quorate-backup }
+            # The later source wins.
+            - secretRef: { name: "quorate-bucket", optional: true }
+          ports:
+            - { name: metrics, containerPort: 2381 }
+          livenessProbe:
+            httpGet: { path: /livez, port: metrics }
+            timeoutSeconds: 10
+            failureThreshold: 6
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 256Mi
+          volumeMounts:
+            - { name: backup, mountPath: /var/lib/quorate }
+            # Only the scheduled verification and restores need the identity.
+            - { name: identity, mountPath: /run/secrets/quorate, readOnly: true }
+      volumes:
+        - name: backup
+          persistentVolumeClaim: { claimName: quorate-backup }
+        - name: identity
+          secret: { secretName: "quorate-identity", optional: true }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -67,8 +144,7 @@ spec:
   replicas: 3
   # No member becomes ready alone.
   podManagementPolicy: Parallel
-  selector:
-    matchLabels: { app.kubernetes.io/name: quorate }
+  selector: { matchLabels: { app.kubernetes.io/name: quorate } }
   template:
     metadata:
       labels: { app.kubernetes.io/name: quorate }
@@ -77,23 +153,32 @@ spec:
       # A service named etcd would set ETCD_* variables.
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: { app.kubernetes.io/name: quorate }
+                labelSelector: { matchLabels: { app.kubernetes.io/name: quorate } }
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: { matchLabels: { app.kubernetes.io/name: quorate } }
       containers:
         - name: quorate
           image: quorate:0.2.0
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           args:
             - --name=$(POD)
             - --data-dir=/var/lib/quorate/data
@@ -113,13 +198,18 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: DOMAIN
               value: quorate.$(NAMESPACE).svc
+            - name: ETCDCTL_ENDPOINTS
+              value: quorate-0.$(DOMAIN):2379,quorate-1.$(DOMAIN):2379,quorate-2.$(DOMAIN):2379
+            # A removed member joins again only in a new pod.
+            - name: ETCD_REJOIN_TOKEN
+              valueFrom: { fieldRef: { fieldPath: metadata.uid } }
             - name: ETCD_RESTORE_FROM
-              valueFrom: { secretKeyRef: { name: quorate-bucket, key: QUORATE_BACKUP_TO, optional: true } }
+              valueFrom: { secretKeyRef: { name: "quorate-bucket", key: QUORATE_BACKUP_TO, optional: true } }
             - name: ETCD_RESTORE_IDENTITY
-              valueFrom: { secretKeyRef: { name: quorate-bucket, key: QUORATE_BACKUP_IDENTITY, optional: true } }
+              valueFrom: { secretKeyRef: { name: "quorate-bucket", key: QUORATE_BACKUP_IDENTITY, optional: true } }
           envFrom:
             - secretRef: { name: quorate-root, optional: true }
-            - secretRef: { name: quorate-bucket, optional: true }
+            - secretRef: { name: "quorate-bucket", optional: true }
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
@@ -140,18 +230,17 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
-            requests: { cpu: 500m, memory: 2Gi }
-            limits: { memory: 2Gi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 500m
+              memory: 2Gi
           volumeMounts:
             - { name: data, mountPath: /var/lib/quorate }
             - { name: identity, mountPath: /run/secrets/quorate, readOnly: true }
       volumes:
         - name: identity
-          secret: { secretName: quorate-identity, optional: true }
+          secret: { secretName: "quorate-identity", optional: true }
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -159,84 +248,3 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 10Gi }
----
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: quorate-backup
-spec:
-  accessModes: [ReadWriteOnce]
-  resources:
-    # A week of snapshots, four a day, at the default quota, and the changes between them.
-    requests: { storage: 80Gi }
----
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: quorate-backup
-data:
-  QUORATE_BACKUP_TO: /var/lib/quorate/backup
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: quorate-backup
-spec:
-  replicas: 1
-  # Only one process may write to a backup.
-  strategy: { type: Recreate }
-  selector:
-    matchLabels: { app.kubernetes.io/name: quorate-backup }
-  template:
-    metadata:
-      labels: { app.kubernetes.io/name: quorate-backup }
-    spec:
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
-      containers:
-        - name: backup
-          image: quorate:0.2.0
-          args:
-            - backup
-            - run
-            - --endpoints=quorate-0.$(DOMAIN):2379,quorate-1.$(DOMAIN):2379,quorate-2.$(DOMAIN):2379
-            - --listen-metrics=0.0.0.0:2381
-          env:
-            - name: NAMESPACE
-              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
-            - name: DOMAIN
-              value: quorate.$(NAMESPACE).svc
-          envFrom:
-            - secretRef: { name: quorate-root, optional: true }
-            - configMapRef: { name: quorate-backup }
-            # The later source wins.
-            - secretRef: { name: quorate-bucket, optional: true }
-          ports:
-            - { name: metrics, containerPort: 2381 }
-          livenessProbe:
-            httpGet: { path: /livez, port: metrics }
-            timeoutSeconds: 10
-            failureThreshold: 6
-          resources:
-            requests: { cpu: 100m, memory: 256Mi }
-            limits: { memory: 1Gi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
-          volumeMounts:
-            - { name: backup, mountPath: /var/lib/quorate }
-            # Only for the scheduled verification and for restores.
-            - { name: identity, mountPath: /run/secrets/quorate, readOnly: true }
-      volumes:
-        - name: backup
-          persistentVolumeClaim: { claimName: quorate-backup }
-        - name: identity
-          secret: { secretName: quorate-identity, optional: true }

@@ -60,8 +60,8 @@ async function run(file: string, containers: RunningContainers): Promise<void> {
   assert.equal((await verify.exited).code, 0, verify.output());
 
   await call(first, "kv/deleterange", { key: btoa("after") });
-  const endpoints = backup.args.find((arg) => arg.startsWith("--endpoints="))!;
-  for (const flags of [[endpoints, "--prefix=after", "--yes"], ["--data-dir=restored"]]) {
+  const endpoints = backup.args.filter((arg) => arg.startsWith("--endpoints="));
+  for (const flags of [[...endpoints, "--prefix=after", "--yes"], ["--data-dir=restored"]]) {
     const restore = sandbox.run(backup, [
       QUORATE,
       "backup",

@@ -3,16 +3,23 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
 import { describe, it } from "node:test";
 import { LabCluster, spawnMember } from "@quorate/harness";
 import { findOnPath, freePort, notInstalled, request, tempFolder } from "@quorate/testkit";
 import { parse } from "yaml";
-import { findKubeApiserver, KubeApiserver } from "../applications/kube-apiserver.ts";
-import { COMPOSE_FILE, CONTRIB, kubernetesObjects, NAMESPACE } from "./testing/containers.ts";
+import { CHART, COMPOSE_FILE, CONTRIB, kubernetesObjects } from "./testing/containers.ts";
+import { ControlPlane, skipWithoutKubernetes } from "./testing/control-plane.ts";
 
 const ALERTS = join(CONTRIB, "prometheus/alerts.yaml");
 const ALERT_TESTS = join(CONTRIB, "prometheus/alerts.test.yaml");
+/** The tests that run the chart do not set these values. */
+const OTHER_VALUES = [
+  "replicas=7,image.pullSecrets={pull},spread.zones=none,spread.nodes=none,podSecurityContext.runAsUser=1000680000",
+  "nodeSelector.disk=ssd,tolerations[0].key=db,priorityClassName=high,serviceAccountName=db,podAnnotations.team=shop",
+  "tls.enabled=true,tls.peers=false,tls.memberSecret=a,tls.rootSecret=b,auth.enabled=true,auth.passwordSecret=c",
+  "audit.enabled=true,audit.output=volume,audit.strict=true,backup.extraArgs={--verify-interval=0}",
+  "networkPolicy.enabled=true,networkPolicy.clients[0].podSelector.matchLabels.team=shop",
+];
 
 type Rules = { readonly groups: readonly { readonly rules: readonly { alert: string; expr: string }[] }[] };
 
@@ -27,28 +34,14 @@ function succeed(program: string, ...args: readonly string[]): { readonly stderr
 }
 
 describe("conformance/contrib/validation", () => {
-  const binary = findKubeApiserver();
-  const skip = binary === undefined && notInstalled("kube-apiserver", "conda");
   it("kube-apiserver accepts every object, strictly and under the restricted pod security level", {
-    skip,
+    skip: skipWithoutKubernetes(),
   }, async (t) => {
-    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
-    const server = await KubeApiserver.start(binary!, cluster);
-    const create = async (path: string, object: object): Promise<void> => {
-      const response = await server.open("POST", `${path}?fieldValidation=Strict`, object);
-      const body = await text(response);
-      assert.deepEqual([response.statusCode, response.headers.warning], [201, undefined], body);
-    };
-    try {
-      const labels = { "pod-security.kubernetes.io/warn": "restricted" };
-      await create("/api/v1/namespaces", { metadata: { name: NAMESPACE, labels } });
-      for (const object of kubernetesObjects()) {
-        const group = object.apiVersion === "v1" ? "api" : "apis";
-        await create(`/${group}/${object.apiVersion}/namespaces/${NAMESPACE}/${object.kind.toLowerCase()}s`, object);
-      }
-    } finally {
-      await server.kill();
-    }
+    const plane = await ControlPlane.start();
+    t.after(() => plane.stop());
+    const { stdout, stderr, exitCode } = await plane.helm(["template", "other", CHART, `--set=${OTHER_VALUES.join()}`]);
+    assert.equal(exitCode, 0, stderr);
+    for (const object of [...kubernetesObjects(), ...kubernetesObjects(stdout)]) await plane.apply(object);
   });
 
   it("docker-compose accepts the Compose file without a warning", {

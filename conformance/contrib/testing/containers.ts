@@ -2,14 +2,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
+import { commandOf, type PodSpec, probeUrl, type Variables } from "./pods.ts";
 
 export const CONTRIB: string = join(import.meta.dirname, "../../../../contrib");
 export const KUBERNETES_FILE: string = join(CONTRIB, "kubernetes.yaml");
+export const CHART: string = join(CONTRIB, "chart");
 export const COMPOSE_FILE: string = join(CONTRIB, "compose.yaml");
 export const NAMESPACE = "shop";
-
-/** The user's secret `quorate-bucket`, or the environment of Compose. */
-export type Variables = Readonly<Record<string, string>>;
 
 export type Container = {
   /** Its name in DNS. */
@@ -19,6 +18,10 @@ export type Container = {
   readonly env: Variables;
   /** Where its one writable volume is mounted. */
   readonly mountPath: string;
+  /** This names the volume if it outlives the container. */
+  readonly volume?: string;
+  /** These folders are mounted read-only, by their paths under /run. */
+  readonly mounts?: Variables;
   /** Where it finds the user's age identity, if there is one. */
   readonly identityPath: string | undefined;
   /** All succeed while it is healthy. A command runs inside the container. */
@@ -26,19 +29,6 @@ export type Container = {
 };
 
 export type Deployment = { readonly members: readonly Container[]; readonly backup: Container };
-
-type HttpProbe = { readonly httpGet: { readonly path: string; readonly port: string } };
-
-type Named = { readonly name: string };
-type ValueFrom = { readonly fieldRef?: { fieldPath: string }; readonly secretKeyRef?: Named & { key: string } };
-
-type PodContainer = Partial<Record<`${"startup" | "liveness" | "readiness"}Probe`, HttpProbe>> & {
-  readonly args: readonly string[];
-  readonly env: readonly { name: string; value?: string; valueFrom?: ValueFrom }[];
-  readonly envFrom: readonly { readonly secretRef?: Named; readonly configMapRef?: Named }[];
-  readonly ports: readonly { readonly name: string; readonly containerPort: number }[];
-  readonly volumeMounts: readonly (Named & { readonly mountPath: string })[];
-};
 
 export type KubernetesObject = {
   readonly apiVersion: string;
@@ -48,12 +38,7 @@ export type KubernetesObject = {
   readonly spec: {
     readonly replicas?: number;
     readonly serviceName?: string;
-    readonly template?: {
-      readonly spec: {
-        readonly containers: readonly [PodContainer];
-        readonly volumes: readonly (Named & { readonly secret?: { readonly secretName: string } })[];
-      };
-    };
+    readonly template?: { readonly spec: PodSpec };
   };
 };
 
@@ -64,8 +49,8 @@ type ComposeService = {
   readonly healthcheck?: { readonly test: readonly string[] };
 };
 
-export function kubernetesObjects(): KubernetesObject[] {
-  return parseAllDocuments(readFileSync(KUBERNETES_FILE, "utf8")).map((one) => one.toJS() as KubernetesObject);
+export function kubernetesObjects(text: string = readFileSync(KUBERNETES_FILE, "utf8")): KubernetesObject[] {
+  return parseAllDocuments(text).map((one) => one.toJS() as KubernetesObject);
 }
 
 function kubernetesDeployment(bucket: Variables = {}): Deployment {
@@ -79,42 +64,22 @@ function kubernetesDeployment(bucket: Variables = {}): Deployment {
   return { members, backup: containerOf(backup, backup.metadata.name, backup.metadata.name, bucket) };
 }
 
-function environmentOf(container: PodContainer, pod: string, bucket: Variables): Variables {
-  const fields: Variables = { "metadata.name": pod, "metadata.namespace": NAMESPACE };
-  const secret = (ref: Named | undefined): Variables => (ref?.name === "quorate-bucket" ? bucket : {});
-  const env: Record<string, string> = {};
-  for (const { secretRef, configMapRef } of container.envFrom) {
-    const map = kubernetesObjects().find((one) => one.kind === "ConfigMap" && one.metadata.name === configMapRef?.name);
-    Object.assign(env, map?.data, secret(secretRef));
-  }
-  for (const { name, value, valueFrom: { fieldRef, secretKeyRef } = {} } of container.env) {
-    const found = fieldRef ? fields[fieldRef.fieldPath] : secretKeyRef && secret(secretKeyRef)[secretKeyRef.key];
-    const text = value === undefined ? found : expand(value, env);
-    if (text !== undefined) env[name] = text;
-  }
-  return env;
-}
-
-/** As the kubelet does, it expands only variables that are defined earlier. */
-function expand(text: string, env: Variables): string {
-  return text.replace(/\$\((\w+)\)/g, (all, name: string) => env[name] ?? all);
-}
-
 function containerOf({ spec }: KubernetesObject, pod: string, host: string, bucket: Variables): Container {
-  const {
-    containers: [container],
-    volumes,
-  } = spec.template!.spec;
-  const env = environmentOf(container, pod, bucket);
-  const identity = volumes.find(({ secret }) => secret?.secretName === "quorate-identity");
-  const secrets = container.volumeMounts.find(({ name }) => name === identity?.name)?.mountPath;
-  const probes = [container.startupProbe, container.livenessProbe, container.readinessProbe].flatMap((probe) => {
-    const port = container.ports.find(({ name }) => name === probe?.httpGet.port)?.containerPort;
-    return probe === undefined ? [] : [{ url: `http://${host}:${port}${probe.httpGet.path}` }];
-  });
-  const args = container.args.map((arg) => expand(arg, env));
-  const { mountPath } = container.volumeMounts[0]!;
-  return { host, args, env, mountPath, identityPath: secrets && `${secrets}/identity.txt`, probes };
+  const template = spec.template!.spec;
+  const [container] = template.containers;
+  const command = commandOf(template, { name: pod, namespace: NAMESPACE, uid: pod }, (kind, name) =>
+    name === "quorate-bucket"
+      ? bucket
+      : kubernetesObjects().find((one) => one.kind === kind && one.metadata.name === name)?.data,
+  );
+  const { volumeMounts = [], startupProbe, livenessProbe, readinessProbe } = container;
+  const identity = template.volumes?.find(({ secret }) => secret?.secretName === "quorate-identity");
+  const secrets = volumeMounts.find(({ name }) => name === identity?.name)?.mountPath;
+  const probes = [startupProbe, livenessProbe, readinessProbe].flatMap((probe) =>
+    probe === undefined ? [] : { url: probeUrl(container, probe, host) },
+  );
+  const { mountPath } = volumeMounts[0]!;
+  return { host, ...command, mountPath, identityPath: secrets && `${secrets}/identity.txt`, probes };
 }
 
 function composeDeployment(given: Variables = {}): Deployment {
@@ -137,6 +102,7 @@ function composeDeployment(given: Variables = {}): Deployment {
   return { members: all.filter(({ host }) => host !== "backup"), backup: all.find(({ host }) => host === "backup")! };
 }
 
+/** `bucket` is the user's secret `quorate-bucket`, or the environment of Compose. */
 export const DEPLOYMENTS: Readonly<Record<string, (bucket?: Variables) => Deployment>> = {
   "kubernetes.yaml": kubernetesDeployment,
   "compose.yaml": composeDeployment,

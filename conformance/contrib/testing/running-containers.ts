@@ -10,23 +10,25 @@ import { CAN_SANDBOX, Sandbox, UNSHARE } from "./sandbox.ts";
 
 const WITHIN_MS = 180_000;
 
-type SandboxedTest = {
+export type SandboxedTest = {
   /** The test file, which runs itself again. */
   readonly main: string;
   readonly name: string;
   readonly behaviour: string;
+  /** Each gets a test. The default is the Kubernetes file and the Compose file. */
+  readonly files?: readonly string[];
   readonly skip?: string | false;
 };
 
 export async function inSandboxes(
-  { main, name, behaviour, skip }: SandboxedTest,
+  { main, name, behaviour, skip, files = Object.keys(DEPLOYMENTS) }: SandboxedTest,
   run: (file: string, containers: RunningContainers) => Promise<void>,
 ): Promise<void> {
   const [, , inside = "", folder = ""] = process.argv;
-  if (inside in DEPLOYMENTS) return runInside(folder, (containers) => run(inside, containers));
+  if (files.includes(inside)) return runInside(folder, (containers) => run(inside, containers));
   const reason = skip || skipWithoutLinux("unshare, nsenter, ip and user namespaces", CAN_SANDBOX);
   describe(`conformance/contrib/${name}`, { skip: reason, concurrency: true }, () => {
-    for (const file of Object.keys(DEPLOYMENTS)) {
+    for (const file of files) {
       it(`${file}: ${behaviour}`, async (t) => {
         const root = tempFolder();
         const { NODE_TEST_CONTEXT: _, ...env } = process.env;
@@ -95,8 +97,14 @@ export class RunningContainers {
 }
 
 /** Posts `body`, if there is one. Undefined unless the response is 200. */
-export async function fetchText(url: string, body?: string): Promise<string | undefined> {
-  const response = await fetch(url, body === undefined ? {} : { method: "POST", body }).catch(() => undefined);
+export async function fetchText(
+  url: string,
+  body?: string,
+  signal: AbortSignal | null = null,
+): Promise<string | undefined> {
+  const response = await fetch(url, { signal, ...(body !== undefined && { method: "POST", body }) }).catch(
+    () => undefined,
+  );
   const text = await response?.text().catch(() => undefined);
   return response?.ok === true ? text : undefined;
 }

@@ -3,7 +3,7 @@
  * at its mount path, a read-only root and user 1000. The caller must be in the private namespaces of `UNSHARE`.
  */
 import { execFileSync } from "node:child_process";
-import { appendFileSync, mkdirSync, rmSync } from "node:fs";
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Spawned, spawnLogged } from "@quorate/testkit";
 import type { Container } from "./containers.ts";
@@ -23,11 +23,15 @@ export const CAN_SANDBOX: readonly string[] = [
 ];
 
 const SUBNET = "10.0.0";
+/** The containers reach the test's own process at this address. */
+export const GATEWAY: string = `${SUBNET}.254`;
 const ENTER = `mount --bind "$1" "$2"; mount -o remount,bind,rw "$2"; cd "$2"; mount -o remount,bind,ro /; shift 2
+while [ "$1" != -- ]; do mkdir -p "$1"; mount --bind -o ro "$2" "$1"; shift 2; done; shift
 exec unshare --map-user=1000 --map-group=1000 "$@"`;
 
 export class Sandbox {
   readonly #root: string;
+  readonly #resolvConf = execFileSync("realpath", ["-m", "/etc/resolv.conf"], { encoding: "utf8" }).trim();
   #hosts = 0;
 
   /** @param root For volumes and logs. */
@@ -35,11 +39,19 @@ export class Sandbox {
     this.#root = root;
     appendFileSync(join(root, "hosts"), "127.0.0.1 localhost\n");
     shell(`mount --bind "$1/hosts" /etc/hosts; mount -t tmpfs none /run; mount -t tmpfs none /var/lib`, root);
-    shell(`ip link set lo up; ip link add bridge0 up type bridge; ip address add ${SUBNET}.254/24 dev bridge0`);
+    shell(`ip link set lo up; ip link add bridge0 up type bridge; ip address add ${GATEWAY}/24 dev bridge0`);
   }
 
-  /** Gives the container an address, a name and an empty volume. */
-  create(container: Container): void {
+  /** From now on this process and new containers resolve names as a pod does, with a DNS server at `GATEWAY`. */
+  useDns(search: readonly string[]): void {
+    const [file, system] = [join(this.#root, `resolv-${search[0]}`), this.#resolvConf];
+    writeFileSync(file, `nameserver ${GATEWAY}\nsearch ${search.join(" ")}\noptions ndots:5\n`);
+    // With systemd-resolved the system's file is under /run, which is empty here.
+    shell(`case "$2" in /run/*) mkdir -p "$(dirname "$2")"; touch "$2";; esac; mount --bind "$1" "$2"`, file, system);
+  }
+
+  /** Gives the container a name, its volume and an address, which it returns. */
+  create(container: Container): string {
     const { host, mountPath } = container;
     const n = ++this.#hosts;
     shell(
@@ -49,11 +61,12 @@ export class Sandbox {
     );
     appendFileSync(join(this.#root, "hosts"), `${SUBNET}.${n} ${host}\n`);
     mkdirSync(mountPath, { recursive: true });
-    this.emptyVolume(container);
+    mkdirSync(this.volumeOf(container), { recursive: true });
+    return `${SUBNET}.${n}`;
   }
 
-  volumeOf({ host }: Container): string {
-    return join(this.#root, host);
+  volumeOf({ host, volume = host }: Container): string {
+    return join(this.#root, volume);
   }
 
   emptyVolume(container: Container): void {
@@ -63,11 +76,12 @@ export class Sandbox {
 
   /** Runs the image's entry point with the container's arguments, or `command`. */
   run(container: Container, command: readonly string[] = [QUORATE, ...container.args]): Spawned {
-    const { host, mountPath, env } = container;
+    const { host, mountPath, env, mounts = {} } = container;
     const enter = ["nsenter", `--net=/run/netns/${host}`, "unshare", "--mount", "sh", "-ec", ENTER, "sh"];
     const PATH = `${dirname(process.execPath)}:${process.env["PATH"]}`;
     const volume = this.volumeOf(container);
-    return spawnLogged([...enter, volume, mountPath, ...command], `${volume}.log`, { env: { ...env, PATH } });
+    const paths = [volume, mountPath, ...Object.entries(mounts).flat(), "--"];
+    return spawnLogged([...enter, ...paths, ...command], `${volume}.log`, { env: { ...env, PATH } });
   }
 }
 

@@ -1,0 +1,80 @@
+/** Renders the chart without a cluster. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { VERSION } from "@quorate/base";
+import { writeIn } from "@quorate/harness";
+import { commandOutput, findProgram, notInstalled, tempFolder } from "@quorate/testkit";
+import { parse } from "yaml";
+import { generatedFiles } from "./generated-files.ts";
+import { CHART, kubernetesObjects } from "./testing/containers.ts";
+
+const HELM = findProgram("helm");
+
+function render(settings: string, release = "shop"): Promise<string> {
+  return commandOutput(HELM!, ["template", release, CHART, "--namespace=prod", `--set=${settings}`]);
+}
+
+describe("conformance/contrib/chart-values", { skip: HELM === undefined && notInstalled("helm", "conda") }, () => {
+  it("passes helm lint, and has the product's version and current generated files", async () => {
+    await commandOutput(HELM!, ["lint", "--strict", CHART]);
+    const { version, appVersion } = parse(readFileSync(join(CHART, "Chart.yaml"), "utf8"));
+    assert.deepEqual([version, appVersion], [VERSION, VERSION]);
+    for (const [path, text] of await generatedFiles())
+      assert.equal(readFileSync(path, "utf8"), text, "run `npm run chart`");
+  });
+
+  for (const [settings, reason] of [
+    ["replicas=0", /replicas/],
+    ["replicaCount=3", /replicaCount/],
+    ["limits.rules[0].name=a,limits.rules[0].max-kees=1", /max-kees/],
+    ["auth.enabled=true,auth.passwordSecret=a", /needs tls.enabled/],
+    ["tls.certManager.enabled=true", /tls.enabled is not set/],
+    ["backup.url=s3://a/b,backup.encryptTo={age1a}", /needs backup.identitySecret/],
+    ["backup.restoreRequired=true", /needs backup.url/],
+    ["networkPolicy.enabled=true,prometheus.podMonitor=true", /would block Prometheus/],
+    ["extraArgs={--data-dir=/tmp}", /must not have --data-dir/],
+  ] as const) {
+    it(`refuses ${settings}`, () =>
+      assert.rejects(render(settings), ({ message }: Error) => reason.test(message.split(" exited with ")[1]!)));
+  }
+
+  it("shares no name with another release, and runs only the image's entry point", async () => {
+    const text = await render("tls.enabled=true,tls.certManager.enabled=true,auth.enabled=true,auth.passwordSecret=a");
+    for (const { metadata } of kubernetesObjects(text)) assert.match(metadata.name, /^shop-quorate/);
+    assert.doesNotMatch(text, /(?<!shop-)quorate-|io\/name: quorate|\b(command|lifecycle|initContainers):/);
+    await assert.rejects(render("replicas=3", "a.b"), /choose another release name/);
+  });
+
+  const skip = findProgram("promtool") === undefined && notInstalled("promtool", "system");
+  it("has alerts that another release neither fires nor hides", { skip }, async () => {
+    const folder = tempFolder();
+    const rule = kubernetesObjects(await render("prometheus.alerts=true")).find(
+      ({ kind }) => kind === "PrometheusRule",
+    );
+    const series = [
+      'quorate_backup_age_seconds{namespace="test",job="shop-quorate-backup"}',
+      'quorate_memory_level{namespace="prod",job="other"}',
+      'etcd_server_is_leader{namespace="prod",job="other"}',
+      'etcd_server_has_leader{namespace="prod",job="shop-quorate"}',
+      'quorate_event_loop_delay_seconds{namespace="prod",job="shop-quorate",quantile="0.99"}',
+    ];
+    const exp_samples = ["BackupMissing", "NoLeader", "MemberDown", "EventLoopSlow"].map((name) => ({
+      labels: `{alertname="Quorate${name}"}`,
+      value: 1,
+    }));
+    const test = {
+      interval: "1m",
+      input_series: series.map((one) => ({ series: one, values: "1+0x20" })),
+      promql_expr_test: [{ expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: "15m", exp_samples }],
+    };
+    const file = { rule_files: [writeIn(folder, "rules.yaml", JSON.stringify(rule!.spec))], tests: [test] };
+    await commandOutput(findProgram("promtool")!, [
+      "test",
+      "rules",
+      writeIn(folder, "test.yaml", JSON.stringify(file)),
+    ]);
+    assert.doesNotMatch(await render("prometheus.alerts=true,backup.enabled=false"), /QuorateBackup/);
+  });
+});

@@ -1,0 +1,170 @@
+/** Runs the release `quorate` under a writer, and checks that every member has each acknowledged write. */
+import assert from "node:assert/strict";
+import { setTimeout as after } from "node:timers/promises";
+import { type Client, type ConnectOptions, createClient } from "@quorate/client";
+import { DnsServer, waitUntil } from "@quorate/testkit";
+import { CHART, NAMESPACE } from "./containers.ts";
+import { ControlPlane, pathOf, skipWithoutKubernetes } from "./control-plane.ts";
+import { PodRunner } from "./pod-runner.ts";
+import { fetchText, inSandboxes, type SandboxedTest } from "./running-containers.ts";
+import { GATEWAY, QUORATE, type Sandbox } from "./sandbox.ts";
+
+export const STATEFUL_SET: string = `${pathOf("StatefulSet", "apps/v1")}/quorate`;
+
+const WITHIN_MS = 300_000;
+const WRITE_PAUSE_MS = 100;
+
+type StatefulSet = {
+  readonly metadata: { readonly generation: number };
+  readonly spec: { readonly replicas: number };
+  readonly status: Record<"observedGeneration" | "replicas" | "updatedReplicas" | "readyReplicas", number>;
+};
+
+/** Declares a test, which runs its file again in private namespaces. */
+export function inChartLab(test: SandboxedTest, run: (lab: ChartLab) => Promise<void>): Promise<void> {
+  const skip = test.skip || skipWithoutKubernetes();
+  return inSandboxes({ ...test, skip, files: ["chart"] }, (_, { sandbox }) => withChartLab(sandbox, run));
+}
+
+async function withChartLab(sandbox: Sandbox, run: (lab: ChartLab) => Promise<void>): Promise<void> {
+  const dns = await DnsServer.start({}, 53, GATEWAY);
+  const plane = await ControlPlane.start();
+  const lab = new ChartLab(plane, new PodRunner(plane, sandbox, dns), sandbox);
+  const ending = new AbortController();
+  plane.startControllers();
+  const running = lab.runner.run(ending.signal);
+  try {
+    await Promise.race([run(lab), running]);
+  } catch (error) {
+    console.error("pending:", lab.runner.pending);
+    for (const { pod, starts } of lab.runner.pods.values())
+      console.error(`--- ${pod.metadata.name}, start ${starts.length}\n${starts[0]?.output().slice(-3_000)}`);
+    throw error;
+  } finally {
+    ending.abort();
+    await Promise.allSettled([lab.stopWriting(), running]);
+    await plane.stop();
+    dns.close();
+  }
+}
+
+export class ChartLab {
+  readonly plane: ControlPlane;
+  readonly runner: PodRunner;
+  /** The lab's clients use these options, such as a certificate. */
+  access: ConnectOptions = {};
+  readonly #sandbox: Sandbox;
+  readonly #acknowledged: { readonly key: string; readonly revision: number }[] = [];
+  #attempts = 0;
+  #isWriting = false;
+  #writer: Promise<void> | undefined;
+
+  constructor(plane: ControlPlane, runner: PodRunner, sandbox: Sandbox) {
+    this.plane = plane;
+    this.runner = runner;
+    this.#sandbox = sandbox;
+  }
+
+  /** Rejects with Helm's message if it fails. */
+  async helm(...args: readonly string[]): Promise<void> {
+    const { exitCode, stderr } = await this.plane.helm(args);
+    assert.equal(exitCode, 0, stderr);
+  }
+
+  upgrade(settings: string): Promise<void> {
+    return this.helm("upgrade", "quorate", CHART, "--reuse-values", `--set=${settings}`);
+  }
+
+  /** It does what `kubectl exec POD -- quorate ARGS` does, and returns the output. */
+  async exec(pod: string, ...args: readonly string[]): Promise<string> {
+    const { exited, output } = this.#sandbox.run(this.runner.find(pod)!.container, [QUORATE, ...args]);
+    assert.equal((await exited).code, 0, output());
+    return output();
+  }
+
+  async wait(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
+    await waitUntil(what, WITHIN_MS, async () => (await isTrue()) || undefined);
+  }
+
+  /** Kills and deletes the pods at once, and waits until they are gone. */
+  async deletePods(ordinals: readonly number[], how: "crashed" | "with volumes"): Promise<void> {
+    const pods = ordinals.map((n) => this.runner.find(`quorate-${n}`)!);
+    const names = pods.map(({ pod }) => pod.metadata.name);
+    if (how === "with volumes")
+      for (const name of names) await this.plane.send("DELETE", `${pathOf("PersistentVolumeClaim")}/data-${name}`);
+    for (const { starts } of pods) starts[0]?.child.kill("SIGKILL");
+    await Promise.all(names.map((name) => this.plane.send("DELETE", `${pathOf("Pod")}/${name}`)));
+    await this.wait("the pods are gone", () => pods.every(({ pod }) => !this.runner.pods.has(pod.metadata.uid)));
+  }
+
+  async withClient<T>(host: string, use: (db: Client) => Promise<T>, options: ConnectOptions = {}): Promise<T> {
+    const db = createClient({ endpoints: `${host}:2379`, sync: false, timeoutMs: 60_000, ...this.access, ...options });
+    try {
+      return await use(db);
+    } finally {
+      await db.close({ force: true });
+    }
+  }
+
+  /** Waits for the rollout and for new writes, and checks the data. Returns the members' IDs in the pods' order. */
+  async check(step: string, size: number): Promise<bigint[]> {
+    const names = Array.from({ length: size }, (_, n) => `quorate-${n}`);
+    await this.wait(`${step}: the rollout ends`, () => this.#isRolledOut(names));
+    this.#isWriting = true;
+    this.#writer ??= this.#write();
+    const before = this.#acknowledged.length;
+    await this.wait(`${step}: writes succeed`, () => this.#acknowledged.length >= before + 5);
+    for (const name of names) await this.withClient(`${name}.quorate.${NAMESPACE}.svc`, (db) => this.#checkWrites(db));
+    const members = await this.withClient("quorate-client", (db) => db.cluster.members());
+    members.sort((a, b) => a.name.localeCompare(b.name));
+    assert.deepEqual(
+      members.map(({ name, isLearner }) => (isLearner ? "learner" : name)),
+      names,
+      step,
+    );
+    console.log(`${step}: ${this.#acknowledged.length} of ${this.#attempts} writes acknowledged, and none lost`);
+    return members.map(({ id }) => id);
+  }
+
+  /** Waits until the backup has every write that has been acknowledged so far. */
+  async backedUp(): Promise<void> {
+    const { revision } = this.#acknowledged.at(-1)!;
+    await this.wait("the backup is current", async () => {
+      const address = this.runner.find("quorate-backup")?.address;
+      const metrics = address && (await fetchText(`http://${address}:2381/metrics`));
+      return Number(/^quorate_backup_revision (\S+)$/m.exec(metrics ?? "")?.[1]) >= revision;
+    });
+  }
+
+  /** The next `check` starts the writer again. */
+  async stopWriting(): Promise<void> {
+    this.#isWriting = false;
+    await this.#writer;
+    this.#writer = undefined;
+  }
+
+  async #isRolledOut(names: readonly string[]): Promise<boolean> {
+    if (!names.every((name) => this.runner.find(name)?.state === "Ready")) return false;
+    const { metadata, spec, status } = (await this.plane.send<StatefulSet>("GET", STATEFUL_SET))!;
+    const counts = [spec.replicas, status.replicas, status.updatedReplicas, status.readyReplicas];
+    return status.observedGeneration === metadata.generation && counts.every((count) => count === names.length);
+  }
+
+  async #checkWrites(db: Client): Promise<void> {
+    const lost = new Map(this.#acknowledged.map(({ key, revision }) => [key, revision]));
+    for await (const { key, modRevision } of db.list({ prefix: "w/" }))
+      if (lost.get(key) === modRevision) lost.delete(key);
+    assert.deepEqual([...lost], []);
+  }
+
+  #write(): Promise<void> {
+    const write = async (db: Client): Promise<void> => {
+      for (; this.#isWriting; await after(WRITE_PAUSE_MS)) {
+        const key = `w/${this.#attempts++}`;
+        const result = await db.put(key, "").catch(() => undefined);
+        if (result !== undefined) this.#acknowledged.push({ key, revision: result.revision });
+      }
+    };
+    return this.withClient("quorate-client", write, { timeoutMs: 3_000 });
+  }
+}

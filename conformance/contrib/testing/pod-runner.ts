@@ -1,0 +1,224 @@
+/**
+ * Runs the API server's pods in the sandbox, and reports their state, so that the real controllers and Helm can act on
+ * it. Each pod gets a new address, and its name in the test's DNS server. Probes are made more often than they ask.
+ */
+import { mkdirSync, mkdtempSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { setTimeout as after } from "node:timers/promises";
+import { type DnsServer, findInstalled, type Spawned, tempFolder } from "@quorate/testkit";
+import { type Container, NAMESPACE } from "./containers.ts";
+import { type ControlPlane, pathOf } from "./control-plane.ts";
+import {
+  commandOf,
+  type DataSource,
+  filesOf,
+  MissingObject,
+  type PodIdentity,
+  type PodSpec,
+  probeUrl,
+  type Variables,
+} from "./pods.ts";
+import { fetchText } from "./running-containers.ts";
+import { QUORATE, type Sandbox } from "./sandbox.ts";
+
+/** The image with the tag `released` runs this release, and any other image runs the checkout. */
+export const RELEASED: string | undefined = findInstalled("quorate-44280a5");
+
+const POLL_MS = 500;
+const RESTART_MS = 2_000;
+
+type Metadata = PodIdentity & { readonly deletionTimestamp?: string };
+type Stored = { readonly metadata: Metadata; readonly data?: Variables };
+type Pod = { readonly metadata: Metadata; readonly spec: PodSpec; readonly status: { readonly phase: string } };
+
+export type RunningPod = {
+  readonly pod: Pod;
+  readonly address: string;
+  readonly container: Container;
+  /** It has a process for each start of the container, with the latest first. */
+  readonly starts: Spawned[];
+  state: "Running" | "Ready" | "Succeeded" | "Failed" | undefined;
+  restartAtMs: number | undefined;
+  isStopping: boolean;
+};
+
+export class PodRunner {
+  /** This has the pods that have been started and still exist, by UID. */
+  readonly pods: Map<string, RunningPod> = new Map();
+  /** Pods with these names stay pending, as if they could not be scheduled. */
+  readonly held: Set<string> = new Set();
+  /** This says why each pending pod has not started. */
+  readonly pending: Map<string, string> = new Map();
+  readonly #plane: ControlPlane;
+  readonly #sandbox: Sandbox;
+  readonly #dns: DnsServer;
+  readonly #files = tempFolder();
+  /** This has the content of each mounted folder, as JSON. */
+  readonly #mounted = new Map<string, string>();
+  #domain = "";
+
+  constructor(plane: ControlPlane, sandbox: Sandbox, dns: DnsServer) {
+    this.#plane = plane;
+    this.#sandbox = sandbox;
+    this.#dns = dns;
+    this.setDomain("cluster.local");
+  }
+
+  setDomain(domain: string): void {
+    this.#domain = domain;
+    this.#sandbox.useDns([`${NAMESPACE}.svc.${domain}`, `svc.${domain}`, domain]);
+  }
+
+  find(prefix: string): RunningPod | undefined {
+    return [...this.pods.values()].find(({ pod, isStopping }) => pod.metadata.name.startsWith(prefix) && !isStopping);
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    try {
+      for (; !signal.aborted; await after(POLL_MS)) await this.#sync();
+    } finally {
+      await Promise.all([...this.pods.values()].map(async ({ starts }) => starts[0]?.stop("SIGKILL")));
+    }
+  }
+
+  async #sync(): Promise<void> {
+    const pods = await this.#plane.list<Pod>("Pod");
+    const source = await this.#readData();
+    for (const [uid, { starts }] of this.pods) {
+      if (pods.some(({ metadata }) => metadata.uid === uid)) continue;
+      await starts[0]?.stop("SIGKILL");
+      this.pods.delete(uid);
+    }
+    this.pending.clear();
+    for (const pod of pods) {
+      await this.#syncPod(pod, source).catch((error: unknown) => {
+        if (!(error instanceof MissingObject)) throw error;
+        this.pending.set(pod.metadata.name, error.message);
+      });
+    }
+    this.#publishNames();
+  }
+
+  async #readData(): Promise<DataSource> {
+    const secrets = await this.#plane.list<Stored>("Secret", "labelSelector=owner!=helm");
+    const maps = await this.#plane.list<Stored>("ConfigMap");
+    return (kind, name) => {
+      const data = (kind === "Secret" ? secrets : maps).find(({ metadata }) => metadata.name === name)?.data;
+      if (data === undefined || kind === "ConfigMap") return data;
+      return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value)]));
+    };
+  }
+
+  async #syncPod(pod: Pod, source: DataSource): Promise<void> {
+    const { name, uid, deletionTimestamp } = pod.metadata;
+    const running = this.pods.get(uid);
+    if (deletionTimestamp !== undefined) return running && this.#stop(running);
+    if (running === undefined) return this.held.has(name) ? undefined : this.#admit(pod, source);
+    this.#mountFiles(pod, source);
+    const [last] = running.starts;
+    if (last !== undefined && isAlive(last))
+      return this.#report(running, (await isReady(running)) ? "Ready" : "Running");
+    if (last !== undefined && pod.spec.restartPolicy === "Never")
+      return this.#report(running, last.child.exitCode === 0 ? "Succeeded" : "Failed");
+    await this.#report(running, "Running");
+    running.restartAtMs ??= performance.now() + RESTART_MS;
+    if (performance.now() < running.restartAtMs) return;
+    running.restartAtMs = undefined;
+    const program = pod.spec.containers[0].image.endsWith(":released") ? join(RELEASED!, "bin/quorate") : QUORATE;
+    running.starts.unshift(this.#sandbox.run(running.container, [program, ...running.container.args]));
+  }
+
+  async #admit(pod: Pod, source: DataSource): Promise<void> {
+    const { name, uid } = pod.metadata;
+    const container: Container = {
+      ...commandOf(pod.spec, pod.metadata, source),
+      host: `${name}-${uid}`,
+      mountPath: pod.spec.containers[0].volumeMounts?.find(({ readOnly }) => !readOnly)?.mountPath ?? "/var/lib/none",
+      volume: await this.#volumeOf(pod),
+      mounts: this.#mountFiles(pod, source),
+      identityPath: undefined,
+      probes: [],
+    };
+    // The API server waits for a pod to stop only if it has a node.
+    const binding = { metadata: { name, uid }, target: { name: "sandbox" } };
+    if (!(await this.#plane.send("POST", `${pathOf("Pod")}/${name}/binding`, binding))) return;
+    const address = this.#sandbox.create(container);
+    this.pods.set(uid, { pod, address, container, starts: [], state: undefined, restartAtMs: 0, isStopping: false });
+  }
+
+  /** A volume is named by the UID of its claim, so a new claim is empty. */
+  async #volumeOf({ spec, metadata }: Pod): Promise<string> {
+    const [name] = (spec.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []);
+    if (name === undefined) return metadata.uid;
+    const claim = await this.#plane.send<Stored>("GET", `${pathOf("PersistentVolumeClaim")}/${name}`);
+    if (claim === undefined || claim.metadata.deletionTimestamp) throw new MissingObject(`there is no claim ${name}`);
+    return claim.metadata.uid;
+  }
+
+  /** Brings the pod's Secrets and ConfigMaps up to date, and returns their folders by mount path. */
+  #mountFiles({ spec, metadata }: Pod, source: DataSource): Variables {
+    const mounts: Record<string, string> = {};
+    for (const { name, mountPath } of spec.containers[0].volumeMounts ?? []) {
+      const files = filesOf(spec.volumes!.find((volume) => volume.name === name)!, source);
+      if (files === undefined) continue;
+      const folder = join(this.#files, metadata.uid, name);
+      if (this.#mounted.get(folder) !== JSON.stringify(files)) replaceFiles(folder, files);
+      this.#mounted.set(folder, JSON.stringify(files));
+      mounts[mountPath] = folder;
+    }
+    return mounts;
+  }
+
+  async #stop(running: RunningPod): Promise<void> {
+    const [last] = running.starts;
+    if (!running.isStopping) last?.child.kill("SIGTERM");
+    running.isStopping = true;
+    if (last !== undefined && isAlive(last)) return;
+    const { name, uid } = running.pod.metadata;
+    await this.#plane.send("DELETE", `${pathOf("Pod")}/${name}`, { gracePeriodSeconds: 0, preconditions: { uid } });
+  }
+
+  async #report(running: RunningPod, state: RunningPod["state"]): Promise<void> {
+    if (running.state === state) return;
+    const conditions = [{ type: "Ready", status: state === "Ready" ? "True" : "False" }];
+    const status = { phase: state === "Ready" ? "Running" : state, conditions };
+    const path = `${pathOf("Pod")}/${running.pod.metadata.name}/status`;
+    await this.#plane.send("PATCH", path, { status }, "application/merge-patch+json");
+    running.state = state;
+  }
+
+  /** The clients' service has the address of one ready member. */
+  #publishNames(): void {
+    const [{ hosts }, suffix] = [this.#dns, `${NAMESPACE}.svc.${this.#domain}`];
+    hosts.clear();
+    for (const { pod, address, state, isStopping } of this.pods.values()) {
+      if (pod.spec.subdomain === undefined) continue;
+      hosts.set(`${pod.metadata.name}.${pod.spec.subdomain}.${suffix}`, address);
+      if (state === "Ready" && !isStopping) hosts.set(`${pod.spec.subdomain}-client.${suffix}`, address);
+    }
+  }
+}
+
+function isAlive({ child }: Spawned): boolean {
+  return child.exitCode === null && child.signalCode === null;
+}
+
+async function isReady({ pod, address }: RunningPod): Promise<boolean> {
+  const [container] = pod.spec.containers;
+  if (container.readinessProbe === undefined) return true;
+  const url = probeUrl(container, container.readinessProbe, address);
+  return (await fetchText(url, undefined, AbortSignal.timeout(2_000))) !== undefined;
+}
+
+/** As in Kubernetes, all files change at once, because they are links through one link. */
+function replaceFiles(folder: string, files: Variables): void {
+  mkdirSync(folder, { recursive: true });
+  const version = mkdtempSync(join(folder, "..version-"));
+  const link = (name: string, target: string): void => {
+    symlinkSync(target, join(folder, "..new"));
+    renameSync(join(folder, "..new"), join(folder, name));
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(version, name), text);
+  link("..data", basename(version));
+  for (const name of Object.keys(files)) link(name, `..data/${name}`);
+}

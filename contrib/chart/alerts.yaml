@@ -1,0 +1,166 @@
+# A chart reads only its own files, so `npm run chart` copies contrib/prometheus/alerts.yaml here.
+groups:
+  - name: quorate-members
+    rules:
+      - alert: QuorateRefusingWrites
+        expr: quorate_memory_refusing_writes == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Writes are rejected because a member is near its memory limit. Delete keys and compact, or add memory.
+      - alert: QuorateMemoryHigh
+        expr: quorate_memory_level >= 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The member is approaching its memory limit, at which writes are rejected.
+      - alert: QuorateDiskFillingUp
+        expr: predict_linear(quorate_disk_free_bytes[1h], 4 * 3600) < 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: At the rate of the last hour, the member's disk is full within four hours.
+      - alert: QuorateDiskLow
+        expr: quorate_disk_free_bytes < 512 * 1024 * 1024
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Less than 512 MiB are free on the member's disk.
+      - alert: QuorateEventLoopSlow
+        expr: quorate_event_loop_delay_seconds{quantile="0.99"} > 0.1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Work waits over 100 ms for the event loop, which can cause elections. The member needs more CPU.
+      - alert: QuorateMemberSlow
+        expr: avg_over_time(quorate_server_slow[5m]) > 0.5
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $labels.instance }} is much slower than its peers. Cause: {{ $labels.cause }}.
+            Check its {{ if eq $labels.cause "disk" }}disk{{ else }}CPU and memory{{ end }}.
+      - alert: QuorateMemberCatchingUp
+        expr: avg_over_time(quorate_server_catching_up[10m]) > 0.25
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The member does not keep up with the leader, and is closed to clients. Check its disk, CPU and network.
+      - alert: QuorateDefragFailed
+        expr: increase(quorate_auto_defrag_total{result="failure"}[2h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: An automatic defragmentation failed. The member's log says why.
+  - name: quorate-repair
+    rules:
+      - alert: QuorateRepaired
+        expr: time() - quorate_repair_last_timestamp_seconds < 3600 and quorate_repair_last_timestamp_seconds > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The member has replaced its damaged data with that of a healthy member.
+      - alert: QuorateAuditLogBlocked
+        expr: quorate_audit_blocked == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: The member cannot write its audit log, so it refuses changes or loses records. Check that disk or pipe.
+      - alert: QuorateRuleFileInvalid
+        expr: quorate_limits_file_valid == 0 or quorate_audit_policy_valid == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The limits file or the audit policy is invalid, so the member cannot start again. quorate top shows the error.
+      - alert: QuorateRepairStuck
+        expr: quorate_repair_in_progress == 1
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: The member serves no clients because its repair does not finish. Check its log and its peers.
+      - alert: QuorateRepeatedRepairs
+        expr: quorate_repairs_recent >= 3
+        labels: { severity: critical }
+        annotations:
+          summary: The member was repaired at least three times in a day. Replace its disk.
+  - name: quorate-backup
+    rules:
+      - alert: QuorateBackupMissing
+        expr: absent(quorate_backup_age_seconds)
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: No backup process reports metrics.
+      - alert: QuorateBackupDown
+        expr: >-
+          (
+            count by (job) (up == 0 and last_over_time(quorate_backup_age_seconds[1d]))
+            or count by (job) (last_over_time(quorate_backup_age_seconds[1d])) unless on (job) quorate_backup_age_seconds
+            unless on (job) quorate_backup_standby
+          ) and on () quorate_backup_age_seconds
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: A backup process that reported metrics within the last day no longer does.
+      - alert: QuorateBackupBehind
+        expr: last_over_time(quorate_backup_age_seconds[15m]) > 60 unless min_over_time(quorate_backup_standby[3m]) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The newest state that can be restored is more than a minute old.
+      - alert: QuorateBackupSnapshotOld
+        expr: >-
+          last_over_time(quorate_backup_snapshot_age_seconds[15m])
+          > 2 * last_over_time(quorate_backup_snapshot_interval_seconds[15m])
+          or (time() - quorate_backup_last_snapshot_timestamp_seconds > 2 * quorate_backup_snapshot_interval_seconds
+          unless quorate_backup_snapshot_age_seconds)
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: The last full snapshot is older than two intervals.
+      - alert: QuorateBackupAuthBehind
+        expr: last_over_time(quorate_backup_auth_age_seconds[15m]) > 300
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A restore may lack changes to users and roles, or have auth disabled.
+      - alert: QuorateBackupFailing
+        expr: last_over_time(quorate_backup_failing_tasks[15m]) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The backup cannot save changes, take a snapshot, read the auth status or remove old files. Its log says why.
+      - alert: QuorateBackupGap
+        expr: quorate_backup_gap_age_seconds < 3600 or increase(quorate_backup_gaps_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Changes were compacted before they were saved, or were too large to send, so some revisions cannot be restored.
+      - alert: QuorateBackupFork
+        expr: quorate_backup_fork == 1
+        labels: { severity: critical }
+        annotations:
+          summary: The cluster is a copy of the one that the backup belongs to, and is not saved. Give it another location, or use --take-over.
+      - alert: QuorateBackupInDoubt
+        expr: quorate_backup_in_doubt == 1
+        labels: { severity: critical }
+        annotations:
+          summary: Several clusters have written to the backup. Nothing is deleted, and --restore-from would wait. Its log says how to choose.
+      - alert: QuorateBackupFilesLost
+        expr: quorate_backup_missing_revisions > 0 or quorate_backup_damaged_files > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Files of the backup are missing or damaged. `quorate backup verify` names them.
+      - alert: QuorateBackupVerifyFailed
+        expr: last_over_time(quorate_backup_verify_success[15m]) == 0
+        labels: { severity: critical }
+        annotations:
+          summary: The last scheduled test restore of the backup failed. Its log says why, and `quorate backup verify` repeats the test.
+      - alert: QuorateBackupVerifyOverdue
+        expr: >-
+          time() - quorate_backup_last_verified_timestamp_seconds > 2 * 86400
+          or (
+            time() - max by (job) (last_over_time(quorate_backup_last_verified_timestamp_seconds[7d])) > 2 * 86400
+            unless on (job) quorate_backup_last_verified_timestamp_seconds
+          ) and on (job) quorate_backup_age_seconds
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: No test restore of the backup has passed for two days.

@@ -1,0 +1,54 @@
+{{/* A member has the same flags for its first start, a restart and a lost volume. */}}
+{{- define "quorate.memberArgs" -}}
+{{- $client := include "quorate.clientScheme" . -}}
+{{- $peer := include "quorate.peerScheme" . -}}
+- --name=$(POD)
+- --data-dir=/var/lib/quorate/data
+- --listen-client-urls={{ $client }}://0.0.0.0:2379
+- --listen-peer-urls={{ $peer }}://0.0.0.0:2380
+- --listen-metrics-urls=http://0.0.0.0:2381
+- --advertise-client-urls={{ $client }}://$(POD).$(DOMAIN):2379
+- --initial-advertise-peer-urls={{ $peer }}://$(POD).$(DOMAIN):2380
+- --initial-cluster={{ include "quorate.initialCluster" . }}
+{{- if gt (int .Values.replicas) 1 }}
+- --join={{ include "quorate.endpoints" . }}
+- --replace
+{{- if .Values.tls.enabled }}
+- --join-cacert=$(ETCDCTL_CACERT)
+- --join-cert=$(ETCDCTL_CERT)
+- --join-key=$(ETCDCTL_KEY)
+{{- end }}
+{{- end }}
+- --auto-compaction-retention={{ .Values.autoCompactionRetention }}
+{{- if .Values.tls.enabled }}
+- --cert-file=/run/secrets/member-tls/tls.crt
+- --key-file=/run/secrets/member-tls/tls.key
+- --trusted-ca-file=/run/secrets/member-tls/ca.crt
+- --client-cert-auth
+{{- end }}
+{{- if eq $peer "https" }}
+- --peer-cert-file=/run/secrets/member-tls/tls.crt
+- --peer-key-file=/run/secrets/member-tls/tls.key
+- --peer-trusted-ca-file=/run/secrets/member-tls/ca.crt
+- --peer-client-cert-auth
+# All members share one certificate. Its name tells them from clients, without waiting for DNS.
+- --peer-cert-allowed-hostname={{ include "quorate.name" . }}-0.$(DOMAIN)
+- --peer-skip-client-san-verification
+{{- end }}
+{{- if .Values.backup.restoreRequired }}
+- --restore-required
+{{- end }}
+{{- if .Values.limits }}
+- --limits=/run/quorate/limits.yaml
+{{- end }}
+{{- if .Values.audit.enabled }}
+- --audit-log={{ eq .Values.audit.output "stdout" | ternary "-" "/var/lib/quorate/audit.log" }}
+- --audit-policy=/run/quorate/audit-policy.yaml
+{{- if .Values.audit.strict }}
+- --audit-strict
+{{- end }}
+{{- end }}
+{{- range .Values.extraArgs }}
+- {{ quote . }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,83 @@
+{{- $name := printf "%s-backup" (include "quorate.name" .) -}}
+{{- $backup := .Values.backup -}}
+{{- if $backup.enabled }}
+{{- if not $backup.url }}
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ $name }}
+  annotations: { helm.sh/resource-policy: keep }
+spec: {{- include "quorate.claimSpec" $backup.storage | nindent 2 }}
+---
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+data:
+  QUORATE_BACKUP_TO: /var/lib/quorate/backup
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $name }}
+spec:
+  replicas: 1
+  # Only one process may write to a backup.
+  strategy: { type: Recreate }
+  selector: { matchLabels: { app.kubernetes.io/name: {{ $name }} } }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: {{ $name }} }
+      {{- with .Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      {{- include "quorate.podSettings" . | nindent 6 }}
+      containers:
+        - name: backup
+          {{- include "quorate.containerSettings" . | nindent 10 }}
+          args:
+            - backup
+            - run
+            - --listen-metrics=0.0.0.0:2381
+            - --retention={{ $backup.retention }}
+            {{- range $backup.extraArgs }}
+            - {{ quote . }}
+            {{- end }}
+          env:
+            {{- include "quorate.clientEnv" . | nindent 12 }}
+            {{- with $backup.url }}
+            - { name: QUORATE_BACKUP_TO, value: {{ quote . }} }
+            {{- end }}
+            {{- with $backup.encryptTo }}
+            - { name: QUORATE_BACKUP_ENCRYPT_TO, value: {{ join "," . | quote }} }
+            {{- end }}
+            {{- if $backup.identitySecret }}
+            - { name: QUORATE_BACKUP_IDENTITY, value: /run/secrets/quorate/identity.txt }
+            {{- end }}
+          envFrom:
+            {{- if not .Values.auth.enabled }}{{ include "quorate.passwordEnv" . | nindent 12 }}{{ end }}
+            - configMapRef: { name: {{ $name }} }
+            # The later source wins.
+            {{- include "quorate.bucketEnv" . | nindent 12 }}
+          ports:
+            - { name: metrics, containerPort: 2381 }
+          {{- include "quorate.livenessProbe" . | nindent 10 }}
+          resources: {{- toYaml $backup.resources | nindent 12 }}
+          volumeMounts:
+            - { name: backup, mountPath: /var/lib/quorate }
+            # Only the scheduled verification and restores need the identity.
+            - { name: identity, mountPath: /run/secrets/quorate, readOnly: true }
+            {{- if .Values.tls.enabled }}{{ include "quorate.rootMount" . | nindent 12 }}{{ end }}
+      volumes:
+        - name: backup
+          {{- if $backup.url }}
+          # Snapshots pass through temporary files.
+          emptyDir: {}
+          {{- else }}
+          persistentVolumeClaim: { claimName: {{ $name }} }
+          {{- end }}
+        {{- include "quorate.identityVolume" . | nindent 8 }}
+        {{- if .Values.tls.enabled }}{{ include "quorate.rootVolume" . | nindent 8 }}{{ end }}
+{{- end }}

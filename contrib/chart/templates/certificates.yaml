@@ -1,0 +1,67 @@
+{{- $name := include "quorate.name" . -}}
+{{- $manager := .Values.tls.certManager -}}
+{{- if $manager.enabled }}
+{{- $issuer := $manager.issuerRef | default (dict "name" $name) | toJson }}
+{{- if not $manager.issuerRef }}
+apiVersion: cert-manager.io/v1
+kind: Issuer
+metadata:
+  name: {{ $name }}-self-signed
+spec:
+  selfSigned: {}
+---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: {{ $name }}-ca
+spec:
+  secretName: {{ $name }}-ca
+  issuerRef: { name: {{ $name }}-self-signed }
+  isCA: true
+  commonName: {{ $name }}-ca
+  duration: 87600h
+  # With the same key, a renewed CA accepts the certificates from before.
+  privateKey: { algorithm: ECDSA, rotationPolicy: Never }
+---
+apiVersion: cert-manager.io/v1
+kind: Issuer
+metadata:
+  name: {{ $name }}
+spec:
+  ca: { secretName: {{ $name }}-ca }
+---
+{{- end }}
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: {{ $name }}-member
+spec:
+  secretName: {{ include "quorate.memberSecret" . }}
+  issuerRef: {{ $issuer }}
+  commonName: {{ $name }}-member
+  usages: [digital signature, server auth, client auth]
+  privateKey: { algorithm: ECDSA, rotationPolicy: Always }
+  dnsNames:
+    # `kubectl port-forward` needs this name.
+    - localhost
+    - {{ $name }}-client
+    {{- range list (printf "*.%s" $name) (printf "%s-client" $name) }}
+    - "{{ . }}.{{ $.Release.Namespace }}"
+    - "{{ . }}.{{ $.Release.Namespace }}.svc"
+    - "{{ . }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}"
+    {{- end }}
+    {{- range $manager.extraDnsNames }}
+    - {{ quote . }}
+    {{- end }}
+---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: {{ $name }}-root
+spec:
+  secretName: {{ include "quorate.rootSecret" . }}
+  issuerRef: {{ $issuer }}
+  commonName: root
+  usages: [digital signature, client auth]
+  privateKey: { algorithm: ECDSA, rotationPolicy: Always }
+{{- end }}

@@ -1,0 +1,44 @@
+{{- /* This file refuses values that would do harm, before Helm has changed anything. It renders no object. */}}
+{{- $name := include "quorate.name" . }}
+{{- if not (regexMatch "^[a-z][-a-z0-9]{0,51}$" $name) }}
+  {{- fail (printf "%s must start with a letter, and have no dot and at most 52 characters: choose another release name" $name) }}
+{{- end }}
+{{- with .Values }}
+  {{- if and (or .tls.certManager.enabled .tls.memberSecret .tls.rootSecret) (not .tls.enabled) }}
+    {{- fail "certificates are configured, but tls.enabled is not set" }}
+  {{- end }}
+  {{- if and .auth.enabled (not (and .tls.enabled .auth.passwordSecret)) }}
+    {{- fail "auth.enabled needs tls.enabled and auth.passwordSecret" }}
+  {{- end }}
+  {{- if and .backup.url .backup.encryptTo (not .backup.identitySecret) }}
+    {{- fail "backup.encryptTo needs backup.identitySecret, or the members could not restore the bucket" }}
+  {{- end }}
+  {{- if and .backup.restoreRequired (not .backup.url) }}
+    {{- fail "backup.restoreRequired needs backup.url" }}
+  {{- end }}
+  {{- if and .networkPolicy.enabled .prometheus.podMonitor (not .networkPolicy.monitors) }}
+    {{- fail "the network policy would block Prometheus: list it in networkPolicy.monitors" }}
+  {{- end }}
+  {{- range .extraArgs }}
+    {{- if regexMatch "^--(name|data-dir|wal-dir|config-file|initial-cluster|initial-advertise-peer-urls)(=|$)" . }}
+      {{- fail (printf "extraArgs must not have %s: the chart sets the members' identities and directories" .) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- with include "quorate.installed" . | fromJson }}
+  {{- $anew := printf "To give up their data instead, uninstall, and delete the claims data-%s-N" $name }}
+  {{- if ne .peerScheme (include "quorate.peerScheme" $) }}
+    {{- $advice := eq .peerScheme "http" | ternary "set tls.peers=false" "set tls.enabled and tls.peers" }}
+    {{- fail (printf "the existing members know each other by %s URLs, and would lose contact: %s. %s" .peerScheme $advice $anew) }}
+  {{- end }}
+  {{- if and $.Release.IsInstall (gt (int .replicas) (int $.Values.replicas)) }}
+    {{- fail (printf "the existing volumes belong to %v members: install with that many replicas, and then upgrade to fewer. %s" .replicas $anew) }}
+  {{- end }}
+  {{- if and (eq (toString .auth) "true") (not $.Values.tls.enabled) }}
+    {{- fail "joins and the backup log in by certificate: run `quorate auth disable`, and upgrade with auth.enabled=false before you turn off TLS" }}
+  {{- end }}
+  {{- if and .hasSet .storage (ne (toString .storage) (toJson $.Values.storage)) }}
+    {{- fail (printf "storage is %s, which a StatefulSet cannot change: first run `kubectl delete statefulset %s --cascade=orphan`" .storage $name) }}
+  {{- end }}
+{{- end }}

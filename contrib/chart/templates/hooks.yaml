@@ -1,0 +1,62 @@
+{{- /* Each hook is a Job with one command. A failed one stays, so that its log can be read. */}}
+{{- $name := include "quorate.name" . }}
+
+{{- /* The service leads to the surplus members even if those that stay are down. */}}
+{{- $endpoints := printf "--endpoints=$(ETCDCTL_ENDPOINTS),%s-client.$(NAMESPACE).svc:2379" $name }}
+{{- $shrink := list "member" "shrink" $name (toString .Values.replicas) "--yes" "--dial-timeout=10s" $endpoints }}
+{{- /* The deadline is below Helm's default timeout, so that no member is removed after Helm has given up. */}}
+{{- $once := dict "backoffLimit" 0 "activeDeadlineSeconds" 240 }}
+{{- $hooks := dict "rollback" (dict "events" "pre-rollback" "args" (append $shrink "--if-available") "job" $once) }}
+{{- if gt (int (include "quorate.installed" . | fromJson).replicas) (int .Values.replicas) }}
+  {{- $_ := set $hooks "shrink" (dict "events" "pre-upgrade" "args" $shrink "job" $once) }}
+{{- end }}
+{{- if .Values.auth.enabled }}
+  {{- $args := list "auth" "enable" "--root-password-file=/run/secrets/password/password" "--dial-timeout=10m" "--command-timeout=1m" }}
+  {{- $_ := set $hooks "auth" (dict "events" "post-install,post-upgrade" "args" $args "job" (dict "backoffLimit" 12)) }}
+{{- end }}
+
+{{- range $task, $hook := $hooks }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-{{ $task }}
+  annotations:
+    helm.sh/hook: {{ $hook.events }}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+spec:
+  {{- toYaml $hook.job | nindent 2 }}
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: {{ $name }}-hook }
+      {{- with $.Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      restartPolicy: Never
+      {{- include "quorate.podSettings" $ | nindent 6 }}
+      containers:
+        - name: {{ $task }}
+          {{- include "quorate.containerSettings" $ | nindent 10 }}
+          args: {{- toYaml $hook.args | nindent 12 }}
+          env: {{- include "quorate.clientEnv" $ | nindent 12 }}
+          {{- if not $.Values.auth.enabled }}
+          envFrom: {{- include "quorate.passwordEnv" $ | nindent 12 }}
+          {{- end }}
+          resources:
+            requests: { cpu: 50m, memory: 128Mi }
+            limits: { cpu: "1", memory: 256Mi }
+      {{- if $.Values.tls.enabled }}
+          volumeMounts:
+            {{- include "quorate.rootMount" $ | nindent 12 }}
+            {{- if eq $task "auth" }}
+            - { name: password, mountPath: /run/secrets/password, readOnly: true }
+            {{- end }}
+      volumes:
+        {{- include "quorate.rootVolume" $ | nindent 8 }}
+        {{- if eq $task "auth" }}
+        - name: password
+          secret: { secretName: {{ quote $.Values.auth.passwordSecret }} }
+        {{- end }}
+      {{- end }}
+{{- end }}

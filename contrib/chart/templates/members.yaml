@@ -1,0 +1,121 @@
+{{- $name := include "quorate.name" . -}}
+{{- $selector := printf "{ matchLabels: { app.kubernetes.io/name: %s } }" $name -}}
+{{- $hasRules := or .Values.limits .Values.audit.enabled -}}
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $name }}
+spec:
+  maxUnavailable: 1
+  selector: {{ $selector }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+spec:
+  serviceName: {{ $name }}
+  replicas: {{ .Values.replicas }}
+  # No member becomes ready alone.
+  podManagementPolicy: Parallel
+  selector: {{ $selector }}
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: {{ $name }} }
+      {{- with .Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      {{- include "quorate.podSettings" . | nindent 6 }}
+      {{- if ne .Values.spread.nodes "none" }}
+      affinity:
+        podAntiAffinity:
+          {{- if eq .Values.spread.nodes "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: {{ $selector }}
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector: {{ $selector }}
+          {{- end }}
+      {{- end }}
+      {{- if ne .Values.spread.zones "none" }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: {{ eq .Values.spread.zones "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
+          labelSelector: {{ $selector }}
+      {{- end }}
+      containers:
+        - name: quorate
+          {{- include "quorate.containerSettings" . | nindent 10 }}
+          args: {{- include "quorate.memberArgs" . | nindent 12 }}
+          env:
+            - name: POD
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            {{- include "quorate.clientEnv" . | nindent 12 }}
+            {{- if gt (int .Values.replicas) 1 }}
+            # A removed member joins again only in a new pod.
+            - name: ETCD_REJOIN_TOKEN
+              valueFrom: { fieldRef: { fieldPath: metadata.uid } }
+            {{- end }}
+            {{- if .Values.backup.url }}
+            - { name: ETCD_RESTORE_FROM, value: {{ quote .Values.backup.url }} }
+            {{- else }}
+            - name: ETCD_RESTORE_FROM
+              valueFrom: { secretKeyRef: { name: {{ include "quorate.bucketSecret" . }}, key: QUORATE_BACKUP_TO, optional: true } }
+            {{- end }}
+            {{- if and .Values.backup.url .Values.backup.identitySecret }}
+            - { name: ETCD_RESTORE_IDENTITY, value: /run/secrets/quorate/identity.txt }
+            {{- else }}
+            - name: ETCD_RESTORE_IDENTITY
+              valueFrom: { secretKeyRef: { name: {{ include "quorate.bucketSecret" . }}, key: QUORATE_BACKUP_IDENTITY, optional: true } }
+            {{- end }}
+          envFrom:
+            {{- if not .Values.auth.enabled }}{{ include "quorate.passwordEnv" . | nindent 12 }}{{ end }}
+            {{- include "quorate.bucketEnv" . | nindent 12 }}
+          ports:
+            - { name: client, containerPort: 2379 }
+            - { name: peer, containerPort: 2380 }
+            - { name: metrics, containerPort: 2381 }
+          # A member without data opens this port only after it has found its cluster, or restored it. Two hours
+          # must be enough for a restore, which starts again if it is interrupted.
+          startupProbe:
+            httpGet: { path: /livez, port: metrics }
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 1440
+          {{- include "quorate.livenessProbe" . | nindent 10 }}
+          readinessProbe:
+            httpGet: { path: /readyz, port: metrics }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/quorate }
+            - { name: identity, mountPath: /run/secrets/quorate, readOnly: true }
+            {{- if .Values.tls.enabled }}
+            - { name: member-tls, mountPath: /run/secrets/member-tls, readOnly: true }
+            {{- include "quorate.rootMount" . | nindent 12 }}
+            {{- end }}
+            {{- if $hasRules }}
+            - { name: rules, mountPath: /run/quorate, readOnly: true }
+            {{- end }}
+      volumes:
+        {{- include "quorate.identityVolume" . | nindent 8 }}
+        {{- if .Values.tls.enabled }}
+        - name: member-tls
+          secret: { secretName: {{ include "quorate.memberSecret" . }} }
+        {{- include "quorate.rootVolume" . | nindent 8 }}
+        {{- end }}
+        {{- if $hasRules }}
+        - name: rules
+          configMap: { name: {{ $name }} }
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec: {{- include "quorate.claimSpec" .Values.storage | nindent 8 }}

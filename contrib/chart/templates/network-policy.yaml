@@ -1,0 +1,27 @@
+{{- $name := include "quorate.name" . -}}
+{{- if .Values.networkPolicy.enabled }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}
+spec:
+  podSelector:
+    matchExpressions:
+      - { key: app.kubernetes.io/name, operator: In, values: [{{ $name }}, {{ $name }}-backup] }
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{ port: 2380 }]
+      from:
+        - podSelector: { matchLabels: { app.kubernetes.io/name: {{ $name }} } }
+    - ports: [{ port: 2379 }]
+      from:
+        - podSelector:
+            matchExpressions:
+              - { key: app.kubernetes.io/name, operator: In, values: [{{ $name }}, {{ $name }}-backup, {{ $name }}-hook] }
+        - podSelector: { matchLabels: { {{ $name }}-client: "true" } }
+        {{- with .Values.networkPolicy.clients }}{{ toYaml . | nindent 8 }}{{ end }}
+    {{- with .Values.networkPolicy.monitors }}
+    - ports: [{ port: 2381 }]
+      from: {{- toYaml . | nindent 8 }}
+    {{- end }}
+{{- end }}

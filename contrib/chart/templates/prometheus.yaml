@@ -1,0 +1,52 @@
+{{- $name := include "quorate.name" . -}}
+{{- if .Values.prometheus.podMonitor }}
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ $name }}
+  labels: {{ toJson .Values.prometheus.labels }}
+spec:
+  jobLabel: app.kubernetes.io/name
+  selector:
+    matchExpressions:
+      - { key: app.kubernetes.io/name, operator: In, values: [{{ $name }}, {{ $name }}-backup] }
+  podMetricsEndpoints:
+    - port: metrics
+{{- end }}
+{{- if .Values.prometheus.alerts }}
+{{- $members := printf "{namespace=%q,job=%q}" .Release.Namespace $name }}
+{{- $backup := printf "{namespace=%q,job=\"%s-backup\"}" .Release.Namespace $name }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ $name }}
+  labels: {{ toJson .Values.prometheus.labels }}
+spec:
+  groups:
+    - name: quorate-cluster
+      rules:
+        - alert: QuorateNoLeader
+          expr: absent(etcd_server_is_leader{{ $members }} == 1)
+          for: 1m
+          labels: { severity: critical, namespace: {{ quote .Release.Namespace }}, job: {{ $name }} }
+          annotations:
+            summary: No member reports that it is the leader. quorate status says what to do.
+        - alert: QuorateMemberDown
+          expr: sum by (namespace, job) (etcd_server_has_leader{{ $members }}) < {{ .Values.replicas }}
+          for: 10m
+          labels: { severity: warning }
+          annotations:
+            summary: A member is down or cut off. quorate status names it.
+    {{- range (.Files.Get "alerts.yaml" | fromYaml).groups }}
+    {{- $isBackup := eq .name "quorate-backup" }}
+    {{- if or $.Values.backup.enabled (not $isBackup) }}
+    {{- /* Each series gets this release's labels, so that another release neither fires nor hides an alert. */}}
+    {{- $scoped := print "${1}" (ternary $backup $members $isBackup) }}
+    {{- range .rules }}
+      {{- $_ := set . "expr" (regexReplaceAll "\\b(quorate_\\w+|up)\\b" .expr $scoped | replace "}{" ",") }}
+    {{- end }}
+    {{- list . | toYaml | nindent 4 }}
+    {{- end }}
+    {{- end }}
+{{- end }}

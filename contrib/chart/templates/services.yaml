@@ -1,0 +1,22 @@
+{{- $name := include "quorate.name" . -}}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+spec:
+  clusterIP: None
+  # Members must find each other before they are ready.
+  publishNotReadyAddresses: true
+  selector: { app.kubernetes.io/name: {{ $name }} }
+  ports:
+    - { name: client, port: 2379 }
+    - { name: peer, port: 2380 }
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-client
+spec:
+  selector: { app.kubernetes.io/name: {{ $name }} }
+  ports:
+    - { name: client, port: 2379 }

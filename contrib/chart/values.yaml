@@ -1,0 +1,117 @@
+# docs/kubernetes.md is the manual. NAME stands for the name of the StatefulSet.
+
+# A cluster has 1, 3, 5 or 7 members. Change the number with `helm upgrade`, and not with `kubectl scale`.
+replicas: 3
+
+image:
+  repository: quorate
+  # The default is the chart's appVersion.
+  tag: ""
+  # These are names of Secrets.
+  pullSecrets: []
+
+storage:
+  size: 10Gi
+  # The default is the cluster's default class.
+  className: ""
+
+resources:
+  requests: { cpu: 500m, memory: 2Gi }
+  limits: { memory: 2Gi }
+
+# Each is `preferred`, `required` or `none`. A member that cannot meet a requirement stays pending.
+spread:
+  zones: preferred
+  nodes: preferred
+
+# Members keep this much history. 0 keeps all of it.
+autoCompactionRetention: 1h
+# Members get these flags too, such as --quota-backend-bytes=4294967296.
+extraArgs: []
+
+# The next settings apply to the members, the backup and the hooks.
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+# Name an existing account if the bucket's credentials come from a workload identity.
+serviceAccountName: ""
+podAnnotations: {}
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+
+# Only the certificates from cert-manager contain the domain.
+clusterDomain: cluster.local
+
+tls:
+  # Clients need TLS and a certificate.
+  enabled: false
+  # With `enabled`, so do peers. The peers of an existing cluster cannot change to or from TLS.
+  peers: true
+  # Both Secrets have tls.crt, tls.key and ca.crt. The defaults are NAME-member-tls and NAME-root-tls.
+  memberSecret: ""
+  rootSecret: ""
+  certManager:
+    # cert-manager creates and renews both Secrets.
+    enabled: false
+    # Without an issuer, such as { name: vault, kind: ClusterIssuer }, the release gets a CA of its own.
+    issuerRef: {}
+    # The members' certificate has these names too.
+    extraDnsNames: []
+
+auth:
+  # Auth needs tls.enabled.
+  enabled: false
+  # This Secret has root's password under the key `password`.
+  passwordSecret: ""
+
+backup:
+  enabled: true
+  # With s3://BUCKET/PREFIX the backup goes there, and members that have all lost their volumes restore it.
+  url: ""
+  # This Secret has AWS's variables, such as AWS_ACCESS_KEY_ID. The default is NAME-bucket, if that exists.
+  credentialsSecret: ""
+  # These are age public keys.
+  encryptTo: []
+  # This Secret has their identity under the key `identity.txt`.
+  identitySecret: ""
+  # Set this once the first backup exists. Empty members then wait if they find none.
+  restoreRequired: false
+  retention: 7d
+  # `quorate backup run` gets these flags too.
+  extraArgs: []
+  # Without a URL the backup goes to a volume. This size holds a week at the default quota.
+  storage:
+    size: 80Gi
+    className: ""
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+    limits: { memory: 1Gi }
+
+# This is the content of a limits file (docs/limits.md).
+limits: {}
+
+audit:
+  enabled: false
+  # `stdout` writes to the pod's log, and `volume` to /var/lib/quorate/audit.log.
+  output: stdout
+  strict: false
+  # This is the content of a policy file (docs/audit.md).
+  policy: {}
+
+networkPolicy:
+  enabled: false
+  # Both are lists like a policy's `from`. Pods of this namespace with the label NAME-client=true are always clients.
+  clients: []
+  monitors: []
+
+# These objects need the Prometheus Operator.
+prometheus:
+  podMonitor: false
+  alerts: false
+  # Prometheus may select both objects by these labels.
+  labels: {}
