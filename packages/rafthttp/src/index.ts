@@ -1,5 +1,5 @@
 /** Public surface of rafthttp: the peer transport on etcd's wire. Start at node-transport.ts; the codecs are pure. */
-export { systemResolver } from "@quorate/tls";
+export { bindAddress, systemResolver } from "@quorate/tls";
 export { RafthttpError, type RafthttpErrorCode } from "./errors.ts";
 export {
   checkRequest,

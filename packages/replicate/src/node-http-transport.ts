@@ -2,7 +2,7 @@
 import type { Server } from "node:http";
 import { silentTrace, type TracePoints } from "@quorate/base";
 import { MessageType } from "@quorate/proto";
-import { createPeerServer, systemResolver, Transport } from "@quorate/rafthttp";
+import { bindAddress, createPeerServer, Transport } from "@quorate/rafthttp";
 import { addressOf, bad, checkNames, checkType } from "./check-options.ts";
 import { ReplicaError } from "./errors.ts";
 import type { Identity, OpenTransport, Receiver, ReplicaTransport } from "./ports.ts";
@@ -118,10 +118,8 @@ function listen(server: Server, { host, port }: Address): Promise<void> {
       );
     };
     server.once("error", failed);
-    if (host === "") return void server.listen(port, resolve);
-    systemResolver
-      .addressesOf(host)
-      .then(([address]) => server.listen(port, address, resolve))
+    bindAddress(host)
+      .then((address) => server.listen(port, address, resolve))
       .catch(failed);
   });
 }

@@ -44,7 +44,7 @@ export { selfSignedPair } from "./node-self-signed.ts";
 export { systemCas } from "./node-system-cas.ts";
 export { validityOf } from "./node-validity.ts";
 export { certificatesIn } from "./pem.ts";
-export { lookup, newSrvLookup, systemResolver } from "./resolver/node-lookup.ts";
+export { bindAddress, lookup, newSrvLookup, systemResolver } from "./resolver/node-lookup.ts";
 export { NameResolver } from "./resolver/node-resolver.ts";
 export {
   type ClientRecord,

@@ -14,13 +14,14 @@ import { createClient, type TlsOptions } from "@quorate/client";
 import { quote } from "@quorate/flags";
 import { tuneMemory } from "@quorate/server";
 import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
+import { bindAddress } from "@quorate/tls";
 import { type Command, command } from "../ctl/command.ts";
 import { Failure, usageError } from "../ctl/failure.ts";
 import { duration, list, option, text } from "../ctl/values.ts";
 import { identityFileOf, READ_FLAGS, variable } from "./flags.ts";
 import { testRestoreApart } from "./node-test-restore.ts";
 
-type Address = { readonly host: string | undefined; readonly port: number };
+type Address = { readonly host: string; readonly port: number };
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const MAX_WRITE_INTERVAL_MS = 5 * 60 * 1000;
@@ -133,9 +134,11 @@ async function serveMetrics({ host, port }: Address, backup: RunningBackup): Pro
     response.writeHead(body === undefined ? 404 : 200, { "content-type": EXPOSITION_CONTENT_TYPE });
     response.end(body ?? "404 page not found\n");
   });
-  await once(server.listen({ host, port }), "listening").catch((error: unknown) => {
+  try {
+    await once(server.listen(port, await bindAddress(host)), "listening");
+  } catch (error) {
     throw new Failure(`--listen-metrics: ${messageOf(error)}`);
-  });
+  }
   return server;
 }
 
@@ -159,5 +162,5 @@ function address(given: string, name: string): Address {
   const [, ipv6, host, port] = /^(?:http:\/\/)?(?:\[([^\]]+)\]|([^:/]*)):(\d{1,5})$/.exec(given) ?? [];
   if (!(Number(port) > 0 && Number(port) < 65_536))
     throw usageError(`${name} must be an address such as 127.0.0.1:2381, not ${quote(given)}`);
-  return { host: ipv6 ?? (host || undefined), port: Number(port) };
+  return { host: ipv6 ?? host ?? "", port: Number(port) };
 }

@@ -8,7 +8,8 @@ import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { parseUrls } from "@quorate/flags";
 import { tempFolder } from "@quorate/testkit";
-import { bindAddress, checkPortsFree, listenOn, uniqueUrls } from "./node-listen.ts";
+import { bindAddress } from "@quorate/tls";
+import { checkPortsFree, listenOn, uniqueUrls } from "./node-listen.ts";
 
 const hasIpv6 = Object.values(networkInterfaces()).some((found) => found?.some(({ address }) => address === "::1"));
 

@@ -4,7 +4,7 @@ import { lstatSync, rmSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { hasCode, messageOf, platformOf, StartError } from "@quorate/base";
 import { addressOfUrl, type MemberUrl } from "@quorate/flags";
-import { addressOf } from "./node-addresses.ts";
+import { bindAddress } from "@quorate/tls";
 
 /** @throws StartError `ListenFailed` for the first port in use. Another process may still take one later. */
 export async function checkPortsFree(urls: readonly MemberUrl[]): Promise<void> {
@@ -33,14 +33,6 @@ export function byAddress(urls: readonly MemberUrl[]): AddressUrls[] {
     else if (group.every(({ secure }) => secure !== url.secure)) group.push(url);
   }
   return [...groups.values()];
-}
-
-/**
- * The address to bind for a URL's host, as in Go: `localhost` is IPv4 if it has such an address. An empty host,
- * `0.0.0.0` and `[::]` mean all addresses of both families, which for Node is undefined.
- */
-export async function bindAddress(host: string): Promise<string | undefined> {
-  return /^[0:.]*$/.test(host) ? undefined : addressOf(host);
 }
 
 /** The argument of a server's `listen`: a port and an address, or the path of a socket. */

@@ -41,3 +41,11 @@ export function newSrvLookup(servers: readonly string[] = []): SrvLookup {
   const resolver = new NameResolver({ servers });
   return (name) => resolver.srvOf(name);
 }
+
+/**
+ * Returns the address that a listener binds for a host, as in Go: `localhost` is IPv4 if it has such an address. An
+ * empty host, `0.0.0.0` and `::` mean all addresses of both families, which for Node is undefined.
+ */
+export async function bindAddress(host: string): Promise<string | undefined> {
+  return /^[0:.]*$/.test(host) ? undefined : (await systemResolver.addressesOf(host))[0];
+}
