@@ -97,7 +97,7 @@ describe("api/kv-range-stream", () => {
         `${StatusCode.Unimplemented} RangeStream does not support custom sort orders`,
       ],
       [
-        { ...ALL, sortTarget: SortTarget.MOD },
+        { ...ALL, sortTarget: SortTarget.MOD, sortOrder: SortOrder.ASCEND },
         `${StatusCode.Unimplemented} RangeStream does not support custom sort orders`,
       ],
       [{ ...ALL, minModRevision: 1 }, `${StatusCode.Unimplemented} RangeStream does not support revision filters`],
@@ -121,5 +121,14 @@ describe("api/kv-range-stream", () => {
       `${code} ${message}`,
       `${StatusCode.OutOfRange} etcdserver: mvcc: required revision has been compacted`,
     );
+  });
+
+  it("sends every key once, in the order of keys, for a sort target without an order", async (t) => {
+    const { lab, server } = await start(t, 1);
+    await server.put("k0001", "newest");
+    const streams = [open(lab, ALL), open(lab, { ...ALL, sortTarget: SortTarget.MOD })];
+    await until(() => streams.every(({ messages }) => messages.at(-1)?.rangeResponse?.header), "the last pieces");
+    assert.equal(merge(streams[1]).kvs.length, KEYS);
+    assert.deepEqual(merge(streams[1]), merge(streams[0]));
   });
 });

@@ -50,7 +50,9 @@ export class RangeStreams {
     if (code !== undefined) return failCall(call, code);
     call.onCancel = () => {};
     const left = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
-    const progress: Progress = { request, key: request.key, left, ask: FIRST_KEYS, first: undefined };
+    // Each piece continues after the last key of the one before, so a sort target without an order is ignored.
+    const byKey = { ...request, sortTarget: SortTarget.KEY };
+    const progress: Progress = { request: byKey, key: request.key, left, ask: FIRST_KEYS, first: undefined };
     call.onDrain = () => this.#send(progress, call);
     if (request.serializable) return this.#send(progress, call);
     this.#server.confirmRead((failure) => {
@@ -105,7 +107,7 @@ function refusal(request: RangeRequest): ServiceErrorCode | undefined {
   const fault = faultOf(() => checkRange(request));
   if (fault !== undefined) return fault;
   const { sortOrder, sortTarget } = request;
-  const isKeyOrder = sortTarget === SortTarget.KEY && sortOrder !== SortOrder.DESCEND;
+  const isKeyOrder = sortOrder === SortOrder.NONE || (sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND);
   if (!isKeyOrder) return "RangeStreamSort";
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   const bounds = [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision];
