@@ -226,6 +226,7 @@ function addNotices({ values, notices, fromFile }: BuildInput): void {
     if (spec.isRetired && !fromFile && values.isGiven(spec.name)) {
       warn(`--${spec.name} is deprecated in 3.5 and will be decommissioned in 3.6.`, {});
     }
+    if (spec.deprecation !== undefined && values.isGiven(spec.name)) warn(`--${spec.name} ${spec.deprecation}`, {});
     if (spec.noEffect !== undefined && !values.isDefault(spec.name))
       warn(`--${spec.name} has no effect: ${spec.noEffect}`, {});
     if (spec.kind === "string" && spec.name !== "name" && values.text(spec.name) !== bareText(values.text(spec.name))) {

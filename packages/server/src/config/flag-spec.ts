@@ -48,6 +48,8 @@ type Support = {
   readonly noEffect?: string;
   /** Deprecated in etcd 3.5, which warns about it, and removed in 3.6. */
   readonly isRetired?: true;
+  /** etcd 3.7 warns that 3.8 will remove the flag. This text follows the flag's name in that warning. */
+  readonly deprecation?: string;
 };
 
 export type FlagSpec = Flag &

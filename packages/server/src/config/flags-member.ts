@@ -22,7 +22,13 @@ export const MEMBER = [
   ["listen-peer-urls", "urls", "http://localhost:2380", "URLs to listen on for peer traffic."],
   ["listen-client-urls", "urls", "http://localhost:2379", "URLs to listen on for clients: gRPC and HTTP."],
   ["listen-client-http-urls", "urls", "", "URLs for HTTP only; --listen-client-urls then serves gRPC only."],
-  ["max-snapshots", "uint", "5", "Snapshot files to keep (0 is unlimited).", { zero: "unlimited" }],
+  [
+    "max-snapshots",
+    "uint",
+    "5",
+    "Snapshot files to keep (0 is unlimited).",
+    { zero: "unlimited", deprecation: "is deprecated in 3.6 and will be decommissioned in 3.8." },
+  ],
   ["max-wals", "uint", "5", "WAL files to keep (0 is unlimited).", { zero: "unlimited" }],
   [
     "memory-mlock",

@@ -222,6 +222,7 @@ export const OLD: readonly FlagRow[] = [
     "not-yet",
     "Deprecation stage of the v2 store.",
     {
+ deprecation: "is deprecated and scheduled for removal in v3.8.",
       choices: ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
       noEffect: "there is no v2 store",
     },

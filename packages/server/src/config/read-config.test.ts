@@ -827,3 +827,14 @@ describe("server/config/read-config, what is printed and refused", () => {
     });
   }
 });
+
+describe("server/config/read-config, flags that etcd 3.7 deprecates", () => {
+  it("warns of them in a flag, a variable and a file, even at their defaults", () => {
+    const warning = /--max-snapshots is deprecated in 3\.6/;
+    assert.match(warnings(["--max-snapshots=5"]).join(), warning);
+    assert.match(warnings([], { ETCD_MAX_SNAPSHOTS: "5" }).join(), warning);
+    assert.match(warnings(["--config-file=f"], {}, { f: "max-snapshots: 5" }).join(), warning);
+    assert.match(warnings(["--v2-deprecation=write-only"]).join(), /--v2-deprecation is deprecated/);
+    assert.doesNotMatch(warnings([]).join(), /deprecated/);
+  });
+});
