@@ -10,6 +10,7 @@ import { relaunchWith } from "./node-relaunch.ts";
 
 /** These do not connect. */
 const LOCAL = /^(--help|-h|help|version|completion|dev)$/;
+const EXIT_FAILED = 1;
 const EXIT_USAGE = 2;
 
 /** `nodeFlags` gives the flags that any program but a client command should run with. */
@@ -32,6 +33,12 @@ export function launch(nodeFlags?: () => readonly string[]): void {
     process.argv.splice(2, process.argv.length, ...words);
   }
   if (existsSync(`${main}.script.js`)) runCached(`${main}.script.js`, !words.some((word) => LOCAL.test(word)));
-  // An error ends the process as an unhandled rejection.
-  else void import(pathToFileURL(`${main}.js`).href);
+  else void import(pathToFileURL(`${main}.js`).href).catch(reportUnloadableAddon);
+}
+
+/** A stack trace would hide what the system lacks. Any other error ends the process as an unhandled rejection. */
+function reportUnloadableAddon(error: NodeJS.ErrnoException): void {
+  if (error.code !== "ERR_DLOPEN_FAILED") throw error;
+  process.stderr.write(`Error: ${error.message}\n`);
+  process.exitCode = EXIT_FAILED;
 }

@@ -98,6 +98,19 @@ export type LmdbOptions = {
 type LmdbModule = { readonly open: (options: LmdbOptions) => LmdbRoot };
 
 const require = createRequire(import.meta.url);
-const lmdb: LmdbModule = require("lmdb");
 
-export const openLmdb: (options: LmdbOptions) => LmdbRoot = lmdb.open;
+export const openLmdb: (options: LmdbOptions) => LmdbRoot = loadLmdb().open;
+
+/** The system's loader names only the first symbol version that it misses, so the error gets the real requirement. */
+function loadLmdb(): LmdbModule {
+  try {
+    return require("lmdb");
+  } catch (error) {
+    if (error instanceof Error && /\b(GLIBC|GLIBCXX|CXXABI)_[\d.]+' not found/.test(error.message)) {
+      error.message =
+        "this system's libraries are too old: LMDB needs glibc 2.34 and the libstdc++ of GCC 11, as in RHEL 9, " +
+        `Debian 12 and Ubuntu 22.04; upgrade the system, or use the container image: ${error.message}`;
+    }
+    throw error;
+  }
+}
