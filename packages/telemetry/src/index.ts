@@ -27,6 +27,6 @@ export { endBySignal } from "./process/node-end-by-signal.ts";
 export { StopSignals } from "./process/node-stop-signals.ts";
 export { notifySystemd } from "./process/node-systemd.ts";
 export { Progress } from "./process/progress.ts";
-export { SpanExporter } from "./tracing/node-span-exporter.ts";
+export { type ExporterOptions, SpanExporter } from "./tracing/node-span-exporter.ts";
 export { parseTraceparent, type Span } from "./tracing/spans.ts";
 export { Tracer } from "./tracing/tracer.ts";

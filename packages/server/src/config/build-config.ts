@@ -10,14 +10,14 @@ import {
   parseGoDuration,
   parseGoInt,
   parseInitialCluster,
-  parseUrls,
   quote,
   textsOf,
 } from "@quorate/flags";
 import { auditOf } from "../audit/audit-config.ts";
+import { tracingOf } from "../tracing/tracing-config.ts";
 import { authOf } from "./auth.ts";
 import type { BuildInput } from "./build-input.ts";
-import type { AutoCompaction, Config, TracingConfig } from "./config.ts";
+import type { AutoCompaction, Config } from "./config.ts";
 import { discoveryOf } from "./discovery.ts";
 import { applyFallbacks } from "./fallbacks.ts";
 import { type GateSettings, OLD_GATE_FLAGS, parseFeatureGates, resolveFeatureGates } from "./feature-gates.ts";
@@ -59,8 +59,7 @@ export function buildConfig(input: BuildInput): Parsed<Omit<Config, "limits">> |
   const dataDir = fields.dataDir || `${fields.name}.etcd`;
   const tls = tlsOf(input, dataDir);
   if ("problem" in tls) return tls;
-  const tracing = tracingOf(values);
-  if (tracing !== undefined && "problem" in tracing) return tracing;
+  const tracing = tracingOf(input);
   const audit = auditOf(values);
   if ("problem" in audit) return audit;
   addNotices(input);
@@ -79,7 +78,7 @@ export function buildConfig(input: BuildInput): Parsed<Omit<Config, "limits">> |
       autoCompaction: autoCompaction.value,
       log: log.value,
       ...audit.value,
-      ...(tracing === undefined ? {} : { tracing: tracing.value }),
+      ...(tracing === undefined ? {} : { tracing }),
       auth: auth.value,
       enablePprof: fields.enablePprof || log.value.level === "debug",
     },
@@ -137,24 +136,6 @@ function repairModeOf(values: BuildInput["values"], asked: GateSettings): Repair
   const hasGate = ["InitialCorruptCheck", "CompactHashCheck"].some((name) => asked.get(name) ?? asked.get("AllAlpha"));
   const expectsAlarm = hasGate || values.number("corrupt-check-time") > 0;
   return expectsAlarm && !values.isGiven("auto-repair") ? "damage" : "all";
-}
-
-/** Undefined if tracing is disabled. */
-function tracingOf(values: FlagValues): Parsed<TracingConfig> | undefined {
-  if (!values.isOn("enable-distributed-tracing")) return undefined;
-  const address = values.text("distributed-tracing-address");
-  const parsed = parseUrls(`http://${address}`);
-  if ("problem" in parsed || parsed.value.length !== 1) {
-    return { problem: `--distributed-tracing-address must be "host:port" (set to ${quote(address)})` };
-  }
-  return {
-    value: {
-      collector: parsed.value[0]!,
-      serviceName: values.text("distributed-tracing-service-name"),
-      instanceId: values.text("distributed-tracing-instance-id"),
-      samplesPerMillion: values.number("distributed-tracing-sampling-rate"),
-    },
-  };
 }
 
 function autoCompactionOf({ values, notices }: BuildInput): Parsed<AutoCompaction> {

@@ -9,6 +9,7 @@ import type { LogOptions } from "@quorate/telemetry";
 import type { AuditConfig } from "../audit/audit-config.ts";
 import type { Discovery, RemoteCluster } from "../discovery/discovery.ts";
 import type { LimitsConfig } from "../limits/limits-config.ts";
+import type { TracingConfig } from "../tracing/tracing-config.ts";
 import type { AuthConfig } from "./auth.ts";
 import type { FeatureGates } from "./feature-gates.ts";
 import type { FlagFields } from "./flag-fields.ts";
@@ -17,16 +18,6 @@ export type AutoCompaction =
   | { readonly mode: "off" }
   | { readonly mode: "periodic"; readonly retentionMs: number }
   | { readonly mode: "revision"; readonly retentionRevisions: number };
-
-/** Where traces are sent, and how calls are sampled. */
-export type TracingConfig = {
-  readonly collector: MemberUrl;
-  readonly serviceName: string;
-  /** "" for none. */
-  readonly instanceId: string;
-  /** For calls that carry no sampling decision. */
-  readonly samplesPerMillion: number;
-};
 
 /** The cluster that a member without data joins. */
 export type JoinConfig = RemoteCluster & {

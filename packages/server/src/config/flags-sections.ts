@@ -184,7 +184,7 @@ export const TRACING: readonly FlagRow[] = [
     "distributed-tracing-address",
     "string",
     "localhost:4317",
-    "Address of the collector: OTLP over gRPC, without TLS.",
+    "gRPC address of the OTLP collector: host:port, dns:///host:port or unix:path.",
     { experimental: true },
   ],
   ["distributed-tracing-service-name", "string", "etcd", "Service name in traces.", { experimental: true }],
@@ -222,7 +222,7 @@ export const OLD: readonly FlagRow[] = [
     "not-yet",
     "Deprecation stage of the v2 store.",
     {
- deprecation: "is deprecated and scheduled for removal in v3.8.",
+      deprecation: "is deprecated and scheduled for removal in v3.8.",
       choices: ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
       noEffect: "there is no v2 store",
     },

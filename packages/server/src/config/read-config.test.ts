@@ -714,10 +714,6 @@ describe("server/config/read-config, what is printed and refused", () => {
       ["--discovery-token", "t", "--discovery-endpoints", "unix://a.sock"],
       "--discovery-endpoints: not an address with a port: unix://a.sock",
     ],
-    [
-      ["--experimental-enable-distributed-tracing", "--distributed-tracing-address", "http://a:1"],
-      '--distributed-tracing-address must be "host:port" (set to "http://a:1")',
-    ],
     [["--heartbeat-interval", "0"], "--heartbeat-interval must be >0 (set to 0ms)"],
     [["--election-timeout", "0"], "--election-timeout must be >0 (set to 0ms)"],
     [
@@ -836,5 +832,49 @@ describe("server/config/read-config, flags that etcd 3.7 deprecates", () => {
     assert.match(warnings(["--config-file=f"], {}, { f: "max-snapshots: 5" }).join(), warning);
     assert.match(warnings(["--v2-deprecation=write-only"]).join(), /--v2-deprecation is deprecated/);
     assert.doesNotMatch(warnings([]).join(), /deprecated/);
+  });
+});
+
+describe("server/config/read-config, tracing", () => {
+  const ON = ["--enable-distributed-tracing"];
+  const at = (address: string): string[] => [...ON, `--distributed-tracing-address=${address}`];
+
+  it("accepts gRPC's forms of an address", () => {
+    const forms = {
+      "a 1": ["a:1", "dns:///a:1", "dns:a:1", "dns://192.0.2.1:53/a:1", "passthrough:///a:1"],
+      "a 443": ["a", "dns:///a"],
+      "::1 443": ["::1", "[::1]", "dns:///[::1]:443"],
+      "localhost 1": [":1"],
+      "dns 1": ["dns:1"],
+      "/run/a": ["unix:/run/a", "unix:///run/a"],
+      "\0a": ["unix-abstract:a"],
+    };
+    for (const [expected, addresses] of Object.entries(forms))
+      for (const address of addresses) {
+        const { host, port, path } = run(at(address)).tracing.collector;
+        assert.equal(path ?? `${host} ${port}`, expected, address);
+      }
+  });
+
+  it("starts without tracing if the address or a certificate is unusable", () => {
+    const addresses = ["http://a:1", "", "a:b", "unix://a/b"].map((address) => [at(address), {}]);
+    for (const [argv, env] of [...addresses, [ON, { OTEL_EXPORTER_OTLP_CERTIFICATE: "missing" }]]) {
+      assert.equal(run(argv, env).tracing, undefined);
+      assert.match(warnings(argv, env).join(), /distributed tracing is off/);
+    }
+  });
+
+  it("skips invalid headers and numbers without logging them", () => {
+    const env = {
+      OTEL_EXPORTER_OTLP_HEADERS: "general=1",
+      OTEL_EXPORTER_OTLP_TRACES_HEADERS: "s3cret, A = b%20c= ,d=s3cret%,grpc-s3cret=1",
+      OTEL_BSP_SCHEDULE_DELAY: "1s",
+      OTEL_BSP_MAX_QUEUE_SIZE: "7",
+      OTEL_EXPORTER_OTLP_TIMEOUT: "250",
+    };
+    const { headers, everyMs, batchSize, timeoutMs } = run(ON, env).tracing;
+    assert.deepEqual([[...headers.entries()], everyMs, batchSize, timeoutMs], [[["a", "b c="]], 5_000, 7, 250]);
+    assert.equal(warnings(ON, env).filter((line) => line.includes("OTEL_")).length, 4);
+    assert.doesNotMatch(warnings(ON, env).join(), /s3cret/);
   });
 });

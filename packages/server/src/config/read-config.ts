@@ -63,7 +63,7 @@ export function readConfig(argv: readonly string[], env: Environment, host: Conf
   const configFile = line.values.text("config-file") || env["ETCD_CONFIG_FILE"] || "";
   const values = configFile === "" ? fromFlags(line.values, env, notices) : fromFile(configFile, host, notices);
   if ("problem" in values) return refuse(values.problem);
-  const built = buildConfig({ ...host, values: values.value, fromFile: configFile !== "", notices });
+  const built = buildConfig({ ...host, env, values: values.value, fromFile: configFile !== "", notices });
   if (!("problem" in built)) {
     const limits = limitsOf(values.value.text("limits"), host);
     if ("problem" in limits) return refuse(limits.problem);

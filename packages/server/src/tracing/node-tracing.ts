@@ -6,10 +6,10 @@ import { Prng } from "@quorate/base";
 import type { Caller } from "@quorate/host";
 import type { InternalRaftRequestBody } from "@quorate/proto";
 import { type Metrics, SpanExporter, type StructuredLogger, Tracer } from "@quorate/telemetry";
-import type { TracingConfig } from "../config/config.ts";
 import type { MemberServerDeps, MemberServerOptions } from "../member/node-member-parts.ts";
 import { MemberServer } from "../member/node-member-server.ts";
 import type { OpenedMember } from "../member/node-open-member.ts";
+import type { TracingConfig } from "./tracing-config.ts";
 
 const SEED_BYTES = 16;
 
@@ -21,19 +21,15 @@ export class Tracing {
     config: TracingConfig,
     { logger, metrics }: { readonly logger: StructuredLogger; readonly metrics: Metrics },
   ) {
-    const { collector, serviceName, instanceId, samplesPerMillion } = config;
-    const instance = instanceId === "" ? [] : ([["service.instance.id", instanceId]] as const);
+    const { address, samplesPerMillion } = config;
     const lost = (spans: number): void => {
       metrics.server.tracingSpansDroppedTotal += spans;
     };
-    this.#exporter = new SpanExporter(
-      { collector, resource: [["service.name", serviceName], ...instance] },
-      { logger, lost },
-    );
+    this.#exporter = new SpanExporter(config, { logger, lost });
     const random = new Prng(randomBytes(SEED_BYTES).toString("hex"));
     const now = (): number => performance.now();
     this.tracer = new Tracer({ samplesPerMillion }, { random, now, ended: this.#exporter.add });
-    logger.info("distributed tracing enabled", { address: collector.text, "sampling-rate": samplesPerMillion });
+    logger.info("distributed tracing enabled", { address, "sampling-rate": samplesPerMillion });
   }
 
   close(): Promise<void> {

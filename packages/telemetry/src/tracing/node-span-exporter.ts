@@ -3,25 +3,27 @@
  * the queue is bounded, and nothing waits for it.
  */
 import { performance } from "node:perf_hooks";
-import type { MemberUrl } from "@quorate/flags";
-import { GrpcClient, StatusCode } from "@quorate/grpc";
+import { messageOf } from "@quorate/base";
+import { GrpcClient, type GrpcClientOptions, type Metadata, StatusCode } from "@quorate/grpc";
 import { TraceService } from "@quorate/proto";
 import type { StructuredLogger } from "../log/logger.ts";
 import { type Attributes, exportRequest } from "./otlp.ts";
 import type { Span } from "./spans.ts";
 
-/** The defaults of OpenTelemetry's own exporters. */
-const MAX_QUEUED = 2_048;
-const BATCH = 512;
-const EVERY_MS = 5_000;
-const TIMEOUT_MS = 10_000;
 /** How long shutdown waits for the collector. */
 const SHUTDOWN_TIMEOUT_MS = 1_000;
 
 export type ExporterOptions = {
-  readonly collector: Pick<MemberUrl, "host" | "port">;
+  readonly collector: Pick<GrpcClientOptions, "host" | "port" | "path" | "tls">;
+  readonly headers: Metadata;
   /** Describes the producer of the spans. */
   readonly resource: Attributes;
+  /** Further spans are dropped while this many wait. */
+  readonly maxQueued: number;
+  readonly batchSize: number;
+  /** A batch that is not full is sent at this interval. */
+  readonly everyMs: number;
+  readonly timeoutMs: number;
 };
 
 export type ExporterDeps = { readonly logger: StructuredLogger; readonly lost: (spans: number) => void };
@@ -38,12 +40,12 @@ export class SpanExporter {
   constructor(options: ExporterOptions, deps: ExporterDeps) {
     this.#options = options;
     this.#deps = deps;
-    this.#timer = setInterval(() => this.#send(), EVERY_MS).unref();
+    this.#timer = setInterval(() => this.#send(), options.everyMs).unref();
   }
 
   readonly add = (span: Span): void => {
-    if (this.#waiting.length >= MAX_QUEUED) this.#deps.lost(1);
-    else if (this.#waiting.push(span) >= BATCH) this.#send();
+    if (this.#waiting.length >= this.#options.maxQueued) this.#deps.lost(1);
+    else if (this.#waiting.push(span) >= this.#options.batchSize) this.#send();
   };
 
   /** Flushes the remaining spans, with a short timeout. */
@@ -57,21 +59,27 @@ export class SpanExporter {
   #send(): void {
     if (this.#isSending || this.#waiting.length === 0) return;
     this.#isSending = true;
-    this.#export(this.#waiting.splice(0, BATCH), TIMEOUT_MS, () => {
+    this.#export(this.#waiting.splice(0, this.#options.batchSize), this.#options.timeoutMs, () => {
       this.#isSending = false;
-      if (this.#waiting.length >= BATCH) this.#send();
+      if (this.#waiting.length >= this.#options.batchSize) this.#send();
     });
   }
 
   #export(spans: readonly Span[], timeoutMs: number, done: () => void): void {
-    const { collector, resource } = this.#options;
+    const { collector, resource, headers: metadata } = this.#options;
     if (this.#client === undefined || this.#client.isClosing) {
       // One that has used all its stream IDs is still open.
       this.#client?.drain();
-      this.#client = new GrpcClient(collector);
+      try {
+        this.#client = new GrpcClient(collector);
+      } catch (error) {
+        // Node throws for a certificate or a key that it cannot use.
+        this.#lose(spans.length, messageOf(error));
+        return done();
+      }
     }
     const request = exportRequest(spans, resource, Date.now() - performance.now());
-    this.#client.unary(TraceService.export, request, { timeoutMs }, ({ code, message }, response) => {
+    this.#client.unary(TraceService.export, request, { timeoutMs, metadata }, ({ code, message }, response) => {
       const lost = code === StatusCode.OK ? (response?.partialSuccess?.rejectedSpans ?? 0) : spans.length;
       if (lost > 0) this.#lose(lost, message);
       else this.#hasFailed = false;
