@@ -32,6 +32,13 @@ describe("tools/package/node-services", () => {
     assert.ok(existsSync(join(ROOT, bin["quorate"] ?? "")));
   });
 
+  it("has a unit with a real data directory, a place for the audit log, and a user that its header creates", () => {
+    const unit = read("contrib/quorate.service");
+    assert.doesNotMatch(unit, /^DynamicUser=/m);
+    for (const line of [/^User=quorate$/m, /^# +useradd .* quorate$/m, /^LogsDirectory=/m, /^ProtectSystem=strict$/m])
+      assert.match(unit, line);
+  });
+
   it("has a unit that systemd takes without a word", { skip: noVerify }, () => {
     const path = join(folder, "quorate.service");
     // The command is not on the PATH of this machine's services.
