@@ -7,10 +7,10 @@ runs:
       with:
         go-version: stable
         cache-dependency-path: conformance/clients/clientv3/go.sum
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
     # A release does not trust what other runs have cached.
     - if: github.ref_type != 'tag'
-      uses: actions/cache@v4
+      uses: actions/cache@v5
       with:
         path: ~/.cache/quorate-tests
         key: programs-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('.ci/install') }}
