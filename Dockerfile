@@ -13,12 +13,15 @@ RUN npm install --prefix installed --no-audit --no-fund ./quorate-*.tgz
 FROM node:24-slim
 COPY --from=build /src/installed /opt/quorate
 RUN ln -s /opt/quorate/node_modules/.bin/quorate /usr/local/bin/quorate \
- && install --directory --owner=node --group=node --mode=0700 /var/lib/quorate
-USER node
+ && install --directory --owner=1000 --group=1000 --mode=0700 /var/lib/quorate
+# This is the base's user `node`. Kubernetes can check `runAsNonRoot` only against a number.
+USER 1000:1000
+# Flags, ETCD_* variables and a configuration file override these defaults.
+ENV QUORATE_DEFAULT_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 QUORATE_DEFAULT_ADVERTISE_CLIENT_URLS=http://127.0.0.1:2379
 # A member keeps its data below its working directory, unless --data-dir is set.
 WORKDIR /var/lib/quorate
 VOLUME /var/lib/quorate
 EXPOSE 2379 2380
 # Node takes the command's place as process 1, so SIGTERM reaches the member.
 ENTRYPOINT ["quorate"]
-CMD ["--listen-client-urls", "http://0.0.0.0:2379", "--advertise-client-urls", "http://127.0.0.1:2379"]
+CMD []

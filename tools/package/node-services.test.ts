@@ -48,18 +48,18 @@ describe("tools/package/node-services", () => {
     assert.deepEqual({ status, said }, { status: 0, said: [] });
   });
 
-  it("has a Dockerfile that copies what is there and passes flags that exist", () => {
+  it("has a Dockerfile that copies what is there and has defaults for flags that exist", () => {
     const stages = stagesOf(read("Dockerfile"));
     assert.equal(stages.length, 2);
     const [build = [], final = []] = stages;
     const copied = build.filter(({ name }) => name === "COPY").flatMap(({ text }) => text.split(" ").slice(0, -1));
     for (const path of copied) assert.ok(existsSync(join(ROOT, path)), path);
     assert.ok(commandsOf(build).includes("npm pack"));
-    const words = JSON.parse(final.find(({ name }) => name === "CMD")?.text ?? "") as string[];
-    const flags = words.filter((word) => word.startsWith("--"));
+    const defaults = read("Dockerfile").match(/(?<=QUORATE_DEFAULT_)\w+/g) ?? [];
+    const flags = defaults.map((name) => `--${name.toLowerCase().replaceAll("_", "-")}`);
     assert.ok(flags.length > 0);
     for (const flag of flags) assert.ok(isFlag(flag), flag);
-    assert.ok(final.some(({ name, text }) => name === "USER" && text === "node"));
+    assert.ok(final.some(({ name, text }) => name === "USER" && text === "1000:1000"));
   });
 
   it("has a workflow that runs what the README says, with scripts that exist", () => {

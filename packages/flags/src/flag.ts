@@ -45,7 +45,7 @@ export function flag(type: TypeName, name: string, initial: string, help: string
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The environment variable of a flag, such as ETCD_DATA_DIR. */
-export function environmentName(prefix: "ETCD" | "ETCDCTL", name: string): string {
+export function environmentName(prefix: "ETCD" | "ETCDCTL" | "QUORATE_DEFAULT", name: string): string {
   return `${prefix}_${name.toUpperCase().replaceAll("-", "_")}`;
 }
 

@@ -878,3 +878,42 @@ describe("server/config/read-config, tracing", () => {
     assert.doesNotMatch(warnings(ON, env).join(), /s3cret/);
   });
 });
+
+describe("server/config/read-config, an image's defaults", () => {
+  const IMAGE = {
+    QUORATE_DEFAULT_LISTEN_CLIENT_URLS: "http://0.0.0.0:2379",
+    QUORATE_DEFAULT_ADVERTISE_CLIENT_URLS: "http://127.0.0.1:2379",
+    QUORATE_DEFAULT_ADVERTISE_VERSION: "3.6.14",
+  };
+  const urlsOf = (config: Config): string =>
+    textsOf([...config.listenClientUrls, ...config.advertiseClientUrls]).join();
+  /** Returns the arguments of `read` that give a setting as a flag, as a variable and in a file. */
+  const waysOf = (name: string, value: string) => [
+    [[`--${name}=${value}`], IMAGE],
+    [[], { ...IMAGE, [`ETCD_${name.toUpperCase().replaceAll("-", "_")}`]: value }],
+    [["--config-file=f"], IMAGE, { f: `${name}: ${value}` }],
+  ];
+
+  it("keeps them beside other settings, and lets a flag, a variable or a file override each", () => {
+    for (const way of waysOf("name", "a"))
+      assert.equal(urlsOf(run(...way)), "http://0.0.0.0:2379,http://127.0.0.1:2379");
+    for (const way of waysOf("advertise-client-urls", "http://a:1"))
+      assert.equal(urlsOf(run(...way)), "http://0.0.0.0:2379,http://a:1");
+    assert.equal(urlsOf(run(LISTEN, IMAGE)), "http://127.0.0.1:1,http://127.0.0.1:1");
+  });
+
+  it("opens no port without TLS for a user who has configured TLS", () => {
+    for (const argv of [["--auto-tls"], ["--cert-file=c.pem", "--key-file=k.pem"]])
+      assert.equal(urlsOf(run(argv, IMAGE, PEM)), "http://localhost:2379,http://localhost:2379");
+  });
+
+  it("prints the version that the member would report", () => {
+    const versions = [[[], IMAGE], ...waysOf("advertise-version", "3.7.1")].map(([argv, ...rest]) => {
+      const { advertiseVersion } = run(argv, ...rest);
+      assert.equal(read(["--version", ...argv], ...rest).text.split("\n")[0], `etcd Version: ${advertiseVersion}`);
+      return advertiseVersion;
+    });
+    assert.deepEqual(versions, ["3.6.14", "3.7.1", "3.7.1", "3.7.1"]);
+    assert.match(read(["--version", "--config-file=missing"], IMAGE).text, /3\.6\.14/);
+  });
+});

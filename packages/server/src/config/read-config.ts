@@ -15,6 +15,7 @@ import { decodeText } from "./file/text-encoding.ts";
 import type { ParseYaml } from "./file/tree.ts";
 import { IGNORED_FLAGS, parseCommandLine } from "./flags.ts";
 import { type Build, helpText, versionText } from "./help.ts";
+import { applyImageDefaults } from "./image-defaults.ts";
 import type { Notice } from "./notice.ts";
 import { startLine } from "./start-line.ts";
 
@@ -57,12 +58,15 @@ export function readConfig(argv: readonly string[], env: Environment, host: Conf
     if (!IGNORED_FLAGS.has(name)) continue;
     notices.push({ level: "warn", line: "flag is no longer supported - ignoring", fields: { flag: name } });
   }
-  if (line.values.isOn("version")) {
-    return { kind: "print", text: versionText(line.values.text("advertise-version"), host.build) };
-  }
   const configFile = line.values.text("config-file") || env["ETCD_CONFIG_FILE"] || "";
   const values = configFile === "" ? fromFlags(line.values, env, notices) : fromFile(configFile, host, notices);
+  // A mistake in the other settings does not keep --version from printing.
+  const known = "value" in values ? values.value : line.values;
+  const badDefault = applyImageDefaults(env, known, notices);
+  if (line.values.isOn("version"))
+    return { kind: "print", text: versionText(known.text("advertise-version"), host.build) };
   if ("problem" in values) return refuse(values.problem);
+  if (badDefault !== undefined) return refuse(badDefault);
   const built = buildConfig({ ...host, env, values: values.value, fromFile: configFile !== "", notices });
   if (!("problem" in built)) {
     const limits = limitsOf(values.value.text("limits"), host);

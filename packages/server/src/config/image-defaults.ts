@@ -1,0 +1,28 @@
+/**
+ * Applies the defaults that a container image sets in QUORATE_DEFAULT_* variables. An image cannot use flags or ETCD_*
+ * variables for that: either kind conflicts with a user's setting of the other, and a configuration file ignores both.
+ */
+import { type Environment, environmentName, type FlagValues, quote } from "@quorate/flags";
+import { flagNamed } from "./flags.ts";
+import type { Notice } from "./notice.ts";
+
+/** Adds the defaults of the flags that `values` does not have. Returns the first error, if any. */
+export function applyImageDefaults(env: Environment, values: FlagValues, notices: Notice[]): string | undefined {
+  const urls = hasOwnClientPort(values) ? [] : ["listen-client-urls", "advertise-client-urls"];
+  for (const name of ["advertise-version", ...urls]) {
+    const variable = environmentName("QUORATE_DEFAULT", name);
+    const text = env[variable] ?? "";
+    if (text === "" || values.isGiven(name)) continue;
+    const parsed = flagNamed(name)!.parse(text);
+    if ("problem" in parsed) return `invalid value ${quote(text)} for ${variable}: ${parsed.problem}`;
+    values.set(name, parsed.value);
+    const fields = { "variable-name": variable, "variable-value": text };
+    notices.push({ level: "info", line: `using the image's default for --${name}`, fields });
+  }
+  return undefined;
+}
+
+/** The image's URLs would advertise the wrong port for a user's listener, and open a port without the user's TLS. */
+function hasOwnClientPort(values: FlagValues): boolean {
+  return values.isGiven("listen-client-urls") || values.text("cert-file") !== "" || values.isOn("auto-tls");
+}
