@@ -29,6 +29,7 @@ const programs = {
   quorate: "cli/quorate-main",
   "server-main": "cli/server-main",
   "snapshot-main": "cli/snapshot-main",
+  "etcdutl-main": "cli/etcdutl-main",
   "audit-main": "cli/audit-main",
   "backup-main": "cli/backup-main",
   "ui-main": "cli/ui-main",

@@ -64,4 +64,20 @@ describe("cli/dispatch", () => {
       words: ["migrate", "check", "--help"],
     });
   });
+
+  it("finds etcdutl's commands after their own flags, also as etcdctl", () => {
+    const lines = {
+      "--data-dir snapshot snapshot restore f": "snapshot: snapshot restore --data-dir snapshot f",
+      "snapshot --name a --skip-hash-check restore f": "snapshot: snapshot restore --name a --skip-hash-check f",
+      "--write-out=table snapshot status f": "snapshot: snapshot status f --write-out=table",
+      "--data-dir=d defrag": "etcdutl: etcdutl defrag --data-dir=d",
+    };
+    for (const command of ["/bin/etcdutl", "/bin/etcdctl"])
+      for (const [line, expected] of Object.entries(lines)) {
+        const { program, words } = dispatch(line.split(" "), { command });
+        assert.equal(`${program}: ${words.join(" ")}`, expected);
+      }
+    for (const words of [[], ["--name", "a"]]) assert.equal(dispatch(words, { command: "etcdutl" }).program, "etcdutl");
+    assert.equal(dispatch(["defrag"], { command: "etcdctl" }).program, "etcdctl");
+  });
 });

@@ -29,9 +29,11 @@ export function isEtcdctl(command = ""): boolean {
 
 /**
  * `program` is `server` for a member, `ctl` for a client command, `etcdctl` for one that may have to print as etcdctl
- * does, or one of `PROGRAMS`. `writeOut` is ETCDCTL_WRITE_OUT.
+ * does, `etcdutl` for that tool's own commands, or one of `PROGRAMS`. `writeOut` is ETCDCTL_WRITE_OUT.
  */
 export function dispatch(given: readonly string[], { command, writeOut = "" }: Start = {}): Dispatch {
+  if (/(^|[\\/])etcdutl$/.test(command ?? "")) return dispatchEtcdutl(given);
+  if (isEtcdctl(command) && isOffline(given)) return dispatchEtcdutl(given);
   const { program, words } = dispatchQuorate(given);
   if (!isEtcdctl(command)) {
     // That program has all of ctl, so a key named "fields" does no harm.
@@ -42,6 +44,32 @@ export function dispatch(given: readonly string[], { command, writeOut = "" }: S
   if (program === "snapshot") return { program, words: withoutConnectionFlags(words) };
   if (PROGRAMS.includes(program)) return { program, words };
   return { program: "etcdctl", words: words.every((word) => word === "--help" || word === "-h") ? ["help"] : words };
+}
+
+/** etcdctl 3.5 also has these commands of etcdutl, which work on files. */
+function isOffline(given: readonly string[]): boolean {
+  const [first, second] = commandFirst(given);
+  if (first === "snapshot") return second === "restore" || second === "status";
+  return first === "defrag" && given.some((word) => /^--data-dir(=|$)/.test(word));
+}
+
+function dispatchEtcdutl(given: readonly string[]): Dispatch {
+  const words = withoutConnectionFlags(commandFirst(given[0] === "help" ? [...given.slice(1), "--help"] : given));
+  return words[0] === "snapshot" ? { program: "snapshot", words } : { program: "etcdutl", words: ["etcdutl", ...words] };
+}
+
+/** etcd's tools accept a command's flags before its name, as in `etcdutl --data-dir DIR snapshot restore FILE`. */
+function commandFirst(words: readonly string[]): string[] {
+  let at = 0;
+  while (/^-(?!-$)/.test(words[at] ?? "")) {
+    const flag = words[at]!;
+    if (isClientFlag(flag)) at += lengthOfFlag(flag);
+    else at += /=|^(-h|--help|--skip-hash-check|--mark-compacted)$/.test(flag) ? 1 : 2;
+  }
+  const name = words[at];
+  if (name === undefined || name === "--") return [...words];
+  const rest = words.toSpliced(at, 1);
+  return [name, ...(name === "snapshot" ? commandFirst(rest) : rest)];
 }
 
 /** etcdctl accepts them for `snapshot restore` and `status`, and runbooks give them. */

@@ -7,9 +7,9 @@ export function tempDirs(): string[] {
   return [process.getBuiltinModule("node:os").tmpdir(), "."];
 }
 
-/** Creates a folder in the first of `tempDirs` that allows it. @throws the error of the first, if none does */
-export function makeTempFolder(): string {
-  return inFirst(tempDirs(), (prefix) => mkdtempSync(prefix));
+/** Creates a folder in the first of `tempDirs` that allows it, or in `lastResort`. @throws the error of the first */
+export function makeTempFolder(lastResort: string): string {
+  return inFirst([...tempDirs(), lastResort], (prefix) => mkdtempSync(prefix));
 }
 
 /**

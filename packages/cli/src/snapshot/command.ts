@@ -43,10 +43,13 @@ const EXIT_BAD_FORMAT = 4;
 const EXIT_BAD_ARGUMENTS = 128;
 
 /** Global in etcdutl, so every command accepts it. */
-const WRITE_OUT: Flag = {
+export const WRITE_OUT: Flag = {
   ...flag("string", "write-out", "simple", "output format: simple, fields, json or table"),
   short: "w",
 };
+
+/** etcdutl waits this long for a file's lock. Quorate accepts the flag, and never waits. */
+export const LOCK_TIMEOUT: Flag = flag("duration", "timeout", "10s", "");
 
 export const RESTORE_FLAGS: readonly Flag[] = [
   flag("string", "name", "default", "name of this member"),
@@ -84,7 +87,7 @@ export const RESTORE: Command = {
   ],
   usage: [["quorate snapshot restore FILE [flags]"]],
   sections: [["Flags", RESTORE_FLAGS]],
-  hidden: [WRITE_OUT],
+  hidden: [WRITE_OUT, LOCK_TIMEOUT],
 };
 
 export const STATUS: Command = {
@@ -92,6 +95,7 @@ export const STATUS: Command = {
   about: ["Prints a snapshot's hash, revision, number of keys and size, and detects damaged pages."],
   usage: [["quorate snapshot status FILE [flags]"]],
   sections: [["Flags", [WRITE_OUT]]],
+  hidden: [LOCK_TIMEOUT],
 };
 
 /** Reads the arguments after `snapshot`. */
@@ -112,8 +116,14 @@ export function readSnapshotCommand(argv: readonly string[]): SnapshotCommand {
 }
 
 function readStatus(file: string, text: string): SnapshotCommand {
+  const format = readFormat(text);
+  return typeof format === "string" ? { kind: "status", file, format } : format;
+}
+
+/** Reads the value of --write-out. */
+export function readFormat(text: string): StatusFormat | EarlyExit {
   const format = STATUS_FORMATS.find((one) => one === text);
-  if (format !== undefined) return { kind: "status", file, format };
+  if (format !== undefined) return format;
   const problem = text === "protobuf" ? "protobuf not supported as output format" : "unsupported output format";
   return refuse(problem, EXIT_BAD_FORMAT);
 }

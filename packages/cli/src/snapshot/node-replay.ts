@@ -10,6 +10,9 @@ import type { Reporter } from "./node-saved-file.ts";
 /** Replayed changes are committed when they take this much memory. */
 const REPLAY_COMMIT_BYTES = 64 * 1024 * 1024;
 
+/** A temporary backend that no member will run on needs no position in a log. */
+export const NO_POSITION: BackendOrigin["position"] = { index: 0, term: 0, confState: "{}" };
+
 /** Changes that are applied on top of a snapshot. */
 export type Replay = {
   /** About how much they add to the backend. */

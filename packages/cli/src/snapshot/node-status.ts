@@ -4,12 +4,9 @@ import { BboltImage, type DataDir, dataDir } from "@quorate/storage";
 import { saveImage } from "../node-member-image.ts";
 import { makeTempFolder } from "../node-temp-file.ts";
 import { findMemberSource, type MemberSource, readMember } from "./node-member-source.ts";
-import { commit, type Source, withReplayed } from "./node-replay.ts";
+import { commit, NO_POSITION, type Source, withReplayed } from "./node-replay.ts";
 import { checkCopy, type Reporter, withFile } from "./node-saved-file.ts";
 import { type SnapshotStatus, statusOf } from "./status.ts";
-
-/** A restore gives the rows a new position anyway. */
-const NO_POSITION = { index: 0, term: 0, confState: "{}" };
 
 /** @throws BadFileError or StorageError */
 export async function readStatus(file: string, progress: Reporter): Promise<SnapshotStatus> {
@@ -25,7 +22,7 @@ async function statusOfMember(member: MemberSource, progress: Reporter): Promise
   const hasCopy = existsSync(file);
   progress.say(hasCopy ? `Warning: ${data}` : `Warning: ${file} does not exist: ${data}`);
   if (hasCopy) withFile(file, (source) => checkCopy(file, source, progress));
-  const staging = dataDir(makeTempFolder());
+  const staging = dataDir(makeTempFolder(member.dir.root));
   try {
     return statusOfFile(await imageOf(await readMember(member, staging, progress), staging, progress));
   } finally {

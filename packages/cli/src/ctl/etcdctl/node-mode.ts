@@ -2,6 +2,7 @@
  * Decides whether a command runs as etcdctl's, and runs it so. `quorate` keeps its own `-w simple`, `json` and `table`,
  * which scripts rely on.
  */
+import { toolVersionLines } from "../../tool-version.ts";
 import type { Context } from "../command.ts";
 import type { Globals } from "../global-flags.ts";
 import type { Invocation } from "../node-parse.ts";
@@ -16,13 +17,9 @@ import { watch } from "./node-watch.ts";
 import type { Runner, Runners } from "./print.ts";
 
 const COMMAND_TIMEOUT_MS = 5_000;
-/** The release whose output this is. */
-const MINOR = "3.5";
-const PATCH = 30;
 
 const version: Runner = async ({ out }) => {
-  out.line(`etcdctl version: ${MINOR}.${PATCH}`);
-  out.line(`API version: ${MINOR}`);
+  for (const line of toolVersionLines("etcdctl", process.env)) out.line(line);
 };
 
 /** `isLinked`: the program was started as `etcdctl`. */

@@ -1,0 +1,88 @@
+/**
+ * `etcdutl defrag`: replaces a stopped member's database with a copy that has no free pages. The file keeps its format
+ * and its owner, and the replacement is one rename, so an interrupted run loses nothing.
+ */
+import { existsSync, lchownSync, readdirSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { Readable } from "node:stream";
+import { formatBytes } from "@quorate/base";
+import { findEtcdBackend, writeEtcdBackend } from "@quorate/server";
+import {
+  BboltImage,
+  type BucketPairs,
+  checkRoomFor,
+  type DataDir,
+  dataDir,
+  encodeImage,
+  findBackend,
+  ImagePlanner,
+  type ImageSource,
+  lockDataDir,
+  mapBytes,
+  openFileSource,
+  openLmdbBackend,
+} from "@quorate/storage";
+import { checkCopy } from "../snapshot/node-saved-file.ts";
+
+/** Returns a line that says what was done. @throws if a member uses the directory, or if it has no database. */
+export async function defragmentDirectory(root: string): Promise<string> {
+  const dir = dataDir(root);
+  // Taking the lock would create a mistyped directory.
+  if (!existsSync(dir.snap)) throw new Error(`${root} is not a member's data directory`);
+  const lock = await lockDataDir(root);
+  try {
+    const [ours, etcds] = [findBackend(dir), findEtcdBackend(dir)?.path];
+    // A rewritten file would no longer show that etcd has changed it, and a start would prefer the older backend.
+    if (ours !== undefined && etcds !== undefined)
+      return `left ${etcds} unchanged: etcd has run after Quorate, whose next start imports it without its free space`;
+    if (ours !== undefined) return await replaceFile(ours, () => defragmentLmdb(ours));
+    if (etcds !== undefined) return await replaceFile(etcds, () => defragmentBbolt(etcds, dir));
+    throw new Error(`${root} has no database`);
+  } finally {
+    await lock.release();
+  }
+}
+
+/** Root gives the new files to the owner of the old one, or the member could not open them. */
+async function replaceFile(file: string, rewrite: () => Promise<void>): Promise<string> {
+  const { size, uid, gid } = statSync(file);
+  try {
+    await rewrite();
+  } finally {
+    if (process.geteuid?.() === 0 && uid !== 0)
+      for (const name of readdirSync(dirname(file))) lchownSync(join(dirname(file), name), uid, gid);
+  }
+  return `defragmented ${file} from ${formatBytes(size)} to ${formatBytes(statSync(file).size)}`;
+}
+
+async function defragmentLmdb(file: string): Promise<void> {
+  const backend = await openLmdbBackend({ file, mapSizeBytes: mapBytes(statSync(file).size), onFailure: () => {} });
+  try {
+    await backend.defragment();
+  } finally {
+    await backend.close();
+  }
+}
+
+async function defragmentBbolt(file: string, dir: DataDir): Promise<void> {
+  const source = openFileSource(file);
+  try {
+    // The new file gets a new checksum, which must not cover up damage in the old one.
+    checkCopy(file, source, { say: () => {}, report: () => {} });
+    const planner = new ImagePlanner();
+    for (const { name, pairs } of bucketsOf(source)) {
+      planner.startBucket(name.length);
+      for (const { key, value } of pairs) planner.add(key.length, value.length);
+    }
+    const plan = planner.finish();
+    checkRoomFor(plan.byteLength, dir.snap);
+    await writeEtcdBackend({ chunks: Readable.from(encodeImage(plan, bucketsOf(source))) }, dir);
+  } finally {
+    source.close();
+  }
+}
+
+function* bucketsOf(source: ImageSource): Generator<BucketPairs, void, void> {
+  for (const bucket of new BboltImage(source).buckets())
+    yield { name: bucket.name, sequence: bucket.sequence, pairs: bucket.pairs() };
+}
