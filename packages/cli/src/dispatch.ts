@@ -38,7 +38,7 @@ export function dispatch(given: readonly string[], { command, writeOut = "" }: S
   if (!isEtcdctl(command)) {
     // That program has all of ctl, so a key named "fields" does no harm.
     const isFields = [...words, writeOut].some((word) => /fields\W*$/i.test(word));
-    const isOther = program === "ctl" && (isFields || words.includes("endpoint"));
+    const isOther = program === "ctl" && (isFields || words.includes("endpoint") || words.includes("check"));
     return { program: isOther ? "etcdctl" : program, words };
   }
   if (program === "snapshot") return { program, words: withoutConnectionFlags(words) };
@@ -55,7 +55,9 @@ function isOffline(given: readonly string[]): boolean {
 
 function dispatchEtcdutl(given: readonly string[]): Dispatch {
   const words = withoutConnectionFlags(commandFirst(given[0] === "help" ? [...given.slice(1), "--help"] : given));
-  return words[0] === "snapshot" ? { program: "snapshot", words } : { program: "etcdutl", words: ["etcdutl", ...words] };
+  return words[0] === "snapshot"
+    ? { program: "snapshot", words }
+    : { program: "etcdutl", words: ["etcdutl", ...words] };
 }
 
 /** etcd's tools accept a command's flags before its name, as in `etcdutl --data-dir DIR snapshot restore FILE`. */

@@ -2,6 +2,8 @@
 import type { Command } from "../command.ts";
 import { top } from "../top/node-top.ts";
 import { role, user } from "./auth.ts";
+import { auth, role, user } from "./auth.ts";
+import { check } from "./check.ts";
 import { endpoint } from "./endpoint.ts";
 import { alarm, compact, defrag } from "./maintenance.ts";
 import { member, moveLeader } from "./member.ts";
@@ -12,5 +14,5 @@ import { status } from "./node-status.ts";
 
 export const CLUSTER_COMMANDS: readonly Command[] = [
   ...[dev, status, top, endpoint, member, moveLeader, snapshot, alarm],
-  ...[compact, defrag, user, role, auth],
+  ...[compact, defrag, check, user, role, auth],
 ];

@@ -84,7 +84,7 @@ const hashkv: Runner<ClusterFlag & { rev: Flag<number | undefined> }> = async (
   if (reason !== undefined) throw new Exit(reason, ETCDCTL_EXIT.error);
 };
 
-const defrag: Runner<ClusterFlag> = async (context, _, { cluster }) => {
+export const defrag: Runner<ClusterFlag> = async (context, _, { cluster }) => {
   const { out, timeoutMs = Number.POSITIVE_INFINITY } = context;
   let exitCode = 0;
   for (const url of await endpointsOf(context, cluster)) {

@@ -10,6 +10,7 @@ import type { Dialect } from "../node-run.ts";
 import { authRunners } from "./auth.ts";
 import { ETCDCTL_EXIT, Exit, etcdctlFailureOf, etcdctlUsageCode } from "./exit.ts";
 import { keyRunners } from "./keys.ts";
+import { checkPerf } from "./node-check-perf.ts";
 import { clusterRunners } from "./node-cluster.ts";
 import { endpointRunners } from "./node-endpoint.ts";
 import { leaseRunners } from "./node-leases.ts";
@@ -45,6 +46,7 @@ function runners(): Runners {
     ...clusterRunners(),
     ...endpointRunners(),
     ...authRunners(),
+    "check perf": checkPerf,
     watch,
     version,
   };
