@@ -1,18 +1,16 @@
 /**
- * The examples of docs/migrate.md for systemd, kubeadm and Docker. No service manager runs here: each test starts the
+ * The examples of docs/migrate.md for systemd and Docker. No service manager runs here: each test starts the
  * command that the manager would start, in a data directory that etcd has left.
  */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { symlinkSync } from "node:fs";
 import { basename, delimiter, dirname, join } from "node:path";
 import { describe, it } from "node:test";
 import { get, initialCluster, LabMember, newPlace, put } from "@quorate/harness";
 import { decodeUtf8, KVService } from "@quorate/proto";
 import { etcdBinary, examplesRunBy, skipWithoutEtcd, tempFolder } from "@quorate/testkit";
-import { parse } from "yaml";
 import { ROOT } from "./run-page.ts";
 
-const ENTRYPOINT = JSON.parse(/^ENTRYPOINT (.*)/m.exec(readFileSync(join(ROOT, "Dockerfile"), "utf8"))![1]!);
 const env = { PATH: [join(ROOT, "bin"), dirname(process.execPath), process.env["PATH"]].join(delimiter) };
 
 /** By the language of the example. `dataDir` stands for the volume. */
@@ -22,10 +20,13 @@ const COMMANDS: Record<string, (text: string, dataDir: string) => string[]> = {
     assert.equal(reset, "", "systemd refuses a second command unless the first is removed");
     return [basename(command!)];
   },
-  yaml: (text) => parse(text).spec.containers[0].command,
   sh(text, dataDir) {
-    const [, mount, args] = /^docker run .*--volume \S+:(\S+) quorate (.*)/m.exec(text.replaceAll(/\\\n */g, ""))!;
-    return [...ENTRYPOINT, ...args!.replaceAll(mount!, dataDir).split(" ")];
+    const [, mount, args] = /^docker run .*--volume \S+:(\S+) quorate:\S+ etcd (.*)/m.exec(
+      text.replaceAll(/\\\n */g, ""),
+    )!;
+    const etcd = join(tempFolder(), "etcd");
+    symlinkSync(join(ROOT, "bin/installed.cjs"), etcd);
+    return [etcd, ...args!.replaceAll(mount!, dataDir).split(" ")];
   },
 };
 

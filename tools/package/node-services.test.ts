@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
+import { ETCD_RELEASES, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { parse } from "yaml";
 import { commandsOf, stagesOf } from "./dockerfile.ts";
 
@@ -50,8 +50,7 @@ describe("tools/package/node-services", () => {
 
   it("has a Dockerfile that copies what is there and has defaults for flags that exist", () => {
     const stages = stagesOf(read("Dockerfile"));
-    assert.equal(stages.length, 2);
-    const [build = [], final = []] = stages;
+    const [build, final] = [stages[0], stages.at(-1)];
     const copied = build.filter(({ name }) => name === "COPY").flatMap(({ text }) => text.split(" ").slice(0, -1));
     for (const path of copied) assert.ok(existsSync(join(ROOT, path)), path);
     assert.ok(commandsOf(build).includes("npm pack"));
@@ -60,6 +59,14 @@ describe("tools/package/node-services", () => {
     assert.ok(flags.length > 0);
     for (const flag of flags) assert.ok(isFlag(flag), flag);
     assert.ok(final.some(({ name, text }) => name === "USER" && text === "1000:1000"));
+  });
+
+  it("has a target of the Dockerfile for each release of etcd", () => {
+    for (const { minor, claim } of ETCD_RELEASES)
+      assert.ok(
+        read("Dockerfile").includes(`AS etcd-${minor}\nENV QUORATE_DEFAULT_ADVERTISE_VERSION=${claim}\n`),
+        minor,
+      );
   });
 
   it("has a workflow that runs what the README says, with scripts that exist", () => {
