@@ -26,6 +26,7 @@ jobs:
           - test:clients -- --slow
           - test:mixed
           - test:install
+          - test:artifacts
           - test:windows
           - test:failover
           - test:services
@@ -51,4 +52,8 @@ jobs:
       - uses: ./.github/actions/setup
       - run: .ci/install
       - run: npm ci
-      - run: npm run ${{ matrix.script }}
+      - if: matrix.script != 'test:artifacts'
+        run: npm run ${{ matrix.script }}
+      # Building and running the images needs root.
+      - if: matrix.script == 'test:artifacts'
+        run: sudo env "PATH=$PATH" "QUORATE_PROGRAMS=$HOME/.cache/quorate-tests" npm run test:artifacts

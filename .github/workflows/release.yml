@@ -1,5 +1,6 @@
 # Publishes the commit of a tag vVERSION to npm, with provenance, under the name in the repository variable
 # NPM_PACKAGE_NAME. Without that variable it fails and publishes nothing. CONTRIBUTING.md has the steps of a release.
+# It also attaches the archives to a GitHub release, and pushes the images if the variable IMAGE_NAME is set.
 name: release
 on:
   push:
@@ -43,9 +44,56 @@ jobs:
           name: package
           path: "*.tgz"
 
-  # Only this job may publish, and it runs no code of the repository or of its dependencies.
+  build:
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    strategy:
+      matrix:
+        include:
+          - { arch: amd64, runner: ubuntu-24.04 }
+          - { arch: arm64, runner: ubuntu-24.04-arm }
+    env:
+      ARCH: ${{ matrix.arch }}
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          check-latest: true
+          package-manager-cache: false
+      - run: npm ci
+      - run: npm run archive -- --node "$(command -v node)"
+      - name: Check that the archive serves a write
+        run: |
+          tar -xzf ./*.tar.gz -C "$RUNNER_TEMP"
+          cd "$RUNNER_TEMP"/quorate-v*
+          ./etcd &
+          ./etcdctl --command-timeout=1m put greeting hello
+          kill $!
+      - name: Build the images, and check that each serves a write
+        run: |
+          docker build --tag "quorate:$GITHUB_REF_NAME-$ARCH" .
+          for target in etcd-3.5 etcd-3.6 etcd-3.7; do
+            docker build --target "$target" --tag "quorate:$GITHUB_REF_NAME-$target-$ARCH" .
+          done
+          for tag in $(docker images quorate --format '{{.Tag}}'); do
+            docker run --detach --name member "quorate:$tag"
+            docker exec member quorate put greeting hello -w fields --command-timeout=1m
+            docker rm --force member
+          done
+          docker save --output "images-$ARCH.tar" quorate
+      - uses: actions/upload-artifact@v7
+        with:
+          name: archive-${{ matrix.arch }}
+          path: "*.tar.gz*"
+      - uses: actions/upload-artifact@v7
+        with:
+          name: images-${{ matrix.arch }}
+          path: images-*.tar
+
+  # Only the jobs below may publish, and they run no code of the repository or of its dependencies.
   publish:
-    needs: pack
+    needs: [pack, build]
     runs-on: ubuntu-latest
     timeout-minutes: 10
     environment: npm
@@ -60,3 +108,47 @@ jobs:
         with:
           name: package
       - run: npm publish ./*.tgz --provenance --access public
+
+  publish-archives:
+    needs: [pack, build]
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: archive-*
+          merge-multiple: true
+      - run: cat ./*.sha256 > SHA256SUMS && sha256sum --check SHA256SUMS
+      - env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See CHANGELOG.md." ./*.tar.gz SHA256SUMS
+
+  publish-images:
+    if: vars.IMAGE_NAME != ''
+    needs: [pack, build]
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    environment: images
+    steps:
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: images-*
+          merge-multiple: true
+      - env:
+          IMAGE: ${{ vars.IMAGE_NAME }}
+          REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
+          REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
+        run: |
+          docker login "${IMAGE%%/*}" --username "$REGISTRY_USER" --password-stdin <<<"$REGISTRY_PASSWORD"
+          for file in images-*.tar; do docker load --input "$file"; done
+          for tag in "$GITHUB_REF_NAME"{,-etcd-3.5,-etcd-3.6,-etcd-3.7}; do
+            name=$IMAGE:${tag#v}
+            for arch in amd64 arm64; do
+              docker tag "quorate:$tag-$arch" "$name-$arch"
+              docker push "$name-$arch"
+            done
+            docker buildx imagetools create --tag "$name" "$name-amd64" "$name-arm64"
+          done
