@@ -8,8 +8,8 @@ import { incrementStep } from "./counter.ts";
 function counter() {
   const members = new ScriptedMembers({ a: "up" });
   const batches = new Batches(members.core.host);
-  const operation = (input, timeoutMs = 10_000) =>
-    batches.submit("n", { input, timeoutMs }, () => incrementStep(members.core, encodeUtf8("n")));
+  const operation = (by, timeoutMs = 10_000) =>
+    batches.submit("n", { input: { by }, timeoutMs }, () => incrementStep(members.core, encodeUtf8("n")));
   const written = () => decodeUtf8(members.last.requests[0].success[0].request.value.value);
   return { members, operation, written, add: (...args) => members.start(operation(...args)) };
 }

@@ -2,7 +2,6 @@
 import type { Command } from "../command.ts";
 import { top } from "../top/node-top.ts";
 import { role, user } from "./auth.ts";
-import { auth, role, user } from "./auth.ts";
 import { check } from "./check.ts";
 import { endpoint } from "./endpoint.ts";
 import { alarm, compact, defrag } from "./maintenance.ts";
