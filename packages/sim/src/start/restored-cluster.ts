@@ -97,8 +97,9 @@ class Restore {
     const { queue, current } = cluster;
     for (const member of current) member.advertiseVersion = CURRENT_VERSION;
     for (const member of current) cluster.start(member);
+    // A member that fails to store its ID serves without one until its next attempt.
     this.#expect("the cluster does not start", () =>
-      current.every(({ running }) => running?.host.member.isPublished && running.server.history?.isPending !== true),
+      current.every(({ running }) => running?.host.member.isPublished && running.server.history?.id !== 0n),
     );
     const random = cluster.randomOf("client side");
     return new ClientSide({ queue, random, trace: silentTraceSink, cluster, recorder: new Recorder(queue) });
