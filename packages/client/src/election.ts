@@ -2,10 +2,12 @@
 import { KVService } from "@quorate/proto";
 import { type Bytes, bytesOf, checkId, keyOf } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
-import { holderRequest, queueOf, resumeLock } from "./core/lock.ts";
+import { acquireLock, holderRequest, queueOf, resumeLock } from "./core/lock.ts";
+import { persist } from "./core/rpc.ts";
+import { operationOf } from "./core/task.ts";
 import { type Entry, entryOf } from "./entry.ts";
 import { abortable } from "./iterators.ts";
-import { type LockOptions, lockRequest, waitForLock } from "./lock.ts";
+import { type LockOptions, lockRequest, waitForLock, withinTimeout } from "./lock.ts";
 import { type CallOptions, checkTimeout, onAbort, type Scope } from "./scope.ts";
 import { Leadership, REVOKE_TIMEOUT_MS } from "./session.ts";
 import { View } from "./view.ts";
@@ -41,7 +43,8 @@ export class Election {
   async lead(value: Bytes, work: (leadership: Leadership) => unknown, options: LockOptions = {}): Promise<void> {
     const [proposal, given] = [bytesOf(value, "value"), { ...options }];
     try {
-      while (await this.#leadOneTerm(await this.campaign(proposal, given), work, given.signal));
+      let term = await this.campaign(proposal, given);
+      while (await this.#leadOneTerm(term, work, given.signal)) term = await this.#campaignAgain(proposal, given);
     } catch (error) {
       const code = error instanceof ClientError ? error.code : undefined;
       if (code !== "Closed" && !(code === "Aborted" && given.signal?.aborted === true)) throw error;
@@ -80,6 +83,15 @@ export class Election {
     } finally {
       view.close();
     }
+  }
+
+  /** A service that is running also waits for the end of an alarm, as its workers and registrations do. */
+  async #campaignAgain(value: Bytes, options: LockOptions): Promise<Leadership> {
+    const { rpc } = this.#scope;
+    const request = lockRequest(this.#name, value, options);
+    const isAlarm = ({ reason }: ClientError): boolean => reason === "NoSpace" || reason === "Corrupt";
+    const campaign = operationOf(persist(rpc.host, () => acquireLock(rpc, request), isAlarm));
+    return new Leadership(this.#scope, await withinTimeout(this.#scope, campaign, options));
   }
 
   /** Returns whether the term was lost. */

@@ -2,7 +2,15 @@
 import { type Bytes, bytesOf, checkOptions, keyOf } from "./bytes.ts";
 import { guardFailed } from "./core/errors.ts";
 import { Consumers } from "./core/queue/consumers.ts";
-import { countJobs, INDEXES, type JobCounts, JobPages, type JobState, resolveFailed } from "./core/queue/inspect.ts";
+import {
+  cancelJob,
+  countJobs,
+  INDEXES,
+  type JobCounts,
+  JobPages,
+  type JobState,
+  resolveFailed,
+} from "./core/queue/inspect.ts";
 import { JobQueue } from "./core/queue/job-queue.ts";
 import { operationOf } from "./core/task.ts";
 import { Job, JobInfo } from "./job.ts";
@@ -93,6 +101,13 @@ export class Queue {
   /** Deletes a failed job. Resolves to false if no failed job has this ID. */
   remove(id: string, options: CallOptions = {}): Promise<boolean> {
     return this.#resolveFailed(id, "remove", options);
+  }
+
+  /** Deletes a waiting or delayed job. Resolves to false if no such job has this ID, as when it is running. */
+  async cancel(id: string, options: CallOptions = {}): Promise<boolean> {
+    checkOptions(options, CALL_OPTIONS);
+    const task = cancelJob(this.#queue, storedId(id), checkTimeout(options.timeoutMs));
+    return promiseOf(operationOf(task), options.signal, true);
   }
 
   #pushInBatch(value: Bytes, { timeoutMs, signal }: CallOptions): Promise<string> {

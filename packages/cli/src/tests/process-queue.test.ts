@@ -76,9 +76,11 @@ describe("cli/process-queue", () => {
       err: "There is no failed job waiting.\n",
     });
     assert.equal(await output(run("remove", "b", "--all")), "1\n");
+    assert.equal(await output(run("cancel", "b", "waiting")), "1\n");
+    assert.equal((await run("cancel", "b", "running")).code, 1);
     for (const [name, waiting] of [
       ["a", 2],
-      ["b", 1],
+      ["b", 0],
     ])
       assert.deepEqual(JSON.parse(await output(run("status", name, "--json"))), {
         waiting,

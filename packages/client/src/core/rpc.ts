@@ -46,13 +46,17 @@ export function* refreshHistory(rpc: Rpc, timeoutMs?: number, sinceMs: number = 
   history.learn(identityOf(response), sentMs);
 }
 
-/** Repeats a task for as long as the cluster is unavailable, or a later login may help. */
-export function* persist<T>(host: Host, task: () => Task<T>): Task<T> {
+/** Repeats a task while its errors may pass: by default, while the cluster is unavailable or a login may help. */
+export function* persist<T>(
+  host: Host,
+  task: () => Task<T>,
+  mayPass: (error: ClientError) => boolean = isRecoverable,
+): Task<T> {
   for (let failures = 0; ; failures++) {
     try {
       return yield* task();
     } catch (error) {
-      if (!(error instanceof ClientError && isRecoverable(error))) throw error;
+      if (!(error instanceof ClientError && mayPass(error))) throw error;
       yield* perform(pauseAfter(host, error, failures));
     }
   }

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { after, before, it } from "node:test";
+import { AlarmAction, AlarmType, MaintenanceService } from "@quorate/proto";
 import { waitUntil } from "@quorate/testkit";
 import { Restorable } from "../testing/node-restorable.ts";
 import { failsWith, forEachTarget, LONG, PATIENT_MS } from "../testing/node-suite.ts";
@@ -93,6 +94,26 @@ forEachTarget("client/losses", (target) => {
         assert.equal(await space.increment(kind, 1, { guard }), 2);
       }
     }
+  });
+
+  it("campaigns again when the alarm has ended under which the term was lost", async (t) => {
+    const db = await connect(t);
+    const alarm = (action) => db.call(MaintenanceService.alarm, { action, memberID: 0n, alarm: AlarmType.NOSPACE });
+    const index = async () => (await db.maintenance.status()).raftIndex;
+    let [terms, lostAt] = [0, Infinity];
+    const work = async (term) => {
+      if (++terms > 1) return;
+      await alarm(AlarmAction.ACTIVATE);
+      await db.leases.revoke(term.lease);
+      lostAt = await index();
+    };
+    const disarm = async () => {
+      // A grant that the alarm refuses is an entry of the log.
+      await waitUntil("campaigns are refused", PATIENT_MS, async () => (await index()) > lostAt + 4 || undefined);
+      await alarm(AlarmAction.DEACTIVATE);
+    };
+    await Promise.all([db.election("full").lead("me", work, LONG), disarm()]);
+    assert.equal(terms, 2);
   });
 
   it("campaigns again if the work learns of the loss before the signal fires", async (t) => {

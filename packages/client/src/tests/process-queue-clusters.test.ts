@@ -100,6 +100,35 @@ describe("client/queue-clusters", () => {
     await failsWith("PermissionDenied", queue.work(assert.fail).closed);
   });
 
+  it("cancels waiting and delayed jobs, but not a running one", async (t) => {
+    const db = await (await start(t)).connect(PATIENT);
+    const queue = db.queue("q");
+    await queue.push("running");
+    const job = await queue.take(LONG);
+    for (const options of [{}, { id: "a" }, { delayMs: HOUR_MS }, { id: "a", delayMs: HOUR_MS }]) {
+      const id = await queue.push("unwanted", options);
+      assert.deepEqual([await queue.cancel(id), await queue.cancel(id)], [true, false]);
+    }
+    assert.equal(await queue.cancel(job.id), false);
+    await job.ack();
+    const worker = queue.work(assert.fail, LONG);
+    await eventually("the clock is removed", async () => (await db.get("q/clock")) === undefined);
+    await worker.close();
+    assert.equal(await db.count(), 0);
+  });
+
+  it("keeps the causes of an error", async (t) => {
+    const queue = (await (await start(t)).connect(PATIENT)).queue("q");
+    const refused = new Error("ECONNREFUSED");
+    refused.cause = new TypeError("fetch failed", { cause: new AggregateError([refused]) });
+    await queue.push("job");
+    const worker = queue.work(() => Promise.reject(refused.cause), { ...LONG, attempts: 1 });
+    await eventually("it has failed", async () => (await queue.counts()).failed);
+    await worker.close();
+    const [{ error }] = await collect(queue.list("failed"));
+    assert.equal(error, "TypeError: fetch failed\ncaused by AggregateError\ncaused by Error: ECONNREFUSED");
+  });
+
   it("refuses pushes at the quota, and still finishes jobs", async (t) => {
     const cluster = await start(t);
     const db = await cluster.connect({ ...PATIENT, namespace: "app/" });

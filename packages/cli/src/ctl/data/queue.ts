@@ -1,4 +1,4 @@
-/** `queue`: shows the jobs of a queue of `quorate/client`, and retries or removes the failed ones. */
+/** `queue`: shows and cancels the jobs of a queue of `quorate/client`, and retries or removes the failed ones. */
 import type { JobInfo, Queue } from "@quorate/client";
 import { type Command, type Context, command } from "../command.ts";
 import { EXIT, usageError } from "../failure.ts";
@@ -50,6 +50,19 @@ const list = command({
   },
 });
 
+const cancel = command({
+  name: "cancel",
+  summary: "delete a waiting or delayed job",
+  args: "<name> <id>",
+  examples: ["quorate queue cancel queues/mails welcome-ann"],
+  async run({ connect, out }, [name = "", id = ""]) {
+    const count = Number(await (await connect()).queue(name).cancel(id));
+    if (count === 0) out.note(`There is no waiting or delayed job ${shown(id)}.`);
+    out.result({ cancelled: count }, count);
+    return count === 0 ? EXIT.no : 0;
+  },
+});
+
 function failedJobsCommand(action: Action, summary: string): Command {
   return command({
     name: action,
@@ -78,6 +91,7 @@ export const queue: Command = {
   commands: [
     status,
     list,
+    cancel,
     failedJobsCommand("retry", "return failed jobs to the queue"),
     failedJobsCommand("remove", "delete failed jobs"),
   ],
@@ -118,7 +132,7 @@ async function* batchesOf<T>(items: AsyncIterable<T> | Iterable<T>, limit = 0): 
 
 function rowOf({ id, state, attempts, delayMs, error = "-", value }: JobInfo): Cell[] {
   const dueIn = delayMs === undefined ? "-" : `${delayMs / 1_000}s`;
-  return [id, state, attempts, dueIn, shortened(shown(error)), shortened(shown(value))];
+  return [shown(id), state, attempts, dueIn, shortened(shown(error)), shortened(shown(value))];
 }
 
 function shortened(text: string): string {

@@ -1,9 +1,9 @@
-/** What an operator does with a queue: counts and lists its jobs, and retries or removes the failed ones. */
+/** What an operator does with a queue: counts, lists and cancels its jobs, and retries or removes the failed ones. */
 import { latin1FromBytes } from "@quorate/base";
 import { type KeyValue, KVService, newRangeRequest } from "@quorate/proto";
 import { getMany } from "../get-many.ts";
 import { Pages } from "../pages.ts";
-import { modifiedAt, rangeAt, rangeOp, together } from "../requests.ts";
+import { createdAt, deleteOp, firstKey, modifiedAt, rangeAt, rangeOp, together } from "../requests.ts";
 import { perform, type Task } from "../task.ts";
 import type { JobQueue } from "./job-queue.ts";
 import { type Folder, type Note, noteIn, triesIn } from "./layout.ts";
@@ -90,20 +90,57 @@ export class JobPages {
 
 /** Returns false if no failed job has this ID. A retried job has its old place, and all its attempts again. */
 export function* resolveFailed(
-  { rpc, layout }: JobQueue,
+  queue: JobQueue,
   id: string,
   action: "retry" | "remove",
   timeoutMs?: number,
 ): Task<boolean> {
-  function* get(key: Uint8Array): Task<KeyValue | undefined> {
-    return (yield* perform(rpc.call(KVService.range, newRangeRequest({ key }), { timeoutMs }))).kvs[0];
-  }
-  const given = yield* get(layout.key("ids", id));
-  const name = given === undefined ? id : latin1FromBytes(given.value);
-  const job = yield* get(layout.key("failed", name));
+  const { rpc, layout } = queue;
+  const name = yield* nameOf(queue, id, timeoutMs);
+  const job = yield* get(queue, layout.key("failed", name), timeoutMs);
   if (job === undefined) return false;
   const rest = action === "retry" ? layout.putWaiting(name, job.value, 0) : layout.freeId(name);
   const success = [...layout.deleteFrom(name, "failed", "errors"), ...rest];
   const txn = { compare: [modifiedAt(job.key, job.modRevision)], success, failure: [] };
   return (yield* perform(rpc.call(KVService.txn, txn, { timeoutMs }))).succeeded;
+}
+
+/** Deletes a waiting or delayed job. Returns false if no such job has this ID. */
+export function* cancelJob(queue: JobQueue, id: string, timeoutMs?: number): Task<boolean> {
+  const { rpc, layout } = queue;
+  const name = yield* nameOf(queue, id, timeoutMs);
+  const claim = layout.key("claims", name);
+  const reads = [claim, layout.key("jobs", name), layout.key("delayed", name)].map((key) =>
+    rangeOp({ key, keysOnly: true }),
+  );
+  for (;;) {
+    const read = yield* perform(rpc.call(KVService.txn, together(reads), { timeoutMs }));
+    const delayed = firstKey(read, 2);
+    const job = delayed ?? firstKey(read, 1);
+    if (job === undefined || firstKey(read, 0) !== undefined) return false;
+    const timer = delayed && (yield* findTimer(queue, name, timeoutMs));
+    const success = [...layout.deleteFrom(name, "jobs", "tries", "delayed"), ...layout.freeId(name)];
+    if (timer !== undefined) success.push(deleteOp(timer.key));
+    const txn = { compare: [modifiedAt(job.key, job.modRevision), createdAt(claim, 0)], success, failure: [] };
+    if ((yield* perform(rpc.call(KVService.txn, txn, { timeoutMs }))).succeeded) return true;
+  }
+}
+
+/** Timers are ordered by their time, so this may read the keys of all of them. */
+function* findTimer({ rpc, layout }: JobQueue, name: string, timeoutMs?: number): Task<KeyValue | undefined> {
+  const request = newRangeRequest({ ...layout.range("timers"), keysOnly: true });
+  for (const pages = new Pages(rpc, request, { pageSize: undefined, timeoutMs }); !pages.isDone; ) {
+    const timer = (yield* pages.next()).find((row) => layout.timerOf(row).name === name);
+    if (timer !== undefined) return timer;
+  }
+  return undefined;
+}
+
+function* nameOf(queue: JobQueue, id: string, timeoutMs?: number): Task<string> {
+  const given = yield* get(queue, queue.layout.key("ids", id), timeoutMs);
+  return given === undefined ? id : latin1FromBytes(given.value);
+}
+
+function* get({ rpc }: JobQueue, key: Uint8Array, timeoutMs?: number): Task<KeyValue | undefined> {
+  return (yield* perform(rpc.call(KVService.range, newRangeRequest({ key }), { timeoutMs }))).kvs[0];
 }

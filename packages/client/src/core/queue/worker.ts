@@ -35,7 +35,9 @@ export type WorkPlan = {
 };
 
 const MAX_ERROR_LENGTH = 2_000;
-const NO_RESULT = "the last attempt ended without a result: its worker died, lost the job or released it";
+const MAX_CAUSES = 8;
+const NO_RESULT =
+  "the last attempt ended without a result: its worker died, lost or released the job, or could not write";
 /** These need a change to the program or to its user, unlike a full cluster or a restore in progress. */
 const FATAL: readonly string[] = ["Closed", "PermissionDenied", "Unauthenticated", "AuthFailed", "InvalidArgument"];
 
@@ -144,9 +146,28 @@ export class QueueWorker {
 /** A handler can throw anything, even an object that has no text. */
 function textOf(cause: unknown): string {
   try {
-    const text = String(cause);
-    return (text === "[object Object]" ? JSON.stringify(cause) : text).slice(0, MAX_ERROR_LENGTH);
+    return withCauses(cause).map(lineOf).join("\ncaused by ").slice(0, MAX_ERROR_LENGTH);
   } catch {
     return "the handler threw a value that cannot be printed";
+  }
+}
+
+/** The error of `fetch`, and an `AggregateError`, say what went wrong only in their causes. */
+function withCauses(thrown: unknown): unknown[] {
+  const all = new Set([thrown]);
+  for (const error of all) {
+    if (!(error instanceof Error) || error instanceof ClientError) continue;
+    for (const cause of [error.cause, ...(error instanceof AggregateError ? error.errors : [])])
+      if (cause !== undefined && all.size <= MAX_CAUSES) all.add(cause);
+  }
+  return [...all];
+}
+
+function lineOf(error: unknown): string {
+  const text = String(error);
+  try {
+    return text === "[object Object]" ? JSON.stringify(error) : text;
+  } catch {
+    return text;
   }
 }
