@@ -25,6 +25,7 @@ async function restore(request: RestoreRequest, progress: Progress): Promise<und
   progress.say(`${describeAuth(isAuthEnabled)} Users and roles are those that were saved with these keys.`);
   progress.say("Leases start their TTL again, or the remaining TTL of their last checkpoint.");
   progress.say(describeSize(sizeBytes, savedBytes));
+  progress.say("The directory is for Quorate. For etcd, restore the same snapshot with etcd's own etcdutl.");
   for (const warning of warnings) progress.say(warning);
 }
 
