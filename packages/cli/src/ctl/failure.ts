@@ -30,6 +30,17 @@ export class Failure extends Error {
 /** A command got too few or too many arguments. */
 export class ArgumentCountError extends Failure {}
 
+/** No endpoint could be used. */
+export class ConnectFailure extends Failure {
+  /** This has the last problem of each endpoint that failed. */
+  readonly problems: readonly string[];
+
+  constructor(message: string, problems: readonly string[]) {
+    super(message, EXIT.unavailable);
+    this.problems = problems;
+  }
+}
+
 export function usageError(message: string): Failure {
   return new Failure(message, EXIT.usage);
 }

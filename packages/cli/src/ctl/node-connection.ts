@@ -10,7 +10,7 @@ import {
   type TlsOptions,
 } from "@quorate/client";
 import type { Context } from "./command.ts";
-import { EXIT, Failure, hasCode, usageError } from "./failure.ts";
+import { ConnectFailure, hasCode, usageError } from "./failure.ts";
 import type { Globals } from "./global-flags.ts";
 
 type Options = Awaited<ReturnType<Context["connectOptions"]>>;
@@ -58,7 +58,7 @@ export async function connectOrExplain(options: Options): Promise<Client> {
       throw usageError(error.message.replaceAll(/tls\.(ca|cert|key)\b/g, (_, name: string) => TLS_FLAGS[name]!));
     if (!hasCode(error, "Aborted") && !(hasCode(error, "Unavailable") && problems.size > 0)) throw error;
     const lines = [...problems].map(([url, problem]) => `cannot connect to ${url}: ${problem}`);
-    throw new Failure([...lines, adviceOn(lines.join(), options)].join("\n"), EXIT.unavailable);
+    throw new ConnectFailure([...lines, adviceOn(lines.join(), options)].join("\n"), [...problems.values()]);
   }
 }
 

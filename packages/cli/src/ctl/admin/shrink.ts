@@ -3,7 +3,7 @@ import { idToHex, messageOf } from "@quorate/base";
 import type { Client, Member } from "@quorate/client";
 import { type MemberSet, nextShrinkStep, type ShrinkView, surplusOf } from "@quorate/control";
 import { type Command, type Context, command } from "../command.ts";
-import { EXIT, Failure, failureOf, hasCode, usageError } from "../failure.ts";
+import { ConnectFailure, EXIT, Failure, failureOf, hasCode, usageError } from "../failure.ts";
 import type { Output } from "../output.ts";
 import { toggle, whole } from "../values.ts";
 import { locate, memberLabel, transferLeadership, via } from "./members.ts";
@@ -11,6 +11,10 @@ import { locate, memberLabel, transferLeadership, via } from "./members.ts";
 /** Attempts fail during an election, and until the members have been connected for five seconds. */
 const MAX_FAILURES = 10;
 const PAUSE_MS = 1_000;
+/** These problems mean that nothing has answered. Any other may come from a working member. */
+const NO_ANSWER =
+  /\bE(CONNREFUSED|NOTFOUND|AI_AGAIN|HOSTUNREACH|HOSTDOWN|NETUNREACH|TIMEDOUT|NOENT)\b|^no response|^lookup /;
+const UNUSABLE = "A member answers but cannot be used, so the cluster may be running. No member was removed.";
 
 export const shrink: Command = command({
   name: "shrink",
@@ -41,9 +45,15 @@ async function listMembers({ connect, out }: Context, mayBeUnavailable: boolean)
     return await (await connect()).cluster.members();
   } catch (error) {
     if (!mayBeUnavailable || failureOf(error).exitCode !== EXIT.unavailable) throw error;
+    if (hasAnswered(error)) throw new Failure(`${messageOf(error)}\n${UNUSABLE}`);
     out.note(messageOf(error));
     return [];
   }
+}
+
+function hasAnswered(error: unknown): boolean {
+  if (error instanceof ConnectFailure) return error.problems.some((problem) => !NO_ANSWER.test(problem));
+  return hasCode(error, "Overloaded");
 }
 
 async function removeSurplus(db: Client, set: MemberSet, out: Output): Promise<void> {
