@@ -5,6 +5,9 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: quorate
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate
 spec:
   maxUnavailable: 1
   selector: { matchLabels: { app.kubernetes.io/name: quorate } }
@@ -13,6 +16,9 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: quorate-backup
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate-backup
 data:
   QUORATE_BACKUP_TO: /var/lib/quorate/backup
 ---
@@ -20,13 +26,15 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: quorate
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate
   annotations: { helm.sh/resource-policy: keep }
 data:
-  # Helm compares new values with these, which describe the members' volumes.
+  # Without a StatefulSet, Helm compares new values with these, which describe the members' volumes.
   replicas: "3"
   peerScheme: http
   auth: "false"
-  storage: '{"className":"","size":"10Gi"}'
   # The rule files always exist, because pods of the previous revision may still read them.
   limits.yaml: |
     rules: []
@@ -37,6 +45,9 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: quorate-backup
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate-backup
   annotations: { helm.sh/resource-policy: keep }
 spec:
   accessModes: [ReadWriteOnce]
@@ -47,6 +58,9 @@ apiVersion: v1
 kind: Service
 metadata:
   name: quorate
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate
 spec:
   clusterIP: None
   # Members must find each other before they are ready.
@@ -60,6 +74,9 @@ apiVersion: v1
 kind: Service
 metadata:
   name: quorate-client
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate
 spec:
   selector: { app.kubernetes.io/name: quorate }
   ports:
@@ -69,6 +86,9 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: quorate-backup
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate-backup
 spec:
   replicas: 1
   # Only one process may write to a backup.
@@ -76,7 +96,9 @@ spec:
   selector: { matchLabels: { app.kubernetes.io/name: quorate-backup } }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: quorate-backup }
+      labels:
+        app.kubernetes.io/instance: quorate
+        app.kubernetes.io/name: quorate-backup
     spec:
       automountServiceAccountToken: false
       # A service named etcd would set ETCD_* variables.
@@ -139,6 +161,9 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: quorate
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate
 spec:
   serviceName: quorate
   replicas: 3
@@ -147,7 +172,9 @@ spec:
   selector: { matchLabels: { app.kubernetes.io/name: quorate } }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: quorate }
+      labels:
+        app.kubernetes.io/instance: quorate
+        app.kubernetes.io/name: quorate
     spec:
       automountServiceAccountToken: false
       # A service named etcd would set ETCD_* variables.

@@ -15,6 +15,16 @@ async function run(lab: ChartLab): Promise<void> {
   };
   await lab.helm(...INSTALL, "--set=replicas=1");
   const [first] = await lab.check("one member", 1);
+  // A pending pod has no DNS name, which must not block a rollback.
+  await lab.exec(
+    "quorate-0",
+    "member",
+    "shrink",
+    "quorate",
+    "1",
+    "--if-available",
+    "--endpoints=quorate-1.quorate:2379",
+  );
   const three = await scale(3);
   const five = await scale(5);
   assert.deepEqual([five[0], five.slice(0, 3)], [first, three]);

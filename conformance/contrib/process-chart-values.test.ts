@@ -11,6 +11,7 @@ import { generatedFiles } from "./generated-files.ts";
 import { CHART, kubernetesObjects } from "./testing/containers.ts";
 
 const HELM = findProgram("helm");
+const RECIPIENT = "age15m2ktdace9kel4g80nlz6c5ylg5kyntxzwrht3gu9455utchacjsfc99ku";
 
 function render(settings: string, release = "shop"): Promise<string> {
   return commandOutput(HELM!, ["template", release, CHART, "--namespace=prod", `--set=${settings}`]);
@@ -31,14 +32,55 @@ describe("conformance/contrib/chart-values", { skip: HELM === undefined && notIn
     ["limits.rules[0].name=a,limits.rules[0].max-kees=1", /max-kees/],
     ["auth.enabled=true,auth.passwordSecret=a", /needs tls.enabled/],
     ["tls.certManager.enabled=true", /tls.enabled is not set/],
-    ["backup.url=s3://a/b,backup.encryptTo={age1a}", /needs backup.identitySecret/],
+    [`backup.url=s3://a/b,backup.encryptTo={${RECIPIENT}}`, /needs backup.identitySecret/],
     ["backup.restoreRequired=true", /needs backup.url/],
     ["networkPolicy.enabled=true,prometheus.podMonitor=true", /would block Prometheus/],
     ["extraArgs={--data-dir=/tmp}", /must not have --data-dir/],
+    ["backup.encryptTo={age1yourpublickey}", /encryptTo/],
+    ["backup.identitySecret=a", /does not encrypt/],
+    ["networkPolicy.clients[0].namespaceSelector.matchLabel.a=b", /matchLabel/],
+    ["networkPolicy.monitors[0].ipBlock.cidr=10.0.0.0/8,networkPolicy.monitors[0].ipBlock.exept={a}", /exept/],
+    ["audit.policy.rules[0].action=dorp", /action/],
+    ["audit.policy.rules[0].action=drop,audit.policy.rules[0].outcome={okay}", /okay/],
+    ["tls.enabled=true,tls.certManager.enabled=true,tls.memberSecret=a,tls.rootSecret=a", /must differ/],
+    ["resources.requests.memory=4Gi", /above its limit of 2Gi/],
+    ["backup.resources.limits.cpu=0.05", /backup.resources.requests.cpu is 100m/],
+    ["resources.limits.memory=4GB", /4GB/],
+    ["podLabels.app\\.kubernetes\\.io/name=a", /podLabels must not/],
+    ["extraEnv[0].name=DOMAIN", /extraEnv must not/],
   ] as const) {
     it(`refuses ${settings}`, () =>
       assert.rejects(render(settings), ({ message }: Error) => reason.test(message.split(" exited with ")[1]!)));
   }
+
+  for (const settings of [
+    "resources.requests.memory=2048Mi,resources.limits.cpu=1,backup.resources.limits.cpu=0.1",
+    "resources=null,backup.resources.requests=null,podLabels=null",
+    "resources.requests.memory=4Gi,resources.limits.memory=null",
+    "backup.enabled=false,backup.url=s3://a/b,backup.identitySecret=a",
+    "audit.policy.rules[0].action=drop,audit.policy.rules[0].outcome={ok,denied}",
+  ]) {
+    it(`accepts ${settings}`, async () => assert.match(await render(settings), /kind: StatefulSet/));
+  }
+
+  it("labels every object, and passes settings on to the pods", async () => {
+    const settings = [
+      "tls.enabled=true,tls.certManager.enabled=true,networkPolicy.enabled=true,prometheus.alerts=true",
+      "spread.zones=required,podLabels.team=a,image.pullPolicy=Never,extraEnv[0].name=AWS_CA_BUNDLE",
+      "extraVolumes[0].name=extra,extraVolumeMounts[0].name=extra,extraVolumeMounts[0].mountPath=/extra",
+    ];
+    const text = await render(settings.join());
+    for (const { metadata } of kubernetesObjects(text)) assert.match(JSON.stringify(metadata), /io\/instance":"shop"/);
+    const counts = {
+      "team: a": 3,
+      "imagePullPolicy: Never": 3,
+      "name: AWS_CA_BUNDLE": 2,
+      "name: extra": 4,
+      "minDomains: 3": 1,
+      "ipAddresses: [127.0.0.1]": 1,
+    };
+    for (const [line, count] of Object.entries(counts)) assert.equal(text.split(line).length - 1, count, line);
+  });
 
   it("shares no name with another release, and runs only the image's entry point", async () => {
     const text = await render("tls.enabled=true,tls.certManager.enabled=true,auth.enabled=true,auth.passwordSecret=a");
@@ -59,8 +101,12 @@ describe("conformance/contrib/chart-values", { skip: HELM === undefined && notIn
       'etcd_server_is_leader{namespace="prod",job="other"}',
       'etcd_server_has_leader{namespace="prod",job="shop-quorate"}',
       'quorate_event_loop_delay_seconds{namespace="prod",job="shop-quorate",quantile="0.99"}',
+      'etcd_mvcc_db_total_size_in_bytes{namespace="prod",job="shop-quorate"}',
+      'etcd_server_quota_backend_bytes{namespace="prod",job="shop-quorate"}',
+      'etcd_debugging_server_alarms{namespace="prod",job="shop-quorate",alarm_type="NOSPACE"}',
     ];
-    const exp_samples = ["BackupMissing", "NoLeader", "MemberDown", "EventLoopSlow"].map((name) => ({
+    const firing = ["BackupMissing", "NoLeader", "MemberDown", "EventLoopSlow", "QuotaFillingUp", "Alarm"];
+    const exp_samples = firing.map((name) => ({
       labels: `{alertname="Quorate${name}"}`,
       value: 1,
     }));

@@ -46,6 +46,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The member does not keep up with the leader, and is closed to clients. Check its disk, CPU and network.
+      - alert: QuorateRetentionNeeded
+        expr: quorate_retention_needed == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Old revisions are filling the quota. Compact, or set --auto-compaction-retention.
       - alert: QuorateDefragFailed
         expr: increase(quorate_auto_defrag_total{result="failure"}[2h]) > 0
         labels: { severity: warning }

@@ -7,6 +7,8 @@ image:
   repository: quorate
   # The default is the chart's appVersion.
   tag: ""
+  # It is Always, IfNotPresent or Never. The default is that of Kubernetes.
+  pullPolicy: ""
   # These are names of Secrets.
   pullSecrets: []
 
@@ -21,6 +23,7 @@ resources:
 
 # Each is `preferred`, `required` or `none`. A member that cannot meet a requirement stays pending.
 spread:
+  # `required` needs three zones, unless there is only one member.
   zones: preferred
   nodes: preferred
 
@@ -29,12 +32,18 @@ autoCompactionRetention: 1h
 # Members get these flags too, such as --quota-backend-bytes=4294967296.
 extraArgs: []
 
+# The members and the backup get these too, written as in a pod. Use them for AWS_CA_BUNDLE or JWT keys.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
 # The next settings apply to the members, the backup and the hooks.
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 # Name an existing account if the bucket's credentials come from a workload identity.
 serviceAccountName: ""
+podLabels: {}
 podAnnotations: {}
 podSecurityContext:
   runAsNonRoot: true

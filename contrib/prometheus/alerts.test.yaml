@@ -394,3 +394,14 @@ tests:
           - exp_labels: { severity: warning, job: b }
             exp_annotations:
               summary: No test restore of the backup has passed for two days.
+  - interval: 1m
+    input_series:
+      - { series: "quorate_retention_needed", values: 0x9 1x20 }
+    alert_rule_test:
+      - { alertname: QuorateRetentionNeeded, eval_time: 19m }
+      - alertname: QuorateRetentionNeeded
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: Old revisions are filling the quota. Compact, or set --auto-compaction-retention.

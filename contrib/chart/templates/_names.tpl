@@ -37,3 +37,10 @@ http{{ if and .Values.tls.enabled .Values.tls.peers }}s{{ end }}
 {{- define "quorate.bucketSecret" -}}
 {{ .Values.backup.credentialsSecret | default (printf "%s-bucket" (include "quorate.name" .)) | quote }}
 {{- end }}
+
+{{/* Takes the root context, the value of the name label, and optionally more labels, which win. */}}
+{{- define "quorate.labels" -}}
+{{- $labels := dict "app.kubernetes.io/name" (index . 1) "app.kubernetes.io/instance" (first .).Release.Name }}
+{{- range slice . 2 }}{{ $labels = merge (dict) (. | default dict) $labels }}{{ end -}}
+labels: {{- toYaml $labels | nindent 2 }}
+{{- end }}

@@ -6,6 +6,7 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: {{ $name }}
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
   annotations: { helm.sh/resource-policy: keep }
 spec: {{- include "quorate.claimSpec" $backup.storage | nindent 2 }}
 ---
@@ -14,6 +15,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
 data:
   QUORATE_BACKUP_TO: /var/lib/quorate/backup
 ---
@@ -21,6 +23,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ $name }}
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
 spec:
   replicas: 1
   # Only one process may write to a backup.
@@ -28,7 +31,7 @@ spec:
   selector: { matchLabels: { app.kubernetes.io/name: {{ $name }} } }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: {{ $name }} }
+      {{- include "quorate.labels" (list $ $name $.Values.podLabels) | nindent 6 }}
       {{- with .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -56,6 +59,7 @@ spec:
             {{- if $backup.identitySecret }}
             - { name: QUORATE_BACKUP_IDENTITY, value: /run/secrets/quorate/identity.txt }
             {{- end }}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           envFrom:
             {{- if not .Values.auth.enabled }}{{ include "quorate.passwordEnv" . | nindent 12 }}{{ end }}
             - configMapRef: { name: {{ $name }} }
@@ -70,6 +74,7 @@ spec:
             # Only the scheduled verification and restores need the identity.
             - { name: identity, mountPath: /run/secrets/quorate, readOnly: true }
             {{- if .Values.tls.enabled }}{{ include "quorate.rootMount" . | nindent 12 }}{{ end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: backup
           {{- if $backup.url }}
@@ -80,4 +85,5 @@ spec:
           {{- end }}
         {{- include "quorate.identityVolume" . | nindent 8 }}
         {{- if .Values.tls.enabled }}{{ include "quorate.rootVolume" . | nindent 8 }}{{ end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
 {{- end }}

@@ -7,6 +7,7 @@ apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
   name: {{ $name }}-self-signed
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
 spec:
   selfSigned: {}
 ---
@@ -14,6 +15,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ $name }}-ca
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
 spec:
   secretName: {{ $name }}-ca
   issuerRef: { name: {{ $name }}-self-signed }
@@ -27,6 +29,7 @@ apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
   name: {{ $name }}
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
 spec:
   ca: { secretName: {{ $name }}-ca }
 ---
@@ -35,14 +38,16 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ $name }}-member
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
 spec:
   secretName: {{ include "quorate.memberSecret" . }}
   issuerRef: {{ $issuer }}
   commonName: {{ $name }}-member
   usages: [digital signature, server auth, client auth]
   privateKey: { algorithm: ECDSA, rotationPolicy: Always }
+  # `kubectl port-forward` needs the loopback address and localhost.
+  ipAddresses: [127.0.0.1]
   dnsNames:
-    # `kubectl port-forward` needs this name.
     - localhost
     - {{ $name }}-client
     {{- range list (printf "*.%s" $name) (printf "%s-client" $name) }}
@@ -58,6 +63,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ $name }}-root
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
 spec:
   secretName: {{ include "quorate.rootSecret" . }}
   issuerRef: {{ $issuer }}

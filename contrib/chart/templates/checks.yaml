@@ -7,17 +7,39 @@
   {{- if and (or .tls.certManager.enabled .tls.memberSecret .tls.rootSecret) (not .tls.enabled) }}
     {{- fail "certificates are configured, but tls.enabled is not set" }}
   {{- end }}
+  {{- if and .tls.certManager.enabled (eq (include "quorate.memberSecret" $) (include "quorate.rootSecret" $)) }}
+    {{- fail "tls.memberSecret and tls.rootSecret must differ, because cert-manager writes a certificate to each" }}
+  {{- end }}
   {{- if and .auth.enabled (not (and .tls.enabled .auth.passwordSecret)) }}
     {{- fail "auth.enabled needs tls.enabled and auth.passwordSecret" }}
   {{- end }}
   {{- if and .backup.url .backup.encryptTo (not .backup.identitySecret) }}
     {{- fail "backup.encryptTo needs backup.identitySecret, or the members could not restore the bucket" }}
   {{- end }}
+  {{- if and .backup.enabled .backup.identitySecret (not .backup.encryptTo) }}
+    {{- fail "backup.identitySecret does not encrypt the backup: put its public key into backup.encryptTo" }}
+  {{- end }}
   {{- if and .backup.restoreRequired (not .backup.url) }}
     {{- fail "backup.restoreRequired needs backup.url" }}
   {{- end }}
   {{- if and .networkPolicy.enabled .prometheus.podMonitor (not .networkPolicy.monitors) }}
     {{- fail "the network policy would block Prometheus: list it in networkPolicy.monitors" }}
+  {{- end }}
+  {{- range $path, $resources := dict "resources" .resources "backup.resources" .backup.resources }}
+    {{- range $kind, $limit := ($resources).limits }}
+      {{- $request := get ($resources.requests | default dict) $kind | default 0 }}
+      {{- if and $limit (gt (include "quorate.quantity" $request | float64) (include "quorate.quantity" $limit | float64)) }}
+        {{- fail (printf "%s.requests.%s is %v, which is above its limit of %v" $path $kind $request $limit) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+  {{- range $key, $_ := pick (.podLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" }}
+    {{- fail (printf "podLabels must not have %s: the chart sets it" $key) }}
+  {{- end }}
+  {{- range .extraEnv }}
+    {{- if has .name (list "POD" "NAMESPACE" "DOMAIN") }}
+      {{- fail (printf "extraEnv must not have %s: the members' addresses contain it" .name) }}
+    {{- end }}
   {{- end }}
   {{- range .extraArgs }}
     {{- if regexMatch "^--(name|data-dir|wal-dir|config-file|initial-cluster|initial-advertise-peer-urls)(=|$)" . }}
@@ -38,7 +60,14 @@
   {{- if and (eq (toString .auth) "true") (not $.Values.tls.enabled) }}
     {{- fail "joins and the backup log in by certificate: run `quorate auth disable`, and upgrade with auth.enabled=false before you turn off TLS" }}
   {{- end }}
-  {{- if and .hasSet .storage (ne (toString .storage) (toJson $.Values.storage)) }}
-    {{- fail (printf "storage is %s, which a StatefulSet cannot change: first run `kubectl delete statefulset %s --cascade=orphan`" .storage $name) }}
+{{- end }}
+
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+  {{- $claim := (first .spec.volumeClaimTemplates).spec }}
+  {{- $size := $claim.resources.requests.storage }}
+  {{- $class := $claim.storageClassName | default "" }}
+  {{- $isSameSize := eq (include "quorate.quantity" $size) (include "quorate.quantity" $.Values.storage.size) }}
+  {{- if not (and $isSameSize (eq $class ($.Values.storage.className | default ""))) }}
+    {{- fail (printf "storage has size %s and className %q, which a StatefulSet cannot change: first run `kubectl delete statefulset %s --cascade=orphan`" $size $class $name) }}
   {{- end }}
 {{- end }}

@@ -2,13 +2,13 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "quorate.name" . }}
+  {{- include "quorate.labels" (list $ (include "quorate.name" .)) | nindent 2 }}
   annotations: { helm.sh/resource-policy: keep }
 data:
-  # Helm compares new values with these, which describe the members' volumes.
+  # Without a StatefulSet, Helm compares new values with these, which describe the members' volumes.
   replicas: {{ quote .Values.replicas }}
   peerScheme: {{ include "quorate.peerScheme" . }}
   auth: "{{ .Values.auth.enabled }}"
-  storage: {{ toJson .Values.storage | squote }}
   # The rule files always exist, because pods of the previous revision may still read them.
   limits.yaml: |
     {{- merge (dict) (.Values.limits | default dict) (dict "rules" list) | toYaml | nindent 4 }}

@@ -21,6 +21,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ $name }}-{{ $task }}
+  {{- include "quorate.labels" (list $ (print $name "-hook")) | nindent 2 }}
   annotations:
     helm.sh/hook: {{ $hook.events }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -28,7 +29,7 @@ spec:
   {{- toYaml $hook.job | nindent 2 }}
   template:
     metadata:
-      labels: { app.kubernetes.io/name: {{ $name }}-hook }
+      {{- include "quorate.labels" (list $ (print $name "-hook") $.Values.podLabels) | nindent 6 }}
       {{- with $.Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}

@@ -5,6 +5,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ $name }}
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector: {{ $selector }}
@@ -13,6 +14,10 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
+  {{- if .Values.auth.enabled }}
+  annotations: { quorate/auth: "true" }
+  {{- end }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.replicas }}
@@ -21,7 +26,7 @@ spec:
   selector: {{ $selector }}
   template:
     metadata:
-      labels: { app.kubernetes.io/name: {{ $name }} }
+      {{- include "quorate.labels" (list $ $name $.Values.podLabels) | nindent 6 }}
       {{- with .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -46,6 +51,10 @@ spec:
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
+          {{- if eq .Values.spread.zones "required" }}
+          # With fewer than three zones, one of them has a majority.
+          minDomains: {{ min 3 .Values.replicas }}
+          {{- end }}
           whenUnsatisfiable: {{ eq .Values.spread.zones "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
           labelSelector: {{ $selector }}
       {{- end }}
@@ -74,6 +83,7 @@ spec:
             - name: ETCD_RESTORE_IDENTITY
               valueFrom: { secretKeyRef: { name: {{ include "quorate.bucketSecret" . }}, key: QUORATE_BACKUP_IDENTITY, optional: true } }
             {{- end }}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           envFrom:
             {{- if not .Values.auth.enabled }}{{ include "quorate.passwordEnv" . | nindent 12 }}{{ end }}
             {{- include "quorate.bucketEnv" . | nindent 12 }}
@@ -104,6 +114,7 @@ spec:
             {{- if $hasRules }}
             - { name: rules, mountPath: /run/quorate, readOnly: true }
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         {{- include "quorate.identityVolume" . | nindent 8 }}
         {{- if .Values.tls.enabled }}
@@ -115,6 +126,7 @@ spec:
         - name: rules
           configMap: { name: {{ $name }} }
         {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata:
         name: data

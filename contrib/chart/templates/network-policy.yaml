@@ -4,6 +4,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ $name }}
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
 spec:
   podSelector:
     matchExpressions:

@@ -4,7 +4,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ $name }}
-  labels: {{ toJson .Values.prometheus.labels }}
+  {{- include "quorate.labels" (list $ $name .Values.prometheus.labels) | nindent 2 }}
 spec:
   jobLabel: app.kubernetes.io/name
   selector:
@@ -21,7 +21,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ $name }}
-  labels: {{ toJson .Values.prometheus.labels }}
+  {{- include "quorate.labels" (list $ $name .Values.prometheus.labels) | nindent 2 }}
 spec:
   groups:
     - name: quorate-cluster
@@ -38,6 +38,19 @@ spec:
           labels: { severity: warning }
           annotations:
             summary: A member is down or cut off. quorate status names it.
+        # etcd's own rules cover the quota, but by default only for jobs with etcd in their name.
+        - alert: QuorateQuotaFillingUp
+          expr: etcd_mvcc_db_total_size_in_bytes{{ $members }} / etcd_server_quota_backend_bytes{{ $members }} > 0.8
+          for: 10m
+          labels: { severity: warning }
+          annotations:
+            summary: The database uses over 80% of its quota, at which writes are rejected. Delete keys and compact, or raise it.
+        - alert: QuorateAlarm
+          expr: max by (namespace, job, alarm_type) (etcd_debugging_server_alarms{{ $members }}) == 1
+          for: 1m
+          labels: { severity: critical }
+          annotations:
+            summary: The cluster has a {{ "{{ $labels.alarm_type }}" }} alarm. quorate status says what to do.
     {{- range (.Files.Get "alerts.yaml" | fromYaml).groups }}
     {{- $isBackup := eq .name "quorate-backup" }}
     {{- if or $.Values.backup.enabled (not $isBackup) }}

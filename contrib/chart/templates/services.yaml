@@ -3,6 +3,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
 spec:
   clusterIP: None
   # Members must find each other before they are ready.
@@ -16,6 +17,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-client
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
 spec:
   selector: { app.kubernetes.io/name: {{ $name }} }
   ports:
