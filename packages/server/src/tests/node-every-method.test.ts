@@ -159,7 +159,9 @@ describe("server/every method on every front", () => {
     const { visits, records } = await walk(t, `rules:\n  - { ${rule} }\n`);
     const namesOf = (list: readonly Visit[]): string[] => list.map(({ front, methods }) => `${front} ${methods[0]}`);
     const limited = namesOf(visits.filter(({ methods }) => !NEVER_LIMITED.includes(methods[0]!)));
-    assert.deepEqual(namesOf(visits.filter(({ response }) => response.includes(RULE))), limited);
+    // A load report also names the rules.
+    const isRefusal = ({ response }): boolean => response.includes("rate limit exceeded") && response.includes(RULE);
+    assert.deepEqual(namesOf(visits.filter(isRefusal)), limited);
     const refused = records.filter(({ outcome }) => outcome === "refused");
     assert.deepEqual(
       refused.map(({ front, method }) => `${front} ${method}`),
