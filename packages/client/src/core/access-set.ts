@@ -3,9 +3,7 @@ import { latin1FromBytes } from "@quorate/base";
 import {
   type Compare,
   CompareResult,
-  CompareTarget,
   type KeyValue,
-  newCompare,
   newKeyValue,
   newRangeRequest,
   type RangeRequest,
@@ -14,6 +12,7 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from "@quorate/proto";
+import { modifiedAt } from "./requests.ts";
 
 /** The levels of etcd's STM. */
 export type Isolation =
@@ -89,16 +88,10 @@ export class AccessSet {
 
   #conflictChecks(): Compare[] {
     if (this.#isolation === "read-committed") return [];
-    const checks = [...this.#reads.values()].map(({ key, row }) =>
-      modified(key, CompareResult.EQUAL, row?.modRevision ?? 0),
-    );
+    const checks = [...this.#reads.values()].map(({ key, row }) => modifiedAt(key, row?.modRevision ?? 0));
     if (this.#isolation !== "serializable-snapshot" || this.#revision === 0) return checks;
     for (const [name, { key }] of this.#writes)
-      if (!this.#reads.has(name)) checks.push(modified(key, CompareResult.LESS, this.#revision + 1));
+      if (!this.#reads.has(name)) checks.push({ ...modifiedAt(key, this.#revision + 1), result: CompareResult.LESS });
     return checks;
   }
-}
-
-function modified(key: Uint8Array, result: CompareResult, value: number): Compare {
-  return newCompare({ key, target: CompareTarget.MOD, result, targetUnion: { kind: "modRevision", value } });
 }
