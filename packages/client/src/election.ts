@@ -4,12 +4,13 @@ import { type Bytes, bytesOf, checkId, keyOf } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
 import { acquireLock, holderRequest, queueOf, resumeLock } from "./core/lock.ts";
 import { persist } from "./core/rpc.ts";
+import { REVOKE_TIMEOUT_MS } from "./core/session.ts";
 import { operationOf } from "./core/task.ts";
 import { type Entry, entryOf } from "./entry.ts";
 import { abortable } from "./iterators.ts";
 import { type LockOptions, lockRequest, waitForLock, withinTimeout } from "./lock.ts";
 import { type CallOptions, checkTimeout, onAbort, type Scope } from "./scope.ts";
-import { Leadership, REVOKE_TIMEOUT_MS } from "./session.ts";
+import { Leadership } from "./session.ts";
 import { View } from "./view.ts";
 
 export class Election {

@@ -5,6 +5,7 @@ import { type Bytes, bytesOf, checkOptions, keyOf, textOf } from "./bytes.ts";
 import { outcomeUnknown } from "./core/errors.ts";
 import { type KeptKey, register } from "./core/registration.ts";
 import { timedOut } from "./core/retries.ts";
+import { REVOKE_TIMEOUT_MS } from "./core/session.ts";
 import { operationOf, within } from "./core/task.ts";
 import { type LockOptions, ttlOf, withinTimeout } from "./lock.ts";
 import {
@@ -16,7 +17,6 @@ import {
   type Scope,
   type StatusOption,
 } from "./scope.ts";
-import { REVOKE_TIMEOUT_MS } from "./session.ts";
 
 export type RegisterOptions = LockOptions & StatusOption;
 

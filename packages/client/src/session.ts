@@ -5,13 +5,10 @@ import { type Bytes, bytesOf, textOf } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
 import type { Hold } from "./core/lock.ts";
 import { createdAt, putOp, rangeOp } from "./core/requests.ts";
-import type { LeaseSession } from "./core/session.ts";
+import { type LeaseSession, REVOKE_TIMEOUT_MS } from "./core/session.ts";
 import { ignore, operationOf } from "./core/task.ts";
 import type { Comparison } from "./op.ts";
 import { type CallOptions, promiseOf, type Scope } from "./scope.ts";
-
-/** A lease that cannot be revoked by then is left to expire. */
-export const REVOKE_TIMEOUT_MS = 5_000;
 
 /** What is held for as long as its lease is renewed. */
 export class Leased {

@@ -24,6 +24,9 @@ import {
 /** A lease that was granted or renewed by a request sent at `sentMs`. */
 export type LeaseTerm = { readonly id: bigint; readonly ttl: number; readonly sentMs: number };
 
+/** A lease that cannot be revoked by then is left to expire. */
+export const REVOKE_TIMEOUT_MS = 5_000;
+
 const MS = 1_000;
 /** The part of the TTL that a session relies on. The rest allows for late timers and for clocks of different speed. */
 const TRUSTED_PART = 0.9;

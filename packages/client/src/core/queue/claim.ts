@@ -3,7 +3,7 @@ import { type Compare, type KeyValue, KVService, type RequestOp, type TxnRespons
 import { ClientError, clusterChanged, outcomeUnknown } from "../errors.ts";
 import { firstKey, leasedTo, rangeOp, together } from "../requests.ts";
 import { IDEMPOTENT, persistentCall } from "../rpc.ts";
-import type { LeaseSession } from "../session.ts";
+import { type LeaseSession, REVOKE_TIMEOUT_MS } from "../session.ts";
 import { attempt, type Operation, operationOf, perform, race, type Task } from "../task.ts";
 import { delayFrom } from "./clock.ts";
 import { Flag } from "./flag.ts";
@@ -11,8 +11,6 @@ import type { JobQueue } from "./job-queue.ts";
 import type { Note } from "./layout.ts";
 
 type Taken = Pick<Claim, "name" | "job" | "attempt" | "token" | "session">;
-
-export const REVOKE_MS = 5_000;
 
 export class Claim {
   readonly queue: JobQueue;
@@ -107,7 +105,7 @@ export class Claim {
   close(reason: ClientError): Operation<undefined> {
     if (!this.#isClosing) {
       this.#isClosing = true;
-      operationOf(this.session.close(reason, REVOKE_MS))(() => this.#closed.raise());
+      operationOf(this.session.close(reason, REVOKE_TIMEOUT_MS))(() => this.#closed.raise());
     }
     return this.#closed.raised;
   }

@@ -8,7 +8,7 @@ import { MAX_PENDING_CALLS, overloaded } from "../call-window.ts";
 import { ClientError, clientClosed, isRecoverable, underlying } from "../errors.ts";
 import { deleteOp, putOp, together } from "../requests.ts";
 import { IDEMPOTENT, persist } from "../rpc.ts";
-import { type LeaseSession, openSession, revokeLease } from "../session.ts";
+import { type LeaseSession, openSession, REVOKE_TIMEOUT_MS, revokeLease } from "../session.ts";
 import {
   allSettled,
   attempt,
@@ -24,7 +24,7 @@ import {
 } from "../task.ts";
 import { type Bid, bidOp, bidsFor, claimsIn, withdraw } from "./bids.ts";
 import { type Change, followChanges } from "./changes.ts";
-import { type Claim, REVOKE_MS } from "./claim.ts";
+import type { Claim } from "./claim.ts";
 import { Flag } from "./flag.ts";
 import { type FreeJob, FrontReader } from "./front.ts";
 import type { JobQueue } from "./job-queue.ts";
@@ -100,7 +100,7 @@ export class Consumer {
     this.#isLeaving = true;
     this.#changed.raise();
     const both = allSettled([perform(this.#clean.raised), perform(this.#timekeeper.resting.raised)]);
-    yield* perform(race<unknown>(operationOf(both), delay(this.#queue.rpc.host, REVOKE_MS)));
+    yield* perform(race<unknown>(operationOf(both), delay(this.#queue.rpc.host, REVOKE_TIMEOUT_MS)));
   }
 
   *close(): Task<void> {
