@@ -1,9 +1,9 @@
 /** A job that a consumer has taken from a queue, and one that was only listed. */
 /// <reference lib="esnext.disposable" preserve="true" />
-import type { KeyValue } from "@quorate/proto";
+import type { Compare, KeyValue } from "@quorate/proto";
 import { checkOptions, type StoredBytes } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
-import type { PlacedCompare } from "./core/namespace.ts";
+import type { MaybeAbsolute } from "./core/namespace.ts";
 import type { Claim } from "./core/queue/claim.ts";
 import type { JobState, ListedJob } from "./core/queue/inspect.ts";
 import { operationOf } from "./core/task.ts";
@@ -37,7 +37,7 @@ export class Job extends Leased {
     this.key = this.#entry.key;
     this.value = this.#entry.value;
     this.attempt = claim.attempt;
-    const compare: PlacedCompare = { ...claim.guard, isAbsolute: true };
+    const compare: MaybeAbsolute<Compare> = { ...claim.guard, isAbsolute: true };
     this.guard = { compare };
   }
 

@@ -8,7 +8,7 @@ import { Batches } from "./core/batches.ts";
 import type { Increment } from "./core/counter.ts";
 import { ClientError, clientClosed, invalidArgument, outcomeUnknown } from "./core/errors.ts";
 import { sendTxn } from "./core/expiring-puts.ts";
-import { inNamespace, type PlacedCompare } from "./core/namespace.ts";
+import { inNamespace, type MaybeAbsolute } from "./core/namespace.ts";
 import type { Host, RpcMethod } from "./core/ports.ts";
 import { closeAcked, hasJobOps, type Sender, sendWithJobs } from "./core/queue/job-ops.ts";
 import type { Rpc } from "./core/rpc.ts";
@@ -61,7 +61,7 @@ export class Scope {
   }
 
   /** Turns a comparison of one key of this scope into a guard, which names that key in every namespace. */
-  guardOf(compare: Compare): { readonly compare: PlacedCompare } {
+  guardOf(compare: Compare): { readonly compare: MaybeAbsolute<Compare> } {
     return { compare: { ...compare, key: bytesFromLatin1(this.nameOf(compare.key)), isAbsolute: true } };
   }
 

@@ -33,11 +33,8 @@ export type Translation<Req = unknown, Res = unknown> = {
   readonly response: (response: Res) => Res;
 };
 
-/** If `isAbsolute` is set, the key has all its prefixes already, so the comparison is the same in every namespace. */
-export type PlacedCompare = Compare & { readonly isAbsolute?: true };
-
-/** If `isAbsolute` is set, all keys of the request have their prefixes already. It must return no keys. */
-export type PlacedRequest<Request> = Request & { readonly isAbsolute?: true };
+/** If `isAbsolute` is set, the keys of the request or comparison have all their prefixes. It must return no keys. */
+export type MaybeAbsolute<Request> = Request & { readonly isAbsolute?: true };
 
 /** The calls and watches of `rpc` within a namespace. */
 export function inNamespace(rpc: Rpc, prefix: Uint8Array): Rpc {
@@ -160,7 +157,7 @@ class Namespace {
   });
 
   readonly txnIn = ({ compare, success, failure }: TxnRequest): TxnRequest => ({
-    compare: compare.map((one: PlacedCompare) => (one.isAbsolute === true ? one : this.interval(one))),
+    compare: compare.map((one: MaybeAbsolute<Compare>) => (one.isAbsolute === true ? one : this.interval(one))),
     success: success.map(this.#opIn),
     failure: failure.map(this.#opIn),
   });
@@ -205,7 +202,7 @@ class Namespace {
   });
 
   readonly #opIn = ({ request }: RequestOp): RequestOp => {
-    if ((request?.value as PlacedRequest<object> | undefined)?.isAbsolute === true) return { request };
+    if ((request?.value as MaybeAbsolute<object> | undefined)?.isAbsolute === true) return { request };
     switch (request?.kind) {
       case "requestRange":
         return { request: { ...request, value: this.interval<RangeRequest>(request.value) } };

@@ -6,7 +6,7 @@
 import { bytesFromLatin1 } from "@quorate/base";
 import { type Compare, newPutRequest, type RequestOp, type TxnRequest, type TxnResponse } from "@quorate/proto";
 import { invalidArgument } from "../errors.ts";
-import type { PlacedRequest } from "../namespace.ts";
+import type { MaybeAbsolute } from "../namespace.ts";
 import { createdAt, deleteOp, putOp, together, txnAt, txnOp } from "../requests.ts";
 import { timedOut } from "../retries.ts";
 import type { Rpc } from "../rpc.ts";
@@ -175,6 +175,6 @@ function* sendWithinQuota(txn: TxnRequest, { layout }: JobQueue, send: Sender["s
   return { ...txnAt(response, 0)!, header: response.header };
 }
 
-function absolute<Request>(request: Request): PlacedRequest<Request> {
+function absolute<Request>(request: Request): MaybeAbsolute<Request> {
   return { ...request, isAbsolute: true };
 }
