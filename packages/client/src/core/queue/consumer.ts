@@ -1,5 +1,5 @@
 /**
- * Serves all calls of one client that wait for a job of one queue, with one watch and one place in the line. It claims
+ * Serves all calls of one client that wait for a job of one queue, with one watch and one wait list entry. It claims
  * jobs for several of them in one request. It also tells the holders of jobs when their claims are gone.
  */
 import type { Cancel } from "@quorate/base";
@@ -28,17 +28,17 @@ import type { Claim } from "./claim.ts";
 import { Flag } from "./flag.ts";
 import { type FreeJob, FrontReader } from "./front.ts";
 import type { JobQueue } from "./job-queue.ts";
-import { Line } from "./line.ts";
 import { Timekeeper } from "./timekeeper.ts";
+import { WaitList } from "./wait-list.ts";
 
-/** A brief wait joins the line only after it has lost a race, so that polling an empty queue writes nothing. */
+/** A brief wait joins the wait list only after it has lost a race, so that polling an empty queue writes nothing. */
 type Taker = { readonly isBrief: boolean; readonly done: (result: Result<Claim>) => void };
 
 /** One request tries to claim at most this many jobs. */
 const MAX_BIDS = 32;
 /** A loop that calls `take` again within this time keeps its watch and its place. */
 const LINGER_MS = 100;
-/** Those behind the first in line read the queue at most this often. */
+/** Those behind the first waiter read the queue at most this often. */
 const GLANCE_MS = 200;
 
 export class Consumer {
@@ -46,15 +46,15 @@ export class Consumer {
   readonly #ttl: number;
   readonly #onStop: () => void;
   readonly #reader: FrontReader;
-  readonly #line: Line;
+  readonly #waitList: WaitList;
   readonly #timekeeper: Timekeeper;
   readonly #takers = new Set<Taker>();
   readonly #held = new Map<string, Claim>();
-  /** These leases have no job yet. The first one holds the place in the line. */
+  /** These leases have no job yet. The first one holds the place in the wait list. */
   #spares: LeaseSession[] = [];
   /** Tells for each job of a pending bid whether a claim of it may have ended meanwhile. */
   readonly #bidding = new Map<string, boolean>();
-  /** This is raised if the takers, the held jobs or the place in the line have changed. */
+  /** This is raised if the takers, the held jobs or the place in the wait list have changed. */
   readonly #changed = new Flag();
   readonly #mayHaveWork = new Flag();
   /** This is raised while no lease without a job exists or is being granted. */
@@ -70,9 +70,11 @@ export class Consumer {
     this.#ttl = ttl;
     this.#onStop = onStop;
     this.#reader = new FrontReader(queue);
-    const line = new Line(queue.rpc.host);
-    this.#line = line;
-    this.#timekeeper = new Timekeeper(queue, () => (this.#takers.size > 0 ? line.patienceMs : line.randomPatienceMs()));
+    const waitList = new WaitList(queue.rpc.host);
+    this.#waitList = waitList;
+    this.#timekeeper = new Timekeeper(queue, () =>
+      this.#takers.size > 0 ? waitList.patienceMs : waitList.randomPatienceMs(),
+    );
     this.#clean.raise();
   }
 
@@ -86,7 +88,7 @@ export class Consumer {
       const taker = { isBrief, done };
       this.#takers.add(taker);
       this.#isLeaving = false;
-      if (this.#takers.size === 1 || !this.#line.isJoined) this.#changed.raise();
+      if (this.#takers.size === 1 || !this.#waitList.isJoined) this.#changed.raise();
       if (this.#cancel === undefined) this.#start();
       return () => {
         if (this.#takers.delete(taker) && this.#takers.size === 0) this.#changed.raise();
@@ -94,7 +96,7 @@ export class Consumer {
     };
   }
 
-  /** Leaves the line now if no call is waiting. What cannot be removed in a few seconds is left to expire. */
+  /** Leaves the wait list now if no call is waiting. What cannot be removed in a few seconds is left to expire. */
   *tidy(): Task<void> {
     if (this.#takers.size > 0) return;
     this.#isLeaving = true;
@@ -147,7 +149,7 @@ export class Consumer {
         if (this.#bidding.has(change.name)) this.#bidding.set(change.name, true);
         return this.#held.get(change.name)?.verify();
       case "left":
-        if (this.#line.noteLeft(change.name) || change.name === this.#place) this.#changed.raise();
+        if (this.#waitList.noteLeft(change.name) || change.name === this.#place) this.#changed.raise();
         return;
       case "timer":
         return this.#timekeeper.notice(change.due);
@@ -181,7 +183,7 @@ export class Consumer {
       if (this.#changed.isRaised) continue;
       this.#hasLostRace = false;
       yield* this.#revoke(this.#spares);
-      this.#line.leave();
+      this.#waitList.leave();
       this.#clean.raise();
       if (this.#held.size > 0) yield* perform(this.#changed.raised);
       else yield* perform(race(this.#changed.raised, this.#timekeeper.resting.raised));
@@ -190,19 +192,19 @@ export class Consumer {
     return true;
   }
 
-  /** Reads the queue, and then does one thing: joins the line, waits, cleans up, or claims jobs. */
+  /** Reads the queue, and then does one thing: joins the wait list, waits, cleans up, or claims jobs. */
   *#step(): Task<void> {
-    const line = this.#line;
+    const waitList = this.#waitList;
     yield* this.#revoke(this.#spares.filter(({ isAlive }) => !isAlive));
     this.#changed.lower();
     this.#mayHaveWork.lower();
-    line.beginRead();
+    waitList.beginRead();
     const front = yield* this.#reader.read(this.#maxBids);
-    line.endRead(front.line, this.#place);
+    waitList.endRead(front.waitList, this.#place);
     if (this.#takers.size === 0) return;
-    const waitMs = line.waitMs(front);
+    const waitMs = waitList.waitMs(front);
     const needsPlace = this.#hasLostRace || (waitMs > 0 && [...this.#takers].some(({ isBrief }) => !isBrief));
-    if (!line.isJoined && needsPlace && (yield* this.#join())) return;
+    if (!waitList.isJoined && needsPlace && (yield* this.#join())) return;
     if (waitMs > 0) return yield* this.#wait(waitMs);
     if (front.cleanups.length === 0) return yield* this.#claim(front.free);
     for (const { error } of yield* allSettled(front.cleanups.slice(0, MAX_BIDS))) if (error) throw error;
@@ -212,10 +214,10 @@ export class Consumer {
     const { host } = this.#queue.rpc;
     const changed = race(this.#changed.raised, ...this.#spares.slice(0, 1).map(({ ended }) => ended));
     if (!Number.isFinite(ms)) yield* attempt(race(changed, this.#mayHaveWork.raised));
-    if (this.#line.ahead.size > 0) yield* attempt(race(changed, delay(host, Math.min(ms, GLANCE_MS))));
+    if (this.#waitList.ahead.size > 0) yield* attempt(race(changed, delay(host, Math.min(ms, GLANCE_MS))));
   }
 
-  /** Returns false if the cluster is full. The consumer then waits outside the line. */
+  /** Returns false if the cluster is full. The consumer then waits outside the wait list. */
   *#join(): Task<boolean> {
     const { rpc, layout } = this.#queue;
     try {
@@ -272,14 +274,14 @@ export class Consumer {
     else if (error !== undefined) throw error;
   }
 
-  /** Also leaves the line, and removes those ahead, who have not acted in time. If they are alive, they join again. */
+  /** Also leaves the wait list, and removes those ahead, who have not acted in time. Live ones join again. */
   #bid(bids: readonly Bid[]): Operation<TxnResponse> {
     const { rpc, layout } = this.#queue;
-    const places = this.#line.isJoined ? [this.#place!, ...[...this.#line.ahead].slice(0, this.#maxBids)] : [];
+    const places = this.#waitList.isJoined ? [this.#place!, ...[...this.#waitList.ahead].slice(0, this.#maxBids)] : [];
     const leave = places.map((name) => deleteOp(layout.key("waiters", name)));
     const txn = together([...bids.map((bid) => bidOp(layout, bid)), ...leave]);
     for (const { name } of bids.flatMap(({ jobs }) => jobs)) this.#bidding.set(name, false);
-    this.#line.leave();
+    this.#waitList.leave();
     return rpc.call(KVService.txn, txn);
   }
 

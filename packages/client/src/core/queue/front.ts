@@ -12,7 +12,7 @@ export type FreeJob = { readonly name: string; readonly createRevision: number; 
 export type Front = {
   readonly free: readonly FreeJob[];
   /** The names under `waiters/`, oldest first. */
-  readonly line: readonly string[];
+  readonly waitList: readonly string[];
   /** Each of these tasks removes a key that does not belong in the queue. They must run before a job is claimed. */
   readonly cleanups: readonly Task<void>[];
 };
@@ -79,7 +79,7 @@ export class FrontReader {
       free: [...jobs]
         .filter(([name]) => !claims.has(name))
         .map(([name, { createRevision }]) => ({ name, createRevision, tries: tries.get(name) })),
-      line: [...waiters].sort(([, a], [, b]) => a.createRevision - b.createRevision).map(([name]) => name),
+      waitList: [...waiters].sort(([, a], [, b]) => a.createRevision - b.createRevision).map(([name]) => name),
       cleanups: [
         ...unleased.map((row) => removeUnchanged(queue, row)),
         ...orphans.map(([, row]) => removeCount(queue, row)),

@@ -7,7 +7,7 @@
  *     delayed/JOB      the value of a delayed job, whose `Note` is in timers/DUE/JOB
  *     failed/JOB       the value of a failed job, whose `Note` is in errors/JOB
  *     ids/ID           the JOB that has this ID of a user
- *     waiters/LEASE    a consumer's place in the line
+ *     waiters/LEASE    a consumer's place in the wait list
  *     clock            the queue's time, while it has delayed jobs
  *
  * JOB is the job's name: `POSITION-RANDOM-INDEX`, followed by `=ID` if the user gave one. Names are latin1 strings.

@@ -1,6 +1,6 @@
 /**
  * Moves delayed jobs back to their places when they are due, keeps the queue's clock running meanwhile, and removes it
- * afterwards. Every consumer has a timekeeper, which leaves each write to those ahead in the line for a while.
+ * afterwards. Every consumer has a timekeeper, which leaves each write to those ahead in the wait list for a while.
  */
 import { type KeyValue, KVService } from "@quorate/proto";
 import { type ClientError, underlying } from "../errors.ts";

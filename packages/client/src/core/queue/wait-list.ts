@@ -1,18 +1,18 @@
 /**
- * One consumer's place in the line of those that wait for a job. Only the first in line writes when there is something
- * to do, and the others step in if it stays undone. The line only saves writes: no guarantee depends on it.
+ * One consumer's place in the list of those that wait for a job. Only the first waiter writes when there is something
+ * to do, and the others step in if it stays undone. The list only saves writes: no guarantee depends on it.
  */
 import type { Host } from "../ports.ts";
 import type { Front } from "./front.ts";
 
-/** The second in line waits this long for the first. */
+/** The second waiter waits this long for the first. */
 const SECOND_MS = 400;
 /** The others step in one after another during this interval, however many they are. */
 const OTHERS = { fromMs: 700, spanMs: 800 };
 
-export class Line {
+export class WaitList {
   readonly #host: Host;
-  /** This consumer's name in the line, if it was there at the last read. */
+  /** This consumer's name in the wait list, if it was there at the last read. */
   #own: string | undefined;
   #ahead = new Set<string>();
   #length = 0;
@@ -47,8 +47,8 @@ export class Line {
     this.#left = new Set();
   }
 
-  endRead(line: readonly string[], own: string | undefined): void {
-    const present = line.filter((name) => name === own || this.#left?.has(name) !== true);
+  endRead(waitList: readonly string[], own: string | undefined): void {
+    const present = waitList.filter((name) => name === own || this.#left?.has(name) !== true);
     const rank = own === undefined ? -1 : present.indexOf(own);
     this.#own = rank < 0 ? undefined : own;
     this.#ahead = new Set(present.slice(0, Math.max(0, rank)));
@@ -61,7 +61,7 @@ export class Line {
     this.#undone = undefined;
   }
 
-  /** Notes that somebody has left the line. Returns true if this consumer is now the first. */
+  /** Notes that somebody has left the wait list. Returns true if this consumer is now the first. */
   noteLeft(name: string): boolean {
     this.#left?.add(name);
     return this.#ahead.delete(name) && this.#ahead.size === 0;
