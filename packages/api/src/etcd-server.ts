@@ -161,6 +161,8 @@ export interface EtcdServer {
   activeSince(id: bigint): number | undefined;
   /** Sends a request to the leader's peer port. The response is undefined if there is no leader, or on a timeout. */
   askLeader(request: LeaderRequest, done: (response: PeerResponse | undefined) => void): void;
+  /** Requests a peer's status from its peer port. The response is undefined if the peer does not respond. */
+  requestStatus?(id: bigint, done: (response: PeerResponse | undefined) => void): void;
   /** A read has failed, and the member must stop. Without this method the error is thrown. */
   fail?(error: unknown): void;
   /** Maintenance has failed. If the cause is damage, the member may repair itself. */

@@ -20,6 +20,7 @@ export type { ServiceObserver } from "./call/service-observer.ts";
 export { type ServiceErrorCode, type Status, statusOf } from "./call/statuses.ts";
 export { promoteMember, updateMember } from "./cluster/changes.ts";
 export { ClusterService } from "./cluster/cluster-service.ts";
+export { NO_REPLICA_SUPPORT } from "./cluster/replica-support.ts";
 export type { Inspector, MemberCall, Outcome } from "./dashboard/inspector.ts";
 export type {
   Confirmed,
@@ -37,7 +38,14 @@ export type {
   Settled,
 } from "./etcd-server.ts";
 export { Identities } from "./gates/identities.ts";
-export { isLearner, type MethodName, MethodRegistry, type ServedMethod } from "./gates/method-registry.ts";
+export {
+  isLearner,
+  isPlainLearner,
+  isReplica,
+  type MethodName,
+  MethodRegistry,
+  type ServedMethod,
+} from "./gates/method-registry.ts";
 export { LeaderStreams } from "./gates/open-streams.ts";
 export { HealthService } from "./health/health-service.ts";
 export { KvEncoder } from "./kv/encoding.ts";

@@ -191,7 +191,11 @@ export const METHODS: {
     leaseLeases: { permission: "user", describe: read },
   },
   cluster: {
-    memberAdd: { permission: "root", describe: ({ peerURLs, isLearner }) => admin({ peerURLs, isLearner }) },
+    memberAdd: {
+      permission: "root",
+      describe: ({ peerURLs, isLearner, replica }) =>
+        admin(replica ? { ...replica, isReplica: true } : { peerURLs, isLearner }),
+    },
     memberRemove: { permission: "root", describe: onMember },
     memberUpdate: { permission: "root", describe: ({ ID, peerURLs }) => admin({ target: idToHex(ID), peerURLs }) },
     memberPromote: { permission: "root", describe: onMember },

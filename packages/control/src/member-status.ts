@@ -22,6 +22,8 @@ export type MemberStatus = {
   readonly leadership?: LeadershipReport;
   /** Whether it can take the clients of a member that is behind. Older releases lack it. */
   readonly serving?: ServingReport;
+  /** The newest replica format that it supports. Older releases lack it. */
+  readonly replicaFormat?: number;
 };
 
 /** The status of a member without the endpoint, which never defragments by itself. */

@@ -25,6 +25,7 @@ import { Installs } from "./installs.ts";
 import { LeaderPosition } from "./leader-position.ts";
 import type { HostEvents, HostPorts, Opened, Waiter } from "./ports.ts";
 import { snapshotMessage } from "./snapshot-out.ts";
+import { newTransferGuard, type TransferGuard } from "./transfer-guard.ts";
 
 /** No notifications are sent before the start. */
 const SILENT: HostEvents = {
@@ -47,6 +48,7 @@ export class MemberHost<B extends HostBackend, I> {
   readonly #ports: HostPorts<B, I>;
   #around: HostEvents = SILENT;
   readonly #maxLearners: number;
+  readonly #quotaBytes: number;
   readonly #events: EventLine;
   readonly #appends: AppendLine;
   readonly #installs: Installs<B>;
@@ -63,6 +65,7 @@ export class MemberHost<B extends HostBackend, I> {
     this.id = options.id;
     this.#ports = ports;
     this.#maxLearners = start.machine.parts.cluster.maxLearners;
+    this.#quotaBytes = options.quotaBytes;
     this.#state = { backend: start.backend, machine: start.machine };
     this.watchable = new WatchableStore(start.machine.parts.store);
     this.member = new Member(options, start, {
@@ -249,7 +252,7 @@ export class MemberHost<B extends HostBackend, I> {
       (taken) => {
         const message = snapshotMessage(m, taken, this.#maxLearners);
         logger.info(`sending database snapshot at index ${taken.applied.index} to ${idToHex(m.to)}`);
-        peers.sendSnapshot(message, taken.image);
+        peers.sendSnapshot(message, taken.image, this.#transferGuard(m.to));
       },
       (error) => {
         logger.warn(`cannot send a snapshot to ${idToHex(m.to)}: ${messageOf(error)}`);
@@ -257,6 +260,13 @@ export class MemberHost<B extends HostBackend, I> {
         this.noteFailure(error);
       },
     );
+  }
+
+  #transferGuard(to: bigint): TransferGuard | undefined {
+    if (!this.machine.parts.cluster.isReplica(to)) return undefined;
+    const { now, backends } = this.#ports;
+    const isConnected = (): boolean => this.activeSince(to) !== undefined;
+    return newTransferGuard({ now, isConnected, sizeBytes: backends.sizeBytes, quotaBytes: this.#quotaBytes });
   }
 
   /** The checkpoint comes before the image, because a receiver can add newer rows to an index but cannot remove any. */

@@ -7,6 +7,7 @@ import type { Machine } from "@quorate/machine";
 import type { Effects, MemberEvent, MemberFigures, Settled } from "@quorate/member";
 import type { EntryBatch, Message, SnapshotMetadata } from "@quorate/proto";
 import type { Append, DurableLog } from "@quorate/raft";
+import type { TransferGuard } from "./transfer-guard.ts";
 
 /** A caller that waits for a response. */
 export type Waiter = (settled: Settled) => void;
@@ -23,7 +24,7 @@ export type HostLog = DurableLog & {
 export type Peers<I> = {
   readonly send: (messages: readonly Message[]) => void;
   /** Sends a message with an image. The result comes back as the event `snapshotSent`. */
-  readonly sendSnapshot: (message: Message, image: I) => void;
+  readonly sendSnapshot: (message: Message, image: I, guard?: TransferGuard) => void;
   readonly addPeer: (id: bigint, urls: readonly string[]) => void;
   readonly updatePeer: (id: bigint, urls: readonly string[]) => void;
   readonly removePeer: (id: bigint) => void;

@@ -137,8 +137,8 @@ export class MemberInspector implements Inspector {
   }
 
   async #reportOf(member: ClusterMember, withHistory: boolean): Promise<ReportedMember> {
-    const { id, name, peerUrls, clientUrls, isLearner } = member;
-    const listed = { ID: id, name, peerURLs: [...peerUrls], clientURLs: [...clientUrls], isLearner };
+    const { id, name, peerUrls, clientUrls, isLearner, isReplica = false } = member;
+    const listed = { ID: id, name, peerURLs: [...peerUrls], clientURLs: [...clientUrls], isLearner, isReplica };
     const result =
       id === this.#server.memberId
         ? { value: this.reporter.report(withHistory) }

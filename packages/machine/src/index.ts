@@ -71,8 +71,15 @@ export {
   formatMember,
   isStarted,
   newMember,
+  withoutOtherReplicas,
 } from "./membership/member.ts";
 export { parseMembers } from "./membership/parse-members.ts";
+export {
+  decodeMembershipEntry,
+  encodeMembershipEntry,
+  hasReplicaFormat,
+  REPLICA_FORMAT,
+} from "./membership/replica-format.ts";
 export { type CheckedChange, checkPeerUrls, mayAddVoter, mayPromote, mayRemove } from "./membership/validate.ts";
 export {
   compareMinor,

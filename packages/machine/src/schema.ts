@@ -29,3 +29,11 @@ export function leaseKey(id: bigint): Uint8Array {
 export function memberKey(id: bigint): Uint8Array {
   return bytesFromLatin1(idToHex(id));
 }
+
+/**
+ * In `cluster`: marks a learner as a read replica, and holds the number of the replica format as text. etcd has no such
+ * row. It and older releases keep rows that they do not know, but would drop an unknown field of the member's own row.
+ */
+export function replicaKey(id: bigint): Uint8Array {
+  return bytesFromLatin1(`quorateReplica/${idToHex(id)}`);
+}

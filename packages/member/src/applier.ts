@@ -7,6 +7,7 @@ import {
   type Applied,
   type ApplyOptions,
   type ConfChangeOutcome,
+  decodeMembershipEntry,
   type Machine,
   UnknownEntryError,
 } from "@quorate/machine";
@@ -20,7 +21,6 @@ import {
   type Message,
   type SnapshotMetadata,
 } from "@quorate/proto";
-import { confChangeOfEntry } from "@quorate/raft";
 import type { Effects } from "./events.ts";
 import type { MemberFigures } from "./member-options.ts";
 import type { Proposals } from "./proposals.ts";
@@ -228,10 +228,9 @@ export class Applier<W> {
 
   #applyChange(entry: Entry, budget: Budget): ApplyEvent {
     budget.left -= WRITE_UNITS;
-    const decoded = confChangeOfEntry(entry);
+    const change = decodeMembershipEntry(entry);
     // etcd changes its membership one member at a time, and crashes on anything else.
-    if (decoded?.kind !== "v1") throw new UnknownEntryError(entry.index, `data of type ${entryTypeName(entry.type)}`);
-    const { change } = decoded;
+    if (change === undefined) throw new UnknownEntryError(entry.index, `data of type ${entryTypeName(entry.type)}`);
     const outcome = this.#state.machine.applyConfChange(entry.index, change);
     assert(outcome !== undefined, "raft hands out each entry once");
     return { kind: "confChange", change, outcome };

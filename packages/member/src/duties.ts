@@ -158,10 +158,12 @@ export class Duties {
   }
 
   /** After `overQuota`, proposes this member's NOSPACE alarm until a call finds it raised. */
-  raiseAlarm({ alarms }: MachineParts, nowMs: number): Duty | undefined {
+  raiseAlarm({ alarms, cluster }: MachineParts, nowMs: number): Duty | undefined {
     if (!this.#isOverQuota) return undefined;
     const { id } = this.#options;
-    if (alarms.list(AlarmType.NOSPACE).some(({ memberID }) => memberID === id)) {
+    // A joining member learns from its own addition whether it is a read replica, which raises no alarm.
+    if (!cluster.members.has(id)) return undefined;
+    if (cluster.isReplica(id) || alarms.list(AlarmType.NOSPACE).some(({ memberID }) => memberID === id)) {
       this.#isOverQuota = false;
       this.#alarmMs = -REPEAT_MS;
       return undefined;

@@ -25,6 +25,8 @@ export type FollowerProgress = { readonly id: bigint; readonly match: number; re
 type Recovery = { readonly index: number; deadlineMs: number };
 
 export class LogRetention {
+  /** The entries up to this index are kept for nobody once a snapshot covers them. */
+  retiredIndex = 0;
   readonly #options: RetentionOptions;
   readonly #log: PackedLog;
   readonly #recoveries = new Map<bigint, Recovery>();
@@ -51,8 +53,7 @@ export class LogRetention {
     this.#updateRecoveries(followers, nowMs);
     const byCount = this.#snapshotIndex - this.#options.catchUpEntries;
     const index = Math.min(Math.max(byCount, this.#indexByBytes(followers)), this.#recoveryIndex(followers));
-    const { unreadableIndex } = log.reads;
-    const cut = unreadableIndex <= this.#snapshotIndex ? Math.max(index, unreadableIndex) : index;
+    const cut = Math.max(index, this.#ifCovered(log.reads.unreadableIndex), this.#ifCovered(this.retiredIndex));
     if (cut >= log.firstIndex()) log.compact(cut);
   }
 
@@ -69,6 +70,11 @@ export class LogRetention {
 
   get #snapshotIndex(): number {
     return this.#log.snapshot().metadata.index;
+  }
+
+  /** Returns the index if the snapshot covers it, and otherwise 0. */
+  #ifCovered(index: number): number {
+    return index <= this.#snapshotIndex ? index : 0;
   }
 
   #updateRecoveries(followers: readonly FollowerProgress[], nowMs: number): void {

@@ -1,6 +1,7 @@
 /** The periodic work at the end of a step: backend commits, raft snapshots, and the slices of a compaction. */
 import type { HostBackend } from "@quorate/base";
-import type { ConfState, Snapshot, SnapshotMetadata } from "@quorate/proto";
+import { type ConfChangeOutcome, hasReplicaFormat } from "@quorate/machine";
+import type { ConfChange, ConfState, Snapshot, SnapshotMetadata } from "@quorate/proto";
 import type { Applier } from "./applier.ts";
 import { BackendCommits } from "./backend-commits.ts";
 import { CompactionSchedule } from "./compaction-schedule.ts";
@@ -16,6 +17,8 @@ export class Maintenance {
   readonly #snapshots: SnapshotPolicy;
   readonly #raft: RaftDriver;
   readonly #minCompactionCommit: number;
+  /** The index of the last applied entry in the replica format that may still be in the log, or 0. */
+  #replicaFormatIndex: number;
 
   constructor(
     options: MemberOptions,
@@ -28,7 +31,8 @@ export class Maintenance {
     this.#commits = new BackendCommits(options, ports.backendBytes);
     this.#compaction = new CompactionSchedule(options, ports.now);
     this.#snapshots = new SnapshotPolicy(logLimits(options), start.snapshotIndex);
-    if (start.mayHaveDowngraded === true) this.#snapshots.downgraded(start.machine.appliedIndex);
+    if (start.needsSnapshot === true) this.#snapshots.require(start.machine.appliedIndex);
+    this.#replicaFormatIndex = start.replicaFormatIndex ?? 0;
   }
 
   /** Returns the duration of a compaction that ended in this step. */
@@ -39,7 +43,9 @@ export class Maintenance {
     const { index, term, backend, machine } = applier;
     this.#commits.step(backend, { index, term }, nowMs);
     const { store, cluster } = machine.parts;
-    this.#snapshots.downgraded(machine.downgradeIndex);
+    this.#snapshots.require(machine.downgradeIndex);
+    // Once the replicas are gone, an etcd may join, and must not be sent their entries.
+    if (this.#replicaFormatIndex > 0 && cluster.replicaCount === 0) this.#raft.retireLog(this.#replicaFormatIndex);
     // A snapshot of term 1 marks a restored member, and would make peers refuse a founder that starts late.
     const isDue = term > 1 && this.#snapshots.isDue(index, this.#raft.bytesSinceSnapshot);
     if (isDue) {
@@ -53,12 +59,20 @@ export class Maintenance {
     return this.#compaction.step(store, nowMs, effects, commit);
   }
 
-  /** Returns the snapshot that a downgrade still needs when the member stops, if the backend has committed enough. */
+  /** Returns the snapshot that is still required when the member stops, if the backend has committed enough. */
   lastSnapshot<W>(applier: Applier<W>, confState: ConfState): Snapshot | undefined {
     const { index, term, backend, machine, isInstalling, isMidEntry } = applier;
-    if (!this.#snapshots.lacksDowngrade || isInstalling || isMidEntry || term <= 1) return undefined;
+    if (!this.#snapshots.lacksRequired || isInstalling || isMidEntry || term <= 1) return undefined;
     this.#snapshots.capture({ index, term }, confState, v2Document(machine.parts.cluster));
     return this.#snapshots.takeSavable(backend.committed);
+  }
+
+  /** Notes the membership change that was applied at `index`. */
+  membershipChanged(index: number, change: ConfChange, outcome: ConfChangeOutcome): void {
+    const isNewFormat = hasReplicaFormat(change);
+    if (isNewFormat) this.#replicaFormatIndex = index;
+    if (isNewFormat || (outcome.kind === "applied" && outcome.member.isReplica === true))
+      this.#snapshots.require(index);
   }
 
   commitStartedMs(backend: HostBackend): number | undefined {

@@ -67,8 +67,10 @@ export type MemberStart = {
   readonly backend: HostBackend;
   /** The newest raft snapshot on disk; 0 for none. */
   readonly snapshotIndex: number;
-  /** The cluster version may have fallen since the newest snapshot. */
-  readonly mayHaveDowngraded?: boolean;
+  /** Since the last snapshot the cluster version may have fallen, or a read replica may have come or gone. */
+  readonly needsSnapshot?: boolean;
+  /** The index of the last applied entry in the replica format that follows the snapshot, or 0. */
+  readonly replicaFormatIndex?: number;
   readonly confState: ConfState;
   /** The founding members, if this start bootstraps the cluster. */
   readonly bootstrap: readonly Peer[] | undefined;

@@ -16,7 +16,7 @@ import type { Peer } from "@quorate/raft";
 import type { ReplicatedState } from "./applier.ts";
 import type { MemberStart } from "./member-options.ts";
 import { PackedLog } from "./packed-log.ts";
-import { mayHaveDowngraded } from "./past-downgrade.ts";
+import { pastChanges } from "./past-changes.ts";
 
 /** What the log on disk holds. */
 export type FoundLog = {
@@ -70,7 +70,7 @@ export function memberStart(
     machine,
     backend,
     snapshotIndex: snapshot.index,
-    mayHaveDowngraded: mayHaveDowngraded(machine, log.entries),
+    ...pastChanges(machine, log.snapshot, log.entries),
     confState,
     bootstrap: isEmpty ? bootstrap : undefined,
   };

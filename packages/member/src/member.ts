@@ -159,6 +159,7 @@ export class Member<W> {
     }
     if (isBackendBehind) effects.stepAgainMs = BACKEND_POLL_MS;
     raft.releaseMessages(nowMs, effects);
+    raft.releaseSnapshots(this.machine.parts.cluster, effects);
     effects.readLog = raft.takeLogRead();
     return effects;
   }

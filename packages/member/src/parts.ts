@@ -46,9 +46,11 @@ export function newParts<W>(options: MemberOptions, start: MemberStart, ports: M
   const ids = new RequestIds(options.id, options.startedAtMs);
   const raft = new RaftDriver(options, start, ports.backendBytes);
   const proposals = new Proposals<W>(timeoutMs);
-  const applier = new Applier(
+  // A read replica has no quota of its own, because it must neither fail an applied write nor raise an alarm.
+  const backendBytes = (): number => (applier.machine.parts.cluster.isReplica(options.id) ? 0 : ports.backendBytes());
+  const applier: Applier<W> = new Applier(
     proposals,
-    { quotaBytes, backendBytes: ports.backendBytes, figures: ports.figures },
+    { quotaBytes, backendBytes, figures: ports.figures },
     start,
     applied,
   );

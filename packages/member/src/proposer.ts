@@ -3,7 +3,7 @@
  * proposals to raft together. Proposals wait here during an election or a transfer: both are shorter than their
  * timeout.
  */
-import type { Requester } from "@quorate/machine";
+import { encodeMembershipEntry, type Requester } from "@quorate/machine";
 import {
   type Entry,
   encodeInternalRaftRequest,
@@ -13,7 +13,6 @@ import {
   newRequestHeader,
   newV2Request,
 } from "@quorate/proto";
-import { encodeConfChange } from "@quorate/raft";
 import type { Answers } from "./answers.ts";
 import type { Backlog } from "./backlog.ts";
 import type { OwnProposal } from "./duties.ts";
@@ -68,7 +67,7 @@ export class Proposer<W> {
   /** Accepts a membership change, or responds with the reason why not. */
   changeMembership({ change, waiter }: EventOf<W, "changeMembership">, nowMs: number): void {
     if (this.#parts.backlog.isTooLong(false)) this.#parts.answers.fail(waiter, "TooManyRequests");
-    else this.#add(change.id, newEntry(encodeConfChange({ kind: "v1", change })), waiter, nowMs);
+    else this.#add(change.id, newEntry(encodeMembershipEntry(change)), waiter, nowMs);
   }
 
   /** The member's own request, which is repeated if it is lost. @param requester on whose behalf. */

@@ -3,6 +3,7 @@
  * Raft writes asynchronously: an append leaves as an effect, and its responses come back once it is durable.
  */
 import { assert, EMPTY_BYTES, type Logger, silentLogger } from "@quorate/base";
+import type { Cluster } from "@quorate/machine";
 import {
   type ConfChangeV2,
   type ConfState,
@@ -38,6 +39,7 @@ import { type FollowerProgress, LogRetention } from "./log-retention.ts";
 import { logLimits, type MemberOptions, type MemberStart, raftConfig } from "./member-options.ts";
 import { PackedLog } from "./packed-log.ts";
 import { RepeatedAcks } from "./repeated-acks.ts";
+import { SnapshotQueue } from "./snapshot-queue.ts";
 
 const REQUEST_ID_BYTES = 8;
 /** How long forwarded proposals are held, in election timeouts: enough for one split vote. */
@@ -81,6 +83,7 @@ export class RaftDriver {
   readonly #commits = new DeferredCommits();
   readonly #acks = new RepeatedAcks();
   readonly #pacer = new AppendPacer();
+  readonly #snapshots = new SnapshotQueue();
   readonly #held: HeldProposals;
   readonly #backlog: LogBacklog;
   /** The leader and role that were last reported to the member. */
@@ -217,6 +220,7 @@ export class RaftDriver {
   }
 
   reportSnapshot(id: bigint, outcome: SnapshotStatus, nowMs: number): void {
+    this.#snapshots.sent(id);
     this.#retention.sent(id, nowMs);
     this.#node.reportSnapshot(id, outcome);
   }
@@ -322,6 +326,27 @@ export class RaftDriver {
     this.#pacer.pace(nowMs, effects);
   }
 
+  /** Starts the transfers of the snapshots that need not wait any longer. */
+  releaseSnapshots(cluster: Cluster, effects: RaftEffects): void {
+    if (this.#snapshots.isEmpty) return;
+    const awaited: bigint[] = [];
+    this.#node.withProgress((id, { state }) => {
+      if (state === ProgressState.Snapshot) awaited.push(id);
+    });
+    for (const m of this.#snapshots.take(
+      (id) => cluster.isReplica(id),
+      (id) => awaited.includes(id),
+    )) {
+      this.#retention.sending(m.to, this.#log.snapshot().metadata.index);
+      effects.snapshots.push(m);
+    }
+  }
+
+  /** Stops sending the entries up to `index` to anyone, as soon as a snapshot covers them. */
+  retireLog(index: number): void {
+    this.#retention.retiredIndex = index;
+  }
+
   /** The entries that a follower needs from disk, unless a read is in progress. */
   takeLogRead(): LogRange | undefined {
     return this.#log.reads.start();
@@ -360,11 +385,10 @@ export class RaftDriver {
       this.#commitIndex = hardState.commit;
     }
     const { append, apply, messages } = splitReady(ready);
+    if (softState !== undefined) this.#snapshots.reset();
     for (const m of messages) {
-      if (m.type === MessageType.MsgSnap) {
-        this.#retention.sending(m.to, m.snapshot?.metadata.index ?? 0);
-        effects.snapshots.push(m);
-      } else this.#commits.post(m, effects.messages);
+      if (m.type === MessageType.MsgSnap) this.#snapshots.add(m);
+      else this.#commits.post(m, effects.messages);
     }
     if (apply !== undefined) {
       this.#applyingIndex = apply.entries[apply.entries.length - 1]!.index;

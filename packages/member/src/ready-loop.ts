@@ -134,7 +134,7 @@ export class ReadyLoop<W> {
   }
 
   #takeApplied(event: ApplyEvent): void {
-    const { raft, duties, confChanges, applier, proposals, answers } = this.#parts;
+    const { raft, duties, confChanges, applier, proposals, answers, maintenance } = this.#parts;
     switch (event.kind) {
       case "batchApplied":
         return raft.respond(event.responses, this.#effects);
@@ -148,6 +148,7 @@ export class ReadyLoop<W> {
       case "confChange": {
         const { change, outcome } = event;
         confChanges.applied(change, outcome, applier.machine.parts.cluster, this.#effects);
+        maintenance.membershipChanged(applier.index, change, outcome);
         const waiter = change.id === 0n ? undefined : proposals.take(change.id);
         if (waiter !== undefined) answers.end(waiter, outcome.kind === "applied" ? undefined : outcome.code);
         return;

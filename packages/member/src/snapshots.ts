@@ -6,7 +6,8 @@
  *   enough entries or bytes applied -> captured -> backend committed that far -> file saved -> log compacted
  *
  * A snapshot is also due when the cluster version falls, as in etcd. At its start etcd replays the versions that follow
- * the last snapshot, and panics at one that is newer than itself.
+ * the last snapshot, and panics at one that is newer than itself. For the same reason a snapshot is due when a read
+ * replica is added or removed.
  */
 import { type AppliedPosition, assert } from "@quorate/base";
 import { type ConfState, newSnapshot, newSnapshotMetadata, type Snapshot, type SnapshotMetadata } from "@quorate/proto";
@@ -23,7 +24,7 @@ export class SnapshotPolicy {
   #lastIndex: number;
   #captured: Snapshot | undefined;
   #isSaving = false;
-  #downgradeIndex = 0;
+  #requiredIndex = 0;
 
   /** @param lastIndex of the newest snapshot on disk, 0 for none. */
   constructor(options: SnapshotPolicyOptions, lastIndex: number) {
@@ -31,20 +32,20 @@ export class SnapshotPolicy {
     this.#lastIndex = lastIndex;
   }
 
-  /** Notes that the cluster version fell at or before the applied `index`. */
-  downgraded(index: number): void {
-    this.#downgradeIndex = Math.max(this.#downgradeIndex, index);
+  /** Requires a snapshot that covers the applied `index`, so that an older program does not replay the log up to it. */
+  require(index: number): void {
+    this.#requiredIndex = Math.max(this.#requiredIndex, index);
   }
 
-  /** Whether the cluster version has fallen since the last snapshot that is saved or being saved. */
-  get lacksDowngrade(): boolean {
-    return this.#downgradeIndex > this.#lastIndex;
+  /** Whether a required snapshot is neither saved nor being saved. */
+  get lacksRequired(): boolean {
+    return this.#requiredIndex > this.#lastIndex;
   }
 
   /** True if a snapshot is due at the applied `index`, which is `bytes` after the last one. */
   isDue(index: number, bytes: number): boolean {
     if (this.#captured !== undefined || this.#isSaving) return false;
-    if (this.lacksDowngrade) return true;
+    if (this.lacksRequired) return true;
     const count = index - this.#lastIndex;
     return count >= this.#options.snapshotCount || (count > 0 && bytes >= this.#options.snapshotBytes);
   }

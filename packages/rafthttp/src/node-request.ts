@@ -156,14 +156,15 @@ export function exchange(
     readonly body?: Uint8Array | AsyncIterable<Uint8Array>;
     /** Called with each chunk of an iterable body once the socket no longer needs it. */
     readonly onWritten?: (chunk: Uint8Array) => void;
+    readonly signal?: AbortSignal | undefined;
     readonly deadlineMs: number;
   },
 ): Promise<Answer> {
   return new Promise((resolve, reject) => {
-    const { method, url, path, headers, body, deadlineMs } = request;
+    const { method, url, path, headers, body, signal, deadlineMs } = request;
     const failed = (cause: unknown): void =>
       reject(new RafthttpError("Unreachable", `${method} ${url}${path} failed: ${String(cause)}`, cause));
-    const outgoing = dialer.open(url, { method, path, headers }, false);
+    const outgoing = dialer.open(url, { method, path, headers, signal }, false);
     outgoing.setTimeout(deadlineMs, () => outgoing.destroy(new Error("no answer in time")));
     outgoing.on("error", failed);
     // The fallback if no other event fires, as after an unrequested protocol upgrade.

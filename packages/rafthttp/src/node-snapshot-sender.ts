@@ -32,6 +32,8 @@ type SnapshotOffer = {
   readonly preferred?: { readonly format: string; readonly open: () => Promise<AsyncIterable<Uint8Array>> } | undefined;
   /** Called with each chunk that has been sent, whose memory may then be freed. */
   readonly release?: (chunk: Uint8Array) => void;
+  /** Aborts the transfer, which is then reported as failed. */
+  readonly signal?: AbortSignal;
   /** Called once when the attempt is over, also if it was never opened. */
   readonly close: () => void;
 };
@@ -66,6 +68,7 @@ export async function sendSnapshot(deps: SnapshotSenderDeps, m: Message, backend
       onWritten: (chunk: Uint8Array): void => {
         if (chunk !== head && "format" in backend) backend.release?.(chunk);
       },
+      signal: "format" in backend ? backend.signal : undefined,
       deadlineMs: ANSWER_WITHIN_MS,
     };
     checkPostAnswer(await exchange(dialer, request), url);

@@ -20,7 +20,7 @@ import type { HealthDeps, Services } from "@quorate/fronts";
 import { Router, Turn } from "@quorate/grpc";
 import { checkPortsFree, type Traces } from "@quorate/http";
 import type { MemberInspector } from "@quorate/inspect";
-import { type ClusterMember, SimpleTokens } from "@quorate/machine";
+import { type ClusterMember, SimpleTokens, withoutOtherReplicas } from "@quorate/machine";
 import { isDamage, minLeaseTtl } from "@quorate/member";
 import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import type { DataDir, DataDirLock } from "@quorate/storage";
@@ -31,7 +31,7 @@ import { askClusterVersion } from "./bootstrap/node-join.ts";
 import { type KnownPeers, lostDiskDeps, undoFirstStart, verifyRestart } from "./bootstrap/node-lost-disk.ts";
 import { planStart, type StartPlan } from "./bootstrap/node-start-plan.ts";
 import type { Config } from "./config/config.ts";
-import { promoteIfJoining } from "./join/node-joining.ts";
+import { finishOwnJoin } from "./join/node-joining.ts";
 import type { MemberServerDeps, MemberServerOptions } from "./member/node-member-parts.ts";
 import { MemberServer } from "./member/node-member-server.ts";
 import { type FirstStart, type OpenedMember, openMember } from "./member/node-open-member.ts";
@@ -96,7 +96,7 @@ export async function openServer(
     });
     await server.open(plan);
     if (effective.forceNewCluster) deps.onForced();
-    promoteIfJoining(options, dir, server, logger);
+    finishOwnJoin(options, dir, server, logger);
     return server;
   } catch (error) {
     peerClient.close();
@@ -207,9 +207,9 @@ class QuorateServer implements RunningServer {
     }
   }
 
-  #knownPeers({ id, state }: OpenedMember, first: readonly ClusterMember[]): KnownPeers {
-    const { cluster } = state.machine.parts;
-    return { client: this.#deps.peerClient, id, others: cluster.members.size > 0 ? cluster.list() : first };
+  #knownPeers(opened: OpenedMember, first: readonly ClusterMember[]): KnownPeers {
+    const { id } = opened;
+    return { client: this.#deps.peerClient, id, others: withoutOtherReplicas(membersOf(opened, first), id) };
   }
 
   stop(): void {
@@ -348,7 +348,7 @@ class QuorateServer implements RunningServer {
 
   /** Starts ticking and connects to the known peers. */
   #begin(member: MemberServer, opened: OpenedMember, first: readonly ClusterMember[]): void {
-    const peers = this.#knownPeers(opened, first).others.map(({ id, peerUrls }) => [id, peerUrls] as const);
+    const peers = membersOf(opened, first).map(({ id, peerUrls }) => [id, peerUrls] as const);
     member.start(peers, this.#inspector?.recorder);
     const isAlone = opened.start.confState.voters.length === 1 && opened.start.confState.voters[0] === opened.id;
     // The only voter need not wait for an election timeout.
@@ -472,6 +472,11 @@ class QuorateServer implements RunningServer {
       await this.#opened.storage.close();
     }
   }
+}
+
+function membersOf({ state }: OpenedMember, first: readonly ClusterMember[]): readonly ClusterMember[] {
+  const { cluster } = state.machine.parts;
+  return cluster.members.size > 0 ? cluster.list() : first;
 }
 
 /** Returns a function that runs one step, and returns true once the work is done. */

@@ -38,6 +38,7 @@ const SERVICE_ERROR_TEXTS = {
   DashboardReadOnly: "quorate: the dashboard is read-only on this member",
   LoginPossible: "quorate: this member has a leader: log in instead of sending the password",
   LearnerNotDefragmented: "quorate: a learner refuses to defragment",
+  ReplicaNotPromoted: "quorate: a read replica cannot be promoted: remove it, and join again without --replica",
   HistoryPending: "quorate: the member does not know its history ID yet",
   CatchingUp: "quorate: the member is catching up with the cluster",
 } as const;
@@ -129,6 +130,7 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   DashboardReadOnly: FailedPrecondition,
   LoginPossible: FailedPrecondition,
   LearnerNotDefragmented: FailedPrecondition,
+  ReplicaNotPromoted: FailedPrecondition,
   HistoryPending: Unavailable,
   CatchingUp: Unavailable,
 };

@@ -2,10 +2,20 @@
  * Membership changes on the proposing member: the strict reconfiguration checks, and the proposal. Whether a change is
  * valid is decided when it is applied, identically on every member.
  */
-import { type ClusterMember, encodeContext, mayAddVoter, mayPromote, mayRemove, newMember } from "@quorate/machine";
+import {
+  type ClusterMember,
+  encodeContext,
+  mayAddVoter,
+  mayPromote,
+  mayRemove,
+  newMember,
+  REPLICA_FORMAT,
+} from "@quorate/machine";
 import type { FailureCode } from "@quorate/member";
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
+import { type Status, statusOf } from "../call/statuses.ts";
 import type { Confirmed, EtcdServer } from "../etcd-server.ts";
+import { checkReplicaSupport } from "./replica-support.ts";
 
 /** A connection counts once it has been up for this long (etcd: HealthInterval). */
 const HEALTH_INTERVAL_MS = 5_000;
@@ -14,14 +24,35 @@ const APPLY_WAIT_MS = 1_000;
 /** The share of the leader's log that a learner must have to become a voter. */
 const READY_SHARE = 0.9;
 
-export function addMember(server: EtcdServer, member: ClusterMember, confirmed: Confirmed): void {
+type Added = (refusal: Status | undefined) => void;
+
+/** Adds a voter, a learner or a read replica. etcd's format is used whenever it has the same result. */
+export function addMember(server: EtcdServer, member: ClusterMember, done: Added): void {
+  if (member.isReplica === true) return addInReplicaFormat(server, member, done);
   const refusal = server.limits.strictReconfigCheck ? refuseAdd(server, member) : undefined;
-  if (refusal !== undefined) return confirmed(refusal);
+  if (refusal !== undefined) return done(statusOf(refusal));
   const { ConfChangeAddNode, ConfChangeAddLearnerNode } = ConfChangeType;
-  server.changeMembership(
-    describe(member.isLearner ? ConfChangeAddLearnerNode : ConfChangeAddNode, member, false),
-    confirmed,
-  );
+  const change = describe(member.isLearner ? ConfChangeAddLearnerNode : ConfChangeAddNode, member, false);
+  const { cluster } = server.machine.parts;
+  if (member.isLearner && cluster.replicaCount > 0 && cluster.check(change).kind === "rejected")
+    return addInReplicaFormat(server, member, done);
+  server.changeMembership(change, (failure) => done(failure && statusOf(failure)));
+}
+
+function addInReplicaFormat(server: EtcdServer, member: ClusterMember, done: Added): void {
+  const context = encodeContext({ member, isPromote: false, replicaFormat: REPLICA_FORMAT });
+  const change = newConfChange({ type: ConfChangeType.ConfChangeAddLearnerNode, nodeId: member.id, context });
+  const confirmed: Confirmed = (failure) => done(failure && statusOf(failure));
+  // The read makes sure that this member knows every member that must be asked.
+  server.confirmRead((failure) => {
+    if (failure !== undefined) return confirmed(failure);
+    const checked = server.machine.parts.cluster.check(change);
+    if (checked.kind === "rejected") return confirmed(checked.code);
+    checkReplicaSupport(server, (refusal) => {
+      if (refusal === undefined) server.changeMembership(change, confirmed);
+      else done(refusal);
+    });
+  });
 }
 
 export function removeMember(server: EtcdServer, id: bigint, confirmed: Confirmed): void {
@@ -69,6 +100,7 @@ function refuseRemove(server: EtcdServer, id: bigint): FailureCode | undefined {
 
 function refusePromote(server: EtcdServer, id: bigint): FailureCode | undefined {
   if (!server.raft.isLeader) return "NotLeader";
+  if (server.machine.parts.cluster.isReplica(id)) return "MemberNotLearner";
   const progress = server.learnerProgress(id);
   if (progress === undefined) return "MemberNotFound";
   if (progress.match < progress.leaderMatch * READY_SHARE) return "LearnerNotReady";

@@ -62,17 +62,19 @@ export class ClusterService {
   }
 
   #add(request: MemberAddRequest, call: Call<MemberAddRequest, MemberAddResponse>): void {
-    const peerUrls = checkedUrls(request.peerURLs);
+    const peerUrls = checkedUrls((request.replica ?? request).peerURLs);
     if (peerUrls === undefined) return failCall(call, "MemberBadURLs");
     const id = addedMemberId(peerUrls, this.#deps.unixSeconds(), this.#deps.sha1);
-    const member = newMember({ id, peerUrls, isLearner: request.isLearner });
-    addMember(this.#server, member, (failure) => {
-      if (failure !== undefined) failCall(call, failure);
+    const isReplica = request.replica !== undefined;
+    const member = newMember({ id, peerUrls, isLearner: request.isLearner || isReplica, isReplica });
+    addMember(this.#server, member, (refusal) => {
+      if (refusal !== undefined) call.fail(refusal.code, refusal.message);
       else call.respond({ ...this.#members(), member: toWire(member) });
     });
   }
 
   #promote({ ID }: MemberPromoteRequest, call: Call<MemberPromoteRequest, MemberPromoteResponse>): void {
+    if (this.#server.machine.parts.cluster.isReplica(ID)) return failCall(call, "ReplicaNotPromoted");
     promoteMember(this.#server, ID, (failure) => {
       if (failure !== "NotLeader") {
         this.#deps.onPromotion?.(failure);
@@ -122,6 +124,6 @@ function checkedUrls(urls: readonly string[]): string[] | undefined {
   }
 }
 
-function toWire({ id, name, peerUrls, clientUrls, isLearner }: ClusterMember): WireMember {
-  return { ID: id, name, peerURLs: [...peerUrls], clientURLs: [...clientUrls], isLearner };
+function toWire({ id, name, peerUrls, clientUrls, isLearner, isReplica = false }: ClusterMember): WireMember {
+  return { ID: id, name, peerURLs: [...peerUrls], clientURLs: [...clientUrls], isLearner, isReplica };
 }

@@ -65,7 +65,7 @@ export class DashboardService {
       const member = this.#server.machine.parts.cluster.members.get(memberId);
       if (member === undefined) failCall(call, "MemberNotFound");
       // Its own refusal would make the client take this member for a learner.
-      else if (member.isLearner) failCall(call, "LearnerNotDefragmented");
+      else if (member.isLearner && member.isReplica !== true) failCall(call, "LearnerNotDefragmented");
       else passOn(inspector, { memberId, method: MaintenanceService.defragment, request: {} }, call);
     });
   }

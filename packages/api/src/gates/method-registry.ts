@@ -95,7 +95,7 @@ export class MethodRegistry {
       if (!this.#servingGate.passes(withoutData)) return hold(request, received);
       const account = gates.openAccount(request, received);
       const call = account === undefined ? received : new AccountedCall(received, account, deps);
-      if (isLearner(this.#server) && !(onLearner?.(request) ?? false))
+      if (isPlainLearner(this.#server) && !(onLearner?.(request) ?? false))
         failCallAs(this.#server.version, call, "NotSupportedForLearner");
       else if (!this.#admit(call, isStream)) return;
       else if (call.client.wantsLeader) this.leaderGate.admit(call, isStream, () => gates.admit(request, call));
@@ -115,7 +115,7 @@ export class MethodRegistry {
       handle(new GatedStream(call, gates, deps));
     };
     const admit = (call: Call<Req, Res>, start: () => void): void => {
-      if (isLearner(this.#server) && needs.onLearner === undefined)
+      if (isPlainLearner(this.#server) && needs.onLearner === undefined)
         failCallAs(this.#server.version, call, "NotSupportedForLearner");
       else if (!this.#admit(call, true)) return;
       else if (call.client.wantsLeader) this.leaderGate.admit(call, true, start);
@@ -213,4 +213,13 @@ function shortNameOf({ path }: { readonly path: string }): string {
 function typeOf(isClientStreaming: boolean, isServerStreaming: boolean): MethodType {
   if (isClientStreaming) return isServerStreaming ? "bidi_stream" : "client_stream";
   return isServerStreaming ? "server_stream" : "unary";
+}
+
+export function isReplica({ machine, memberId }: Pick<EtcdServer, "machine" | "memberId">): boolean {
+  return machine.parts.cluster.isReplica(memberId);
+}
+
+/** Whether the member has the restrictions of etcd's learners, which a read replica does not have. */
+export function isPlainLearner(server: EtcdServer): boolean {
+  return isLearner(server) && !isReplica(server);
 }

@@ -19,7 +19,10 @@ export class QuotaGate {
   fits(cost: number): boolean {
     if (cost > 0 && this.#server.isDiskLow) return false;
     const { quotaBytes } = this.#server.limits;
-    return quotaBytes === Number.POSITIVE_INFINITY || fitsQuota(this.#server.backendSize.sizeBytes, cost, quotaBytes);
+    if (quotaBytes === Number.POSITIVE_INFINITY || fitsQuota(this.#server.backendSize.sizeBytes, cost, quotaBytes))
+      return true;
+    // A read replica raises no alarm. The voters check their own quotas when they apply its writes.
+    return this.#server.machine.parts.cluster.isReplica(this.#server.memberId);
   }
 
   /** Raises this member's NOSPACE alarm, and calls back after the attempt. The request is refused either way. */

@@ -34,7 +34,7 @@ import { newHeader } from "../call/header.ts";
 import { historyIdFor, mustAwaitHistory } from "../call/history.ts";
 import { failCall, failCallAs, statusOf } from "../call/statuses.ts";
 import type { EtcdServer, Failed } from "../etcd-server.ts";
-import { isLearner, type MethodRegistry } from "../gates/method-registry.ts";
+import { isLearner, isReplica, type MethodRegistry } from "../gates/method-registry.ts";
 import type { HealthService } from "../health/health-service.ts";
 import { METHODS } from "../methods.ts";
 import {
@@ -143,6 +143,7 @@ export class MaintenanceService {
       raftAppliedIndex: raft.appliedIndex,
       errors,
       isLearner: isLearner(server),
+      isReplica: isReplica(server),
       storageVersion: this.#storageVersion(),
       // -1 is no limit, as in the flag.
       dbSizeQuota: Number.isFinite(limits.quotaBytes) ? limits.quotaBytes : -1,

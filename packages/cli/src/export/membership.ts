@@ -1,7 +1,7 @@
 /** Computes a cluster's members and version from a backend that is behind its log, as after a crash. */
 import type { MemoryBackend } from "@quorate/base";
-import { type ClusterMember, isV2Request, openMachine } from "@quorate/machine";
-import { decodeConfChange, decodeInternalRaftRequest, type Entry, EntryType } from "@quorate/proto";
+import { type ClusterMember, decodeMembershipEntry, isV2Request, openMachine } from "@quorate/machine";
+import { decodeInternalRaftRequest, type Entry, EntryType } from "@quorate/proto";
 
 export type Membership = { readonly members: readonly ClusterMember[]; readonly version: string | undefined };
 
@@ -9,10 +9,12 @@ export type Membership = { readonly members: readonly ClusterMember[]; readonly 
 export function clusterAfter(rows: MemoryBackend, entries: readonly Entry[]): Membership {
   const machine = openMachine(rows, { maxLearners: Number.MAX_SAFE_INTEGER });
   const options = { isWanted: () => false, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };
-  for (const { type, data } of entries) {
+  for (const entry of entries) {
+    const { type, data } = entry;
     if (data === undefined || data.length === 0) continue;
     const index = machine.appliedIndex + 1;
-    if (type === EntryType.EntryConfChange) machine.applyConfChange(index, decodeConfChange(data));
+    const change = decodeMembershipEntry(entry);
+    if (change !== undefined) machine.applyConfChange(index, change);
     else if (type === EntryType.EntryNormal && isAboutCluster(data)) machine.apply({ index, data }, options);
   }
   const { cluster } = machine.parts;

@@ -3,8 +3,10 @@
  * same revision, and blames every member that differs from the majority, itself included. Such a member repairs itself
  * if it can. Otherwise the CORRUPT alarm stops all writes until an operator has replaced it. After compactions, members
  * compare their digests instead if all have them, so that a compaction need not read every row.
+ *
+ * A read replica runs the same checks for itself alone, and never raises the alarm.
  */
-import { hashKv } from "@quorate/api";
+import { hashKv, isReplica } from "@quorate/api";
 import { type Cancel, idToHex, messageOf } from "@quorate/base";
 import type { HashResult } from "@quorate/mvcc";
 import type { RepairMonitor } from "../repair/monitor.ts";
@@ -13,10 +15,13 @@ import { type CheckerDeps, type Comparison, compareHashes, describeMismatch, rai
 import { DigestCheck } from "./digest-check.ts";
 import { MixedChecker, type MixedPace } from "./mixed-checker.ts";
 import { HASH_TIMEOUT_MS, revisionToAsk } from "./peer-hash.ts";
-import { corruptMembers, WHOLE_CLUSTER } from "./verdict.ts";
+import { areSame, corruptMembers, WHOLE_CLUSTER } from "./verdict.ts";
 
 /** A store up to this size is hashed in a moment, so its HashKV at a compacted revision stays exactly as in etcd. */
 const ALWAYS_HASHED_BYTES = 4 * 1024 * 1024;
+
+const REPLICA_DIFFERS =
+  "this read replica has other data than the voters: move its directory aside, and join again with --replica --replace";
 
 export type CorruptionCheckerOptions = {
   /** Between two comparisons of all data; 0 turns them off. */
@@ -85,6 +90,7 @@ export class CorruptionChecker {
   /** A leader that is an etcd may have its checks turned off. */
   get #isInCharge(): boolean {
     const { kinds } = this.#mixed;
+    if (isReplica(this.#deps.server)) return !kinds.isMixed;
     return kinds.isMixed ? kinds.isFirst : this.#deps.server.raft.isLeader;
   }
 
@@ -144,10 +150,22 @@ export class CorruptionChecker {
       return done(false);
     } else if (corrupt.includes(WHOLE_CLUSTER) && !comparison.hasAllVoters) {
       logger.error("found hash mismatch, but too few members respond to tell whose data is wrong", { revision });
+    } else if (isReplica(server)) {
+      this.#judgeReplica(corrupt, comparison, asked);
     } else if (server.raft.isLeader) {
       return this.#blame(corrupt, comparison, asked, () => done(isComplete));
     }
     done(isComplete);
+  }
+
+  /** A replica that differs from the voters repairs itself or exits. Beside a sole voter, its copy may be the right one. */
+  #judgeReplica(corrupt: readonly bigint[], comparison: Comparison, revision: number): void {
+    const { server, logger } = this.#deps;
+    const isBlamed = corrupt.includes(server.memberId);
+    if (!isBlamed && !areSame(new Map([...comparison.hashes].filter(([id]) => id !== server.memberId)))) return;
+    logger.error("found hash mismatch between this read replica and the voters", describeMismatch(server, comparison));
+    if (isBlamed && this.#repair?.mode === "all") this.#repair.check(revision);
+    else server.fail?.(new Error(REPLICA_DIFFERS));
   }
 
   /** @param revision At which the blamed members can repeat the comparison. */

@@ -1,7 +1,7 @@
 /** The steps that the checks of a running member share: collecting the peers' hashes, and raising the CORRUPT alarm. */
 import { type EtcdServer, type HashKvResult, hashKv } from "@quorate/api";
 import { assert, idToHex } from "@quorate/base";
-import type { ClusterMember } from "@quorate/machine";
+import { type ClusterMember, withoutOtherReplicas } from "@quorate/machine";
 import type { HashResult } from "@quorate/mvcc";
 import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
 import { gather } from "../gather.ts";
@@ -53,7 +53,7 @@ export function compareHashes(
 ): void {
   const { revision } = own;
   assert(revision > 0, "0 means the latest revision, which differs between members");
-  const members = server.machine.parts.cluster.list();
+  const members = comparedMembers(server);
   const hashes = new Map([[server.memberId, own.hash]]);
   const next = ([peer, ...rest]: readonly ClusterMember[], slowestMs: number): void => {
     if (peer === undefined) return done({ revision, hashes, ...coverageOf(server, hashes), slowestMs });
@@ -116,10 +116,13 @@ function awaitPeerHash(
   ask(1);
 }
 
+/** Read replicas compare themselves with the others, so that none of them can delay a check or cause an alarm. */
+export function comparedMembers({ machine, memberId }: EtcdServer): ClusterMember[] {
+  return withoutOtherReplicas(machine.parts.cluster.list(), memberId);
+}
+
 export function connectedPeers(server: EtcdServer): ClusterMember[] {
-  return server.machine.parts.cluster
-    .list()
-    .filter(({ id }) => id !== server.memberId && server.activeSince(id) !== undefined);
+  return comparedMembers(server).filter(({ id }) => id !== server.memberId && server.activeSince(id) !== undefined);
 }
 
 /** Tells how much of the cluster the compared members are. */
@@ -127,7 +130,7 @@ export function coverageOf(
   server: EtcdServer,
   compared: Pick<ReadonlySet<bigint>, "has">,
 ): Pick<Comparison, "hasAllVoters" | "isComplete"> {
-  const missing = server.machine.parts.cluster.list().filter(({ id }) => !compared.has(id));
+  const missing = comparedMembers(server).filter(({ id }) => !compared.has(id));
   const hasAllVoters = missing.every(({ isLearner }) => isLearner);
   return { hasAllVoters, isComplete: hasAllVoters && missing.every(({ id }) => server.activeSince(id) === undefined) };
 }

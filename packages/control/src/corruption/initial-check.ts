@@ -48,7 +48,7 @@ export function initialCheck(
   failed: (error: unknown) => void,
 ): void {
   const { extent, memberId, clusterId, get, logger } = check;
-  const peers = check.members.filter(({ id }) => id !== memberId);
+  const peers = check.members.filter(({ id, isReplica }) => id !== memberId && !isReplica);
   if (extent === "quick" && (peers.length === 0 || check.sizeInUseBytes > QUICK_BYTES)) return done(undefined);
   const local = { "local-member-id": idToHex(memberId) };
   const timeoutMs = extent === "quick" ? QUICK_TIMEOUT_MS : HASH_TIMEOUT_MS;

@@ -2,11 +2,13 @@
  * Tracks which peers run Quorate and which run etcd. A peer is asked once for each connection, because a process that
  * replaces it under the same id and URL has to reconnect. So a stable cluster sends no requests.
  */
+
+import { isReplica } from "@quorate/api";
 import { idToHex, latin1FromBytes } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
 import { gather } from "../gather.ts";
 import { PROGRESS_REPORT_PATH, parseProgressReport } from "../lost-disk/peer-acks.ts";
-import type { CheckerDeps } from "./comparison.ts";
+import { type CheckerDeps, comparedMembers } from "./comparison.ts";
 import { requestDigests } from "./digest-report.ts";
 import { CONNECT_MS } from "./peer-hash.ts";
 
@@ -30,8 +32,8 @@ export class PeerKinds {
 
   /** Asks the peers that have connected since the last call. Calls back with true if one is new or has a new kind. */
   refresh(done: (hasChanged: boolean) => void): void {
-    const { memberId, machine } = this.#deps.server;
-    const peers = machine.parts.cluster.list().filter(({ id }) => id !== memberId);
+    const { server } = this.#deps;
+    const peers = comparedMembers(server).filter(({ id }) => id !== server.memberId);
     gather<ClusterMember, Known | undefined>(
       peers,
       (peer, found) => this.#identify(peer, found),
@@ -59,9 +61,10 @@ export class PeerKinds {
     return this.#known.some(({ hasDigests }) => !hasDigests);
   }
 
-  /** Whether this member has the lowest id of the running Quorate members. They all reach the same result. */
+  /** Whether this member has the lowest id of the running Quorate members other than replicas. They all agree. */
   get isFirst(): boolean {
     const { server } = this.#deps;
+    if (isReplica(server)) return false;
     return !this.#known.some(
       ({ id, kind }) => kind === "quorate" && id < server.memberId && server.activeSince(id) !== undefined,
     );

@@ -35,7 +35,10 @@ export class DiskGuard {
   constructor(deps: DiskGuardDeps) {
     this.#deps = deps;
     this.monitor = new DiskMonitor(deps);
-    this.#policy = new DiskPolicy({ ...deps, checkMajority: (done) => this.poll(() => done(this.#majorityHasSpace)) });
+    this.#policy = new DiskPolicy({
+      ...deps,
+      checkMajority: (done) => this.#pollSpace(() => done(this.#majorityHasSpace)),
+    });
   }
 
   start(): void {
@@ -63,16 +66,28 @@ export class DiskGuard {
     return id === this.#deps.memberId ? this.monitor.level === "enough" : this.#responses.get(id)?.isDiskLow === false;
   }
 
-  /** Asks all members, and calls back with their versions: undefined for one that did not respond. */
+  /**
+   * Asks all members, and calls back with their versions: undefined for one that did not respond. A read replica that
+   * does not respond is left out, so that it blocks no upgrade.
+   */
   poll(done: (versions: (string | undefined)[]) => void): void {
+    this.#pollSpace((responses) => {
+      const replicas = this.#deps.members().filter(({ isReplica }) => isReplica);
+      gather(replicas, this.#deps.requestVersion, (others) =>
+        done([...responses, ...others.filter(Boolean)].map((response) => response?.server)),
+      );
+    });
+  }
+
+  #pollSpace(done: (responses: readonly (PeerVersion | undefined)[]) => void): void {
     const { memberId, version: server, requestVersion } = this.#deps;
-    const members = this.#deps.members();
+    const members = this.#deps.members().filter(({ isReplica }) => !isReplica);
     const ask: DiskGuardDeps["requestVersion"] = (member, respond) =>
       member.id === memberId ? respond({ server, isDiskLow: false }) : requestVersion(member, respond);
     gather(members, ask, (responses) => {
       this.#responses = new Map(members.map(({ id }, i) => [id, responses[i]]));
       this.#isClusterLow = responses.some((response) => response?.isDiskLow) && !this.#majorityHasSpace;
-      done(responses.map((response) => response?.server));
+      done(responses);
     });
   }
 

@@ -15,6 +15,9 @@ import { conflicts, formatLabel, type HistoryLabel, lacksStoredId, parseLabel } 
 import { describeHistory, type HistoryRecord } from "./record.ts";
 
 export const HISTORY_PATH = "/quorate/history";
+const REPLICA_REMEDY =
+  "this read replica may have the newest copy of the old cluster's data, so keep its directory: " +
+  "to follow the new cluster, move it aside and start again with --join ENDPOINTS --replica";
 /** A message quotes at most this many characters of a peer's text. */
 const MAX_TEXT = 256;
 
@@ -136,8 +139,10 @@ function listsUrlOf({ label, members }: Surveyor, { peerUrls }: HistoryReport): 
 export function refusalOf(own: Surveyor, replies: readonly HistoryReply[]): StartError | undefined {
   // A leader proves a quorum, whoever responds at the peers' URLs. Without an ID it may be another history's leader.
   if (own.hasLeader === true && own.label.history.kind === "known") return undefined;
+  const superseding = supersedingPeers(own, replies);
+  if (isReplica(own) && superseding.length > 0) return otherHistory(own, superseding);
   // A restore from a backup changes the cluster ID. Such a cluster counts only if it expects a member at this URL.
-  const restored = supersedingPeers(own, replies).filter(
+  const restored = superseding.filter(
     ({ report }) => !own.isBlank && report.label.clusterId !== own.label.clusterId && listsUrlOf(own, report),
   );
   return refusalBeside(own, [...foreignPeers(own.label, replies), ...restored]);
@@ -159,7 +164,16 @@ function refusalBeside(own: Surveyor, foreign: readonly ForeignPeer[]): StartErr
   const lost = staying.filter(({ peer }) => !peer.isLearner).length;
   const lacksQuorum = (lost > 0 && 2 * (voters - lost) <= voters) || staying.some(({ report }) => report.isStranger);
   if (isBlank ? staying.length === 0 : !lacksQuorum) return undefined;
-  return new StartError("OtherHistory", `${describeConflict(own, foreign)}; ${remedyFor(own)}`);
+  return otherHistory(own, foreign);
+}
+
+function otherHistory(own: Surveyor, foreign: readonly ForeignPeer[]): StartError {
+  const remedy = isReplica(own) ? REPLICA_REMEDY : remedyFor(own);
+  return new StartError("OtherHistory", `${describeConflict(own, foreign)}; ${remedy}`);
+}
+
+function isReplica({ label, members }: Surveyor): boolean {
+  return members.some((member) => member.id === label.memberId && member.isReplica);
 }
 
 function isEmptyStart(history: HistoryRecord): boolean {

@@ -1,15 +1,18 @@
 /**
  * Carries out --join for a member without data: removes its predecessor, adds it as a learner, and later promotes it.
+ * A read replica is added in the same way, and is not promoted.
  * On the way it removes the learners of joins that were abandoned.
  * It waits while the cluster is unreachable or refuses a change for now, and fails only if waiting cannot help.
  */
+
+import { NO_REPLICA_SUPPORT } from "@quorate/api";
 import { type Cancel, idToHex, StartError } from "@quorate/base";
 import { type ClusterMember, newMember } from "@quorate/machine";
 import { ClusterService, type Member, type MemberListResponse } from "@quorate/proto";
 import { gather } from "../gather.ts";
 import { claimVersion, runningClusterVersion, type VersionResponse } from "../version-claim.ts";
 import { askIdleMs, grantLearnerLease, holdLearnerLease, revokeLearnerLease } from "./learner-lease.ts";
-import { type Joiner, type JoinStep, nextStep } from "./next-step.ts";
+import { isPredecessor, type Joiner, type JoinStep, nextStep } from "./next-step.ts";
 import { type CallError, isDenied, type JoinRuntime } from "./ports.ts";
 import { type Retry, retrier } from "./retry.ts";
 
@@ -81,7 +84,8 @@ class Join {
 
   #probe(list: MemberListResponse): void {
     const { askVersion, now } = this.#deps;
-    const members = list.members.map(fromWire);
+    // Other read replicas have no bearing on a join, and a frozen one would delay each step.
+    const members = list.members.map(fromWire).filter((one) => !one.isReplica || isPredecessor(this.#options, one));
     this.#learners = members.flatMap(({ id, isLearner }) => (isLearner ? id : [])).join();
     gather<ClusterMember, VersionResponse | undefined>(members, askVersion, (responses) => {
       const responding = new Set(members.filter((_, i) => responses[i] !== undefined).map(({ id }) => id));
@@ -137,21 +141,37 @@ class Join {
     const { call, logger, now } = this.#deps;
     if (this.#noRoom?.learners === this.#learners && now() < this.#noRoom.untilMs)
       return this.#retry(this.#noRoom.reason);
-    call(ClusterService.memberAdd, { peerURLs: [...this.#options.peerUrls], isLearner: true }, (result) => {
-      if (result.error !== undefined) return this.#notAdded(result.error);
-      const { header, member, members } = result.value;
-      if (header === undefined || member === undefined) return this.#refuse("the response to MemberAdd has no ids");
-      grantLearnerLease(member.ID, this.#deps, (error) => {
-        // The join works without the lease, and tries again later.
-        if (error !== undefined) logger.warn("cannot mark this learner as joining yet", { error: error.message });
-        logger.info("added this member as a learner", { "local-member-id": idToHex(member.ID) });
-        this.#done({ id: member.ID, clusterId: header.clusterId, members: members.map(fromWire), version });
-      });
-    });
+    const { isReplica, peerUrls } = this.#options;
+    const own = { peerURLs: [...peerUrls] };
+    call(
+      ClusterService.memberAdd,
+      { ...(isReplica ? { peerURLs: [], replica: own } : own), isLearner: true },
+      (result) => {
+        if (result.error !== undefined) return this.#notAdded(result.error);
+        const { header, member, members } = result.value;
+        if (header === undefined || member === undefined) return this.#refuse("the response to MemberAdd has no ids");
+        const admit = (role: string): void => {
+          logger.info(`added this member as a ${role}`, { "local-member-id": idToHex(member.ID) });
+          this.#done({ id: member.ID, clusterId: header.clusterId, members: members.map(fromWire), version });
+        };
+        if (isReplica) return admit("read replica");
+        grantLearnerLease(member.ID, this.#deps, (error) => {
+          // The join works without the lease, and tries again later.
+          if (error !== undefined) logger.warn("cannot mark this learner as joining yet", { error: error.message });
+          admit("learner");
+        });
+      },
+    );
   }
 
   #notAdded(error: CallError): void {
     const state = "this member is not added yet";
+    if (this.#options.isReplica === true) {
+      if (error.message.includes(NO_REPLICA_SUPPORT)) return this.#refuse(error.message);
+      // A member that does not know replicas finds no URLs in the request.
+      if (error.message.includes("member URLs are invalid"))
+        return this.#refuse(`a member at the endpoints of --join ${NO_REPLICA_SUPPORT}: upgrade all members first`);
+    }
     if (this.#learners !== "" && error.message.includes("too many learner")) {
       const untilMs = this.#deps.now() + NO_ROOM_PAUSE_MS;
       this.#noRoom = { learners: this.#learners, untilMs, reason: `${state}: ${error.message}` };
@@ -209,6 +229,6 @@ export function finishJoin(member: JoinedMember, deps: JoinRuntime, done: () => 
   };
 }
 
-function fromWire({ ID, name, peerURLs, clientURLs, isLearner }: Member): ClusterMember {
-  return newMember({ id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner });
+function fromWire({ ID, name, peerURLs, clientURLs, isLearner, isReplica }: Member): ClusterMember {
+  return newMember({ id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner, isReplica });
 }

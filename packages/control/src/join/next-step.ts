@@ -16,6 +16,8 @@ export type Joiner = {
   readonly peerUrls: readonly string[];
   /** The flag --replace. */
   readonly replaces: boolean;
+  /** The flag --replica. */
+  readonly isReplica?: boolean;
   /** The flag --max-learners, which must be the same on all members. */
   readonly maxLearners: number;
   /** The flag --join-learner-timeout. */
@@ -43,7 +45,7 @@ export function nextStep(joiner: Joiner, view: ClusterView): JoinStep {
   const { members, responding } = view;
   const abandoned = members.filter((member) => isAbandoned(member, joiner, view));
   const staying = members.filter((member) => !abandoned.includes(member));
-  const predecessors = staying.filter((member) => member.name === joiner.name || sharesUrl(joiner, member));
+  const predecessors = staying.filter((member) => isPredecessor(joiner, member));
   if (predecessors.filter(({ name }) => name === joiner.name).length > 1)
     return { kind: "refuse", reason: `several members are named ${joiner.name}: remove the dead one by its id` };
   for (const member of predecessors) {
@@ -60,11 +62,17 @@ export function nextStep(joiner: Joiner, view: ClusterView): JoinStep {
   const [member] = [...abandoned, ...predecessors];
   if (member === undefined) return { kind: "add" };
   const why = abandoned.length > 0 ? "abandoned" : "replaced";
-  const learners = staying.filter((other) => other.isLearner && !predecessors.includes(other));
-  if (why === "replaced" && learners.length >= joiner.maxLearners)
+  const learners = staying.filter(
+    (other) => other.isLearner && other.isReplica !== true && !predecessors.includes(other),
+  );
+  if (why === "replaced" && joiner.isReplica !== true && learners.length >= joiner.maxLearners)
     return { kind: "wait", reason: describeNoSlot(member, learners, joiner, view) };
   if (sharesUrl(joiner, member) || view.silentMs(member.id) >= SILENCE_MS) return { kind: "remove", member, why };
   return { kind: "wait", reason: `making sure that ${describe(member)} stays down` };
+}
+
+export function isPredecessor(joiner: Joiner, member: ClusterMember): boolean {
+  return member.name === joiner.name || sharesUrl(joiner, member);
 }
 
 function isAbandoned({ id, isLearner }: ClusterMember, joiner: Joiner, { responding, idleMs }: ClusterView): boolean {
@@ -94,6 +102,8 @@ function objectionToRemoving(
 ): string | undefined {
   if (member.name !== "" && member.name !== joiner.name) return "has this member's peer URL, but another name";
   if (responding.has(member.id)) return "is running: stop it first, or give this member another name and peer URL";
+  if (joiner.isReplica === true && !member.isLearner)
+    return "is a voter, which a read replica does not replace: remove it first, or choose another name and peer URL";
   // A learner that never started is what an interrupted join leaves behind.
   if (joiner.replaces || (member.name === "" && member.isLearner)) return undefined;
   return "is already in the cluster, and this directory does not have its data: add --replace if that data is lost";

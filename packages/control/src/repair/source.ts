@@ -77,7 +77,9 @@ export function findSource(search: Search, done: (found: Found) => void): void {
         return done(noSource(search, replies));
       }
       const others = newest.members.filter(({ id }) => id !== search.id);
-      askPeers(search, others, (peers) => tryCandidates(search, peers, candidatesOf(peers, search.minIndex), done));
+      askPeers(search, others, (peers) =>
+        tryCandidates(search, peers, candidatesOf(consulted(peers), search.minIndex), done),
+      );
     },
   );
 }
@@ -93,6 +95,12 @@ function noSource({ label }: Search, replies: readonly StateReply[]): Found {
   if (foreign.length === 0) return { kind: "none", why: "no healthy member responds", isFinal: false };
   const why = `this directory holds ${describeHistory(label.history)}, but ${foreign.join(", and ")}`;
   return { kind: "none", why: `${why}; keep the directory: it may be the only copy of its data`, isFinal: false };
+}
+
+/** While most voters are healthy they decide alone, so a slow or distant learner is neither awaited nor copied. */
+function consulted(peers: readonly PeerReply[]): readonly PeerReply[] {
+  const voters = peers.filter(({ isLearner }) => !isLearner);
+  return 2 * voters.filter(({ reply }) => isHealthy(reply)).length > voters.length + 1 ? voters : peers;
 }
 
 /** The one that is furthest behind comes first, because the others have its revision. */
@@ -112,7 +120,7 @@ function tryCandidates(
     const states = peers.map(({ id, reply }) => `${idToHex(id)}: ${typeof reply === "object" ? reply.health : reply}`);
     return done({ kind: "none", why: `no majority confirms any member's data (${states.join(", ")})`, isFinal: false });
   }
-  collectOpinions(search, source, peers, (opinions) => {
+  collectOpinions(search, source, consulted(peers), (opinions) => {
     if (isTrusted(opinions)) done({ kind: "source", source, peers });
     else tryCandidates(search, peers, rest, done);
   });

@@ -1,6 +1,7 @@
 /** What a repair reads from the member's log, and what it must add to it. The backend cannot be asked. */
 
 import { idFromHex } from "@quorate/base";
+import { decodeMembershipEntry } from "@quorate/machine";
 import { type FoundLog, lastIndexOf } from "@quorate/member";
 import {
   ConfChangeType,
@@ -13,7 +14,7 @@ import {
   type Snapshot,
   type SnapshotMetadata,
 } from "@quorate/proto";
-import { confChangeOfEntry, MemoryStorage } from "@quorate/raft";
+import { MemoryStorage } from "@quorate/raft";
 import { membershipAfter } from "../log-membership.ts";
 import type { RestartedLog } from "../lost-disk/guard.ts";
 import { fieldsOf, textsOf } from "./json-fields.ts";
@@ -42,9 +43,9 @@ export function peerUrlsInLog({ hardState, snapshot, entries }: StoredLog, own: 
 export function urlsInLog({ snapshot, entries }: Pick<StoredLog, "snapshot" | "entries">): Map<bigint, string[]> {
   const urls = urlsInSnapshot(snapshot);
   for (const entry of entries) {
-    const found = confChangeOfEntry(entry);
-    if (found?.kind !== "v1" || found.change.type === ConfChangeType.ConfChangeRemoveNode) continue;
-    const { nodeId, context } = found.change;
+    const change = decodeMembershipEntry(entry);
+    if (change === undefined || change.type === ConfChangeType.ConfChangeRemoveNode) continue;
+    const { nodeId, context } = change;
     // A promotion has none.
     const given = textsOf(fieldsOf(context && decodeUtf8(context))["peerURLs"]);
     if (given.length > 0) urls.set(nodeId, given);

@@ -80,6 +80,7 @@ export interface HandledServer {
   hasLeader(): boolean;
   /** Calls back when the election after the loss of a leader is over or overdue; at once if there is none. */
   afterElection?(done: () => void): void;
+  /** It is false for a read replica, which is ready for clients. */
   isLearner(): boolean;
   /** True until a member that was added has applied its addition, which says whether it is a learner. */
   isJoining?(): boolean;

@@ -17,10 +17,12 @@ import {
   DOWNGRADE_KEY,
   memberKey,
   REMOVED_VALUE,
+  replicaKey,
   STORAGE_VERSION_KEY,
 } from "../schema.ts";
 import { formatConfState, parseConfState } from "./conf-state.ts";
-import { type ClusterMember, decodeContext, encodeMember } from "./member.ts";
+import { type ClusterMember, decodeContext, encodeMember, newMember } from "./member.ts";
+import { REPLICA_FORMAT } from "./replica-format.ts";
 import { type CheckedChange, checkChange, type MembersView } from "./validate.ts";
 import { parseVersion } from "./version.ts";
 import { clusterBehavior } from "./version-table.ts";
@@ -38,6 +40,7 @@ export class Cluster implements MembersView {
   readonly #backend: Backend;
   readonly #members: Map<bigint, ClusterMember> = new Map<bigint, ClusterMember>();
   readonly #removed: Set<bigint> = new Set<bigint>();
+  readonly #replicas: Set<bigint> = new Set<bigint>();
   readonly maxLearners: number;
   #version: string | undefined = undefined;
   #downgradeTo: string | undefined = undefined;
@@ -52,6 +55,11 @@ export class Cluster implements MembersView {
       if (member !== undefined) this.#members.set(member.id, member);
       return true;
     });
+    for (const member of this.list()) {
+      if (!member.isLearner || backend.get("cluster", replicaKey(member.id)) === undefined) continue;
+      this.#members.set(member.id, { ...member, isReplica: true });
+      this.#replicas.add(member.id);
+    }
     backend.range("members_removed", none, undefined, (key) => {
       const id = idFromHex(latin1FromBytes(key));
       if (id !== undefined) this.#removed.add(id);
@@ -65,6 +73,14 @@ export class Cluster implements MembersView {
 
   get members(): ReadonlyMap<bigint, ClusterMember> {
     return this.#members;
+  }
+
+  get replicaCount(): number {
+    return this.#replicas.size;
+  }
+
+  isReplica(id: bigint): boolean {
+    return this.#replicas.size > 0 && this.#replicas.has(id);
   }
 
   /** Ids that can never be used again. */
@@ -99,15 +115,21 @@ export class Cluster implements MembersView {
       case "rejected":
         return checked;
       case "remove":
+        this.#unmarkReplica(checked.member.id);
         this.#members.delete(checked.member.id);
         this.#removed.add(checked.member.id);
         this.#backend.delete("members", memberKey(checked.member.id));
         this.#backend.put("members_removed", memberKey(checked.member.id), REMOVED_VALUE);
         return { kind: "applied", change: "remove", member: checked.member };
       case "add":
+        if (checked.member.isReplica === true) this.#markReplica(checked.member.id);
         return { kind: "applied", change: "add", member: this.#save(checked.member) };
-      case "promote":
-        return { kind: "applied", change: "promote", member: this.#save({ ...checked.member, isLearner: false }) };
+      case "promote": {
+        // A replica is promoted only by --force-new-cluster, or by a leader that does not know replicas.
+        this.#unmarkReplica(checked.member.id);
+        const member = newMember({ ...checked.member, isLearner: false, isReplica: false });
+        return { kind: "applied", change: "promote", member: this.#save(member) };
+      }
       case "update": {
         // Divergence: etcd shows a learner whose URLs change as a voter, because the request omits that it is a
         // learner.
@@ -158,6 +180,15 @@ export class Cluster implements MembersView {
     return value === undefined ? undefined : parseConfState(latin1FromBytes(value));
   }
 
+  #markReplica(id: bigint): void {
+    this.#replicas.add(id);
+    this.#backend.put("cluster", replicaKey(id), bytesFromLatin1(String(REPLICA_FORMAT)));
+  }
+
+  #unmarkReplica(id: bigint): void {
+    if (this.#replicas.delete(id)) this.#backend.delete("cluster", replicaKey(id));
+  }
+
   #save(member: ClusterMember): ClusterMember {
     this.#members.set(member.id, member);
     const { bucket, key, value } = memberRow(member);
@@ -172,7 +203,7 @@ export function memberRow(member: ClusterMember): {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 } {
-  return { bucket: "members", key: memberKey(member.id), value: encodeMember(member) };
+  return { bucket: "members", key: memberKey(member.id), value: encodeMember({ ...member, isReplica: false }) };
 }
 
 function downgradeTarget(json: string): string | undefined {

@@ -9,6 +9,8 @@ export type ClusterMember = {
   readonly id: bigint;
   readonly peerUrls: readonly string[];
   readonly isLearner: boolean;
+  /** A read replica is a learner that serves every request and is never promoted. */
+  readonly isReplica?: boolean;
   /** What the member published of itself; empty until it has started. */
   readonly name: string;
   readonly clientUrls: readonly string[];
@@ -20,6 +22,7 @@ export function newMember(init: Partial<ClusterMember> & { readonly id: bigint }
     id: init.id,
     peerUrls: init.peerUrls ?? [],
     isLearner: init.isLearner ?? false,
+    ...(init.isReplica === true && { isReplica: true }),
     name: init.name ?? "",
     clientUrls: init.clientUrls ?? [],
   };
@@ -30,17 +33,25 @@ export function isStarted(member: ClusterMember): boolean {
   return member.name !== "";
 }
 
+/** Returns the members that `ownId` may wait for or compare itself with: all except the other read replicas. */
+export function withoutOtherReplicas(members: readonly ClusterMember[], ownId: bigint): ClusterMember[] {
+  return members.filter(({ id, isReplica }) => isReplica !== true || id === ownId);
+}
+
 /** What a configuration change says besides its type. */
 export type ConfChangeContext = {
   readonly member: ClusterMember;
   /** The member is a learner that becomes a voter; nothing else of `member` but its id counts. */
   readonly isPromote: boolean;
+  /** It is set for an addition in which replicas do not count as learners. See replica-format.ts. */
+  readonly replicaFormat?: number;
 };
 
 /** @param isPromote undefined leaves the field out, as rows and bootstrap entries do. */
 export function formatMember(member: ClusterMember, isPromote?: boolean): string {
   let text = `{"id":${member.id},"peerURLs":${formatUrls(isPromote === true ? undefined : member.peerUrls)}`;
   if (member.isLearner) text += ',"isLearner":true';
+  if (member.isReplica === true) text += ',"isReplica":true';
   if (member.name !== "") text += `,"name":${formatString(member.name)}`;
   if (member.clientUrls.length > 0) text += `,"clientURLs":${formatUrls(member.clientUrls)}`;
   if (isPromote !== undefined) text += `,"isPromote":${isPromote}`;
@@ -51,8 +62,9 @@ export function encodeMember(member: ClusterMember): Uint8Array {
   return encodeUtf8(formatMember(member));
 }
 
-export function encodeContext({ member, isPromote }: ConfChangeContext): Uint8Array {
-  return encodeUtf8(formatMember(member, isPromote));
+export function encodeContext({ member, isPromote, replicaFormat }: ConfChangeContext): Uint8Array {
+  const text = formatMember(member, isPromote);
+  return encodeUtf8(replicaFormat === undefined ? text : `${text.slice(0, -1)},"replicaFormat":${replicaFormat}}`);
 }
 
 /** The member and whether it is promoted, or undefined where the bytes say no such thing. */
@@ -75,7 +87,9 @@ export function decodeContext(bytes: Uint8Array): ConfChangeContext | undefined 
   if (typeof id !== "string" || !/^\d{1,20}$/.test(id) || BigInt(id) > 0xffff_ffff_ffff_ffffn) return undefined;
   if (peerUrls === undefined || clientUrls === undefined || typeof name !== "string") return undefined;
   const member = { id: BigInt(id), peerUrls, isLearner: fields["isLearner"] === true, name, clientUrls };
-  return { member, isPromote: fields["isPromote"] === true };
+  const { isPromote, isReplica, replicaFormat } = fields;
+  if (typeof replicaFormat !== "number") return { member, isPromote: isPromote === true };
+  return { member: newMember({ ...member, isReplica: isReplica === true }), isPromote: false, replicaFormat };
 }
 
 /** A list of strings; null and nothing are empty. Undefined for anything else. */

@@ -13,7 +13,7 @@ export function parseMembers(json: string): ClusterMember[] | undefined {
   const members: ClusterMember[] = [];
   for (const item of parsed as unknown[]) {
     if (typeof item !== "object" || item === null) return undefined;
-    const { id, name, peerURLs, clientURLs, isLearner } = item as Readonly<Record<string, unknown>>;
+    const { id, name, peerURLs, clientURLs, isLearner, isReplica } = item as Readonly<Record<string, unknown>>;
     if (typeof id !== "string" || !/^\d{1,20}$/.test(id)) return undefined;
     members.push(
       newMember({
@@ -22,6 +22,7 @@ export function parseMembers(json: string): ClusterMember[] | undefined {
         peerUrls: texts(peerURLs),
         clientUrls: texts(clientURLs),
         isLearner: isLearner === true,
+        isReplica: isReplica === true,
       }),
     );
   }

@@ -48,12 +48,15 @@ function checkAdd(view: MembersView, change: ConfChange, known: ClusterMember | 
   if (known !== undefined) return rejected("MemberExist");
   const isLearner = change.type === ConfChangeType.ConfChangeAddLearnerNode;
   if (sharesUrl(view, context.member)) return rejected("PeerURLExist");
-  if (isLearner) {
-    let learners = 1;
-    for (const member of view.members.values()) if (member.isLearner) learners++;
-    if (learners > view.maxLearners) return rejected("TooManyLearners");
-  }
+  if (isLearner && !hasLearnerSlot(view, context)) return rejected("TooManyLearners");
   return { kind: "add", member: { ...context.member, isLearner } };
+}
+
+/** A change in etcd's format counts replicas as learners, because etcd and older releases may apply it too. */
+function hasLearnerSlot({ members, maxLearners }: MembersView, { member, replicaFormat }: ConfChangeContext): boolean {
+  const counts = ({ isLearner, isReplica }: ClusterMember): boolean =>
+    isLearner && (replicaFormat === undefined || isReplica !== true);
+  return member.isReplica === true || [...members.values()].filter(counts).length < maxLearners;
 }
 
 function checkUpdate(view: MembersView, change: ConfChange, known: ClusterMember | undefined): CheckedChange {

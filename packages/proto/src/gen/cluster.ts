@@ -14,6 +14,8 @@ export type Member = {
   peerURLs: string[];
   clientURLs: string[];
   isLearner: boolean;
+  /** Ours: set only for a read replica, which is also a learner. */
+  isReplica: boolean;
 };
 
 /** A Member with defaults for what `init` leaves out. */
@@ -24,6 +26,7 @@ export function newMember(init: Partial<Member> = {}): Member {
     peerURLs: init.peerURLs ?? [],
     clientURLs: init.clientURLs ?? [],
     isLearner: init.isLearner ?? false,
+    isReplica: init.isReplica ?? false,
   };
 }
 
@@ -35,6 +38,7 @@ export function sizeMember(x: Member): number {
   for (let i = 0; i < x.peerURLs.length; i++) size += 1 + sizeString(x.peerURLs[i]!);
   for (let i = 0; i < x.clientURLs.length; i++) size += 1 + sizeString(x.clientURLs[i]!);
   if (x.isLearner) size += 2;
+  if (x.isReplica) size += 3;
   return size;
 }
 
@@ -60,7 +64,13 @@ export function writeMember(w: Writer, x: Member): void {
     w.number(40);
     w.bool(x.isLearner);
   }
+  if (x.isReplica) {
+    w.number(8000);
+    w.bool(x.isReplica);
+  }
 }
+
+const memberNumbers: readonly number[] = [1, 2, 3, 4, 5, 1000];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readMember(r: Reader): Member {
@@ -69,6 +79,7 @@ export function readMember(r: Reader): Member {
   const peerURLs: string[] = [];
   const clientURLs: string[] = [];
   let isLearner = false;
+  let isReplica = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -86,8 +97,11 @@ export function readMember(r: Reader): Member {
       case 40:
         isLearner = r.bool();
         break;
+      case 8000:
+        isReplica = r.bool();
+        break;
       default:
-        r.skip(tag, 5);
+        r.skip(tag, memberNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
   }
   return {
@@ -96,6 +110,7 @@ export function readMember(r: Reader): Member {
     peerURLs,
     clientURLs,
     isLearner,
+    isReplica,
   };
 }
 
@@ -114,6 +129,8 @@ export function decodeMember(bytes: Uint8Array): Member {
 export type MemberAddRequest = {
   peerURLs: string[];
   isLearner: boolean;
+  /** Ours: adds a read replica. `peerURLs` stays empty, so a member that does not know this field rejects the request. */
+  replica?: ReplicaAddition | undefined;
 };
 
 /** A MemberAddRequest with defaults for what `init` leaves out. */
@@ -121,6 +138,7 @@ export function newMemberAddRequest(init: Partial<MemberAddRequest> = {}): Membe
   return {
     peerURLs: init.peerURLs ?? [],
     isLearner: init.isLearner ?? false,
+    replica: init.replica,
   };
 }
 
@@ -129,6 +147,10 @@ export function sizeMemberAddRequest(x: MemberAddRequest): number {
   let size = 0;
   for (let i = 0; i < x.peerURLs.length; i++) size += 1 + sizeString(x.peerURLs[i]!);
   if (x.isLearner) size += 2;
+  if (x.replica !== undefined) {
+    const length = sizeReplicaAddition(x.replica);
+    size += 2 + sizeNumber(length) + length;
+  }
   return size;
 }
 
@@ -142,12 +164,20 @@ export function writeMemberAddRequest(w: Writer, x: MemberAddRequest): void {
     w.number(16);
     w.bool(x.isLearner);
   }
+  if (x.replica !== undefined) {
+    w.number(8002);
+    w.number(sizeReplicaAddition(x.replica));
+    writeReplicaAddition(w, x.replica);
+  }
 }
+
+const memberAddRequestNumbers: readonly number[] = [1, 2, 1000];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readMemberAddRequest(r: Reader): MemberAddRequest {
   const peerURLs: string[] = [];
   let isLearner = false;
+  let replica: ReplicaAddition | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -156,13 +186,20 @@ export function readMemberAddRequest(r: Reader): MemberAddRequest {
       case 16:
         isLearner = r.bool();
         break;
+      case 8002: {
+        const outer = r.enter();
+        replica = readReplicaAddition(r);
+        r.leave(outer);
+        break;
+      }
       default:
-        r.skip(tag, 2);
+        r.skip(tag, memberAddRequestNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
   }
   return {
     peerURLs,
     isLearner,
+    replica,
   };
 }
 
@@ -176,6 +213,62 @@ export function encodeMemberAddRequest(x: MemberAddRequest): Uint8Array {
 /** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
 export function decodeMemberAddRequest(bytes: Uint8Array): MemberAddRequest {
   return readMemberAddRequest(new Reader(bytes));
+}
+
+/** Ours: describes the read replica that a MemberAddRequest adds. */
+export type ReplicaAddition = {
+  peerURLs: string[];
+};
+
+/** A ReplicaAddition with defaults for what `init` leaves out. */
+export function newReplicaAddition(init: Partial<ReplicaAddition> = {}): ReplicaAddition {
+  return {
+    peerURLs: init.peerURLs ?? [],
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeReplicaAddition(x: ReplicaAddition): number {
+  let size = 0;
+  for (let i = 0; i < x.peerURLs.length; i++) size += 1 + sizeString(x.peerURLs[i]!);
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeReplicaAddition` bytes. */
+export function writeReplicaAddition(w: Writer, x: ReplicaAddition): void {
+  for (let i = 0; i < x.peerURLs.length; i++) {
+    w.number(10);
+    w.string(x.peerURLs[i]!);
+  }
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readReplicaAddition(r: Reader): ReplicaAddition {
+  const peerURLs: string[] = [];
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10:
+        peerURLs.push(r.string());
+        break;
+      default:
+        r.skip(tag, 1);
+    }
+  }
+  return {
+    peerURLs,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeReplicaAddition(x: ReplicaAddition): Uint8Array {
+  const bytes = new Uint8Array(sizeReplicaAddition(x));
+  writeReplicaAddition(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeReplicaAddition(bytes: Uint8Array): ReplicaAddition {
+  return readReplicaAddition(new Reader(bytes));
 }
 
 export type MemberAddResponse = {

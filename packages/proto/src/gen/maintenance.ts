@@ -641,6 +641,8 @@ export type StatusResponse = {
   hasStartedEmpty: boolean;
   /** Ours, like `history_id`: set if the history began with a restore or a forced cluster. */
   historyCopy: HistoryCopy | undefined;
+  /** Ours: set only by a read replica. It is also a learner, but serves every request. */
+  isReplica: boolean;
 };
 
 /** A StatusResponse with defaults for what `init` leaves out. */
@@ -662,6 +664,7 @@ export function newStatusResponse(init: Partial<StatusResponse> = {}): StatusRes
     historyId: init.historyId ?? 0n,
     hasStartedEmpty: init.hasStartedEmpty ?? false,
     historyCopy: init.historyCopy,
+    isReplica: init.isReplica ?? false,
   };
 }
 
@@ -693,6 +696,7 @@ export function sizeStatusResponse(x: StatusResponse): number {
     const length = sizeHistoryCopy(x.historyCopy);
     size += 2 + sizeNumber(length) + length;
   }
+  if (x.isReplica) size += 3;
   return size;
 }
 
@@ -765,9 +769,13 @@ export function writeStatusResponse(w: Writer, x: StatusResponse): void {
     w.number(sizeHistoryCopy(x.historyCopy));
     writeHistoryCopy(w, x.historyCopy);
   }
+  if (x.isReplica) {
+    w.number(8160);
+    w.bool(x.isReplica);
+  }
 }
 
-const statusResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 1000, 1001, 1010];
+const statusResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 1000, 1001, 1010, 1020];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readStatusResponse(r: Reader): StatusResponse {
@@ -787,6 +795,7 @@ export function readStatusResponse(r: Reader): StatusResponse {
   let historyId = 0n;
   let hasStartedEmpty = false;
   let historyCopy: HistoryCopy | undefined;
+  let isReplica = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10: {
@@ -846,6 +855,9 @@ export function readStatusResponse(r: Reader): StatusResponse {
         r.leave(outer);
         break;
       }
+      case 8160:
+        isReplica = r.bool();
+        break;
       default:
         r.skip(tag, statusResponseNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
@@ -867,6 +879,7 @@ export function readStatusResponse(r: Reader): StatusResponse {
     historyId,
     hasStartedEmpty,
     historyCopy,
+    isReplica,
   };
 }
 

@@ -22,6 +22,8 @@ export type AutoCompaction =
 /** The cluster that a member without data joins. */
 export type JoinConfig = RemoteCluster & {
   readonly replaces: boolean;
+  /** Whether it joins as a read replica. */
+  readonly isReplica?: boolean;
   /** The learner of another join is removed once it has been dead for this long. */
   readonly learnerTimeoutMs: number;
   /** Whether it bootstraps `initialCluster` instead, if none of those members has data. */

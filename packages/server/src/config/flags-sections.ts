@@ -18,6 +18,7 @@ const P = "peer-transport-security";
 export const JOIN: readonly FlagRow[] = [
   ["join", "strings", "", "Client endpoints of the cluster to join, if this member has no data."],
   ["replace", "bool", "false", "With --join, first remove the dead member of the same name."],
+  ["replica", "bool", "false", "With --join, join as a read replica, which serves clients but never votes."],
   ["rejoin-token", "string", "", "With --join, a removed member joins again once this text has changed."],
   ["join-learner-timeout", "duration", "2m0s", "With --join, remove the learner of a join that is dead for this long."],
   ["join-user", "string", "", "User with the root role, for --join."],

@@ -11,6 +11,8 @@ type Cluster = Pick<Config, "initialCluster" | "initialClusterState" | "discover
 
 export function joinOf(values: FlagValues, name: string, cluster: Cluster): Parsed<Pick<Config, "join">> {
   const replaces = values.isOn("replace");
+  const isReplica = values.isOn("replica");
+  if (isReplica && values.texts("join").length === 0) return { problem: "--replica needs --join" };
   const rejoinToken = values.text("rejoin-token");
   if (rejoinToken !== "" && values.texts("join").length === 0) return { problem: "--rejoin-token needs --join" };
   // Two directories cannot be moved aside in one step.
@@ -26,7 +28,8 @@ export function joinOf(values: FlagValues, name: string, cluster: Cluster): Pars
   const learnerTimeoutMs = values.number("join-learner-timeout");
   if (learnerTimeoutMs < MIN_LEARNER_TIMEOUT_MS) return { problem: "--join-learner-timeout must be at least 5s" };
   // A member that is listed alone has nobody to confirm that the cluster is new.
-  const mayBootstrap = initialClusterState === "new" && initialCluster.has(name) && initialCluster.size > 1;
-  const own = { skipsVerification: false, replaces, learnerTimeoutMs, mayBootstrap };
+  const mayBootstrap =
+    !isReplica && initialClusterState === "new" && initialCluster.has(name) && initialCluster.size > 1;
+  const own = { skipsVerification: false, replaces, learnerTimeoutMs, mayBootstrap, ...(isReplica && { isReplica }) };
   return { value: { join: { ...access.value, ...TIMEOUTS, ...own, ...(rejoinToken !== "" && { rejoinToken }) } } };
 }

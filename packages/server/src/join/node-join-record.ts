@@ -1,6 +1,7 @@
 /**
- * The file that marks a join as unfinished, from before the WAL exists until the member is a voter. It tells a learner
- * of --join from one that an operator added, and lists the peers, which an empty backend does not know.
+ * The file that marks a join as unfinished, from before the WAL exists until the member is a voter or a ready
+ * replica. It tells a learner of --join from one that an operator added, and lists the peers, which an empty backend
+ * does not know.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type ClusterMember, formatMember, parseMembers } from "@quorate/machine";

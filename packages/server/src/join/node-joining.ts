@@ -78,6 +78,7 @@ export async function joinWith(
     advertiseVersion,
     peerUrls: textsOf(initialAdvertisePeerUrls),
     replaces: options.join.replaces,
+    isReplica: options.join.isReplica === true,
     maxLearners: options.maxLearners,
     learnerTimeoutMs: options.join.learnerTimeoutMs,
   };
@@ -128,14 +129,20 @@ export async function servingPeers<T>(
   }
 }
 
-/** If the member's own join is unfinished, promotes it in the background, until the server ends. */
-export function promoteIfJoining(
+/** Finishes the member's own join in the background, until the server ends. A plain learner is promoted. */
+export function finishOwnJoin(
   { join: remote }: Config,
   dir: DataDir,
-  server: { readonly member: JoinedMember; readonly ended: Promise<unknown> },
+  server: { readonly member: JoinedMember; readonly ready: Promise<void>; readonly ended: Promise<unknown> },
   logger: StructuredLogger,
 ): void {
-  if (remote === undefined || readJoinRecord(dir) === undefined) return;
+  if (remote === undefined) return;
+  const { memberId, machine } = server.member;
+  const record = readJoinRecord(dir);
+  const own = machine.parts.cluster.members.get(memberId) ?? record?.find(({ id }) => id === memberId);
+  if (remote.isReplica === true && own !== undefined && own.isReplica !== true)
+    logger.warn("--replica is ignored, because this member has data and is not a read replica");
+  if (record === undefined) return;
   const promote = async (core: ClientCore): Promise<void> => {
     const isVoter = await new Promise<boolean>((resolve) => {
       const cancel = finishJoin(server.member, runtimeOf(core, logger), () => resolve(true));
@@ -144,9 +151,10 @@ export function promoteIfJoining(
     core.pool.close();
     if (isVoter) removeJoinRecord(dir);
   };
-  openRemoteClient(remote)
-    .then(promote)
-    .catch((error: unknown) => logger.error("cannot finish joining the cluster", { error: messageOf(error) }));
+  const finished = own?.isReplica
+    ? server.ready.then(() => removeJoinRecord(dir))
+    : openRemoteClient(remote).then(promote);
+  finished.catch((error: unknown) => logger.error("cannot finish joining the cluster", { error: messageOf(error) }));
 }
 
 function runtimeOf(core: ClientCore, logger: StructuredLogger): JoinRuntime {

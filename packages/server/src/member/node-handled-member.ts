@@ -6,6 +6,7 @@ import {
   type HashKvResult,
   hashKv,
   isLearner,
+  isPlainLearner,
   promoteMember,
   type Services,
   statusOf,
@@ -13,7 +14,7 @@ import {
 import { idToHex } from "@quorate/base";
 import { digestReportOf } from "@quorate/control";
 import { type HandledServer, type HashedRevision, leaseHandlersOf, type RaftStatus } from "@quorate/fronts";
-import { formatVersion, memberBehavior, parseVersion, storageVersionOf } from "@quorate/machine";
+import { formatVersion, memberBehavior, parseVersion, REPLICA_FORMAT, storageVersionOf } from "@quorate/machine";
 import { AlarmType, alarmTypeName } from "@quorate/proto";
 import { NONE, progressStateName, StateType } from "@quorate/raft";
 import {
@@ -56,7 +57,7 @@ export function handledMember(
     storageVersion: () => (reportsStorageVersion ? (storageVersionOf(cluster().version) ?? "unknown") : undefined),
     hasLeader: () => server.raft.lead !== NONE,
     afterElection: (done) => services.afterElection(done),
-    isLearner: () => isLearner(server),
+    isLearner: () => isPlainLearner(server),
     isCatchingUp: () => server.serving.isCatchingUp,
     isJoining: () => !server.isFirstMember && !cluster().members.has(server.memberId),
     alarms: () => alarmsOf(server),
@@ -66,6 +67,7 @@ export function handledMember(
       ...server.controller.status,
       leadership: server.leadership.policy.report(),
       serving: server.serving.report,
+      replicaFormat: REPLICA_FORMAT,
     }),
     digestReport: () => digestReportOf(server),
     spaceReport: () => server.noSpace.report,

@@ -134,7 +134,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       { ...options.member, history: opened.history },
       {
         ...servingPortsOf(this),
-        requestStatus: (id, done) => this.#requestStatus(id, done),
+        requestStatus: (id, done) => this.requestStatus(id, done),
         onChange: deps.onServingChanged,
         logger: deps.logger,
       },
@@ -191,7 +191,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
         logger: this.#deps.logger,
         memory: this.memory,
         retention: autoCompaction.mode === "off" ? retention : undefined,
-        cluster: clusterPortOf(this, (id, done) => this.#requestStatus(id, done)),
+        cluster: clusterPortOf(this, (id, done) => this.requestStatus(id, done)),
         backend: {
           size: () => this.backendSize,
           isCompacting: () => this.machine.parts.store.compacting,
@@ -208,7 +208,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     const { autoLeaderTransfer: transfers, leaderPriority: priority } = this.#options.config;
     return new NodeLeadership({ transfers, priority }, this.#options.member.tickMs, {
       member: this,
-      requestStatus: (id, done) => this.#requestStatus(id, done),
+      requestStatus: (id, done) => this.requestStatus(id, done),
       moveLeader: (target, done) => super.moveLeader(target, done),
       canLead: () => this.disk.level === "enough" && this.serving.isOpen && !this.repairMonitor.hasBegun,
       isDefragmenting: () => metrics.disk.defragInflight > 0,
@@ -445,7 +445,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.etcdCopy.afterStep();
   }
 
-  #requestStatus(id: bigint, done: (response: PeerResponse | undefined) => void): void {
+  requestStatus(id: bigint, done: (response: PeerResponse | undefined) => void): void {
     if (this.activeSince(id) === undefined) done(undefined);
     else void this.#askPeer(id, { method: "GET", path: STATUS_PATH }).then(done, () => done(undefined));
   }

@@ -1,8 +1,8 @@
 /** The host's port to its peers: sends through rafthttp's transport, and passes received messages to the member. */
 import type { FileHandle } from "node:fs/promises";
-import { freeBytes, hasCode, messageOf } from "@quorate/base";
+import { freeBytes, hasCode, idToHex, messageOf } from "@quorate/base";
 import { type BlankLogGate, PeerAckTracker } from "@quorate/control";
-import type { MemberHost, Peers } from "@quorate/host";
+import type { MemberHost, Peers, TransferGuard } from "@quorate/host";
 import { type Message, MessageType } from "@quorate/proto";
 import { type Limits, type SnapshotStore, type TlsOptions, Transport } from "@quorate/rafthttp";
 import {
@@ -19,6 +19,8 @@ import type { Metrics, StructuredLogger } from "@quorate/telemetry";
 import type { OpenedMember } from "../member/node-open-member.ts";
 import { peerObserver, timedStore } from "../metrics/observers.ts";
 import type { PeerClient } from "./node-peer-client.ts";
+
+const GUARD_POLL_MS = 1_000;
 
 /** The backend image that is sent with a snapshot, and an index checkpoint that is not newer. `close` closes both. */
 export type PeerImage = PinnedImage & { readonly checkpoint: FileHandle | undefined };
@@ -87,7 +89,9 @@ export class PeerLinks implements Peers<PeerImage> {
     this.transport.send(messages);
   }
 
-  sendSnapshot(message: Message, image: PeerImage): void {
+  sendSnapshot(message: Message, image: PeerImage, guard?: TransferGuard): void {
+    const abort = new AbortController();
+    const poll = guard && setInterval(() => this.#abortIf(guard(), message.to, abort), GUARD_POLL_MS).unref();
     const checkpoint = this.#offersNative ? image.checkpoint : undefined;
     this.transport.sendSnapshot(message, {
       preferred: checkpoint && {
@@ -98,7 +102,11 @@ export class PeerLinks implements Peers<PeerImage> {
       open: (isAccepted) => this.#encode(image, isAccepted ? "native" : "bbolt"),
       // Each chunk has a buffer of its own, although it may not fill it.
       release: ({ buffer }) => freeBytes(new Uint8Array(buffer)),
-      close: () => void image.close(),
+      signal: abort.signal,
+      close: () => {
+        clearInterval(poll);
+        void image.close();
+      },
     });
   }
 
@@ -120,6 +128,12 @@ export class PeerLinks implements Peers<PeerImage> {
 
   activeSince(id: bigint): number | undefined {
     return this.transport.activeSince(id);
+  }
+
+  #abortIf(reason: string | undefined, to: bigint, abort: AbortController): void {
+    if (reason === undefined || abort.signal.aborted) return;
+    this.#deps.logger.warn("aborting the snapshot for a read replica", { "remote-peer-id": idToHex(to), reason });
+    abort.abort();
   }
 
   /** Tells the host of a snapshot when its data begins to arrive. */

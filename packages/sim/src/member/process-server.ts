@@ -33,6 +33,7 @@ import {
 } from "@quorate/control";
 import { leaseHandlersOf, peerHandlers } from "@quorate/fronts";
 import { type Caller, ServedMember } from "@quorate/host";
+import { REPLICA_FORMAT } from "@quorate/machine";
 import { type MemberStart, requestTimeoutMs } from "@quorate/member";
 import { newSha256, sha1 } from "@quorate/storage";
 import { getRequest, type PeerClient, type PeerRequest, peerGetOf } from "./peer-request.ts";
@@ -129,7 +130,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       unixSeconds: deps.unixSeconds,
       random: () => deps.random.below(1_000) / 1_000,
     });
-    const cluster = clusterPortOf(this, (id, done) => deps.requestPeer(id, getRequest(STATUS_PATH), done));
+    const cluster = clusterPortOf(this, (id, done) => this.requestStatus(id, done));
     this.#controller = controllerOf(process, cluster, deps.control, deps.random.fork("control"));
     this.disk = settings.guardsDisk === true ? new ProcessDisk(this, settings.tickMs, deps, deps.disk) : undefined;
     const isEtcd = deps.isEtcd(this.memberId);
@@ -257,6 +258,10 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     this.#deps.requestPeer(this.raft.lead, request, done);
   }
 
+  requestStatus(id: bigint, done: (response: PeerResponse | undefined) => void): void {
+    this.#deps.requestPeer(id, getRequest(STATUS_PATH), done);
+  }
+
   defragment(): never {
     return fail("the simulation defragments by its faults");
   }
@@ -291,6 +296,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       memberStatus: () => ({
         ...this.#controller.status,
         serving: this.serving.report,
+        ...(!this.#deps.isEtcd(this.memberId) && { replicaFormat: REPLICA_FORMAT }),
         ...(leadership && { leadership: leadership.report() }),
       }),
       promote: (id, _token, done) =>
