@@ -176,6 +176,27 @@ ${rejoin}`,
   );
 
   outage(
+    "Only replicas are left",
+    (restore, rejoin) => `
+boot
+CLIENT[m5]=31379 PEER[m5]=31380
+for name in m4 m5; do start "$name" --join "$ETCDCTL_ENDPOINTS" --replica; done
+await logs m4 "ready to serve"
+await logs m5 "ready to serve"
+last=$(quorate put last write --json --endpoints 127.0.0.1:32379 | tr -dc 0-9)
+crash m1 m2 m3 m4
+rm -r data/m1 data/m2 data/m3
+${restore}
+test "$(quorate get last)" = write
+test "$(quorate put probe 1 --json | tr -dc 0-9)" -gt $((last + 1000000))
+if wait "\${PID[m5]}"; then false; fi
+logs m5 ${symptom("this read replica may have the newest copy")}
+quorate snapshot status data/m5/member/snap/db
+${rejoin}
+await quorate get last --endpoints 127.0.0.1:32379`,
+  );
+
+  outage(
     "All members are lost",
     (automatic, manual) => `
 lose() { crash m1 m2 m3; rm -r data; shows ${symptom("No member responds")}; }

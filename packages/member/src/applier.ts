@@ -54,6 +54,8 @@ export type ApplyEvent =
 const OVER_QUOTA: ApplyEvent = { kind: "overQuota" };
 
 export type ApplierOptions = {
+  /** The ID of this member. */
+  readonly id: bigint;
   /** Bytes of the backend as they count against the quota. */
   readonly backendBytes: () => number;
   /** Infinity for none. */
@@ -78,18 +80,22 @@ export class Applier<W> {
 
   constructor(
     proposals: Proposals<W>,
-    { backendBytes, quotaBytes, figures }: ApplierOptions,
+    { id: ownId, backendBytes, quotaBytes, figures }: ApplierOptions,
     state: ReplicatedState,
     { index, term }: Position,
   ) {
     this.#proposals = proposals;
     this.#refusals = new QuotaRefusals(proposals);
     this.#figures = figures;
+    const isReplica = (): boolean => this.#state.machine.parts.cluster.isReplica(ownId);
     // Queried while each entry is applied: a record of the results would have to be filled for each entry too.
     this.#options = {
       isWanted: (id) => proposals.has(id),
       isAnyWanted: () => proposals.size > 0,
-      quotaBytes,
+      // A read replica has no quota of its own, because it must neither fail an applied write nor raise an alarm.
+      get quotaBytes() {
+        return isReplica() ? Number.POSITIVE_INFINITY : quotaBytes;
+      },
       get sizeBytes() {
         return backendBytes();
       },

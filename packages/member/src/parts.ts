@@ -46,11 +46,9 @@ export function newParts<W>(options: MemberOptions, start: MemberStart, ports: M
   const ids = new RequestIds(options.id, options.startedAtMs);
   const raft = new RaftDriver(options, start, ports.backendBytes);
   const proposals = new Proposals<W>(timeoutMs);
-  // A read replica has no quota of its own, because it must neither fail an applied write nor raise an alarm.
-  const backendBytes = (): number => (applier.machine.parts.cluster.isReplica(options.id) ? 0 : ports.backendBytes());
-  const applier: Applier<W> = new Applier(
+  const applier = new Applier(
     proposals,
-    { quotaBytes, backendBytes, figures: ports.figures },
+    { id: options.id, quotaBytes, backendBytes: ports.backendBytes, figures: ports.figures },
     start,
     applied,
   );

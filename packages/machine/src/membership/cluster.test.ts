@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii, latin1FromBytes, MemoryBackend } from "@quorate/base";
-import { type ConfChange, ConfChangeType, encodeUtf8, newConfChange, newConfState } from "@quorate/proto";
+import { type ConfChange, ConfChangeType, EntryType, encodeUtf8, newConfChange, newConfState } from "@quorate/proto";
 import { memberKey, STORAGE_VERSION_KEY } from "../schema.ts";
 import { Cluster } from "./cluster.ts";
 import { formatConfState } from "./conf-state.ts";
 import { addedMemberId, bootstrapMemberId, clusterId } from "./ids.ts";
 import { type ClusterMember, decodeContext, encodeContext, encodeMember, formatMember, newMember } from "./member.ts";
+import { decodeMembershipEntry, encodeMembershipEntry } from "./replica-format.ts";
 import { checkPeerUrls, mayAddVoter, mayPromote, mayRemove } from "./validate.ts";
 import { decideClusterVersion, mayServe, parseVersion } from "./version.ts";
 
@@ -52,6 +53,35 @@ describe("machine/membership/cluster", () => {
       cluster.list().map(({ id }) => id),
       [1n, 2n, BIG],
     );
+  });
+
+  it("counts replicas as learners only in etcd's format, and keeps their marks outside their rows", () => {
+    const { backend, cluster } = newCluster();
+    const addLearner = (id, more) => {
+      const context = encodeUtf8(`{"id":${id},"peerURLs":["http://h${id}:1"],"isLearner":true${more}}`);
+      const entry = encodeMembershipEntry(newConfChange({ type: ADD_LEARNER, nodeId: id, context }));
+      assert.equal(entry.type, more === "" ? EntryType.EntryConfChange : EntryType.EntryConfChangeV2);
+      return cluster.applyConfChange(decodeMembershipEntry(entry)).code;
+    };
+    const [learner, replica] = [',"replicaFormat":1', ',"isReplica":true,"replicaFormat":1'];
+    assert.deepEqual(
+      [
+        addLearner(4n, replica),
+        addLearner(5n, ""),
+        addLearner(5n, learner),
+        addLearner(6n, learner),
+        addLearner(7n, replica),
+      ],
+      [undefined, "TooManyLearners", undefined, "TooManyLearners", undefined],
+    );
+    assert.equal(row(backend, 4n), '{"id":4,"peerURLs":["http://h4:1"],"isLearner":true}');
+    assert.deepEqual(backend.get("cluster", ascii("quorateReplica/4")), ascii("1"));
+    cluster.applyConfChange(add(newMember({ id: 7n }), true));
+    assert.deepEqual(
+      [4n, 5n, 7n].map((id) => cluster.isReplica(id)),
+      [true, false, false],
+    );
+    assert.deepEqual(new Cluster(backend, 1).list(), cluster.list());
   });
 
   it("rejects what etcd rejects at apply, and leaves nothing behind", () => {

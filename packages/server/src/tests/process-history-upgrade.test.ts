@@ -4,18 +4,13 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { ETCD_RELEASES, haveEqualHashes, LabCluster, LabMember, startFailoverLoad } from "@quorate/harness";
-import { findInstalled, notInstalled } from "@quorate/testkit";
+import { release } from "../testing/node-release.ts";
 
 const PROGRAMS = [
   { ...release("44280a5"), name: "0.2.0", hasId: true },
   { ...release("a8dc89d"), name: "a release without history IDs", hasId: false },
   { ...ETCD_RELEASES[0], name: "etcd", hasId: false },
 ];
-
-function release(commit) {
-  const main = findInstalled(`quorate-${commit}/dist/quorate.js`);
-  return { program: [process.execPath, main], skip: main === undefined && notInstalled("earlier release", "releases") };
-}
 
 function idOf({ place }) {
   const path = join(place.dataDir, "member/history.json");

@@ -9,12 +9,9 @@ import { type Client, createClient } from "@quorate/client";
 import { ETCD_RELEASES, get, LabCluster, LabMember, newPlace, pairs, tlsFlags, writeIn } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { createCertificateAuthority, request, tempFolder } from "@quorate/testkit";
+import { joinFlag } from "../testing/node-replica.ts";
 
 const JOINED = "joined the cluster as a voter";
-
-function joinFlag(members: readonly LabMember[]): string {
-  return `--join=${members.map(({ place }) => `127.0.0.1:${place.clientPort}`).join(",")}`;
-}
 
 /** Waits for a line of the current process. */
 function logs(member: LabMember, text: string): Promise<true> {
