@@ -20,7 +20,8 @@ export async function buildArchive(isQuick: boolean): Promise<string> {
   assert.match(await run("sh", ["-ec", script], { cwd, env: { PATH: pathWithoutNode() } }), /^etcd Version: 3\.5/);
   const folder = join(cwd, basename(file, ".tar.gz"));
   const licenses = readFileSync(join(folder, "THIRD-PARTY-LICENSES"), "utf8");
-  for (const part of ["Node.js is licensed", "OpenLDAP", "commander.LICENSE", "backup.LICENSE", "ui/licenses.txt"])
+  const files = ["commander.LICENSE", "backup.LICENSE", "ui/licenses.txt", "LICENSE.rust-bcrypt"];
+  for (const part of ["Node.js is licensed", "OpenLDAP", ...files])
     assert.ok(licenses.includes(part), `the licenses lack ${part}`);
   return folder;
 }

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 
-const LICENSE_FILE = /^(licen[cs]es?|copying|copyright|notice)(\.md|\.txt|-\w+)?$|\.LICENSE$/i;
+const LICENSE_FILE = /^(licen[cs]es?|copying|copyright|notice)([.-][\w.-]+)?$|\.LICENSE$/i;
 const MANIFEST = /(^|\/)node_modules\/(@[^/]+\/)?[^/]+\/package\.json$/;
 
 /** `installed` is the package's folder. @throws if a dependency does not declare its license. */
