@@ -24,6 +24,7 @@ export type { DiskMonitor } from "./disk/monitor.ts";
 export { checkForcedStart, IGNORE_QUORUM_FLAG, membersInLog } from "./force-guard.ts";
 export { forceNewCluster, hasStateToForce } from "./force-new-cluster.ts";
 export { checkRivals, forceClaimPath } from "./force-rivals.ts";
+export { gather } from "./gather.ts";
 export { type HandOverDeps, handOver, type StoppingMember } from "./hand-over.ts";
 export { HistoryKeeper } from "./history/keeper.ts";
 export { formatLabel, HISTORY_HEADER, type HistoryLabel } from "./history/label.ts";
@@ -42,7 +43,7 @@ export { type Admission, finishJoin, type JoinDeps, type JoinedMember, join } fr
 export { LEARNER_LEASE_SECONDS } from "./join/learner-lease.ts";
 export type { JoinRuntime } from "./join/ports.ts";
 export { confirmRemoval, type RemovedMember } from "./join/removal.ts";
-export { type MemberSet, nextShrinkStep, type ShrinkView, surplusOf } from "./join/shrink.ts";
+export { type MemberSet, nextShrinkStep, type ShrinkView, shrinkViewOf, surplusOf } from "./join/shrink.ts";
 export { DEFAULT_LEADER_TUNING, type LeaderPolicyOptions, type LeaderTuning } from "./leadership/options.ts";
 export { LeaderPolicy } from "./leadership/policy.ts";
 export type { LeaderPolicyDeps } from "./leadership/ports.ts";

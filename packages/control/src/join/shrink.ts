@@ -23,6 +23,16 @@ export type ShrinkStep<M> =
   | { readonly kind: "transfer"; readonly to: M }
   | { readonly kind: "remove"; readonly member: M; readonly through: M };
 
+/** Takes the statuses of the members that have responded. Returns undefined if the leader is not among them. */
+export function shrinkViewOf<M>(
+  members: readonly M[],
+  statuses: readonly { readonly memberId: bigint; readonly leader: bigint | undefined }[],
+): ShrinkView<M> | undefined {
+  const leader = statuses.find((status) => status.leader === status.memberId)?.memberId;
+  const healthy = statuses.filter((status) => status.leader !== undefined).map(({ memberId }) => memberId);
+  return leader === undefined ? undefined : { members, leader, healthy: new Set(healthy) };
+}
+
 export function surplusOf<M extends Listed>(set: MemberSet, members: readonly M[]): M[] {
   return members.filter((member) => (ordinalOf(set, member) ?? -1) >= set.size);
 }

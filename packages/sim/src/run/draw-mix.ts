@@ -49,7 +49,7 @@ const INTENSITIES: readonly (readonly [Intensity, number])[] = [
 ];
 
 /** Faults with a permanent effect are rarer, or they would soon use up the cluster. */
-const IRREVERSIBLE: ReadonlySet<FaultKind> = new Set(["damage", "wipe", "oldCopy", "removeMember", "upgrade"]);
+const IRREVERSIBLE: ReadonlySet<FaultKind> = new Set(["damage", "wipe", "oldCopy", "removeMember", "scale", "upgrade"]);
 const IRREVERSIBLE_SLOWER = 2.5;
 
 /** Rarer than other kinds, because it also makes the cluster start with mixed versions. */

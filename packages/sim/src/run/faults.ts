@@ -208,6 +208,12 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
     draw: ({ prng, target }) => ({ target, what: prng.pick(REPLACEMENTS), kills: prng.below(4) }),
     describe: (f) => `--join --replace for ${describeTarget(f.target)} (${f.what}), killed ${f.kills} times`,
   },
+  scale: {
+    needs: TRIO,
+    fields: { size: whole, kills: whole },
+    draw: ({ prng, options }) => ({ size: between(prng, 1, Math.max(1, options.voters - 1)), kills: prng.below(4) }),
+    describe: (f) => `the cluster shrinks to ${f.size} and grows again, with each join killed ${f.kills} times`,
+  },
   restart: {
     needs: ANY,
     fields: { target, claim: text, downMs: whole },

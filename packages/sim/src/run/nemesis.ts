@@ -11,6 +11,7 @@ import { restartGracefully } from "../start/graceful-restart.ts";
 import { replaceByJoin } from "../start/replacement.ts";
 import { tryRestoreFrom } from "../start/restore-from.ts";
 import { tryRestore } from "../start/restored-cluster.ts";
+import { scaleDownAndUp } from "../start/scaling.ts";
 import type { Cluster } from "./cluster.ts";
 import { LastingFaults } from "./lasting-faults.ts";
 import type { Operator } from "./operator.ts";
@@ -131,12 +132,14 @@ export class Nemesis {
 
   /** The faults that test how members start. */
   #injectStartFault(
-    fault: Of<"replace" | "restart" | "forceNewCluster" | "emptyStart" | "restore" | "upgrade">,
+    fault: Of<"replace" | "scale" | "restart" | "forceNewCluster" | "emptyStart" | "restore" | "upgrade">,
   ): boolean {
     const cluster = this.#cluster;
     switch (fault.kind) {
       case "replace":
         return replaceByJoin(cluster, this.#operator, this.#find(fault.target), fault);
+      case "scale":
+        return scaleDownAndUp(cluster, this.#operator, fault);
       case "restart":
         return this.#onRunning(fault.target, (member) => restartGracefully(cluster, member, fault));
       case "forceNewCluster":

@@ -201,6 +201,10 @@ export class Operator {
       this.#addIn(member.slot, false);
   }
 
+  connectionTo(id: bigint): Connection {
+    return this.#connect(id);
+  }
+
   /** A connection to a random running member. */
   connection(): Connection | undefined {
     const up = this.#cluster.current.filter(({ isUp }) => isUp);

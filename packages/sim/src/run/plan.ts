@@ -102,6 +102,8 @@ export type Fault = { readonly atMs: number } & (
       readonly what: "sameUrl" | "newUrl" | "duplicate";
       readonly kills: number;
     }
+  /** `member shrink` keeps `size` members. The others then rejoin, and each is killed `kills` times. */
+  | { readonly kind: "scale"; readonly size: number; readonly kills: number }
   /** A graceful restart. `claim` is the new --advertise-version: a version, "unset" or "same". */
   | { readonly kind: "restart"; readonly target: Target; readonly claim: string; readonly downMs: number }
   /** A copy of the member's directory is started with --force-new-cluster, apart from the run. */

@@ -1,5 +1,5 @@
 /**
- * The backup location of the drills, and the checker of rule C40. The checker knows the true time of every answer and
+ * The backup location of the drills, and the checker of rule C34. The checker knows the true time of every answer and
  * which cluster is a copy of which, and never reads what control has recorded.
  */
 import type { Prng } from "@quorate/base";

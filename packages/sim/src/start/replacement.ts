@@ -5,7 +5,6 @@
  * new URL.
  */
 import { messageOf, type Prng, type Timers } from "@quorate/base";
-import { classify } from "@quorate/client";
 import { type Admission, Founding, finishJoin, type JoinDeps, type JoinRuntime, join } from "@quorate/control";
 import { ClusterService, LeaseService, type MemberRemoveRequest } from "@quorate/proto";
 import { MAX_LEARNERS } from "../member/open-state.ts";
@@ -14,11 +13,12 @@ import type { Running, SimMember } from "../member/sim-member.ts";
 import type { Cluster } from "../run/cluster.ts";
 import type { Operator } from "../run/operator.ts";
 import type { Fault } from "../run/plan.ts";
+import { callThrough } from "./call-through.ts";
 import { responder, violate } from "./checks.ts";
 
 type ReplaceFault = Extract<Fault, { readonly kind: "replace" }>;
+type Options = Pick<ReplaceFault, "what" | "kills"> & { readonly peerUrls: readonly string[] };
 
-const CALL_TIMEOUT_MS = 3_000;
 const PEER_REQUEST_MS = 5;
 const MAX_DOWN_MS = 1_000;
 /** How often to check for a new process of the learner. */
@@ -51,11 +51,11 @@ export function replaceByJoin(
     old.wipe();
   }
   const peerUrls = fault.what === "sameUrl" ? listed.peerUrls : [cluster.roster.peerUrl(old.slot)];
-  new Replacement(cluster, operator, old, peerUrls, fault).start();
+  new Replacement(cluster, operator, old, { ...fault, peerUrls }, operator.standBy()).start();
   return true;
 }
 
-class Replacement {
+export class Replacement {
   readonly #cluster: Cluster;
   readonly #operator: Operator;
   readonly #old: SimMember;
@@ -70,16 +70,16 @@ class Replacement {
   /** The members that responded to their latest probe. */
   readonly #responding = new Set<bigint>();
 
-  constructor(cluster: Cluster, operator: Operator, old: SimMember, peerUrls: readonly string[], fault: ReplaceFault) {
+  constructor(cluster: Cluster, operator: Operator, old: SimMember, options: Options, finish: () => void) {
     this.#cluster = cluster;
     this.#operator = operator;
     this.#old = old;
-    this.#peerUrls = peerUrls;
-    this.#mayBootstrap = fault.what === "sameUrl" && old.options.bootstrap !== undefined;
+    this.#peerUrls = options.peerUrls;
+    this.#mayBootstrap = options.what === "sameUrl" && old.options.bootstrap !== undefined;
     this.#random = cluster.randomOf("replacement");
-    this.#finish = operator.standBy();
-    this.#killsLeft = fault.kills;
-    this.#isToBeAbandoned = fault.kills === 0;
+    this.#finish = finish;
+    this.#killsLeft = options.kills;
+    this.#isToBeAbandoned = options.kills === 0;
   }
 
   /** Starts a process without data. The healing phase stops it, and starts the learner that it may have added. */
@@ -192,13 +192,8 @@ class Replacement {
         )
           return void after(0, () => done({ error: { reason: "FailedPrecondition", message: "too many learners" } }));
         const via = this.#operator.connection();
-        if (via === undefined) return void after(0, () => done({ error: { reason: "Unavailable", message: "down" } }));
-        via.unary(method, request, CALL_TIMEOUT_MS, (end) =>
-          after(0, () => {
-            if (end.kind === "ok") return done({ value: end.response });
-            done({ error: { reason: classify(method.path, end.status).code, message: end.status.message } });
-          }),
-        );
+        callThrough(via, { after })(method, request, done);
+        if (via === undefined) return;
         // The request is in flight, and its response will be lost.
         if (CHANGES.some(({ path }) => path === method.path) && this.#drawKill()) after(0, kill);
       },

@@ -1,7 +1,7 @@
 /** `member shrink` observes the cluster, and carries out the steps that `control` chooses. */
 import { idToHex, messageOf } from "@quorate/base";
 import type { Client, Member } from "@quorate/client";
-import { type MemberSet, nextShrinkStep, type ShrinkView, surplusOf } from "@quorate/control";
+import { type MemberSet, nextShrinkStep, type ShrinkView, shrinkViewOf, surplusOf } from "@quorate/control";
 import { type Command, type Context, command } from "../command.ts";
 import { ConnectFailure, EXIT, Failure, failureOf, hasCode, usageError } from "../failure.ts";
 import type { Output } from "../output.ts";
@@ -81,8 +81,7 @@ async function observe(db: Client): Promise<ShrinkView<Member>> {
   const members = await db.cluster.members();
   const located = await Promise.all(members.map((member) => locate(db, member).catch(() => undefined)));
   const statuses = located.flatMap((one) => one?.status ?? []);
-  const leader = statuses.find((status) => status.leader === status.memberId)?.memberId;
-  if (leader === undefined) throw new Failure("the leader does not respond", EXIT.unavailable);
-  const healthy = statuses.filter((status) => status.leader !== undefined).map(({ memberId }) => memberId);
-  return { members, leader, healthy: new Set(healthy) };
+  const view = shrinkViewOf(members, statuses);
+  if (view === undefined) throw new Failure("the leader does not respond", EXIT.unavailable);
+  return view;
 }
