@@ -108,6 +108,8 @@ describe("server/process-replicas", () => {
 
     await diverge("first");
     await replica.logged("repaired the backend");
+    // At a compacted revision, only the members that ran the compaction return its stored hash.
+    await voter.client.ok(KVService.put, put("last", "value"));
     assert.equal(await cluster.wait("all serve", () => haveEqualHashes(cluster.members)), true);
     await diverge("second", "--auto-repair=false");
     await replica.logged("this read replica has other data than the voters");
