@@ -196,7 +196,7 @@ export class MethodRegistry {
 
 /** Whether this member takes part without a vote. */
 export function isLearner({ machine, memberId }: EtcdServer): boolean {
-  return machine.parts.cluster.members.get(memberId)?.isLearner ?? false;
+  return machine.parts.cluster.isLearner(memberId);
 }
 
 function nameOf({ path, isClientStreaming, isServerStreaming }: MethodDefinition<unknown, unknown>): MethodName {

@@ -40,6 +40,8 @@ export class Cluster implements MembersView {
   readonly #backend: Backend;
   readonly #members: Map<bigint, ClusterMember> = new Map<bigint, ClusterMember>();
   readonly #removed: Set<bigint> = new Set<bigint>();
+  /** Every request asks for its member's role. These sets are usually empty, which saves hashing a bigint. */
+  readonly #learners: Set<bigint> = new Set<bigint>();
   readonly #replicas: Set<bigint> = new Set<bigint>();
   readonly maxLearners: number;
   #version: string | undefined = undefined;
@@ -55,8 +57,9 @@ export class Cluster implements MembersView {
       if (member !== undefined) this.#members.set(member.id, member);
       return true;
     });
-    for (const member of this.list()) {
-      if (!member.isLearner || backend.get("cluster", replicaKey(member.id)) === undefined) continue;
+    for (const member of this.list().filter(({ isLearner }) => isLearner)) {
+      this.#learners.add(member.id);
+      if (backend.get("cluster", replicaKey(member.id)) === undefined) continue;
       this.#members.set(member.id, { ...member, isReplica: true });
       this.#replicas.add(member.id);
     }
@@ -77,6 +80,10 @@ export class Cluster implements MembersView {
 
   get replicaCount(): number {
     return this.#replicas.size;
+  }
+
+  isLearner(id: bigint): boolean {
+    return this.#learners.size > 0 && this.#learners.has(id);
   }
 
   isReplica(id: bigint): boolean {
@@ -116,6 +123,7 @@ export class Cluster implements MembersView {
         return checked;
       case "remove":
         this.#unmarkReplica(checked.member.id);
+        this.#learners.delete(checked.member.id);
         this.#members.delete(checked.member.id);
         this.#removed.add(checked.member.id);
         this.#backend.delete("members", memberKey(checked.member.id));
@@ -191,6 +199,8 @@ export class Cluster implements MembersView {
 
   #save(member: ClusterMember): ClusterMember {
     this.#members.set(member.id, member);
+    if (member.isLearner) this.#learners.add(member.id);
+    else this.#learners.delete(member.id);
     const { bucket, key, value } = memberRow(member);
     this.#backend.put(bucket, key, value);
     return member;
