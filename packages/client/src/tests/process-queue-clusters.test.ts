@@ -163,4 +163,30 @@ describe("client/queue-clusters", () => {
     }
     assert.ok((await collect(queue.list("delayed")))[0].delayMs <= HOUR_MS - 3_000);
   });
+
+  it("makes up for a backup's age if a new client is back first, and only for the jobs of the backup", async (t) => {
+    const cluster = await Restorable.start({ mode: "spawned" });
+    const db = await connect({ ...PATIENT, endpoints: [cluster.endpoint] });
+    t.after(() => db.close({ force: true }).then(() => cluster.stop()));
+    const queues = [db.queue("q"), db.queue("q")];
+    const hoursLeft = async (queue) =>
+      (await collect(queue.list("delayed"))).map((job) => `${job.text()} ${Math.round(job.delayMs / HOUR_MS)}`);
+    await queues[0].push("due", { delayMs: HOUR_MS });
+    await Promise.all(times(40, () => queues[0].push("old", { delayMs: 5 * HOUR_MS })));
+    await cluster.save();
+    // Two hours pass, and both queues read that time.
+    await db.update("q/clock", (clock) => JSON.stringify({ ...clock.json(), start: 7_200 }));
+    for (const queue of queues) assert.deepEqual(await hoursLeft(queue), ["due 0", ...times(40, () => "old 3")]);
+    await cluster.restore();
+    await cluster.asRoot((other) => other.queue("q").push("new", { delayMs: HOUR_MS }));
+
+    const done = [];
+    // Workers with different TTLs share nothing, so each of them tries to move the timers.
+    const workers = queues.map((queue, i) => queue.work((job) => done.push(job.text()), { ttl: LONG.ttl + i }));
+    await eventually("the job that was due has run", () => done.length);
+    await eventually("all timers are moved", async () => !(await hoursLeft(queues[0])).includes("old 5"));
+    await Promise.all(workers.map((worker) => worker.close()));
+    assert.deepEqual(done, ["due"]);
+    assert.deepEqual(await hoursLeft(queues[0]), ["new 1", ...times(40, () => "old 3")]);
+  });
 });

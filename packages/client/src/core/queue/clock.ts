@@ -3,7 +3,7 @@
  * a part in it. It is the age of a long lease that nobody renews, plus the time at which that lease began.
  *
  * An election or a restore resets the age. So readers save the time now and then, and the first one that finds another
- * term or history starts a new lease from the saved time.
+ * term or history starts a new lease from the saved time. A reader that knows a much later time makes up for the lag.
  */
 import { type Compare, type KeyValue, KVService, LeaseService, newRangeRequest, type RequestOp } from "@quorate/proto";
 import { underlying } from "../errors.ts";
@@ -11,6 +11,7 @@ import { createdAt, deleteOp, firstKey, modifiedAt, putOp, rangeOp, together } f
 import { IDEMPOTENT, persist, type Rpc, refreshHistory } from "../rpc.ts";
 import { grantLease, randomId, revokeLease } from "../session.ts";
 import { attempt, ignore, operationOf, perform, type Task } from "../task.ts";
+import { advanceTimers, type Lag } from "./lag.ts";
 import { type Delay, decodeRecord, encodeRecord, type Layout, noteIn, wholeOrZero } from "./layout.ts";
 
 /** The value of the key `clock`. The IDs are hexadecimal, and 0 stands for an unknown one. */
@@ -22,6 +23,9 @@ type Saved = {
   readonly start: number;
   /** The latest time that a reader has saved. */
   readonly time: number;
+  /** The lease that this one has replaced, and a revision at which the key still named that one. */
+  readonly previous: string;
+  readonly revision: number;
 };
 
 /** The key `clock` and the cluster's state at one moment. */
@@ -29,6 +33,7 @@ type Stored = {
   readonly row: KeyValue | undefined;
   readonly saved: Saved;
   readonly term: number;
+  readonly revision: number;
   readonly doubts: number;
 };
 
@@ -42,12 +47,15 @@ export type Time = { readonly now: number; readonly exists: Compare };
 export const CLOCK_LEASE_SECONDS: number = 90 * 86_400;
 const SAVE_SECONDS = 10;
 const MAX_KNOWN_LEASES = 64;
+/** An election loses less time than this, which is not worth a write for each delayed job. */
+const MIN_LAG_SECONDS = 25;
 
 export class QueueClock {
   readonly #rpc: Rpc;
   readonly #layout: Layout;
   /** The latest time that this client has read, and the leases that led to it. A restore brings back one of those. */
   #known: { readonly time: number; readonly leases: readonly string[] } = { time: 0, leases: [] };
+  #lag: Lag | undefined;
 
   constructor(rpc: Rpc, layout: Layout) {
     this.#rpc = rpc;
@@ -68,7 +76,7 @@ export class QueueClock {
         // A member rounds the remaining time down.
         const now = start + Math.max(0, grantedTTL - TTL - 1);
         const isRunning = TTL > 0 && now >= time && this.#hasSameLeader(after);
-        if (isRunning) this.#remember(lease, now);
+        if (isRunning) this.#remember(after.saved, now);
         return { ...after, now: isRunning ? now : undefined };
       }
       before = after;
@@ -91,6 +99,19 @@ export class QueueClock {
     else yield* this.#replace(reading, this.#put({ ...reading.saved, time: reading.now }));
   }
 
+  /** Tells whether another client has started the clock from a much earlier time than this one knew. */
+  lags({ saved }: Reading): boolean {
+    return this.#lag?.lease === saved.lease;
+  }
+
+  /** Makes up for the lag of a running clock in the next few timers. */
+  *makeUp(reading: Reading): Task<void> {
+    const [lag, { now, doubts }] = [this.#lag, reading];
+    if (now === undefined || lag?.lease !== reading.saved.lease) return;
+    const rest = yield* advanceTimers(this.#rpc, this.#layout, lag, now, doubts);
+    if (this.#lag === lag) this.#lag = rest;
+  }
+
   /** Deletes the clock and its lease, unless a job is delayed. */
   *remove(): Task<void> {
     const stored = yield* this.#stored();
@@ -106,16 +127,17 @@ export class QueueClock {
   }
 
   *#start(stored: Stored): Task<void> {
-    const { row, saved, term } = stored;
-    const known = this.#known.leases.includes(saved.lease) ? this.#known.time : 0;
+    const { row, saved, term, revision } = stored;
+    const previous = saved.lease;
+    const known = this.#timeKnownAfter(previous);
     const start = row === undefined ? yield* this.#timeOfFirstTimer() : Math.max(saved.time, known);
     const id = randomId(this.#rpc.host);
     const lease = id.toString(16);
     let isInUse = false;
-    this.#discard(saved.lease);
+    this.#discard(previous);
     try {
       yield* grantLease(this.#rpc, CLOCK_LEASE_SECONDS, undefined, id);
-      const put = this.#put({ lease, history: this.#history, term, start, time: start });
+      const put = this.#put({ lease, history: this.#history, term, start, time: start, previous, revision });
       isInUse = (yield* this.#replace(stored, put)) === lease;
     } finally {
       if (!isInUse) this.#discard(lease);
@@ -143,7 +165,8 @@ export class QueueClock {
   *#stored(): Task<Stored> {
     const rpc = this.#rpc;
     const { kvs, header } = yield* perform(rpc.call(KVService.range, newRangeRequest({ key: this.#layout.clock })));
-    return { row: kvs[0], saved: savedIn(kvs[0]), term: header?.raftTerm ?? 0, doubts: rpc.history.doubts };
+    const { raftTerm: term = 0, revision = 0 } = header ?? {};
+    return { row: kvs[0], saved: savedIn(kvs[0]), term, revision, doubts: rpc.history.doubts };
   }
 
   get #history(): string {
@@ -156,7 +179,15 @@ export class QueueClock {
     return agree(`${saved.term}`, `${term}`) && agree(saved.history, this.#history);
   }
 
-  #remember(lease: string, time: number): void {
+  #timeKnownAfter(lease: string): number {
+    return this.#known.leases.includes(lease) ? this.#known.time : 0;
+  }
+
+  #remember({ lease, previous, revision }: Saved, time: number): void {
+    // The current second may be nearly over. A known lease is behind only in a response that was overtaken.
+    const seconds = this.#timeKnownAfter(previous) - time - 1;
+    if (seconds >= MIN_LAG_SECONDS && !this.#known.leases.includes(lease))
+      this.#lag = { lease, revision, seconds, next: "" };
     const earlier = time < this.#known.time ? [] : this.#known.leases.filter((other) => other !== lease);
     this.#known = { time, leases: [lease, ...earlier].slice(0, MAX_KNOWN_LEASES) };
   }
@@ -182,7 +213,7 @@ export function delayFrom({ now }: Time, ms: number): Delay {
 }
 
 function savedIn(row: KeyValue | undefined): Saved {
-  const { lease, history, term, start, time } = decodeRecord(row);
+  const { lease, history, term, start, time, previous, revision } = decodeRecord(row);
   const idOf = (id: unknown): string => (typeof id === "string" && /^[\da-f]{1,16}$/.test(id) ? id : "0");
   return {
     lease: idOf(lease),
@@ -190,5 +221,7 @@ function savedIn(row: KeyValue | undefined): Saved {
     term: wholeOrZero(term),
     start: wholeOrZero(start),
     time: wholeOrZero(time),
+    previous: idOf(previous),
+    revision: wholeOrZero(revision),
   };
 }

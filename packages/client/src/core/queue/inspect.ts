@@ -120,8 +120,12 @@ export function* cancelJob(queue: JobQueue, id: string, timeoutMs?: number): Tas
     if (job === undefined || firstKey(read, 0) !== undefined) return false;
     const timer = delayed && (yield* findTimer(queue, name, timeoutMs));
     const success = [...layout.deleteFrom(name, "jobs", "tries", "delayed"), ...layout.freeId(name)];
-    if (timer !== undefined) success.push(deleteOp(timer.key));
-    const txn = { compare: [modifiedAt(job.key, job.modRevision), createdAt(claim, 0)], success, failure: [] };
+    const compare = [modifiedAt(job.key, job.modRevision), createdAt(claim, 0)];
+    if (timer !== undefined) {
+      compare.push(modifiedAt(timer.key, timer.modRevision));
+      success.push(deleteOp(timer.key));
+    }
+    const txn = { compare, success, failure: [] };
     if ((yield* perform(rpc.call(KVService.txn, txn, { timeoutMs }))).succeeded) return true;
   }
 }

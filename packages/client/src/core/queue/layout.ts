@@ -77,11 +77,12 @@ export class Layout {
     return attempts === 0 && givenIdOf(name) === undefined ? [job] : [job, this.putTries(name, attempts)];
   }
 
-  putDelayed(name: string, value: Uint8Array, note: Note, { since, due }: Delay): RequestOp[] {
-    return [
-      putOp({ key: this.key("delayed", name), value }),
-      putOp({ key: this.key("timers", `${sortable(due)}/${name}`), value: encodeRecord({ ...note, since }) }),
-    ];
+  putDelayed(name: string, value: Uint8Array, note: Note, delay: Delay): RequestOp[] {
+    return [putOp({ key: this.key("delayed", name), value }), this.putTimer(name, note, delay)];
+  }
+
+  putTimer(name: string, note: Note, { since, due }: Delay): RequestOp {
+    return putOp({ key: this.key("timers", `${sortable(due)}/${name}`), value: encodeRecord({ ...note, since }) });
   }
 
   putFailed(name: string, value: Uint8Array, note: Note): RequestOp[] {

@@ -98,6 +98,7 @@ export class Timekeeper {
       return { kind: "write", id: `save ${reading.row?.modRevision}`, task: clock.maintain(reading) };
     const due = timers.filter((timer) => layout.timerOf(timer).due <= now);
     if (due.length > 0) return { kind: "write", id: layout.nameIn("timers", first), task: this.#endDelays(due) };
+    if (clock.lags(reading)) return { kind: "write", id: `lag ${reading.saved.lease}`, task: clock.makeUp(reading) };
     this.#nextDue = layout.timerOf(first).due;
     return { kind: "wait", ms: Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, (this.#nextDue - now - 1) * 1_000)) };
   }
