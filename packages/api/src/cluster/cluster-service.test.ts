@@ -57,7 +57,14 @@ describe("api/cluster-service", () => {
     const { lab, server } = start(t);
     const response = await lab.ok(Methods.memberAdd, add(" http://b:1 ", "http://a:1"));
     const id = addedMemberId(["http://a:1", "http://b:1"], SECONDS, sha1);
-    const member = { ID: id, name: "", peerURLs: ["http://a:1", "http://b:1"], clientURLs: [], isLearner: false };
+    const member = {
+      ID: id,
+      name: "",
+      peerURLs: ["http://a:1", "http://b:1"],
+      clientURLs: [],
+      isLearner: false,
+      isReplica: false,
+    };
     assert.deepEqual(response.member, member);
     assert.deepEqual(response.header, {
       clusterId: server.clusterId,

@@ -84,6 +84,7 @@ describe("api/maintenance-service", () => {
       errors: ["etcdserver: no leader", "memberID:3 alarm:NOSPACE "],
       dbSizeInUse: 16_384,
       isLearner: false,
+      isReplica: false,
       storageVersion: "",
       dbSizeQuota: -1,
       downgradeInfo: undefined,

@@ -16,13 +16,23 @@ const UNSTARTED = member(3, "", { peerUrls: [OWN_URL] });
 const LEARNER = member(4, "d", { isLearner: true });
 
 /** `idleMs` is that of member 4, if a --join has added it. */
-type Given = { replaces?: boolean; up?: readonly number[]; silentMs?: number; idleMs?: number; maxLearners?: number };
+type Given = {
+  replaces?: boolean;
+  up?: readonly number[];
+  silentMs?: number;
+  idleMs?: number;
+  maxLearners?: number;
+  isReplica?: boolean;
+};
 
 function step(members: readonly ClusterMember[], given: Given = {}): string {
-  const { replaces = true, up = [1, 2], silentMs = 0, maxLearners = 1 } = given;
+  const { replaces = true, up = [1, 2], silentMs = 0, maxLearners = 1, isReplica } = given;
   const idleMs = new Map(given.idleMs === undefined ? [] : [[4n, given.idleMs]]);
   const view = { members, responding: new Set(up.map(BigInt)), silentMs: () => silentMs, idleMs };
-  const next = nextStep({ name: "c", peerUrls: [OWN_URL], replaces, maxLearners, learnerTimeoutMs: 60_000 }, view);
+  const next = nextStep(
+    { name: "c", peerUrls: [OWN_URL], replaces, isReplica, maxLearners, learnerTimeoutMs: 60_000 },
+    view,
+  );
   if (next.kind === "add") return "add";
   return next.kind === "remove" ? `remove ${next.member.id}` : `${next.kind}: ${next.reason}`;
 }
@@ -36,6 +46,13 @@ describe("control/join/next-step", () => {
   it("removes a dead member of the same name only with --replace", () => {
     assert.equal(step([A, B, C]), "remove 3");
     assert.match(step([A, B, C], { replaces: false }), /^refuse: member 3 \(c at http:\/\/c:2380\) .* add --replace/);
+  });
+
+  it("lets a replica replace only a replica or learner, without a learner's place", () => {
+    const replica = { isLearner: true, isReplica: true };
+    assert.equal(step([A, B, { ...C, ...replica }, LEARNER], { isReplica: true }), "remove 3");
+    assert.match(step([A, B, C], { isReplica: true }), /^refuse: .* is a voter/);
+    assert.equal(step([A, B, C, member(4, "d", replica)]), "remove 3");
   });
 
   it("never removes a member that responds", () => {
