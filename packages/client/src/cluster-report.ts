@@ -15,6 +15,7 @@ export function observationsOf(cluster: ClusterReport): Observations {
       peerUrls: member.peerURLs,
       isAskedByPeer: true,
       isLearner: member.isLearner,
+      ...(member.isReplica && { isReplica: true, replicaLag: lagAtLeader(member, cluster) }),
       state: isDown(member) ? undefined : (stateOf(member) ?? assumedState(member, cluster)),
       error: isDown(member) ? member.error : undefined,
       certificates: (member.report?.certificates ?? []).flatMap((certificate): ObservedCertificate[] => {
@@ -31,6 +32,13 @@ export function observationsOf(cluster: ClusterReport): Observations {
     foreignEndpoints: [],
     clientCertificate: undefined,
   };
+}
+
+function lagAtLeader({ ID }: ReportedMember, { members }: ClusterReport): number | undefined {
+  const leaders = members.flatMap(({ report }) => (report?.raft?.role === RaftRole.LEADER ? report.raft : []));
+  const [leader] = leaders.sort((a, b) => b.term - a.term);
+  const progress = leader?.progress.find((peer) => peer.ID === ID);
+  return leader && progress && Math.max(0, leader.commitIndex - progress.match);
 }
 
 function isDown({ contact, isRepairing }: ReportedMember): boolean {

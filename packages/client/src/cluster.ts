@@ -11,6 +11,8 @@ export type Member = {
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
   readonly isLearner: boolean;
+  /** A read replica is a learner that serves every request and is never promoted. */
+  readonly isReplica: boolean;
 };
 
 export class Cluster {
@@ -53,6 +55,6 @@ export class Cluster {
   }
 }
 
-function memberOf({ ID, name, peerURLs, clientURLs, isLearner }: WireMember): Member {
-  return printable({ id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner });
+function memberOf({ ID, name, peerURLs, clientURLs, isLearner, isReplica }: WireMember): Member {
+  return printable({ id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner, isReplica });
 }

@@ -30,6 +30,7 @@ function member(n: number, state: Partial<MemberState> = {}, rest: Partial<Obser
   };
 }
 
+const REPLICA = { isLearner: true, isReplica: true };
 const dead = (n: number): ObservedMember => member(n, {}, { state: undefined, error: "refused" });
 const leaderless = (n: number): ObservedMember => member(n, { isLeader: false, hasLeader: false });
 const withThird = (third: ObservedMember) => ({ members: [member(1), member(2), third] });
@@ -91,6 +92,10 @@ const CASES: readonly (readonly [title: string, changes: Partial<Observations>, 
     ["a member that is joining", withThird(member(3, {}, { name: "" })), ["error MemberNotStarted"], /joining/],
     ["the greatest tolerated lag", withThird(member(3, { appliedIndex: 4_000 })), []],
     ["more lag", withThird(member(3, { appliedIndex: 3_999 })), ["warning MemberLags"], /5001 entries/],
+    ["a replica in sync, above its quota", withThird(member(3, { dbSize: 2_000, needsRetention: true }, REPLICA)), []],
+    ["a dead replica", withThird({ ...dead(3), ...REPLICA }), ["warning MemberUnreachable; member remove a3"]],
+    ["a replica that is cut off", withThird({ ...leaderless(3), ...REPLICA }), ["warning MemberCutOff"]],
+    ["a replica without memory", withThird(member(3, { memory: "exhausted" }, REPLICA)), ["warning Memory"]],
     ["a learner in sync", withThird(member(3, {}, { isLearner: true })), ["warning Learner; member promote a3"]],
     ["a learner that lags", withThird(member(3, { appliedIndex: 1 }, { isLearner: true })), ["warning MemberLags"]],
     ["80% of the quota", withThird(member(3, { dbSize: 800 })), []],

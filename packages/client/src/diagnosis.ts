@@ -53,6 +53,10 @@ export type ObservedMember = {
   /** Another member has asked it, at `peerUrls`. Otherwise the observer has, at `endpoint`. */
   readonly isAskedByPeer?: boolean | undefined;
   readonly isLearner: boolean;
+  /** A read replica is also a learner. */
+  readonly isReplica?: boolean | undefined;
+  /** Counts the committed entries that a read replica has not acknowledged, according to the leader. */
+  readonly replicaLag?: number | undefined;
   readonly state: MemberState | undefined;
   /** Why there is no state. */
   readonly error: string | undefined;
@@ -120,7 +124,7 @@ const RENEW_WITHIN_MS = 30 * DAY_MS;
 const RENEW_WITHIN_FRACTION = 0.2;
 const DISARM: Step = { text: "Allow writes again", command: ["alarm", "disarm"] };
 
-/** Errors come first. */
+/** Errors come first. The cluster does not depend on a read replica, so the state of one causes only warnings. */
 export function diagnose(cluster: Observations): Problem[] {
   const problems = [
     ...checkLeader(cluster),
@@ -129,23 +133,28 @@ export function diagnose(cluster: Observations): Problem[] {
     ...checkCorruption(cluster),
     ...checkSpace(cluster),
     ...checkRetention(cluster),
-    ...cluster.members.flatMap((member) => [
-      ...checkMember(member, cluster),
-      ...checkSlowness(member),
-      ...checkRepair(member),
-      ...checkMemory(member),
-      ...checkDisk(member, cluster),
-      ...checkAuditLog(member),
-    ]),
+    ...cluster.members.flatMap((member) =>
+      [
+        ...(checkReplica(member, cluster) ?? checkMember(member, cluster)),
+        ...checkSlowness(member),
+        ...checkRepair(member),
+        ...checkMemory(member),
+        ...checkDisk(member, cluster),
+        ...checkAuditLog(member),
+      ].map((problem): Problem => (member.isReplica === true ? { ...problem, severity: "warning" } : problem)),
+    ),
     ...checkCertificates(cluster),
   ];
   return problems.sort((a, b) => Number(b.severity === "error") - Number(a.severity === "error"));
 }
 
-/** The committed entries that a member has not applied yet. Undefined unless it and the leader have responded. */
-export function lagOf({ state }: ObservedMember, { members }: Observations): number | undefined {
+/**
+ * Counts the committed entries that a member has not applied yet. It is undefined unless the leader has responded, and
+ * also the member if that is not a read replica.
+ */
+export function lagOf({ state, replicaLag }: ObservedMember, { members }: Observations): number | undefined {
   const commits = members.flatMap((member) => (member.state?.isLeader === true ? [member.state.commitIndex] : []));
-  if (state === undefined || state.repair?.isInProgress === true || commits.length === 0) return undefined;
+  if (state === undefined || state.repair?.isInProgress === true || commits.length === 0) return replicaLag;
   return Math.max(0, Math.max(...commits) - state.appliedIndex);
 }
 
@@ -181,6 +190,8 @@ function checkLeader(cluster: Observations): Problem[] {
               "--force-new-cluster and add new members to it. Both can lose the latest writes",
           },
         ];
+  if (members.every(({ state, isReplica }) => state === undefined || isReplica))
+    advice[1] = { text: 'Only if the voters are lost for good: follow "Only replicas are left" in docs/recover.md' };
   const summary = `The cluster has no leader and accepts no writes${count}`;
   return [{ code: "NoLeader", severity: "error", summary, advice }];
 }
@@ -214,6 +225,21 @@ function otherHistoryAt(endpoint: string): Problem {
     { text: "If this cluster has the data that you want, start that member empty, with --join ENDPOINTS --replace" },
   ];
   return { code: "OtherHistory", severity: "error", summary, advice };
+}
+
+/** Returns undefined unless the member is a read replica that does not respond. */
+function checkReplica(member: ObservedMember, cluster: Observations): Problem[] | undefined {
+  const { isReplica, state, id, endpoint, error } = member;
+  if (!isReplica || state !== undefined || cluster.supersededEndpoints?.some((url) => url === endpoint))
+    return undefined;
+  const advice: Step[] = [{ text: "The voters do not need it. Start it if it is down, or check its log and network" }];
+  if (id !== undefined && hasLeader(cluster))
+    advice.push({ text: "If it is gone for good, remove it", command: ["member", "remove", idToHex(id)] });
+  const [code, what] =
+    endpoint === undefined
+      ? (["MemberNotStarted", "has not finished joining"] as const)
+      : (["MemberUnreachable", `cannot be reached: ${error}`] as const);
+  return [{ code, severity: "warning", summary: `The read replica ${labelOf(member)} ${what}`, advice }];
 }
 
 function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
@@ -257,14 +283,15 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
   const lag = lagOf(member, cluster);
   if (state.isCatchingUp === true) {
     const summary = `${label} is catching up, and serves no clients until then`;
-    const advice = [{ text: "Wait before you stop another member. If this lasts, check its disk, CPU and network" }];
+    const wait = member.isReplica === true ? "" : "Wait before you stop another member. ";
+    const advice = [{ text: `${wait}If this lasts, check its disk, CPU and network` }];
     return [{ code: "MemberLags", severity: "warning", summary, advice }];
   }
   if (lag !== undefined && lag > MAX_LAG) {
     const advice = [{ text: "A member that has just started catches up. Otherwise check its disk, CPU and network" }];
     return [{ code: "MemberLags", severity: "warning", summary: `${label} is ${lag} entries behind`, advice }];
   }
-  if (!member.isLearner || lag === undefined) return [];
+  if (!member.isLearner || member.isReplica === true || lag === undefined) return [];
   const summary = `${label} is a learner that has caught up; it does not vote`;
   return [{ code: "Learner", severity: "warning", summary, advice: command("Make it a voter", "promote") }];
 }
@@ -310,7 +337,9 @@ function checkCorruption(cluster: Observations): Problem[] {
   );
 }
 
-function checkSpace({ alarms = [], members }: Observations): Problem[] {
+function checkSpace({ alarms = [], members: all }: Observations): Problem[] {
+  // A read replica ignores its quota.
+  const members = all.filter(({ isReplica }) => !isReplica);
   const states = members.flatMap(({ state }) => state ?? []);
   const full = members.flatMap((member) => {
     const { dbSize = 0, quota = Number.POSITIVE_INFINITY } = member.state ?? {};
@@ -332,7 +361,7 @@ function checkSpace({ alarms = [], members }: Observations): Problem[] {
 }
 
 function checkRetention({ members }: Observations): Problem[] {
-  if (!members.some(({ state }) => state?.needsRetention)) return [];
+  if (!members.some(({ state, isReplica }) => state?.needsRetention && !isReplica)) return [];
   const summary = "The database is over half full, mostly with old revisions, and nothing compacts them";
   const text =
     "Restart the members one at a time with --auto-compaction-retention=1h, which keeps an hour of history. " +
@@ -391,7 +420,7 @@ function checkDisk(member: ObservedMember, { members, hasMemberList }: Observati
   if (member.state?.isDiskLow !== true) return [];
   const voters = members.filter(({ isLearner }) => !isLearner);
   const withSpace = voters.filter(({ state }) => state && !state.isDiskLow);
-  const acceptsWrites = !hasMemberList || 2 * withSpace.length > voters.length;
+  const acceptsWrites = !hasMemberList || member.isReplica === true || 2 * withSpace.length > voters.length;
   const summary = `${labelOf(member)} is low on disk space${acceptsWrites ? "" : ", and writes that add data fail"}`;
   const advice = [{ text: "Delete other files or enlarge the volume, but keep all files of the data directory" }];
   return [{ code: "DiskSpace", severity: acceptsWrites ? "warning" : "error", summary, advice }];

@@ -23,6 +23,8 @@ export type MemberStatus = {
   /** Undefined if the member knows no leader. */
   readonly leader: bigint | undefined;
   readonly isLearner: boolean;
+  /** A read replica is a learner that serves every request and is never promoted. */
+  readonly isReplica: boolean;
   readonly version: string;
   readonly storageVersion: string;
   readonly revision: number;
@@ -101,9 +103,9 @@ export class Maintenance {
     const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
     await this.#deps.at(endpoint, async (scope, nextDown) => {
       // With the usual timeout, so that an unreachable member is reported.
-      const { isLearner } = await scope.call(MaintenanceService.status, {}, options);
+      const { isLearner, isReplica } = await scope.call(MaintenanceService.status, {}, options);
       // Without a deadline, the retries at a learner or at a member that has died would never end.
-      if (isLearner) throw new ClientError("FailedPrecondition", "a learner refuses to defragment");
+      if (isLearner && !isReplica) throw new ClientError("FailedPrecondition", "a learner refuses to defragment");
       const end = await Promise.race([
         scope.call(MaintenanceService.defragment, {}, { signal, timeoutMs }),
         nextDown(),

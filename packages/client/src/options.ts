@@ -36,8 +36,14 @@ export type ClientOptions = {
    */
   readonly failFast?: boolean | undefined;
   /**
+   * Sends reads and watches to healthy read replicas, and to voters while there is none. It uses the replicas among
+   * `endpoints`, or else those of the member list.
+   */
+  readonly preferReplicas?: boolean | undefined;
+  /**
    * Whether the client follows the member list. By default it adds the other voters if one of `endpoints` is an address
-   * that a member advertises. `true` always replaces `endpoints` with the advertised addresses, and `false` never does.
+   * that a member advertises. `true` replaces `endpoints` with the advertised addresses, and `false` never does.
+   * Without `preferReplicas`, a client whose endpoints are all read replicas stays with them.
    */
   readonly sync?: boolean | undefined;
   /** Default: 30 s. */
@@ -59,6 +65,7 @@ const OPTIONS: readonly (keyof ClientOptions)[] = [
   "timeoutMs",
   "connectTimeoutMs",
   "failFast",
+  "preferReplicas",
   "sync",
   "syncIntervalMs",
   "onEndpointChange",
@@ -82,6 +89,7 @@ export function coreOptionsOf(options: ClientOptions, isTls: boolean, more: read
     sync: syncOf(options),
     dialTimeoutMs: checkTimeout(options.connectTimeoutMs, "connectTimeoutMs"),
     failsFast: options.failFast === true,
+    preferReplicas: options.preferReplicas === true,
     onEndpointChange: deferred(onEndpointChange, "onEndpointChange"),
   };
 }

@@ -101,7 +101,9 @@ export class ClusterService {
     const server = this.#server;
     if (mustAwaitHistory(server, query)) return failCall(call, "HistoryPending");
     const history = { historyId: historyIdFor(server, query), isHistoryPending: server.history?.isPending === true };
-    call.respond(newMemberListResponse({ header: newHeader(server, 0), ...history }));
+    const isReplica = server.machine.parts.cluster.isReplica(server.memberId);
+    const isStale = isReplica && (server.raft.lead === 0n || (server.serving?.state ?? "serving") !== "serving");
+    call.respond(newMemberListResponse({ header: newHeader(server, 0), ...history, isReplica, isStale }));
   }
 
   #respond<Req>(call: Call<Req, MembersResponse>, failure: FailureCode | undefined): void {

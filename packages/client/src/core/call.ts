@@ -51,7 +51,13 @@ export function* call<Req, Res>(
   const { path } = method;
   const kind = kindOf(path, request);
   const isRepeatable = kind !== "write" || isIdempotent;
-  const retries = new Retries(deps, { isLocal: kind === "local", isAnonymous: path === AUTHENTICATE, timeoutMs });
+  const isRead = kind !== "write" && path.startsWith("/etcdserverpb.KV/");
+  const retries = new Retries(deps, {
+    isLocal: kind === "local",
+    isRead,
+    isAnonymous: path === AUTHENTICATE,
+    timeoutMs,
+  });
   // Renewals and the steps of a lock must not wait behind a burst, and the calls of a burst may wait for the login.
   const isUrgent = Number.isFinite(attemptMs) || path === AUTHENTICATE;
   let isInWindow = false;

@@ -27,6 +27,7 @@ export type CoreOptions = {
   readonly dialTimeoutMs?: number | undefined;
   /** A call fails once each endpoint is down or has failed it, instead of waiting for one to recover. */
   readonly failsFast?: boolean | undefined;
+  readonly preferReplicas?: boolean | undefined;
   readonly onEndpointChange?: ((status: EndpointStatus) => void) | undefined;
 };
 
@@ -51,10 +52,10 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
   #pendingCalls = 0;
 
   constructor(options: CoreOptions, host: Host, dial: Dial<C>) {
-    const { endpoints, timeoutMs, sync, dialTimeoutMs, failsFast, onEndpointChange: onChange = ignore } = options;
+    const { endpoints, timeoutMs, sync, failsFast, onEndpointChange: onChange = ignore } = options;
     this.host = host;
     this.timeoutMs = timeoutMs;
-    this.pool = new EndpointPool(endpoints, { host, dial, onChange, dialTimeoutMs });
+    this.pool = new EndpointPool(endpoints, { ...options, host, dial, onChange });
     this.history = this.pool.history;
     this.login = this.#loginWith(options.credentials);
     this.#doubtLogin();

@@ -5,7 +5,7 @@
  *         ^  `--failed--> down <--connection lost, or probe timed out--'
  *         `----backoff----'
  *
- * A probe shows that the member is alive, whether it is a learner, and which cluster it belongs to. HTTP/2 pings cannot
+ * A probe shows that the member is alive, which role it has, and which cluster it belongs to. HTTP/2 pings cannot
  * even do the first: etcd drops clients that ping every second.
  */
 import { type Cancel, messageOf } from "@quorate/base";
@@ -20,7 +20,10 @@ export type EndpointState = "connecting" | "ready" | "unresponsive" | "down";
 export type EndpointStatus = {
   readonly url: string;
   readonly state: EndpointState;
+  /** It is false for a read replica, which serves every request. */
   readonly isLearner: boolean;
+  /** It is present once the endpoint has responded as a read replica. */
+  readonly isReplica?: true;
   /** Why it is not ready; empty if it is. */
   readonly problem: string;
   /** Present while it is much slower than the others, and gets requests only if they fail. */
@@ -32,6 +35,7 @@ export type EndpointDeps<C extends Channel> = {
   readonly dial: Dial<C>;
   readonly onChange: (status: EndpointStatus) => void;
   readonly dialTimeoutMs?: number | undefined;
+  readonly preferReplicas?: boolean | undefined;
 };
 
 /** What an endpoint shares with the others of its pool. */
@@ -70,6 +74,7 @@ export class Endpoint<C extends Channel = Channel> {
   #state: EndpointState = "connecting";
   #problem = "connecting";
   #isLearner = false;
+  #isReplica = false;
   #channel: C | undefined;
   /** All open connections, including those that only finish their calls. */
   readonly #channels = new Set<C>();
@@ -89,7 +94,12 @@ export class Endpoint<C extends Channel = Channel> {
   }
 
   get status(): EndpointStatus {
-    return { url: this.url, state: this.#state, isLearner: this.#isLearner, problem: this.#problem };
+    const status = { url: this.url, state: this.#state, isLearner: this.#isLearner, problem: this.#problem };
+    return this.#isReplica ? { ...status, isReplica: true } : status;
+  }
+
+  get isReplica(): boolean {
+    return this.#isReplica;
   }
 
   get isLearner(): boolean {
@@ -167,6 +177,8 @@ export class Endpoint<C extends Channel = Channel> {
 
   avoid(): void {
     this.#avoidUntilMs = this.#deps.host.now() + AVOID_MS;
+    // A replica that is cut off says so in each probe, and so stays avoided without failing further requests.
+    if (this.#isReplica) this.#ticksUntilIdentify = 0;
   }
 
   isAvoided(nowMs: number): boolean {
@@ -221,6 +233,8 @@ export class Endpoint<C extends Channel = Channel> {
   #identified(response: Identified, sentMs: number): void {
     this.#identity = identityOf(response);
     this.#identifiedAtMs = sentMs;
+    this.#isReplica = response.isReplica === true;
+    if (response.isStale === true) this.avoid();
     if (response.isHistoryPending === true) this.#ticksUntilIdentify = 0;
   }
 

@@ -12,6 +12,8 @@ export type Identified = {
   readonly header: ResponseHeader | undefined;
   readonly historyId?: bigint;
   readonly isHistoryPending?: boolean;
+  readonly isReplica?: boolean;
+  readonly isStale?: boolean;
 };
 
 export type ProbeOptions = {

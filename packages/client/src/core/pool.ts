@@ -8,11 +8,13 @@ import { DONE, ignore, type Operation, Waiters } from "./task.ts";
 
 export type Picked<C extends Channel = Channel> = { readonly endpoint: Endpoint<C>; readonly channel: C };
 
-const Rank = { Preferred: 0, Slow: 1, Avoided: 2, Learner: 3 } as const;
+const Rank = { Preferred: 0, OtherRole: 1, Slow: 2, Avoided: 3, Learner: 4 } as const;
 
 export class EndpointPool<C extends Channel = Channel> {
   readonly history: HistoryTracker;
   readonly slow: SlowMembers;
+  /** Whether reads and watches want a replica. It is undefined if any member will do. */
+  readonly preferReplicas: true | undefined;
   readonly #deps: EndpointDeps<C>;
   readonly #link: HistoryLink;
   readonly #changes = new Waiters();
@@ -42,7 +44,11 @@ export class EndpointPool<C extends Channel = Channel> {
       () => this.#changes.wake(DONE),
     );
     this.history = history;
-    this.slow = new SlowMembers(deps.host, () => this.#endpoints);
+    this.preferReplicas = deps.preferReplicas || undefined;
+    // A distant replica would lose every comparison, although the user has chosen it.
+    this.slow = new SlowMembers(deps.host, () =>
+      this.#endpoints.filter((one) => one.isReplica !== this.preferReplicas),
+    );
     this.#link = {
       knownId: () => history.current.historyId,
       isDisputed: () => history.isDisputed,
@@ -84,10 +90,11 @@ export class EndpointPool<C extends Channel = Channel> {
   }
 
   /**
-   * The next ready voter. The last resorts are a slow one, then one that recently failed a request, then a learner if
-   * it is accepted. `accepts` can rule out connections.
+   * Returns the next ready member, which is a replica or a voter if `wantsReplica` says so. The last resorts are one of
+   * the other role, a slow one, one that recently failed a request, and then a learner if it is accepted. `accepts` can
+   * rule out connections.
    */
-  pick(acceptsLearner: boolean, accepts?: (channel: C) => boolean): Picked<C> | undefined {
+  pick(acceptsLearner: boolean, accepts?: (channel: C) => boolean, wantsReplica?: boolean): Picked<C> | undefined {
     if (this.history.isDisputed) return undefined;
     const endpoints = this.#endpoints;
     const nowMs = this.#deps.host.now();
@@ -99,7 +106,7 @@ export class EndpointPool<C extends Channel = Channel> {
       const endpoint = endpoints[turn]!;
       const channel = endpoint.channel();
       if (channel === undefined || (endpoint.isLearner && !acceptsLearner) || accepts?.(channel) === false) continue;
-      const rank = this.#rankOf(endpoint, nowMs);
+      const rank = this.#rankOf(endpoint, nowMs, wantsReplica);
       if (rank >= bestRank) continue;
       best = { endpoint, channel };
       bestRank = rank;
@@ -108,11 +115,15 @@ export class EndpointPool<C extends Channel = Channel> {
     return best;
   }
 
-  /** Whether the endpoint is slow, and `pick` would find a quick one. */
-  hasQuickerThan(endpoint: Endpoint): boolean {
-    if (!this.slow.has(endpoint)) return false;
+  /** Whether a watch should leave the endpoint: it is slow or not a preferred replica, and a better one is ready. */
+  hasBetterThan(endpoint: Endpoint): boolean {
+    const isSlow = this.slow.has(endpoint);
+    if (!isSlow && (endpoint.isReplica || !this.preferReplicas)) return false;
+    const wantsReplica = isSlow ? undefined : true;
     const nowMs = this.#deps.host.now();
-    return this.#endpoints.some((other) => this.#rankOf(other, nowMs) === Rank.Preferred && other.channel());
+    return this.#endpoints.some(
+      (other) => this.#rankOf(other, nowMs, wantsReplica) === Rank.Preferred && other.channel(),
+    );
   }
 
   /** Why `pick` finds nothing, for an error message. */
@@ -135,10 +146,11 @@ export class EndpointPool<C extends Channel = Channel> {
     for (const endpoint of [...this.#endpoints, ...this.#retired]) endpoint.close();
   }
 
-  #rankOf(endpoint: Endpoint, nowMs: number): number {
+  #rankOf(endpoint: Endpoint, nowMs: number, wantsReplica = endpoint.isReplica): number {
     if (endpoint.isLearner) return Rank.Learner;
     if (endpoint.isAvoided(nowMs)) return Rank.Avoided;
-    return this.slow.has(endpoint) ? Rank.Slow : Rank.Preferred;
+    if (this.slow.has(endpoint)) return Rank.Slow;
+    return endpoint.isReplica === wantsReplica ? Rank.Preferred : Rank.OtherRole;
   }
 
   #scheduleTick(): void {

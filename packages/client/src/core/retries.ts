@@ -16,6 +16,8 @@ export type RetryDeps = {
 export type Needs = {
   /** The member answers alone, so it may be a learner or lack a leader. */
   readonly isLocal: boolean;
+  /** It reads or watches keys, which a replica does from its own store. Other requests prefer voters. */
+  readonly isRead?: boolean;
   /** Sent without a token. */
   readonly isAnonymous: boolean;
   /** For all attempts together. May be infinite. */
@@ -56,13 +58,13 @@ export class Retries {
   /** Waits for a token and a ready endpoint. */
   *route(): Task<Route> {
     const { pool, login } = this.#deps;
-    const { isLocal, isAnonymous } = this.#needs;
+    const { isLocal, isAnonymous, isRead = false } = this.#needs;
     for (;;) {
       if (pool.isClosed) throw clientClosed();
       const { mismatch } = pool.history;
       if (mismatch !== undefined) throw mismatch;
       const headers = isAnonymous ? NO_TOKEN : login.headers;
-      const picked = headers === undefined ? undefined : pool.pick(isLocal);
+      const picked = headers === undefined ? undefined : pool.pick(isLocal, undefined, isRead && pool.preferReplicas);
       if (headers !== undefined && picked !== undefined)
         return {
           endpoint: picked.endpoint,

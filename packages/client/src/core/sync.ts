@@ -1,10 +1,11 @@
-/** Keeps the endpoints in line with the cluster's voting members. */
+/** Keeps the endpoints in line with the cluster's voters, and with its read replicas if the client prefers them. */
+import type { MemberUrl } from "@quorate/base";
 import { ClusterService, type Member } from "@quorate/proto";
 import type { ClientError } from "./errors.ts";
 import type { EndpointPool } from "./pool.ts";
 import type { Rpc } from "./rpc.ts";
 import { attempt, delay, operationOf, perform, race, type Task } from "./task.ts";
-import { isSameAddress, parseEndpoint, voterUrls } from "./urls.ts";
+import { clientUrlsOf, isSameAddress, parseEndpoint } from "./urls.ts";
 
 export type SyncOptions = {
   readonly intervalMs: number;
@@ -26,13 +27,19 @@ export function* syncEndpoints(
   const seeds = configured.map(parseEndpoint);
   const isTls = seeds.every(({ secure }) => secure);
   let isDirect = false;
+  const isSeed = (url: MemberUrl): boolean => seeds.some((seed) => isSameAddress(seed, url));
+  // A client that was given only TLS endpoints never falls back to plain text.
+  const isAllowed = ({ secure }: MemberUrl): boolean => secure || !isTls;
   const urlsOf = (members: readonly Member[]): string[] => {
-    // A client that was given only TLS endpoints never falls back to plain text.
-    const advertised = voterUrls(members).filter(({ secure }) => secure || !isTls);
-    if (mode === "replace") return advertised.map(({ text }) => text);
-    const others = advertised.filter((url) => !seeds.some((seed) => isSameAddress(seed, url)));
-    isDirect ||= others.length < advertised.length;
-    return isDirect ? [...configured, ...others.map(({ text }) => text)] : [];
+    const voters = clientUrlsOf(members, false).filter(isAllowed);
+    const replicas = clientUrlsOf(members, true).filter(isAllowed);
+    // A client that names replicas gets no others, because those may be distant.
+    const namesReplica = replicas.some(isSeed);
+    const advertised = [...voters, ...(pool.preferReplicas && !namesReplica ? replicas : replicas.filter(isSeed))];
+    isDirect ||= (pool.preferReplicas ? advertised : voters).some(isSeed);
+    const staysAtReplicas = !isDirect && (namesReplica || pool.statuses.every(({ isReplica }) => isReplica));
+    if (mode === "replace" && !staysAtReplicas) return advertised.map(({ text }) => text);
+    return isDirect ? [...configured, ...advertised.filter((url) => !isSeed(url)).map(({ text }) => text)] : [];
   };
   for (;;) {
     const result = yield* attempt(rpc.call(ClusterService.memberList, { linearizable: true }));

@@ -36,10 +36,10 @@ export function splitPath(url: string): [address: string, path: string] {
   return [address, path];
 }
 
-/** The client URLs of the voters that have started. */
-export function voterUrls(members: readonly Member[]): MemberUrl[] {
+/** Returns the client URLs of the voters, or of the read replicas, that have started. */
+export function clientUrlsOf(members: readonly Member[], ofReplicas: boolean): MemberUrl[] {
   return members
-    .filter(({ name, isLearner }) => name !== "" && !isLearner)
+    .filter(({ name, isLearner, isReplica }) => name !== "" && (ofReplicas ? isReplica : !isLearner))
     .flatMap(({ clientURLs }) => clientURLs.map(parseMemberUrl))
     .flatMap((parsed) => ("value" in parsed ? [parsed.value] : []));
 }

@@ -68,9 +68,11 @@ const ENDED: Status = { code: StatusCode.Unavailable, message: "the member ended
 const FIRST_CREATE_LIMIT_MS = 5_000;
 const NOT_CREATED: Status = { code: StatusCode.Unavailable, message: "the member did not create the watch in time" };
 const BEHIND: Status = { code: StatusCode.Unavailable, message: "the member is behind the watch" };
-const SLOW: Status = { code: StatusCode.Unavailable, message: "the member is slow" };
+const MOVED: Status = { code: StatusCode.Unavailable, message: "moved" };
+/** A replica is usually a little behind the voters, so it is avoided only when a watch finds that this often in a row. */
+const REPLICA_ATTEMPTS = 3;
 const LOWEST_KEY = new Uint8Array(1);
-const NEEDS = { isLocal: false, isAnonymous: false, timeoutMs: Number.POSITIVE_INFINITY } as const;
+const NEEDS = { isLocal: false, isRead: true, isAnonymous: false, timeoutMs: Number.POSITIVE_INFINITY } as const;
 
 export class ResumingWatch implements WatchControl {
   readonly #deps: CallDeps;
@@ -136,12 +138,14 @@ export class ResumingWatch implements WatchControl {
   }
 
   *#run(): Task<never> {
-    for (;;) {
+    for (let timesBehind = 0; ; ) {
       const route = yield* this.#route();
       const status = yield* perform(race(this.#createLimit(), this.#stream(route)));
       if (this.#fatal !== undefined) throw this.#fatal;
-      if (status === SLOW) continue;
+      timesBehind = status === BEHIND ? timesBehind + 1 : 0;
+      if (status === MOVED) continue;
       if (status === BEHIND) yield* this.#checkRevision();
+      if (status === BEHIND && route.endpoint.isReplica && timesBehind < REPLICA_ATTEMPTS) continue;
       if (status === NOT_CREATED) this.#deps.login.doubt();
       const failure = failureOf(status);
       const error = this.#retries.errorOf(failure, status.message || ENDED.message);
@@ -173,14 +177,14 @@ export class ResumingWatch implements WatchControl {
     return this.#slot.open(route, {
       method: WatchService.watch,
       request: { requestUnion: { kind: "createRequest", value } },
-      onMessage: (response) => this.#receive(response) ?? this.#leaveIfSlow(route, response),
+      onMessage: (response) => this.#receive(response) ?? this.#leaveForBetter(route, response),
       isMovable: true,
     });
   }
 
   /** Only right after events: the revision of an idle watch may have been compacted, and then it could not resume. */
-  #leaveIfSlow({ endpoint }: Route, { events, fragment }: WatchResponse): Status | undefined {
-    return events.length > 0 && !fragment && this.#deps.pool.hasQuickerThan(endpoint) ? SLOW : undefined;
+  #leaveForBetter({ endpoint }: Route, { events, fragment }: WatchResponse): Status | undefined {
+    return events.length > 0 && !fragment && this.#deps.pool.hasBetterThan(endpoint) ? MOVED : undefined;
   }
 
   /** Tells a member that lags from a cluster that went back. Whoever may watch a key may read it. */

@@ -142,7 +142,9 @@ forEachTarget("client/maintenance", (target) => {
     assert.deepEqual([status.leader, status.revision, status.isLearner], [status.memberId, revision, false]);
     assert.match(status.version, /^3\.\d+\.\d+/);
     const member = { name: "m1", peerUrls: [server.member().peerUrl], clientUrls: [server.endpoint()] };
-    assert.deepEqual(await db.cluster.members(), [{ ...member, id: status.memberId, isLearner: false }]);
+    assert.deepEqual(await db.cluster.members(), [
+      { ...member, id: status.memberId, isLearner: false, isReplica: false },
+    ]);
     await failsWith("NotFound", db.cluster.remove(1n));
     await failsWith("AlreadyExists", db.cluster.add(member.peerUrls, { learner: true }));
     await failsWith("InvalidArgument", db.cluster.add(["no URL"]));

@@ -670,6 +670,10 @@ export type MemberListResponse = {
   historyId: bigint;
   /** Ours: `history_id` is 0, but the member is about to get one. */
   isHistoryPending: boolean;
+  /** Ours, like `history_id`: the responding member is a read replica. */
+  isReplica: boolean;
+  /** Ours: that replica has no leader, or is catching up. */
+  isStale: boolean;
 };
 
 /** A MemberListResponse with defaults for what `init` leaves out. */
@@ -679,6 +683,8 @@ export function newMemberListResponse(init: Partial<MemberListResponse> = {}): M
     members: init.members ?? [],
     historyId: init.historyId ?? 0n,
     isHistoryPending: init.isHistoryPending ?? false,
+    isReplica: init.isReplica ?? false,
+    isStale: init.isStale ?? false,
   };
 }
 
@@ -695,6 +701,8 @@ export function sizeMemberListResponse(x: MemberListResponse): number {
   }
   if (x.historyId !== 0n) size += 2 + sizeId(x.historyId);
   if (x.isHistoryPending) size += 3;
+  if (x.isReplica) size += 3;
+  if (x.isStale) size += 3;
   return size;
 }
 
@@ -718,9 +726,17 @@ export function writeMemberListResponse(w: Writer, x: MemberListResponse): void 
     w.number(8008);
     w.bool(x.isHistoryPending);
   }
+  if (x.isReplica) {
+    w.number(8016);
+    w.bool(x.isReplica);
+  }
+  if (x.isStale) {
+    w.number(8024);
+    w.bool(x.isStale);
+  }
 }
 
-const memberListResponseNumbers: readonly number[] = [1, 2, 1000, 1001];
+const memberListResponseNumbers: readonly number[] = [1, 2, 1000, 1001, 1002, 1003];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readMemberListResponse(r: Reader): MemberListResponse {
@@ -728,6 +744,8 @@ export function readMemberListResponse(r: Reader): MemberListResponse {
   const members: Member[] = [];
   let historyId = 0n;
   let isHistoryPending = false;
+  let isReplica = false;
+  let isStale = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10: {
@@ -748,6 +766,12 @@ export function readMemberListResponse(r: Reader): MemberListResponse {
       case 8008:
         isHistoryPending = r.bool();
         break;
+      case 8016:
+        isReplica = r.bool();
+        break;
+      case 8024:
+        isStale = r.bool();
+        break;
       default:
         r.skip(tag, memberListResponseNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
@@ -757,6 +781,8 @@ export function readMemberListResponse(r: Reader): MemberListResponse {
     members,
     historyId,
     isHistoryPending,
+    isReplica,
+    isStale,
   };
 }
 

@@ -459,6 +459,8 @@ export type ReportedMember = {
   report: MemberReport | undefined;
   /** It is UNREACHABLE because it has stopped to repair its backend. */
   isRepairing: boolean;
+  /** A read replica is also a learner. */
+  isReplica: boolean;
 };
 
 /** A ReportedMember with defaults for what `init` leaves out. */
@@ -474,6 +476,7 @@ export function newReportedMember(init: Partial<ReportedMember> = {}): ReportedM
     version: init.version ?? "",
     report: init.report,
     isRepairing: init.isRepairing ?? false,
+    isReplica: init.isReplica ?? false,
   };
 }
 
@@ -493,6 +496,7 @@ export function sizeReportedMember(x: ReportedMember): number {
     size += 1 + sizeNumber(length) + length;
   }
   if (x.isRepairing) size += 2;
+  if (x.isReplica) size += 2;
   return size;
 }
 
@@ -539,6 +543,10 @@ export function writeReportedMember(w: Writer, x: ReportedMember): void {
     w.number(80);
     w.bool(x.isRepairing);
   }
+  if (x.isReplica) {
+    w.number(88);
+    w.bool(x.isReplica);
+  }
 }
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
@@ -553,6 +561,7 @@ export function readReportedMember(r: Reader): ReportedMember {
   let version = "";
   let report: MemberReport | undefined;
   let isRepairing = false;
+  let isReplica = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -588,8 +597,11 @@ export function readReportedMember(r: Reader): ReportedMember {
       case 80:
         isRepairing = r.bool();
         break;
+      case 88:
+        isReplica = r.bool();
+        break;
       default:
-        r.skip(tag, 10);
+        r.skip(tag, 11);
     }
   }
   return {
@@ -603,6 +615,7 @@ export function readReportedMember(r: Reader): ReportedMember {
     version,
     report,
     isRepairing,
+    isReplica,
   };
 }
 
