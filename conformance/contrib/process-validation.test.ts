@@ -96,6 +96,7 @@ describe("conformance/contrib/validation", () => {
     writeFileSync(noRules, "rules: []");
     const optional = ["--audit-log=-", `--audit-policy=${noRules}`, `--limits=${noRules}`];
     const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: optional });
+    await (await cluster.place()).serveFor(t, [`--join=${cluster.clientUrls[0]}`, "--replica"]);
     const ports = [cluster.members[0]!.place.clientPort, await freePort()];
     const flags = [`--endpoints=127.0.0.1:${ports[0]}`, `--listen-metrics=127.0.0.1:${ports[1]}`];
     const backup = spawnMember(

@@ -3,6 +3,22 @@ rule_files: [alerts.yaml]
 tests:
   - interval: 1m
     input_series:
+      - { series: 'quorate_replica_lag_entries{name="r1"}', values: 5000x9 5001x20 }
+      - { series: "quorate_server_is_replica", values: 1x30 }
+      - { series: "quorate_retention_needed", values: 1x30 }
+      - { series: "quorate_memory_refusing_writes", values: 1x30 }
+    alert_rule_test:
+      - { alertname: QuorateRetentionNeeded, eval_time: 21m }
+      - { alertname: QuorateRefusingWrites, eval_time: 21m }
+      - { alertname: QuorateReplicaLagging, eval_time: 19m }
+      - alertname: QuorateReplicaLagging
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: { severity: warning, name: r1 }
+            exp_annotations:
+              summary: The read replica r1 is down, cut off or slow. The voters are not affected.
+  - interval: 1m
+    input_series:
       - { series: "quorate_memory_refusing_writes", values: 0x9 1x20 }
     alert_rule_test:
       - { alertname: QuorateRefusingWrites, eval_time: 10m }

@@ -4,7 +4,7 @@ groups:
   - name: quorate-members
     rules:
       - alert: QuorateRefusingWrites
-        expr: quorate_memory_refusing_writes == 1
+        expr: quorate_memory_refusing_writes == 1 unless quorate_server_is_replica == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -48,8 +48,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The member does not keep up with the leader, and is closed to clients. Check its disk, CPU and network.
+      - alert: QuorateReplicaLagging
+        # The leader reports the lag, so this also fires for a replica that is down while the cluster has writes.
+        expr: quorate_replica_lag_entries > 5000
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The read replica {{ $labels.name }} is down, cut off or slow. The voters are not affected.
       - alert: QuorateRetentionNeeded
-        expr: quorate_retention_needed == 1
+        expr: quorate_retention_needed == 1 unless quorate_server_is_replica == 1
         for: 10m
         labels: { severity: warning }
         annotations:

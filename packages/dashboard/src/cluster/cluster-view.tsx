@@ -75,11 +75,11 @@ function ClusterButtons({ report, start }: Controls) {
 }
 
 function MemberButtons({ report, member, start }: Controls & { readonly member: ReportedMember }) {
-  if (member.isLearner || member.contact === Contact.UNREACHABLE) return null;
+  if ((member.isLearner && !member.isReplica) || member.contact === Contact.UNREACHABLE) return null;
   const leader = leaderOf(report);
   return (
     <div class="row cluster-buttons">
-      {leader !== undefined && leader !== member && (
+      {leader !== undefined && leader !== member && !member.isReplica && (
         <Button small onClick={() => start({ kind: "moveLeader", member })}>
           Make leader
         </Button>

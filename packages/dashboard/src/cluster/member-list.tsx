@@ -18,7 +18,9 @@ const COLUMNS: readonly Column<Row>[] = [
   { title: "ID", cell: ({ id }) => <span class="mono">{idToHex(id)}</span> },
   {
     title: "Role",
-    cell: ({ isLeader, isLearner }) => <RoleBadge of={isLeader ? "Leader" : isLearner ? "Learner" : "Voter"} />,
+    cell: ({ isLeader, isLearner, isReplica }) => (
+      <RoleBadge of={isLeader ? "Leader" : isReplica ? "Replica" : isLearner ? "Learner" : "Voter"} />
+    ),
   },
   {
     title: "Client URLs",

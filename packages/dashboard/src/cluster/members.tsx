@@ -1,7 +1,7 @@
 /** The table of the members. */
 import { formatBytes, idToHex } from "@quorate/base";
 import { lagOf, NEARLY_FULL, type Observations } from "@quorate/client";
-import { type ClusterReport, Contact, type ReportedMember, type StoreReport } from "@quorate/proto";
+import { type ClusterReport, Contact, type ReportedMember } from "@quorate/proto";
 import type { ComponentChildren } from "preact";
 import { escapeText } from "../ui/bytes.ts";
 import { formatCount, formatSeconds, plural } from "../ui/format.ts";
@@ -30,9 +30,11 @@ export function Members({ report, cluster, actionsOf }: MembersProps) {
   });
   const status = (member: ReportedMember) => {
     const { repair, slowness, isCatchingUp, leaderPriority = 0 } = member.report ?? {};
+    const role = roleOf(member, report);
     return (
       <span class="row cluster-badges">
-        <RoleBadge of={roleOf(member, report)} />
+        {member.isReplica && role !== "Replica" && <RoleBadge of="Replica" />}
+        <RoleBadge of={role} />
         {isCatchingUp === true && <Badge tone="warn">Catching up</Badge>}
         {slowness !== undefined && <Badge tone="warn">Slow</Badge>}
         {leaderPriority > 0 && <Badge>Priority {formatCount(leaderPriority)}</Badge>}
@@ -47,7 +49,7 @@ export function Members({ report, cluster, actionsOf }: MembersProps) {
     figure("Term", (member) => member.report?.raft?.term),
     figure("Applied", (member) => member.report?.raft?.appliedIndex),
     figure("Lag", (member) => lagOf(observed(member), cluster)),
-    { title: "Database", cell: (member) => <Size store={member.report?.store} /> },
+    { title: "Database", cell: (member) => <Size member={member} /> },
     figure(
       "Uptime",
       (member) => member.report?.uptimeMs,
@@ -91,9 +93,12 @@ function Version({ member: { contact, version, report } }: { readonly member: Re
   );
 }
 
-function Size({ store }: { readonly store: StoreReport | undefined }) {
+function Size({ member }: { readonly member: ReportedMember }) {
+  const store = member.report?.store;
   if (store === undefined) return <Unknown />;
-  const { dbSize, dbSizeInUse, quota } = store;
+  const { dbSize, dbSizeInUse } = store;
+  // A read replica ignores its quota.
+  const quota = member.isReplica ? 0 : store.quota;
   const fraction = dbSize / quota;
   return (
     <div class="cluster-size">

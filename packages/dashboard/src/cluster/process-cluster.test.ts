@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { it } from "node:test";
-import { starve } from "@quorate/harness";
+import { LabMember, newPlace, starve } from "@quorate/harness";
 import { AlarmAction, AlarmType, MaintenanceService } from "@quorate/proto";
 import { skipWithoutLinux } from "@quorate/testkit";
 import type { Locator, Page } from "playwright-core";
@@ -42,6 +42,26 @@ describeInBrowser("dashboard/cluster/process-cluster", { flags: ["--auto-defrag=
       );
     });
     await lab.check(page, "cluster");
+  });
+
+  it("shows a read replica and its lag, and stays healthy when it is down", async (t) => {
+    const replica = new LabMember(await newPlace(lab.cluster.root, "r1"), "spawned");
+    await replica.serveFor(t, [`--join=${lab.cluster.clientUrls.join(",")}`, "--replica"]);
+    const { memberId } = await lab.db.maintenance.status({ endpoint: replica.clientUrl });
+    t.after(() => lab.db.cluster.remove(memberId));
+    const page = await lab.open(t, "");
+    const row = rowOf(page, "r1");
+    await row.getByRole("button", { name: "Defragment" }).waitFor();
+    assert.equal(await row.getByRole("button", { name: "Make leader" }).count(), 0);
+    await replica.kill();
+    await lab.db.put("key", "x");
+    await row.getByText("ReplicaUnreachable").waitFor();
+    await row
+      .locator("[data-title=Lag]")
+      .getByText(/^[1-9]/)
+      .waitFor();
+    await statusIs(page, "Healthy");
+    await statusIs(page, "3 of 3");
   });
 
   it("shows both versions of a member, and fits its address and buttons on a small laptop", async (t) => {

@@ -28,6 +28,11 @@ describe("dashboard/cluster/report-facts", () => {
     assert.deepEqual(roles, ["Leader", "Follower", "Old leader", "Follower"]);
   });
 
+  it("tells a read replica from a learner", () => {
+    const learner = { ...reporting(RaftRole.FOLLOWER, 3, 1n), isLearner: true };
+    assert.deepEqual(rolesOf(etcd, learner, { ...learner, isReplica: true }), ["Leader", "Learner", "Replica"]);
+  });
+
   it("calls nobody a follower without a leader", () => {
     const lost = [reporting(RaftRole.PRE_CANDIDATE, 2, 0n), reporting(RaftRole.FOLLOWER, 2, 0n)];
     const roles = rolesOf(...lost, etcd, { contact: Contact.UNREACHABLE, name: "" });

@@ -6,6 +6,7 @@ export type Role =
   | "Leader"
   | "Follower"
   | "Learner"
+  | "Replica"
   | "Voter"
   | "Candidate"
   | "Pre-candidate"
@@ -25,6 +26,7 @@ export function roleOf(member: ReportedMember, report: ClusterReport): Role {
   if (raft?.leader === 0n) return "No leader";
   if (member === leader) return "Leader";
   if (raft?.role === RaftRole.LEADER) return "Old leader";
+  if (member.isReplica) return "Replica";
   if (member.isLearner) return "Learner";
   return raft === undefined && leader === undefined ? "Voter" : "Follower";
 }

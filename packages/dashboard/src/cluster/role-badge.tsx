@@ -7,6 +7,7 @@ const TONES: Readonly<Record<Role, Tone>> = {
   Leader: "accent",
   Follower: "neutral",
   Learner: "neutral",
+  Replica: "neutral",
   Voter: "neutral",
   Candidate: "warn",
   "Pre-candidate": "warn",

@@ -22,7 +22,8 @@ type SummaryProps = {
 };
 
 export function Summary({ report, problems, isStale }: SummaryProps) {
-  const { members } = report;
+  // Read replicas matter neither for the quorum nor for the quota.
+  const members = report.members.filter(({ isReplica }) => !isReplica);
   const up = members.filter(({ contact }) => contact !== Contact.UNREACHABLE).length;
   const quorum = Math.floor(members.filter(({ isLearner }) => !isLearner).length / 2) + 1;
   const leader = leaderOf(report);

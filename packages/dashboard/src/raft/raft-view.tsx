@@ -87,7 +87,9 @@ function Replication({ cluster }: { readonly cluster: ClusterReport }) {
 
 function Trace({ cluster }: { readonly cluster: ClusterReport }) {
   const { isReadOnly } = useSession();
-  const isLearner = cluster.members.some(({ ID, isLearner }) => isLearner && ID === cluster.header?.memberId);
+  const isLearner = cluster.members.some(
+    ({ ID, isLearner, isReplica }) => isLearner && !isReplica && ID === cluster.header?.memberId,
+  );
   if (!isReadOnly && !isLearner) return <TraceAWrite hasLeader={hasLeader(cluster)} />;
   return (
     <Card>

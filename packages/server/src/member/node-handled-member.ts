@@ -7,6 +7,7 @@ import {
   hashKv,
   isLearner,
   isPlainLearner,
+  isReplica,
   promoteMember,
   type Services,
   statusOf,
@@ -134,14 +135,15 @@ function metricsSourcesOf(
     hasLeader: () => member.lead !== NONE,
     isLeader: () => member.isLeader,
     isLearner: () => isLearner(server),
+    replicas: () => replicasOf(server),
     appliedIndex: () => member.appliedIndex,
     committedIndex: () => member.commitIndex,
     lastEntry: () => member.lastStoredEntryId,
     pendingProposals: () => member.pendingProposals,
     alarms: () => alarmsOf(server),
     authRevision: () => server.machine.parts.auth.revision,
-    // -1 is no limit, as in the flag.
-    quotaBytes: () => (Number.isFinite(quotaBytes) ? quotaBytes : -1),
+    // -1 is no limit, as in the flag. A read replica ignores its quota.
+    quotaBytes: () => (Number.isFinite(quotaBytes) && !isReplica(server) ? quotaBytes : -1),
     diskFreeBytes: () => server.disk.freeBytes,
     control: () => ({
       memory: server.memory.sample(),
@@ -197,6 +199,14 @@ function peerFiguresOf({ machine, memberId, transport }: MemberServer): PeerSamp
     if (stats !== undefined) figures.push({ id, isActive: transport.activeSince(id) !== undefined, stats });
   }
   return figures;
+}
+
+function replicasOf(server: MemberServer): ReturnType<MetricsSources["replicas"]> {
+  const replicas = server.machine.parts.cluster.list().filter((member) => member.isReplica);
+  return replicas.map(({ id, name }) => {
+    const progress = server.learnerProgress(id);
+    return { id, name, lag: progress && Math.max(0, server.raft.commitIndex - progress.match) };
+  });
 }
 
 function alarmsOf({ machine }: MemberServer): { readonly memberId: bigint; readonly alarm: string }[] {

@@ -273,5 +273,8 @@ quorate_disk_free_bytes gauge
 quorate_event_loop_delay_seconds summary
 quorate_raft_last_index gauge
 quorate_raft_last_term gauge
+quorate_replica_known gauge replica_id
+quorate_replica_lag_entries gauge name,replica_id
+quorate_server_is_replica gauge
 quorate_tracing_spans_dropped_total counter
 `;

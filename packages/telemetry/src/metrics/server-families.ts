@@ -7,6 +7,7 @@ import type { MetricsSources } from "./sources.ts";
 
 export function writeServerFamilies(out: Exposition, metrics: Metrics, sources: MetricsSources): void {
   writeIdentity(out, sources);
+  writeReplicas(out, sources);
   writeRaft(out, metrics, sources);
   writeRequests(out, metrics);
   writeHealth(out, metrics, sources);
@@ -65,6 +66,18 @@ function writeRaft(out: Exposition, { server, disk }: Metrics, sources: MetricsS
     .gauge("etcd_disk_defrag_inflight", "1 while the backend is defragmented.", disk.defragInflight);
   out.family("etcd_server_learner_promote_failures", "counter", "Failed learner promotions, by reason.");
   for (const [reason, count] of server.learnerPromoteFailures.entries()) out.sample(count, ["Reason", reason]);
+}
+
+function writeReplicas(out: Exposition, sources: MetricsSources): void {
+  const replicas = sources.replicas();
+  const isReplica = replicas.some(({ id }) => id === sources.memberId);
+  out.gauge("quorate_server_is_replica", "1 if this member is a read replica.", Number(isReplica));
+  out.family("quorate_replica_known", "gauge", "1 for each read replica of the cluster.");
+  for (const { id } of replicas) out.sample(1, ["replica_id", idToHex(id)]);
+  const help = "Committed entries that a read replica has not acknowledged. Only the leader reports it.";
+  out.family("quorate_replica_lag_entries", "gauge", help);
+  for (const { id, name, lag } of replicas)
+    if (lag !== undefined) out.sample(lag, ["name", name, "replica_id", idToHex(id)]);
 }
 
 function writeRequests(out: Exposition, { server, network }: Metrics): void {

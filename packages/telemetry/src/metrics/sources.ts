@@ -34,6 +34,8 @@ export interface MetricsSources {
   hasLeader(): boolean;
   isLeader(): boolean;
   isLearner(): boolean;
+  /** Lists the cluster's read replicas. Only the leader knows their lag, in entries. */
+  replicas(): readonly { readonly id: bigint; readonly name: string; readonly lag: number | undefined }[];
   appliedIndex(): number;
   committedIndex(): number;
   /** The end of the stored log. */

@@ -13,6 +13,7 @@ export const SOURCES: MetricsSources = {
   hasLeader: () => true,
   isLeader: () => false,
   isLearner: () => true,
+  replicas: () => [{ id: PEER, name: "r1", lag: 7 }],
   appliedIndex: () => 11,
   committedIndex: () => 12,
   lastEntry: () => ({ term: 2, index: 13 }),
