@@ -3,27 +3,52 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "
 import { createServer } from "node:net";
 import { join } from "node:path";
 
-export type Ports = { readonly client: readonly number[]; readonly peer: readonly number[] };
+export type Ports = {
+  readonly client: readonly number[];
+  readonly peer: readonly number[];
+  /** This many members at the end of the lists are read replicas. */
+  readonly replicas?: number;
+};
 
 /** What the user has asked for. */
-export type Layout = { readonly members?: number | undefined; readonly basePort?: number | undefined };
+export type Layout = {
+  readonly members?: number | undefined;
+  readonly replicas?: number | undefined;
+  readonly basePort?: number | undefined;
+};
 
 const DEFAULT_MEMBERS = 3;
 const MAX_PORT = 65_535;
 
+export function voterCount({ client, replicas = 0 }: Ports): number {
+  return client.length - replicas;
+}
+
+/** Returns the name of the member at index `i`, which is also that of its directory. */
+export function memberName(ports: Ports, i: number): string {
+  const voters = voterCount(ports);
+  return i < voters ? `member-${i + 1}` : `replica-${i - voters + 1}`;
+}
+
 /** The ports of an earlier start, or new ones. All are free. */
 export async function portsFor(dataDir: string, layout: Layout, preferred: Ports): Promise<Ports> {
   const file = join(dataDir, "cluster.json");
+  const { members = DEFAULT_MEMBERS, replicas = 0, basePort } = layout;
   if (existsSync(file)) {
     const ports = readPorts(file);
     checkLayout(ports, layout, dataDir);
     await requireFree(ports, `the cluster in ${dataDir} needs it. Is that cluster running already?`);
-    return ports;
+    if (replicas <= (ports.replicas ?? 0)) return ports;
+    return savePorts(file, { ...(await findFree(ports, voterCount(ports) + replicas)), replicas });
   }
-  const { members = DEFAULT_MEMBERS, basePort } = layout;
-  const ports = basePort === undefined ? await findFree(preferred, members) : consecutive(basePort, members);
+  const count = members + replicas;
+  const ports = basePort === undefined ? await findFree(preferred, count) : consecutive(basePort, count);
   await requireFree(ports, "choose other ports with --port");
   mkdirSync(dataDir, { recursive: true });
+  return savePorts(file, replicas === 0 ? ports : { ...ports, replicas });
+}
+
+function savePorts(file: string, ports: Ports): Ports {
   writeFileSync(`${file}.tmp`, JSON.stringify(ports));
   renameSync(`${file}.tmp`, file);
   return ports;
@@ -34,17 +59,26 @@ function readPorts(file: string): Ports {
   const isList = (ports: unknown): boolean => Array.isArray(ports) && ports.length > 0 && ports.every(Number.isInteger);
   try {
     const ports = JSON.parse(text) as Ports;
-    if (isList(ports.client) && isList(ports.peer) && ports.client.length === ports.peer.length) return ports;
+    const { client, peer, replicas = 0 } = ports;
+    const hasVoters = Number.isInteger(replicas) && replicas >= 0 && replicas < client.length;
+    if (isList(client) && isList(peer) && client.length === peer.length && hasVoters) return ports;
   } catch {
     // Reported below.
   }
   throw new Error(`${file} does not list the ports of a local cluster: use another directory`);
 }
 
-function checkLayout({ client }: Ports, { members = client.length, basePort = client[0] }: Layout, dir: string): void {
-  if (members === client.length && basePort === client[0]) return;
+function checkLayout(ports: Ports, layout: Layout, dir: string): void {
+  const { client, replicas: kept = 0 } = ports;
+  const voters = voterCount(ports);
+  const { members = voters, replicas = kept, basePort = client[0] } = layout;
+  if (replicas < kept)
+    throw new Error(
+      `the cluster in ${dir} has --replicas ${kept}, which can only grow: leave the option out, or use another directory`,
+    );
+  if (members === voters && basePort === client[0]) return;
   throw new Error(
-    `the cluster in ${dir} was created with --members ${client.length} and port ${client[0]}, which cannot change: ` +
+    `the cluster in ${dir} was created with --members ${voters} and port ${client[0]}, which cannot change: ` +
       "leave the options out, or use another directory",
   );
 }

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { assert, parseMemberUrl, platformOf } from "@quorate/base";
 import { httpGet } from "../node-http-get.ts";
+import { memberName, type Ports, voterCount } from "./node-ports.ts";
 import type { Recipe } from "./node-supervisor.ts";
 
 const PROBE_TIMEOUT_MS = 10_000;
@@ -11,24 +12,36 @@ const PROBE_TIMEOUT_MS = 10_000;
 export function serverRecipe(root: string, command: string, flags: readonly string[]): Recipe {
   return {
     preferred: { client: [2379, 22379, 32379], peer: [2380, 22380, 32380] },
-    command: (i, { client, peer }, dataDir) => {
-      const [clientUrl, peerUrl] = [urls(client)[i]!, urls(peer)[i]!];
-      const cluster = urls(peer).map((url, n) => `member-${n + 1}=${url}`);
+    command: (i, ports, dataDir) => {
+      const [clientUrl, peerUrl] = [urls(ports.client)[i]!, urls(ports.peer)[i]!];
       return [
-        ...[...serverProgram(root), "--name", `member-${i + 1}`, "--data-dir", dataDir],
+        ...[...serverProgram(root), "--name", memberName(ports, i), "--data-dir", dataDir],
         ...["--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl],
         ...["--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl],
-        ...["--initial-cluster", cluster.join(","), "--initial-cluster-token", "npm-start"],
+        ...clusterFlags(ports, i),
         ...flags,
       ];
     },
     isReady: async (port) => (await getJson(port, "/health?exclude=NOSPACE")).health === "true",
-    welcome: ({ client }) => `the dashboard is at ${urls(client)[0]}/ui/
+    welcome: (ports) => serverWelcome(ports, command),
+  };
+}
+
+function clusterFlags(ports: Ports, i: number): string[] {
+  const voters = voterCount(ports);
+  if (i >= voters) return ["--join", urls(ports.client.slice(0, voters)).join(","), "--replica"];
+  const cluster = urls(ports.peer.slice(0, voters)).map((url, n) => `${memberName(ports, n)}=${url}`);
+  return ["--initial-cluster", cluster.join(","), "--initial-cluster-token", "npm-start"];
+}
+
+function serverWelcome(ports: Ports, command: string): string {
+  const endpoints = ports.client.map((port) => `127.0.0.1:${port}`);
+  const replicas = endpoints.splice(voterCount(ports)).join(",");
+  return `the dashboard is at ${urls(ports.client)[0]}/ui/${replicas && `\nthe read replicas are at ${replicas}`}
 
 try, in another terminal:
 
-  ${examples(command, client.map((port) => `127.0.0.1:${port}`).join(",")).join("\n  ")}`,
-  };
+  ${examples(command, endpoints.join(",")).join("\n  ")}`;
 }
 
 /** On Windows, cmd.exe and PowerShell have no common way to set a variable. */

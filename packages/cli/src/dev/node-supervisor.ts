@@ -6,7 +6,8 @@ import type { ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { platformOf } from "@quorate/base";
-import { type Layout, type Ports, portsFor } from "./node-ports.ts";
+import { counted } from "../ctl/text.ts";
+import { type Layout, memberName, type Ports, portsFor, voterCount } from "./node-ports.ts";
 
 const SLOW_START_MS = 30_000;
 const POLL_MS = 50;
@@ -45,7 +46,8 @@ type Member = { readonly child: ChildProcess; readonly ended: Promise<string> };
 export async function runCluster(recipe: Recipe, directory: string, { say, ...layout }: RunOptions): Promise<void> {
   const dataDir = resolve(directory);
   const ports = await portsFor(dataDir, layout, recipe.preferred);
-  const count = ports.client.length === 1 ? "1 member" : `${ports.client.length} members`;
+  const count =
+    counted(voterCount(ports), "member") + (ports.replicas ? ` and ${counted(ports.replicas, "read replica")}` : "");
   const members: Member[] = [];
   const polling = new AbortController();
   const interrupted = new Promise<undefined>((done) => {
@@ -72,7 +74,9 @@ export async function runCluster(recipe: Recipe, directory: string, { say, ...la
 }
 
 function startMember(recipe: Recipe, dataDir: string, ports: Ports, i: number): Member {
-  const memberDir = join(dataDir, `member-${i + 1}`);
+  const name = memberName(ports, i);
+  const label = name.replace("-", " ");
+  const memberDir = join(dataDir, name);
   const log = openSync(`${memberDir}.log`, "a");
   const [program = "", ...args] = recipe.command(i, ports, memberDir);
   const { spawn } = process.getBuiltinModule("node:child_process");
@@ -82,9 +86,9 @@ function startMember(recipe: Recipe, dataDir: string, ports: Ports, i: number): 
     : spawn(program, [STOP_ON_DISCONNECT, ...args], { stdio: ["ignore", log, log, "ipc"], detached: true });
   closeSync(log);
   const ended = new Promise<string>((done) => {
-    child.on("error", (error) => done(`member ${i + 1} did not start: ${error.message}`));
+    child.on("error", (error) => done(`${label} did not start: ${error.message}`));
     child.once("exit", (code, signal) =>
-      done(`member ${i + 1} ended (${signal ?? `exit code ${code}`}); see ${memberDir}.log`),
+      done(`${label} ended (${signal ?? `exit code ${code}`}); see ${memberDir}.log`),
     );
   });
   return { child, ended };

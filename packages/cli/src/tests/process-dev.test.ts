@@ -63,6 +63,18 @@ describe("cli/process-dev", () => {
     assert.ok(await canListen(port));
   });
 
+  it("starts read replicas, and starts them again beside an added one", async (t) => {
+    const [dir, port] = [join(tempFolder(), "data"), await freeRun(6)];
+    const first = dev(t, dir, "--members=1", "--replicas=1", `--port=${port}`);
+    const before = tryOut(await welcome(first), /export|status/);
+    await first.stop("SIGTERM");
+    await refuses(dev(t, dir, "--replicas=0"), /has --replicas 1, which can only grow/);
+    const text = await welcome(dev(t, dir, "--replicas=2"));
+    assert.ok(text.includes(`replicas are at 127.0.0.1:${port + 2},127.0.0.1:${port + 4}\n`), text);
+    const [row] = /^replica-1\t.*\treplica\t/m.exec(before)!;
+    assert.match(tryOut(text, /export|status/), new RegExp(`${row}.*\nreplica-2\t.*\treplica\t[^]*No problems`));
+  });
+
   it("suggests its own path if npm started it outside the checkout", async (t) => {
     const cwd = tempFolder();
     const command = [process.execPath, SERVER_MAIN, "dev", "--members=1", `--port=${await freeRun(2)}`];

@@ -20,19 +20,26 @@ export const dev: Command = command({
   flags: {
     dataDir: option("DIR", "the same as the argument", text),
     members: option("N", "the number of members; default 3", whole),
+    replicas: option("N", "the number of read replicas besides them; a later start can add more", whole),
     port: option("PORT", "the first client port; each member takes two ports from there", whole),
     autoCompactionRetention: option("TIME", "the history that the members keep, such as 1h; default all", text),
   },
   examples: ["quorate dev", "quorate dev /tmp/scratch --members 1 --port 4000"],
-  async run({ out }, [dir], { dataDir, members, port, autoCompactionRetention }) {
+  async run({ out }, [dir], { dataDir, members, replicas, port, autoCompactionRetention }) {
     if (dir !== undefined && dataDir !== undefined) throw usageError("give the directory only once");
     if ((dir ?? dataDir) === "") throw usageError("the directory's name is empty");
     if (members === 0 || (members ?? 0) > MAX_MEMBERS) throw usageError(`--members must be 1 to ${MAX_MEMBERS}`);
+    if ((replicas ?? 0) > MAX_MEMBERS) throw usageError(`--replicas must be 0 to ${MAX_MEMBERS}`);
     if (port === 0) throw usageError("--port must not be 0; leave it out to get free ports");
     // This file is bundled into dist/.
     const root = join(import.meta.dirname, "..");
     const recipe = serverRecipe(root, commandName(root), retentionFlags(autoCompactionRetention));
-    await runCluster(recipe, dir ?? dataDir ?? "data", { members, basePort: port, say: (lines) => out.value(lines) });
+    await runCluster(recipe, dir ?? dataDir ?? "data", {
+      members,
+      replicas,
+      basePort: port,
+      say: (lines) => out.value(lines),
+    });
   },
 });
 
