@@ -28,8 +28,8 @@ export async function downloadSnapshot(
   options: DownloadOptions,
 ): Promise<TakenSnapshot> {
   const { staged, attempt, signal } = options;
-  const voters = client.endpoints.filter(({ state, isLearner }) => state === "ready" && !isLearner);
-  const url = voters[attempt % voters.length]?.url;
+  const usable = client.endpoints.filter(({ state, isLearner }) => state === "ready" && !isLearner);
+  const url = usable[attempt % usable.length]?.url;
   if (url === undefined) throw new Error("no member is available");
   const member = client.at(url);
   try {

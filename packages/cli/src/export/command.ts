@@ -23,7 +23,7 @@ export const EXPORT: Command = {
   name: "quorate export",
   about: [
     "Writes a data directory from which etcd starts as this member, with all acknowledged writes. Stop the member " +
-      "first. Its data directory is not modified.",
+      "first. Its data directory is not modified. Read replicas must have been removed from the cluster.",
     "Prints the command that starts etcd. From then on only one of the two may run: they are the same member.",
   ],
   usage: [["quorate export --to DIR [flags]"]],

@@ -1,7 +1,22 @@
-/** Computes a cluster's members and version from a backend that is behind its log, as after a crash. */
+/** Computes a cluster's members and version from a backend that is behind its log, and finds its read replicas. */
 import type { MemoryBackend } from "@quorate/base";
 import { type ClusterMember, decodeMembershipEntry, isV2Request, openMachine } from "@quorate/machine";
 import { decodeInternalRaftRequest, type Entry, EntryType } from "@quorate/proto";
+
+/**
+ * Returns why etcd cannot start from these rows and the entries after the last raft snapshot, if the reason is a read
+ * replica. A removal that only the log has does not count, because it may never be committed.
+ */
+export function replicaObstacle(rows: MemoryBackend, entries: readonly Entry[]): string | undefined {
+  const hasReplicas = clusterAfter(rows, []).members.some(({ isReplica }) => isReplica);
+  if (!hasReplicas && entries.every(({ type }) => type !== EntryType.EntryConfChangeV2)) return undefined;
+  return (
+    "this member's data lists read replicas, which etcd and Quorate 0.2.0 do not support: start the member, remove " +
+    "any that are left with `quorate member remove`, stop it with SIGTERM, and export again\n" +
+    "If the cluster cannot start, make a new one without replicas, and export that: " +
+    "`quorate snapshot restore DATA-DIR/member/snap/db --skip-hash-check --data-dir NEW`"
+  );
+}
 
 export type Membership = { readonly members: readonly ClusterMember[]; readonly version: string | undefined };
 

@@ -41,7 +41,7 @@ import { openMemberImage } from "../node-member-image.ts";
 import { createMemberDir, isUnusedDir } from "../node-staged-member.ts";
 import type { ExportRequest } from "./command.ts";
 import { historyOf } from "./history.ts";
-import { clusterAfter } from "./membership.ts";
+import { clusterAfter, replicaObstacle } from "./membership.ts";
 
 export type Exported = {
   readonly member: ClusterMember;
@@ -134,9 +134,12 @@ function describe(dir: DataDir, log: LogSource, progress: Progress): Exported {
   const backend = readEtcdBackend(dir);
   assert(backend !== undefined, "the backend was just written");
   const { applied, path, rows } = backend;
+  const { entries } = readStoredLog(dir);
+  const obstacle = replicaObstacle(rows, entries);
+  if (obstacle !== undefined) throw badData(obstacle);
   const { members, version } = clusterAfter(
     rows,
-    readStoredLog(dir).entries.filter(({ index }) => index > applied.index),
+    entries.filter(({ index }) => index > applied.index),
   );
   // A removal that only the WAL has may never be committed.
   const member = [...members, ...backend.members].find(({ id }) => id === nodeId);

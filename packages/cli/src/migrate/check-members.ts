@@ -19,6 +19,7 @@ export function checkMembers(cluster: ClusterView): Finding[] {
   return [
     ...checkVersions(cluster),
     ...checkDowngrade(cluster),
+    ...checkReplicas(cluster),
     ...checkHealth(cluster),
     ...checkLeader(cluster),
     ...checkQuorum(cluster),
@@ -71,6 +72,16 @@ function checkDowngrade({ downgrade }: ClusterView): Finding[] {
   ];
 }
 
+function checkReplicas({ members }: ClusterView): Finding[] {
+  const replicas = members.filter(({ member }) => member.isReplica);
+  return replicas.map(({ member }) =>
+    about("replica").stop(
+      `${nameOf(member)} is a read replica, which etcd and Quorate 0.2.0 do not support: ` +
+        `remove it first with "quorate member remove ${idToHex(member.ID)}"`,
+    ),
+  );
+}
+
 function checkHealth({ members }: ClusterView): Finding[] {
   const { ok, stop } = about("health");
   const findings = members.flatMap(({ member, seen }) => {
@@ -104,7 +115,7 @@ function checkQuorum(cluster: ClusterView): Finding[] {
   const voters = members.filter(({ member }) => !member.isLearner);
   const left = voters.filter(({ seen }) => "value" in seen).length - 1;
   const findings = members
-    .filter(({ member }) => member.isLearner)
+    .filter(({ member }) => member.isLearner && !member.isReplica)
     .map(({ member }) => about("learner").look(`${nameOf(member)} is a learner; migrate it like the others`));
   const wait = `about ${secondsFor(bytesInUse(cluster))} s`;
   if (voters.length === 1) {

@@ -1,11 +1,11 @@
 /** `alarm`, `compact` and `defrag`. */
-import { formatBytes, idToHex } from "@quorate/base";
-import type { Alarm, Client } from "@quorate/client";
+import { formatBytes, idToHex, messageOf } from "@quorate/base";
+import type { Alarm, Client, Member } from "@quorate/client";
 import { type Command, type Context, command } from "../command.ts";
 import { Failure, failureOf, hasCode } from "../failure.ts";
 import type { Output } from "../output.ts";
 import { toggle, whole } from "../values.ts";
-import { givenUrls, type Located, locate, statusAt } from "./members.ts";
+import { givenUrls, type Located, locate, memberLabel, statusAt } from "./members.ts";
 
 const PROGRESS_TICK_MS = 250;
 
@@ -79,14 +79,14 @@ export const defrag: Command = command({
   about:
     "Shrinks the database files of the members at the endpoints: one at a time, and the leader last. " +
     "It skips learners, and has no time limit without --command-timeout. A member of etcd serves no requests meanwhile.",
-  flags: { cluster: toggle("all members of the cluster") },
+  flags: { cluster: toggle("all members; read replicas come after the leader, and are skipped if they fail") },
   async run(context, _, { cluster }) {
     const { out } = context;
     const db = await context.connect();
     const members = await db.cluster.members({ serializable: true });
     const found = await Promise.allSettled(
       cluster
-        ? members.map((member) => locate(db, member))
+        ? members.filter(({ isReplica }) => !isReplica).map((member) => locate(db, member))
         : givenUrls(db).map(async (url) => ({ url, status: await statusAt(db, url) })),
     );
     const reached = found.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
@@ -95,9 +95,11 @@ export const defrag: Command = command({
     // A failure ends the loop: that member may still be busy, and a second one could cost the quorum.
     for (const target of targets.sort((a, b) => rank(a) - rank(b))) {
       const name = members.find(({ id }) => id === target.status.memberId)?.name || target.url;
-      if (target.status.isLearner) out.note(`Skipped ${name}: a learner refuses to defragment.`);
+      if (target.status.isLearner && !target.status.isReplica)
+        out.note(`Skipped ${name}: a learner refuses to defragment.`);
       else await defragment(context, db, target, name);
     }
+    for (const member of members) if (cluster && member.isReplica) await defragmentReplica(context, db, member);
     const failures = found.flatMap((result) => (result.status === "rejected" ? [failureOf(result.reason)] : []));
     if (failures.length > 0)
       throw new Failure(
@@ -106,6 +108,15 @@ export const defrag: Command = command({
       );
   },
 });
+
+/** The cluster does not depend on a read replica, so its failure does not fail the command. */
+async function defragmentReplica(context: Context, db: Client, replica: Member): Promise<void> {
+  try {
+    await defragment(context, db, await locate(db, replica), replica.name);
+  } catch (error) {
+    context.out.note(`Skipped the read replica ${memberLabel(replica)}: ${messageOf(error)}`);
+  }
+}
 
 async function defragment({ out, timeoutMs }: Context, db: Client, target: Located, name: string): Promise<void> {
   const { url: endpoint, status } = target;

@@ -1,18 +1,24 @@
 /** Reads a member's state from its Status response and from its metrics. Does no I/O. */
-import { idFromHex } from "@quorate/base";
+import { idFromHex, idToHex } from "@quorate/base";
 import type { Alarm, MemberState, MemberStatus } from "@quorate/client";
 import type { Survivor } from "@quorate/control";
 import { activeSeriesIn, gaugeIn, labelIn, quotaIn } from "../../metrics-text.ts";
 
 const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
 
-export type Identified = { readonly id: bigint; readonly isLearner: boolean; readonly state: MemberState };
+export type Identified = {
+  readonly id: bigint;
+  readonly isLearner: boolean;
+  readonly isReplica: boolean;
+  readonly state: MemberState;
+};
 
 /** What a member knows that matters when the cluster has no leader. */
 export type RaftFacts = {
   readonly lastEntry: Survivor["lastEntry"];
   /** All members, learners included. Empty if it does not report them. */
   readonly memberIds: readonly bigint[];
+  readonly replicaIds: readonly bigint[];
   /** The peers to which it has a connection. */
   readonly connected: readonly bigint[];
   /** The members that its CORRUPT alarms name. */
@@ -26,8 +32,9 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
   const quota = status?.dbSizeQuota ?? quotaIn(metrics) ?? 0;
   const cause = activeSeriesIn(metrics, "quorate_server_slow")[0]?.["cause"];
   const auditLog = (["refusing", "blocked"] as const).find((state) => gauge(`quorate_audit_${state}`) === 1);
+  const isReplica = status?.isReplica ?? gauge("quorate_server_is_replica") === 1;
   const common = {
-    quota: quota > 0 ? quota : undefined,
+    quota: quota > 0 && !isReplica ? quota : undefined,
     compactRevision: gaugeIn(metrics, "etcd_debugging_mvcc_compact_revision"),
     memory: MEMORY_LEVELS[gaugeIn(metrics, "quorate_memory_level") ?? -1],
     ...(isCatchingUpIn(metrics) && { isCatchingUp: true }),
@@ -40,7 +47,7 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
     const { memberId: id, isLearner, leader, version, revision, dbSize, dbSizeInUse } = status;
     const raft = { isLeader: leader === id, hasLeader: leader !== undefined };
     const log = { commitIndex: status.raftIndex, appliedIndex: status.raftAppliedIndex };
-    return { id, isLearner, state: { version, revision, ...raft, ...log, dbSize, dbSizeInUse, ...common } };
+    return { id, isLearner, isReplica, state: { version, revision, ...raft, ...log, dbSize, dbSizeInUse, ...common } };
   }
   const id = idFromHex(labelIn(metrics, "etcd_server_id") ?? "");
   if (id === undefined) return undefined;
@@ -55,12 +62,12 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
     dbSizeInUse: gauge("etcd_mvcc_db_total_size_in_use_in_bytes"),
     ...common,
   };
-  return { id, isLearner: gauge("etcd_server_is_learner") === 1, state };
+  return { id, isLearner: gauge("etcd_server_is_learner") === 1, isReplica, state };
 }
 
 export function raftFactsOf(status: MemberStatus | undefined, metrics: string): RaftFacts {
-  const peersIn = (name: string): bigint[] =>
-    activeSeriesIn(metrics, name).flatMap(({ Remote = "" }) => idFromHex(Remote) ?? []);
+  const peersIn = (name: string, label = "Remote"): bigint[] =>
+    activeSeriesIn(metrics, name).flatMap((labels) => idFromHex(labels[label] ?? "") ?? []);
   const [term, index] = [gaugeIn(metrics, "quorate_raft_last_term"), gaugeIn(metrics, "quorate_raft_last_index")];
   const alarms =
     status === undefined
@@ -72,9 +79,18 @@ export function raftFactsOf(status: MemberStatus | undefined, metrics: string): 
   return {
     lastEntry: term === undefined || index === undefined ? undefined : { term, index },
     memberIds: peersIn("etcd_network_known_peers"),
+    replicaIds: peersIn("quorate_replica_known", "replica_id"),
     connected: peersIn("etcd_network_active_peers"),
     corruptIds: alarms.flatMap(({ type, memberId }) => (type === "CORRUPT" ? [memberId] : [])),
   };
+}
+
+/** Only the leader's metrics have it. */
+export function replicaLagIn(metrics: string, id: bigint): number | undefined {
+  const found = new RegExp(`^quorate_replica_lag_entries\\{.*replica_id="${idToHex(id)}"\\} (\\S+)$`, "m").exec(
+    metrics,
+  );
+  return found === null ? undefined : Number(found[1]);
 }
 
 export function isCatchingUpIn(metrics: string): boolean {

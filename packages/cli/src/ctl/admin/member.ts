@@ -5,9 +5,10 @@ import { quote, shellWord } from "@quorate/flags";
 import { type Command, type Context, command } from "../command.ts";
 import { Failure, hasCode, usageError } from "../failure.ts";
 import { choice, list, option, toggle } from "../values.ts";
-import { findMember, healthyEndpoint, memberLabel, transferLeadership, via } from "./members.ts";
+import { advertisedUrls, findMember, healthyEndpoint, memberLabel, transferLeadership, via } from "./members.ts";
 import { shrink } from "./shrink.ts";
 
+const LAG_TIMEOUT_MS = 2_000;
 const PEER_URLS = option("URLS", "where the other members reach it, such as http://10.0.0.4:2380", list);
 
 const listMembers = command({
@@ -16,15 +17,37 @@ const listMembers = command({
   summary: "list the members",
   flags: { consistency: choice(["l", "s"], "linearizable, or serializable, which needs no quorum") },
   async run({ connect, out }, _, { consistency }) {
-    const members = await (await connect()).cluster.members({ serializable: consistency === "s" });
+    const db = await connect();
+    const members = await db.cluster.members({ serializable: consistency === "s" });
     if (out.isJson) return out.json({ members });
-    const rows = members.map(({ id, name, isLearner, peerUrls, clientUrls }) => [
-      ...[idToHex(id), name || "-", name === "" ? "unstarted" : "started", isLearner ? "learner" : "voter"],
+    const showsLag = consistency !== "s" && members.some(({ isReplica }) => isReplica);
+    const lags = showsLag ? await replicaLags(db, members) : [];
+    const rows = members.map(({ id, name, isLearner, isReplica, peerUrls, clientUrls }, i) => [
+      ...[
+        idToHex(id),
+        name || "-",
+        name === "" ? "unstarted" : "started",
+        isReplica ? "replica" : isLearner ? "learner" : "voter",
+      ],
       ...[peerUrls.join(","), clientUrls.join(",")],
+      ...(showsLag ? [`${lags[i] ?? "-"}`] : []),
     ]);
-    out.table(["ID", "NAME", "STATUS", "ROLE", "PEER URLS", "CLIENT URLS"], rows);
+    out.table(["ID", "NAME", "STATUS", "ROLE", "PEER URLS", "CLIENT URLS", ...(showsLag ? ["LAG"] : [])], rows);
   },
 });
+
+/** Returns the lag in entries of each member that is a read replica and responds in time. */
+async function replicaLags(db: Client, members: readonly Member[]): Promise<(number | undefined)[]> {
+  const ask = (endpoint?: string) =>
+    db.maintenance.status({ endpoint, timeoutMs: LAG_TIMEOUT_MS }).catch(() => undefined);
+  const current = await ask();
+  const lagOf = async (member: Member): Promise<number | undefined> => {
+    const statuses = member.isReplica ? await Promise.all(advertisedUrls(db, member).map(ask)) : [];
+    const own = statuses.find((status) => status?.memberId === member.id);
+    return current && own && Math.max(0, current.raftIndex - own.raftAppliedIndex);
+  };
+  return Promise.all(members.map(lagOf));
+}
 
 const add = command({
   name: "add",

@@ -46,10 +46,10 @@ export function statusAt(db: Client, url: string): Promise<MemberStatus> {
   return firstOf(db, [url], () => undefined).then(({ status }) => status);
 }
 
-/** One of the given endpoints whose member is a voter with a leader, and is not `except`. */
+/** One of the given endpoints whose member is a voter or a read replica with a leader, and is not `except`. */
 export function healthyEndpoint(db: Client, except?: bigint): Promise<string | undefined> {
-  const objection = ({ isLearner, leader, memberId }: MemberStatus): string | undefined =>
-    isLearner || leader === undefined || memberId === except ? "it is not suitable" : undefined;
+  const objection = ({ isLearner, isReplica, leader, memberId }: MemberStatus): string | undefined =>
+    (isLearner && !isReplica) || leader === undefined || memberId === except ? "it is not suitable" : undefined;
   return firstOf(db, givenUrls(db), objection).then(
     ({ url }) => url,
     () => undefined,
@@ -116,6 +116,7 @@ export async function via<T>(db: Client, url: string | undefined, work: (client:
 export async function transferLeadership(db: Client, word: string): Promise<Record<"from" | "to", Member>> {
   const members = await db.cluster.members();
   const to = findMember(members, word);
+  if (to.isReplica) throw usageError(`${memberLabel(to)} is a read replica, which cannot lead`);
   if (to.isLearner) throw usageError(`${memberLabel(to)} is a learner: promote it first`);
   const { leader } = await db.maintenance.status({ endpoint: await healthyEndpoint(db) });
   const from = members.find(({ id }) => id === leader);

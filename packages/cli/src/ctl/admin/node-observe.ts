@@ -21,6 +21,7 @@ import {
   isSupersededIn,
   raftFactsOf,
   repairIn,
+  replicaLagIn,
   restoredIn,
   stateOf,
 } from "./member-state.ts";
@@ -227,7 +228,7 @@ async function peerCertificatesOf({ peerUrls }: Member, dialing: Dialing): Promi
 }
 
 function listed(
-  { id, name, peerUrls, clientUrls, isLearner }: Member,
+  { id, name, peerUrls, clientUrls, isLearner, isReplica }: Member,
   urls: readonly string[],
   probes: readonly Probe[],
   peerCertificates: readonly ObservedCertificate[],
@@ -235,7 +236,8 @@ function listed(
   const found = probes.find((one) => identify(one)?.id === id);
   const asked = found ?? probes.find(({ url }) => urls.includes(url));
   return {
-    ...{ id, name, peerUrls, isLearner },
+    ...{ id, name, peerUrls, isLearner, isReplica },
+    replicaLag: isReplica ? probes.flatMap(({ metrics }) => replicaLagIn(metrics, id) ?? [])[0] : undefined,
     endpoint: asked?.url ?? clientUrls[0],
     state: found && identify(found)?.state,
     error: found === undefined ? whyMissing(asked) : undefined,
@@ -244,9 +246,19 @@ function listed(
 }
 
 function unlisted(one: Probe): ObservedMember {
-  const { id, isLearner = false, state } = identify(one) ?? {};
+  const { id, isLearner = false, isReplica = false, state } = identify(one) ?? {};
   const error = state === undefined ? whyMissing(one) : undefined;
-  return { id, name: "", peerUrls: [], isLearner, endpoint: one.url, state, error, certificates: one.certificates };
+  return {
+    id,
+    name: "",
+    peerUrls: [],
+    isLearner,
+    isReplica,
+    endpoint: one.url,
+    state,
+    error,
+    certificates: one.certificates,
+  };
 }
 
 function identify({ status, metrics, isDiskLow }: Probe): Identified | undefined {

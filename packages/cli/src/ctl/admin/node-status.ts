@@ -52,7 +52,7 @@ function revisionOf({ members }: Observations): number | undefined {
 
 function jsonOf(cluster: Observations, problems: readonly Problem[]): object {
   const members = cluster.members.map((member) => {
-    const { state, ...rest } = member;
+    const { state, replicaLag: _, ...rest } = member;
     return { ...rest, ...state, lag: lagOf(member, cluster) };
   });
   const { historyId, alarms } = cluster;
@@ -92,13 +92,19 @@ function rowOf(member: ObservedMember, cluster: Observations): Cell[] {
   return cells.map((cell) => printable(`${cell ?? "-"}`));
 }
 
-function roleOf({ state, endpoint, isLearner }: ObservedMember): string {
+function roleOf(member: ObservedMember): string {
+  const condition = conditionOf(member);
+  if (member.isReplica === true) return condition === undefined ? "replica" : `replica, ${condition}`;
+  return condition ?? (member.isLearner ? "learner" : "follower");
+}
+
+/** Returns undefined for a member that follows the leader normally. */
+function conditionOf({ state, endpoint }: ObservedMember): string | undefined {
   if (state === undefined) return endpoint === undefined ? "unstarted" : "unreachable";
   if (state.repair?.isInProgress === true) return "repairing";
   if (!state.hasLeader) return "leaderless";
   if (state.isLeader) return "leader";
-  if (state.isCatchingUp === true) return "catching up";
-  return isLearner ? "learner" : "follower";
+  return state.isCatchingUp === true ? "catching up" : undefined;
 }
 
 /** Escaped also in a pipe, so that a member's name cannot forge a line of advice. */

@@ -12,16 +12,20 @@ export type Observed = Observations & {
   readonly restored: Restored | undefined;
 };
 
-/** `flags` are for a member's own command line, whose other flags are not known here. */
+/** `flags` are for a command line on a member's machine, whose other flags are not known here. */
 export type Advice = Problem["advice"][number] & { readonly flags?: readonly string[] };
 
+type Forcing = Extract<Recovery, { action: "force-new-cluster" }>;
+/** A read replica may lack revisions that clients have seen, so it is restored with a higher one instead of forced. */
+type FromReplica = Omit<Forcing, "action"> & { readonly action: "restore-replica" };
+
 /** `survivors` has the best first, and the damaged ones last. `missing` are the other members, as far as known. */
-export type RecoveryReport = Recovery & {
+export type RecoveryReport = (Recovery | FromReplica) & {
   readonly survivors: readonly Survivor[];
   readonly missing: readonly bigint[];
 };
 
-type Forced = Extract<RecoveryReport, { action: "force-new-cluster" }>;
+type Forced = Extract<RecoveryReport, { best: bigint }>;
 
 export function recoveryOf({ members, raft, hasMemberList, isOneHistory }: Observed): RecoveryReport {
   const facts = [...raft.values()];
@@ -33,11 +37,19 @@ export function recoveryOf({ members, raft, hasMemberList, isOneHistory }: Obser
     const data = state!.repair?.isInProgress === true ? "repairing" : condition;
     return { id, isLearner, commitIndex: state!.commitIndex, lastEntry, data, connected };
   });
-  // Without a login, and from a learner, there is no member list. The metrics have the ids, but not the roles.
+  // Without a login, and from a learner, there is no member list. The metrics have the ids, but mark only replicas.
   const listed = hasMemberList ? members.flatMap(({ id }) => id ?? []) : facts.flatMap(({ memberIds }) => memberIds);
   const ids = [...new Set(listed)];
-  const voters = ids.filter((id) => !members.some((member) => member.id === id && member.isLearner));
-  const recovery = planRecovery({ voters, survivors: all, isOneHistory });
+  const replicas = [
+    ...facts.flatMap(({ replicaIds }) => replicaIds),
+    ...members.flatMap(({ id, isReplica }) => (isReplica ? [id] : [])),
+  ];
+  const voters = ids.filter(
+    (id) => !replicas.includes(id) && !members.some((member) => member.id === id && member.isLearner),
+  );
+  const plan = planRecovery({ voters, survivors: all, isOneHistory });
+  const isFromReplica = plan.action === "force-new-cluster" && replicas.includes(plan.best);
+  const recovery = isFromReplica ? { ...plan, action: "restore-replica" as const } : plan;
   const survivors = [...new Set([...rankSurvivors(all), ...all])];
   return { ...recovery, survivors, missing: ids.filter((id) => !raft.has(id) && !recovery.unseen.includes(id)) };
 }
@@ -76,6 +88,8 @@ export function recoveryAdvice(report: RecoveryReport, cluster: Observed): Advic
     }
     case "force-new-cluster":
       return [start, ...others, ...choiceOf(report, cluster), ...stepsOf(report, cluster)];
+    case "restore-replica":
+      return [start, ...others, ...choiceOf(report, cluster), ...replicaStepsOf(report, cluster)];
   }
 }
 
@@ -101,9 +115,8 @@ function choiceOf({ best, survivors, isRankingExact, mayLoseWrites }: Forced, cl
   return texts.flatMap((text) => (text === false ? [] : [{ text }]));
 }
 
-function stepsOf({ best, survivors, unseen }: Forced, cluster: Observed): Advice[] {
-  const { name, endpoint } = describe(best, cluster);
-  const running = namesOf([...survivors.map(({ id }) => id), ...unseen], cluster);
+function stepsOf(report: Forced, cluster: Observed): Advice[] {
+  const { name, endpoint } = describe(report.best, cluster);
   const hasAlarm = [...cluster.raft.values()].some(({ corruptIds }) => corruptIds.length > 0);
   const login = cluster.authError === undefined ? [] : ["--join-user=root"];
   const access = [
@@ -112,7 +125,7 @@ function stepsOf({ best, survivors, unseen }: Forced, cluster: Observed): Advice
     ...(/^(https|unixs):/.test(endpoint ?? "") ? ["the --join-cacert, --join-cert and --join-key that it needs"] : []),
   ];
   return [
-    { text: `Stop ${running}, and keep a copy of each data directory` },
+    stopStepOf(report, cluster),
     { text: `Start ${name} once with its usual flags and this one`, flags: ["--force-new-cluster"] },
     { text: "When it is the leader, remove that flag from its configuration, and restart it" },
     ...(hasAlarm ? [{ text: "End the CORRUPT alarm", command: ["alarm", "disarm"] }] : []),
@@ -121,6 +134,22 @@ function stepsOf({ best, survivors, unseen }: Forced, cluster: Observed): Advice
       flags: [`--join=${endpoint}`, ...login],
     },
   ];
+}
+
+function replicaStepsOf(report: Forced, cluster: Observed): Advice[] {
+  const text =
+    `${describe(report.best, cluster).name} is a read replica. Restore each new voter from its data directory DIR, with ` +
+    'the flags and further steps of "Only replicas are left" in docs/recover.md';
+  const restore = ["quorate", "snapshot", "restore", "DIR/member/snap/db", "--skip-hash-check"];
+  return [
+    stopStepOf(report, cluster),
+    { text, flags: [...restore, "--bump-revision", "1000000000", "--mark-compacted"] },
+  ];
+}
+
+function stopStepOf({ survivors, unseen }: Forced, cluster: Observed): Advice {
+  const running = namesOf([...survivors.map(({ id }) => id), ...unseen], cluster);
+  return { text: `Stop ${running}, and keep a copy of each data directory` };
 }
 
 function namesOf(ids: readonly bigint[], cluster: Observed): string {
