@@ -119,7 +119,7 @@ describe("cli/process-replica-tools", () => {
 
     await replica.stop();
     const next = await cluster.place();
-    const advised = /quorate (snapshot restore .*)/.exec(out)![1]!.split(" ");
+    const advised = /quorate (snapshot restore .*)/.exec(out)![1]!.replace(" N ", " 1000 ").split(" ");
     await succeed(ctl, ...advised.map((word) => word.replace("DIR", replica.place.dataDir)), ...restoreFlags(next));
     await next.serveFor(t);
     assert.equal((await (await cluster.connect({ endpoints: next.clientUrl })).get("k"))?.text(), "last");

@@ -69,7 +69,7 @@ const FIRST_CREATE_LIMIT_MS = 5_000;
 const NOT_CREATED: Status = { code: StatusCode.Unavailable, message: "the member did not create the watch in time" };
 const BEHIND: Status = { code: StatusCode.Unavailable, message: "the member is behind the watch" };
 const MOVED: Status = { code: StatusCode.Unavailable, message: "moved" };
-/** A replica is usually a little behind the voters, so it is avoided only when a watch finds that this often in a row. */
+/** A replica is usually a little behind the voters, so a watch avoids it only after this many attempts. */
 const REPLICA_ATTEMPTS = 3;
 const LOWEST_KEY = new Uint8Array(1);
 const NEEDS = { isLocal: false, isRead: true, isAnonymous: false, timeoutMs: Number.POSITIVE_INFINITY } as const;

@@ -138,13 +138,10 @@ function stepsOf(report: Forced, cluster: Observed): Advice[] {
 
 function replicaStepsOf(report: Forced, cluster: Observed): Advice[] {
   const text =
-    `${describe(report.best, cluster).name} is a read replica. Restore each new voter from its data directory DIR, with ` +
-    'the flags and further steps of "Only replicas are left" in docs/recover.md';
+    `${describe(report.best, cluster).name} is a read replica. Restore the first new voter from its data directory DIR. ` +
+    '"Only replicas are left" in docs/recover.md has N, the other flags and the next steps';
   const restore = ["quorate", "snapshot", "restore", "DIR/member/snap/db", "--skip-hash-check"];
-  return [
-    stopStepOf(report, cluster),
-    { text, flags: [...restore, "--bump-revision", "1000000000", "--mark-compacted"] },
-  ];
+  return [stopStepOf(report, cluster), { text, flags: [...restore, "--bump-revision", "N", "--mark-compacted"] }];
 }
 
 function stopStepOf({ survivors, unseen }: Forced, cluster: Observed): Advice {
