@@ -47,7 +47,8 @@ function byPath(services: Readonly<Record<string, MethodMessages>>): MethodMessa
 
 /**
  * Each message's fields in the order of their numbers: number, type, name, and the form in which the value is held if
- * the type does not tell. \`*\` after a type means repeated, \`?name\` a member of that oneof.
+ * the type does not tell. \`*\` after a type means repeated, \`?name\` a member of that oneof. A number that is
+ * the position of its field is left out, which makes a bundle for browsers smaller.
  */
 export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
 ${messages.map((message) => `  ${message.name}: "${describe(message)}",`).join("\n")}
@@ -80,15 +81,15 @@ function describe({ name, fields }: MessageDecl): string {
   if (oneofs.size > 1) throw new Error(`message ${name}: the table of fields tells no oneof from another`);
   return fields
     .toSorted((a, b) => a.number - b.number)
-    .map(describeField)
+    .map((field, i) => (field.number === i + 1 ? "" : `${field.number} `) + describeField(field))
     .join(", ");
 }
 
 function describeField(field: Field): string {
-  const { number, type, protoName, label, oneof } = field;
+  const { type, protoName, label, oneof } = field;
   if (label === "map") throw new Error(`field ${protoName}: a map has no place in the table of fields`);
   const mark = label === "repeated" ? "*" : oneof === undefined ? "" : `?${oneof}`;
-  return `${number} ${type}${mark} ${protoName} ${formOf(field)}`.trimEnd();
+  return `${type}${mark} ${protoName} ${formOf(field)}`.trimEnd();
 }
 
 /** The names are those of shape.ts. */

@@ -21,7 +21,9 @@ export type TableField = {
 export function fieldsOf(message: string): TableField[] {
   const fields = MESSAGE_FIELDS[message];
   assert(fields !== undefined, `${message} is in the table of fields`);
-  return fields === "" ? [] : fields.split(", ").map(parseField);
+  return fields === ""
+    ? []
+    : fields.split(", ").map((text, i) => parseField(/^\d/.test(text) ? text : `${i + 1} ${text}`));
 }
 
 /** Parses one field in the notation of the table. */
