@@ -148,9 +148,12 @@ describe("member/duties", () => {
   });
 
   it("raises the alarm of its own space until it is there, and again only when space runs out again", () => {
-    const { duties, alarms, proposed, tick } = newDuties();
+    const { duties, alarms, proposed, tick, join } = newDuties();
     const alarm = newAlarmRequest({ action: AlarmAction.ACTIVATE, memberID: ID, alarm: AlarmType.NOSPACE });
     duties.overQuota();
+    tick(0, FOLLOWER);
+    assert.deepEqual(proposed, [], "it may turn out to be a read replica");
+    join();
     for (let nowMs = 0; nowMs < 2_000; nowMs += 100) tick(nowMs, FOLLOWER);
     assert.deepEqual(proposed, [
       { kind: "alarm", value: alarm },

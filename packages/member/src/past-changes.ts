@@ -1,4 +1,4 @@
-/** Finds out at a start whether the log after the last raft snapshot has entries that older programs must not replay. */
+/** Finds out at a start whether the log after the last snapshot has entries that older programs must not replay. */
 import { decodeMembershipEntry, type Machine } from "@quorate/machine";
 import {
   ConfChangeType,

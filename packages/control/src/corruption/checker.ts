@@ -158,7 +158,7 @@ export class CorruptionChecker {
     done(isComplete);
   }
 
-  /** A replica that differs from the voters repairs itself or exits. Beside a sole voter, its copy may be the right one. */
+  /** A replica that differs from the voters repairs itself or exits. Beside a sole voter, its copy may be right. */
   #judgeReplica(corrupt: readonly bigint[], comparison: Comparison, revision: number): void {
     const { server, logger } = this.#deps;
     const isBlamed = corrupt.includes(server.memberId);
