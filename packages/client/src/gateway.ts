@@ -1,7 +1,7 @@
 /** Requests and responses as etcd's JSON gateway takes and gives them. */
 import { StatusCode } from "@quorate/base";
 import { Reader } from "@quorate/proto";
-import { JSON_PATHS, jsonOf, messagesOf, streamedMessage, wireOf } from "@quorate/protojson";
+import { CLIENT_PATHS, jsonOf, messagesOf, streamedMessage, wireOf } from "@quorate/protojson";
 import { textOf } from "./bytes.ts";
 import type { RpcMethod, Status } from "./core/ports.ts";
 
@@ -29,8 +29,7 @@ const CODES_BY_HTTP_STATUS: Readonly<Record<number, number>> = {
 const TOO_LARGE = 413;
 const MAX_QUOTED_CHARACTERS = 200;
 
-/** The first path of a method is its current one. */
-const PATHS = new Map([...JSON_PATHS].reverse().map(([path, method]) => [method.path, path]));
+const PATHS = new Map([...CLIENT_PATHS].map(([path, method]) => [method.path, path]));
 
 /** @throws StatusError if the gateway lacks the method. */
 export function requestOf<Req, Res>(method: RpcMethod<Req, Res>, request: Req): { path: string; body: Uint8Array } {
