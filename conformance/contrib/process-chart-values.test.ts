@@ -48,6 +48,7 @@ describe("conformance/contrib/chart-values", { skip: HELM === undefined && notIn
     ["resources.limits.memory=4GB", /4GB/],
     ["podLabels.app\\.kubernetes\\.io/name=a", /podLabels must not/],
     ["extraEnv[0].name=DOMAIN", /extraEnv must not/],
+    ["extraEnv[0].name=ETCD_WAL_DIR", /must not have ETCD_WAL_DIR/],
   ] as const) {
     it(`refuses ${settings}`, () =>
       assert.rejects(render(settings), ({ message }: Error) => reason.test(message.split(" exited with ")[1]!)));

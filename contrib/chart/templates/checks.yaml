@@ -36,13 +36,17 @@
   {{- range $key, $_ := pick (.podLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" }}
     {{- fail (printf "podLabels must not have %s: the chart sets it" $key) }}
   {{- end }}
+  {{- $reserved := "name|data-dir|wal-dir|config-file|initial-cluster|initial-advertise-peer-urls" }}
   {{- range .extraEnv }}
+    {{- if regexMatch (printf "^ETCD_(%s)$" (upper $reserved | replace "-" "_")) .name }}
+      {{- fail (printf "extraEnv must not have %s: the chart sets the members' identities and directories" .name) }}
+    {{- end }}
     {{- if has .name (list "POD" "NAMESPACE" "DOMAIN") }}
       {{- fail (printf "extraEnv must not have %s: the members' addresses contain it" .name) }}
     {{- end }}
   {{- end }}
   {{- range .extraArgs }}
-    {{- if regexMatch "^--(name|data-dir|wal-dir|config-file|initial-cluster|initial-advertise-peer-urls)(=|$)" . }}
+    {{- if regexMatch (printf "^--(%s)(=|$)" $reserved) . }}
       {{- fail (printf "extraArgs must not have %s: the chart sets the members' identities and directories" .) }}
     {{- end }}
   {{- end }}
