@@ -133,6 +133,10 @@ export class Cluster {
     return this.#members.filter((member) => member !== this.#leader).map(({ place }) => place.clientPort);
   }
 
+  get peerPorts(): number[] {
+    return this.#members.map(({ place }) => place.peerPort);
+  }
+
   get pids(): number[] {
     return this.#members.map(pidOf);
   }
@@ -243,7 +247,7 @@ function memberStatus({ place }: LabMember): Promise<StatusResponse> {
   return LabClient.with(place.clientPort, statusOf);
 }
 
-function pidOf(member: LabMember): number {
+export function pidOf(member: LabMember): number {
   return member.process.child.pid ?? 0;
 }
 

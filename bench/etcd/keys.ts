@@ -22,6 +22,11 @@ export function namespaceGroup(group: number): KeyRange {
   return prefixRange(PATTERN.slice(0, NAMESPACE_AT) + String(group).padStart(2, "0"));
 }
 
+/** Returns the `namespaceGroup` that has the key of `number`. */
+export function groupOf(number: number): number {
+  return Number(String.fromCharCode(...keyOf(number).subarray(NAMESPACE_AT, NAMESPACE_AT + 2)));
+}
+
 /** Numbers below 2^32 have distinct keys, and consecutive numbers have keys in random order. */
 export function keyOf(number: number): Uint8Array {
   const key = new TextEncoder().encode(PATTERN);

@@ -6,6 +6,7 @@ import { everydayLoad } from "./everyday-load.ts";
 import { compactAtFullSpeed, kubernetesWrites, steadyState } from "./kubernetes-loads.ts";
 import { fill, oneAtATime, put, putAtRate, scan, watch } from "./loads.ts";
 import { fillObjects } from "./objects.ts";
+import { watchAndList, writeSteadily } from "./replica-loads.ts";
 
 export type Loads = {
   readonly compactAgain: typeof compactAgain;
@@ -26,7 +27,9 @@ export type Loads = {
   readonly scan: typeof scan;
   readonly steadyState: typeof steadyState;
   readonly watch: typeof watch;
+  readonly watchAndList: typeof watchAndList;
   readonly writeHistory: typeof writeHistory;
+  readonly writeSteadily: typeof writeSteadily;
 };
 
 const loads: Loads = {
@@ -48,7 +51,9 @@ const loads: Loads = {
   scan,
   steadyState,
   watch,
+  watchAndList,
   writeHistory,
+  writeSteadily,
 };
 const [name, job] = process.argv.slice(2) as [keyof Loads, string];
 const startedAt = performance.now();
