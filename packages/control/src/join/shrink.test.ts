@@ -33,6 +33,15 @@ describe("control/join/shrink", () => {
       assert.equal(nextShrinkStep({ name: "db", size: 3 }, { members, healthy, leader: 1n }).kind, "refuse");
   });
 
+  it("removes read replicas through the leader even if all are down, and no other member of their name", () => {
+    const members = FIVE.map((member, n) => ({ ...member, isLearner: n < 3, isReplica: n < 2 }));
+    const next = (size: number) =>
+      nextShrinkStep({ name: "db", size, ofReplicas: true }, { members, healthy: new Set([3n, 4n]), leader: 4n });
+    for (const size of [0, 1])
+      assert.deepEqual(next(size), { kind: "remove", member: members[size], through: members[4] });
+    assert.deepEqual(next(2), { kind: "done" });
+  });
+
   it("finds an unstarted member by its host, and leaves other names alone", () => {
     const unstarted = newMember({ id: 9n, peerUrls: ["https://db-10.db.shop.svc:2380"] });
     const others = ["db-replica-4", "mydb-4", "db-04", "db", ""].map((name) => newMember({ id: 8n, name }));

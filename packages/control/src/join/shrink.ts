@@ -4,10 +4,15 @@
  */
 import type { ClusterMember } from "@quorate/machine";
 
-type Listed = Pick<ClusterMember, "id" | "name" | "peerUrls" | "isLearner">;
+type Listed = Pick<ClusterMember, "id" | "name" | "peerUrls" | "isLearner" | "isReplica">;
 
 /** The members from `NAME-0` up to, but not including, `NAME-size` stay. */
-export type MemberSet = { readonly name: string; readonly size: number };
+export type MemberSet = {
+  readonly name: string;
+  readonly size: number;
+  /** If this is set, only read replicas belong to the set. */
+  readonly ofReplicas?: boolean;
+};
 
 export type ShrinkView<M> = {
   /** The list comes from a linearizable read. */
@@ -34,7 +39,8 @@ export function shrinkViewOf<M>(
 }
 
 export function surplusOf<M extends Listed>(set: MemberSet, members: readonly M[]): M[] {
-  return members.filter((member) => (ordinalOf(set, member) ?? -1) >= set.size);
+  const candidates = set.ofReplicas ? members.filter(({ isReplica }) => isReplica) : members;
+  return candidates.filter((member) => (ordinalOf(set, member) ?? -1) >= set.size);
 }
 
 export function nextShrinkStep<M extends Listed>(set: MemberSet, view: ShrinkView<M>): ShrinkStep<M> {
@@ -43,6 +49,11 @@ export function nextShrinkStep<M extends Listed>(set: MemberSet, view: ShrinkVie
   // Members that are down go first, because the quorum may depend on the others until then.
   const member = surplus.find(({ id }) => !healthy.has(id)) ?? surplus[0];
   if (member === undefined) return { kind: "done" };
+  if (set.ofReplicas) {
+    // No quorum depends on a replica, so the health of those that stay does not matter.
+    const through = members.find(({ id }) => id === leader);
+    return through ? { kind: "remove", member, through } : { kind: "refuse", reason: "there is no leader" };
+  }
   const staying: M[] = [];
   for (let ordinal = 0; ordinal < set.size; ordinal++) {
     const found = members.find((one) => ordinalOf(set, one) === ordinal && !one.isLearner && healthy.has(one.id));

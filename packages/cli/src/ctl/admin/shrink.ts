@@ -26,11 +26,12 @@ export const shrink: Command = command({
   flags: {
     yes: toggle("do not ask", { short: "y" }),
     ifAvailable: toggle("succeed without a change if no member with a quorum responds"),
+    replicas: toggle("remove only read replicas; SIZE may be 0, and those that stay may be down"),
   },
-  examples: ["quorate member shrink quorate 3"],
-  async run(context, [name = "", size = ""], { yes, ifAvailable }) {
-    const set = { name, size: whole(size, "the size") };
-    if (set.size === 0) throw usageError("the size must be at least 1");
+  examples: ["quorate member shrink quorate 3", "quorate member shrink quorate-replica 0 --replicas"],
+  async run(context, [name = "", size = ""], { yes, ifAvailable, replicas }) {
+    const set = { name, size: whole(size, "the size"), ofReplicas: replicas };
+    if (set.size === 0 && !replicas) throw usageError("the size must be at least 1");
     const surplus = surplusOf(set, await listMembers(context, ifAvailable));
     if (surplus.length === 0) return context.out.result({ removed: [] }, "No member removed");
     const labels = surplus.map(memberLabel).join(", ");
@@ -79,7 +80,9 @@ async function removeSurplus(db: Client, set: MemberSet, out: Output): Promise<v
 
 async function observe(db: Client): Promise<ShrinkView<Member>> {
   const members = await db.cluster.members();
-  const located = await Promise.all(members.map((member) => locate(db, member).catch(() => undefined)));
+  // A dead replica would delay every step.
+  const asked = members.filter(({ isReplica }) => !isReplica);
+  const located = await Promise.all(asked.map((member) => locate(db, member).catch(() => undefined)));
   const statuses = located.flatMap((one) => one?.status ?? []);
   const view = shrinkViewOf(members, statuses);
   if (view === undefined) throw new Failure("the leader does not respond", EXIT.unavailable);
