@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { writeIn } from "@quorate/harness";
 import {
   type Certificate,
-  type CertificateAuthority,
   createCertificateAuthority,
   examplesRunBy,
   skipWithoutS3,
@@ -16,15 +15,12 @@ import {
 } from "@quorate/testkit";
 import { type ChartLab, inChartLab } from "./testing/chart-lab.ts";
 import { CHART, CONTRIB, NAMESPACE } from "./testing/containers.ts";
-import { pathOf } from "./testing/control-plane.ts";
 import { relayTo } from "./testing/relay.ts";
 import { GATEWAY } from "./testing/sandbox.ts";
 
 const DOMAIN = "corp.example";
 const IDENTITY = readFileSync(join(CONTRIB, "../packages/backup/testdata/format-2.key"), "utf8");
 const [example] = examplesRunBy("conformance/contrib/process-chart-secure.test.ts");
-
-type Requested = { readonly spec: { secretName: string; commonName: string; dnsNames?: string[] } };
 
 const behaviour = "renews its secrets, loses its volumes, and loses no write";
 await inChartLab(
@@ -65,7 +61,7 @@ async function run(lab: ChartLab): Promise<void> {
     lab.helm("install", "quorate", CHART, `--values=${values}`, `--set=clusterDomain=${DOMAIN}`),
     lab
       .wait("the hook waits for its certificate", () => [...runner.pending.keys()].join().includes("quorate-auth"))
-      .then(() => issue(lab, oldCa, bothCas)),
+      .then(() => lab.issueCertificates(oldCa, bothCas)),
   ]);
   const founders = await lab.check("installed", 3);
   await readAsGuest("first");
@@ -76,7 +72,7 @@ async function run(lab: ChartLab): Promise<void> {
 
   const processes = () => ["0", "1", "2", "backup"].map((name) => runner.find(`quorate-${name}`)!.starts[0]!);
   const before = processes();
-  await issue(lab, newCa, newCa.ca);
+  await lab.issueCertificates(newCa, newCa.ca);
   await plane.setSecret("quorate-password", { password: "second: $(POD)" });
   await lab.upgrade("limits.rules[0].name=full,limits.rules[0].prefix=full/,limits.rules[0].max-keys=1");
   lab.access = { tls: { ca: newCa.ca, ...newCa.issue("root") } };
@@ -114,14 +110,6 @@ async function run(lab: ChartLab): Promise<void> {
   await lab.check("one member", 1);
   await readAsGuest("second: $(POD)");
   await assert.rejects(readAsGuest(), { code: "PermissionDenied" });
-}
-
-async function issue({ plane }: ChartLab, authority: CertificateAuthority, trusted: string): Promise<void> {
-  for (const name of ["quorate-member", "quorate-root"]) {
-    const { spec } = (await plane.send<Requested>("GET", `${pathOf("Certificate", "cert-manager.io/v1")}/${name}`))!;
-    const { cert, key } = authority.issue(spec.commonName, { hosts: spec.dnsNames ?? [], ipv4: [] });
-    await plane.setSecret(spec.secretName, { "tls.crt": cert, "tls.key": key, "ca.crt": trusted });
-  }
 }
 
 function isPeer(tls: Certificate & { readonly ca: string }): Promise<boolean> {

@@ -28,6 +28,8 @@ describe("conformance/contrib/chart-values", { skip: HELM === undefined && notIn
 
   for (const [settings, reason] of [
     ["replicas=0", /replicas/],
+    ["readReplicas=-1", /readReplicas/],
+    ["readReplicas=1,extraArgs={--force-new-cluster}", /a cluster of its own/],
     ["replicaCount=3", /replicaCount/],
     ["limits.rules[0].name=a,limits.rules[0].max-kees=1", /max-kees/],
     ["auth.enabled=true,auth.passwordSecret=a", /needs tls.enabled/],
@@ -90,10 +92,31 @@ describe("conformance/contrib/chart-values", { skip: HELM === undefined && notIn
     await assert.rejects(render("replicas=3", "a.b"), /choose another release name/);
   });
 
+  it("adds read replicas without changing the voters' objects, or letting them restore", async () => {
+    const settings = [
+      "backup.url=s3://a/b,backup.restoreRequired=true,prometheus.podMonitor=true",
+      "networkPolicy.enabled=true,networkPolicy.monitors[0].ipBlock.cidr=10.0.0.0/8",
+    ].join();
+    const before = kubernetesObjects(await render(settings)).map((one) => JSON.stringify(one));
+    const after = kubernetesObjects(await render(`${settings},readReplicas=2`));
+    const changed = after.filter((one) => !before.includes(JSON.stringify(one)));
+    assert.deepEqual(changed.map(({ kind, metadata }) => `${kind} ${metadata.name}`).sort(), [
+      "Job shop-quorate-rollback-replicas",
+      "NetworkPolicy shop-quorate",
+      "PodDisruptionBudget shop-quorate-replica",
+      "PodMonitor shop-quorate",
+      "Service shop-quorate-replica",
+      "Service shop-quorate-replica-client",
+      "StatefulSet shop-quorate-replica",
+    ]);
+    const replicas = JSON.stringify(changed.filter(({ metadata }) => metadata.name.includes("replica")));
+    assert.doesNotMatch(replicas, /restore|bucket|identity|io\/name":"shop-quorate"/i);
+  });
+
   const skip = findProgram("promtool") === undefined && notInstalled("promtool", "system");
   it("has alerts that another release neither fires nor hides", { skip }, async () => {
     const folder = tempFolder();
-    const rule = kubernetesObjects(await render("prometheus.alerts=true")).find(
+    const rule = kubernetesObjects(await render("prometheus.alerts=true,readReplicas=2")).find(
       ({ kind }) => kind === "PrometheusRule",
     );
     const series = [
@@ -102,11 +125,20 @@ describe("conformance/contrib/chart-values", { skip: HELM === undefined && notIn
       'etcd_server_is_leader{namespace="prod",job="other"}',
       'etcd_server_has_leader{namespace="prod",job="shop-quorate"}',
       'quorate_event_loop_delay_seconds{namespace="prod",job="shop-quorate",quantile="0.99"}',
+      'etcd_server_has_leader{namespace="prod",job="shop-quorate-replica"}',
       'etcd_mvcc_db_total_size_in_bytes{namespace="prod",job="shop-quorate"}',
       'etcd_server_quota_backend_bytes{namespace="prod",job="shop-quorate"}',
       'etcd_debugging_server_alarms{namespace="prod",job="shop-quorate",alarm_type="NOSPACE"}',
     ];
-    const firing = ["BackupMissing", "NoLeader", "MemberDown", "EventLoopSlow", "QuotaFillingUp", "Alarm"];
+    const firing = [
+      "BackupMissing",
+      "NoLeader",
+      "MemberDown",
+      "ReplicaDown",
+      "EventLoopSlow",
+      "QuotaFillingUp",
+      "Alarm",
+    ];
     const exp_samples = firing.map((name) => ({
       labels: `{alertname="Quorate${name}"}`,
       value: 1,

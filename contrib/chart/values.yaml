@@ -2,6 +2,8 @@
 
 # A cluster has 1, 3, 5 or 7 members. Change the number with `helm upgrade`, and not with `kubectl scale`.
 replicas: 3
+# This many more members serve clients at NAME-replica-client, but never vote. They share the members' other values.
+readReplicas: 0
 
 image:
   repository: quorate

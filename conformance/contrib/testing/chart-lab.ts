@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as after } from "node:timers/promises";
 import { type Client, type ConnectOptions, createClient } from "@quorate/client";
-import { DnsServer, waitUntil } from "@quorate/testkit";
+import { type CertificateAuthority, DnsServer, waitUntil } from "@quorate/testkit";
 import { CHART, NAMESPACE } from "./containers.ts";
 import { ControlPlane, pathOf, skipWithoutKubernetes } from "./control-plane.ts";
 import { PodRunner } from "./pod-runner.ts";
@@ -19,6 +19,8 @@ type StatefulSet = {
   readonly spec: { readonly replicas: number };
   readonly status: Record<"observedGeneration" | "replicas" | "updatedReplicas" | "readyReplicas", number>;
 };
+
+type Requested = { readonly spec: { secretName: string; commonName: string; dnsNames?: string[] } };
 
 /** Declares a test, which runs its file again in private namespaces. */
 export function inChartLab(test: SandboxedTest, run: (lab: ChartLab) => Promise<void>): Promise<void> {
@@ -82,6 +84,18 @@ export class ChartLab {
     return output();
   }
 
+  /** Fills the Secrets that the chart requests from cert-manager. */
+  async issueCertificates(authority: CertificateAuthority, trusted: string): Promise<void> {
+    for (const name of ["quorate-member", "quorate-root"]) {
+      const { spec } = (await this.plane.send<Requested>(
+        "GET",
+        `${pathOf("Certificate", "cert-manager.io/v1")}/${name}`,
+      ))!;
+      const { cert, key } = authority.issue(spec.commonName, { hosts: spec.dnsNames ?? [], ipv4: [] });
+      await this.plane.setSecret(spec.secretName, { "tls.crt": cert, "tls.key": key, "ca.crt": trusted });
+    }
+  }
+
   async wait(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
     await waitUntil(what, WITHIN_MS, async () => (await isTrue()) || undefined);
   }
@@ -107,19 +121,22 @@ export class ChartLab {
   }
 
   /** Waits for the rollout and for new writes, and checks the data. Returns the members' IDs in the pods' order. */
-  async check(step: string, size: number): Promise<bigint[]> {
+  async check(step: string, size: number, readReplicas = 0): Promise<bigint[]> {
     const names = Array.from({ length: size }, (_, n) => `quorate-${n}`);
     await this.wait(`${step}: the rollout ends`, () => this.#isRolledOut(names));
+    const replicas = Array.from({ length: readReplicas }, (_, n) => `quorate-replica-${n}`);
+    await this.wait(`${step}: the replicas are ready`, () => this.#areReady(replicas));
     this.#isWriting = true;
     this.#writer ??= this.#write();
     const before = this.#acknowledged.length;
     await this.wait(`${step}: writes succeed`, () => this.#acknowledged.length >= before + 5);
-    for (const name of names) await this.withClient(`${name}.quorate.${NAMESPACE}.svc`, (db) => this.#checkWrites(db));
+    const hosts = [...names.map((name) => `${name}.quorate`), ...replicas.map((name) => `${name}.quorate-replica`)];
+    for (const host of hosts) await this.withClient(`${host}.${NAMESPACE}.svc`, (db) => this.#checkWrites(db));
     const members = await this.withClient("quorate-client", (db) => db.cluster.members());
     members.sort((a, b) => a.name.localeCompare(b.name));
     assert.deepEqual(
-      members.map(({ name, isLearner }) => (isLearner ? "learner" : name)),
-      names,
+      members.map(({ name, isLearner, isReplica }) => [name, isLearner, isReplica]),
+      [...names.map((name) => [name, false, false]), ...replicas.map((name) => [name, true, true])],
       step,
     );
     console.log(`${step}: ${this.#acknowledged.length} of ${this.#attempts} writes acknowledged, and none lost`);
@@ -143,8 +160,12 @@ export class ChartLab {
     this.#writer = undefined;
   }
 
+  #areReady(names: readonly string[]): boolean {
+    return names.every((name) => this.runner.find(name)?.state === "Ready");
+  }
+
   async #isRolledOut(names: readonly string[]): Promise<boolean> {
-    if (!names.every((name) => this.runner.find(name)?.state === "Ready")) return false;
+    if (!this.#areReady(names)) return false;
     const { metadata, spec, status } = (await this.plane.send<StatefulSet>("GET", STATEFUL_SET))!;
     const counts = [spec.replicas, status.replicas, status.updatedReplicas, status.readyReplicas];
     return status.observedGeneration === metadata.generation && counts.every((count) => count === names.length);

@@ -1,16 +1,21 @@
-{{/* A member has the same flags for its first start, a restart and a lost volume. */}}
+{{/* A member has the same flags for its first start, a restart and a lost volume. The context also has `isReplica`. */}}
 {{- define "quorate.memberArgs" -}}
 {{- $client := include "quorate.clientScheme" . -}}
 {{- $peer := include "quorate.peerScheme" . -}}
+{{- $domain := .isReplica | ternary (printf "%s-replica.$(NAMESPACE).svc" (include "quorate.name" .)) "$(DOMAIN)" -}}
 - --name=$(POD)
 - --data-dir=/var/lib/quorate/data
 - --listen-client-urls={{ $client }}://0.0.0.0:2379
 - --listen-peer-urls={{ $peer }}://0.0.0.0:2380
 - --listen-metrics-urls=http://0.0.0.0:2381
-- --advertise-client-urls={{ $client }}://$(POD).$(DOMAIN):2379
-- --initial-advertise-peer-urls={{ $peer }}://$(POD).$(DOMAIN):2380
+- --advertise-client-urls={{ $client }}://$(POD).{{ $domain }}:2379
+- --initial-advertise-peer-urls={{ $peer }}://$(POD).{{ $domain }}:2380
+{{- if .isReplica }}
+- --replica
+{{- else }}
 - --initial-cluster={{ include "quorate.initialCluster" . }}
-{{- if gt (int .Values.replicas) 1 }}
+{{- end }}
+{{- if or .isReplica (gt (int .Values.replicas) 1) }}
 - --join={{ include "quorate.endpoints" . }}
 - --replace
 {{- if .Values.tls.enabled }}
@@ -35,7 +40,7 @@
 - --peer-cert-allowed-hostname={{ include "quorate.name" . }}-0.$(DOMAIN)
 - --peer-skip-client-san-verification
 {{- end }}
-{{- if .Values.backup.restoreRequired }}
+{{- if and .Values.backup.restoreRequired (not .isReplica) }}
 - --restore-required
 {{- end }}
 {{- if .Values.limits }}

@@ -4,6 +4,11 @@
 {{ .Release.Name }}{{ if not (contains .Chart.Name .Release.Name) }}-{{ .Chart.Name }}{{ end }}
 {{- end }}
 
+{{/* Returns the names of the StatefulSets, with commas between them. Each is also its pods' label and their Service. */}}
+{{- define "quorate.sets" -}}
+{{ include "quorate.name" . }}{{ if .Values.readReplicas }}, {{ include "quorate.name" . }}-replica{{ end }}
+{{- end }}
+
 {{- define "quorate.clientScheme" -}}
 http{{ if .Values.tls.enabled }}s{{ end }}
 {{- end }}

@@ -49,11 +49,13 @@ spec:
   ipAddresses: [127.0.0.1]
   dnsNames:
     - localhost
-    - {{ $name }}-client
-    {{- range list (printf "*.%s" $name) (printf "%s-client" $name) }}
+    {{- range $set := include "quorate.sets" . | splitList ", " }}
+    - {{ $set }}-client
+    {{- range list (printf "*.%s" $set) (printf "%s-client" $set) }}
     - "{{ . }}.{{ $.Release.Namespace }}"
     - "{{ . }}.{{ $.Release.Namespace }}.svc"
     - "{{ . }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}"
+    {{- end }}
     {{- end }}
     {{- range $manager.extraDnsNames }}
     - {{ quote . }}

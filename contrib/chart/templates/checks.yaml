@@ -1,7 +1,10 @@
 {{- /* This file refuses values that would do harm, before Helm has changed anything. It renders no object. */}}
 {{- $name := include "quorate.name" . }}
-{{- if not (regexMatch "^[a-z][-a-z0-9]{0,51}$" $name) }}
-  {{- fail (printf "%s must start with a letter, and have no dot and at most 52 characters: choose another release name" $name) }}
+{{- $sets := include "quorate.sets" . | splitList ", " }}
+{{- range $sets }}
+  {{- if not (regexMatch "^[a-z][-a-z0-9]{0,51}$" .) }}
+    {{- fail (printf "%s must start with a letter, and have no dot and at most 52 characters: choose another release name" .) }}
+  {{- end }}
 {{- end }}
 {{- with .Values }}
   {{- if and (or .tls.certManager.enabled .tls.memberSecret .tls.rootSecret) (not .tls.enabled) }}
@@ -36,6 +39,9 @@
   {{- range $key, $_ := pick (.podLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" }}
     {{- fail (printf "podLabels must not have %s: the chart sets it" $key) }}
   {{- end }}
+  {{- if and .readReplicas (list .extraArgs .extraEnv | toJson | regexMatch "--force-new-cluster|ETCD_FORCE_NEW_CLUSTER") }}
+    {{- fail "--force-new-cluster would make each read replica a cluster of its own: set readReplicas=0" }}
+  {{- end }}
   {{- $reserved := "name|data-dir|wal-dir|config-file|initial-cluster|initial-advertise-peer-urls" }}
   {{- range .extraEnv }}
     {{- if regexMatch (printf "^ETCD_(%s)$" (upper $reserved | replace "-" "_")) .name }}
@@ -66,12 +72,14 @@
   {{- end }}
 {{- end }}
 
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- range $set := $sets }}
+{{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace $set }}
   {{- $claim := (first .spec.volumeClaimTemplates).spec }}
   {{- $size := $claim.resources.requests.storage }}
   {{- $class := $claim.storageClassName | default "" }}
   {{- $isSameSize := eq (include "quorate.quantity" $size) (include "quorate.quantity" $.Values.storage.size) }}
   {{- if not (and $isSameSize (eq $class ($.Values.storage.className | default ""))) }}
-    {{- fail (printf "storage has size %s and className %q, which a StatefulSet cannot change: first run `kubectl delete statefulset %s --cascade=orphan`" $size $class $name) }}
+    {{- fail (printf "storage has size %s and className %q, which a StatefulSet cannot change: first run `kubectl delete statefulset %s --cascade=orphan`" $size $class $set) }}
   {{- end }}
+{{- end }}
 {{- end }}

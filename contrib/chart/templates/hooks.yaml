@@ -10,6 +10,18 @@
 {{- if gt (int (include "quorate.installed" . | fromJson).replicas) (int .Values.replicas) }}
   {{- $_ := set $hooks "shrink" (dict "events" "pre-upgrade" "args" $shrink "job" $once) }}
 {{- end }}
+{{- /* Helm runs hooks in the order of their names, so no replica is removed if the voters' hook fails. */}}
+{{- $replicaSet := print $name "-replica" }}
+{{- $kept := int .Values.readReplicas }}
+{{- $shrinkReplicas := list "member" "shrink" $replicaSet (toString $kept) "--replicas" "--yes" "--dial-timeout=10s" $endpoints }}
+{{- if $kept }}
+  {{- $_ := set $hooks "rollback-replicas" (dict "events" "pre-rollback" "args" (append $shrinkReplicas "--if-available") "job" $once) }}
+{{- end }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $replicaSet }}
+  {{- if gt (max .spec.replicas (dig "annotations" "quorate/size" 0 .metadata)) $kept }}
+    {{- $_ := set $hooks "shrink-replicas" (dict "events" "pre-upgrade" "args" $shrinkReplicas "job" $once) }}
+  {{- end }}
+{{- end }}
 {{- if .Values.auth.enabled }}
   {{- $args := list "auth" "enable" "--root-password-file=/run/secrets/password/password" "--dial-timeout=10m" "--command-timeout=1m" }}
   {{- $_ := set $hooks "auth" (dict "events" "post-install,post-upgrade" "args" $args "job" (dict "backoffLimit" 12)) }}

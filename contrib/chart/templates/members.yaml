@@ -1,6 +1,10 @@
-{{- $name := include "quorate.name" . -}}
+{{- /* The voters and the read replicas each get these objects. Replicas never restore, so they cannot read the bucket. */}}
+{{- range $i, $name := include "quorate.sets" . | splitList ", " }}
+{{- with dict "isReplica" (gt $i 0) "Values" $.Values "Release" $.Release "Chart" $.Chart }}
+{{- $size := .isReplica | ternary .Values.readReplicas .Values.replicas -}}
 {{- $selector := printf "{ matchLabels: { app.kubernetes.io/name: %s } }" $name -}}
-{{- $hasRules := or .Values.limits .Values.audit.enabled -}}
+{{- $hasRules := or .Values.limits .Values.audit.enabled }}
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -15,12 +19,15 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   {{- include "quorate.labels" (list $ $name) | nindent 2 }}
-  {{- if .Values.auth.enabled }}
+  {{- if .isReplica }}
+  # Unlike spec.replicas, this still counts the members that `kubectl scale` has stopped.
+  annotations: { quorate/size: {{ quote $size }} }
+  {{- else if .Values.auth.enabled }}
   annotations: { quorate/auth: "true" }
   {{- end }}
 spec:
   serviceName: {{ $name }}
-  replicas: {{ .Values.replicas }}
+  replicas: {{ $size }}
   # No member becomes ready alone.
   podManagementPolicy: Parallel
   selector: {{ $selector }}
@@ -53,7 +60,7 @@ spec:
           maxSkew: 1
           {{- if eq .Values.spread.zones "required" }}
           # With fewer than three zones, one of them has a majority.
-          minDomains: {{ min 3 .Values.replicas }}
+          minDomains: {{ min 3 $size }}
           {{- end }}
           whenUnsatisfiable: {{ eq .Values.spread.zones "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
           labelSelector: {{ $selector }}
@@ -66,11 +73,12 @@ spec:
             - name: POD
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             {{- include "quorate.clientEnv" . | nindent 12 }}
-            {{- if gt (int .Values.replicas) 1 }}
+            {{- if or .isReplica (gt (int $size) 1) }}
             # A removed member joins again only in a new pod.
             - name: ETCD_REJOIN_TOKEN
               valueFrom: { fieldRef: { fieldPath: metadata.uid } }
             {{- end }}
+            {{- if not .isReplica }}
             {{- if .Values.backup.url }}
             - { name: ETCD_RESTORE_FROM, value: {{ quote .Values.backup.url }} }
             {{- else }}
@@ -83,10 +91,13 @@ spec:
             - name: ETCD_RESTORE_IDENTITY
               valueFrom: { secretKeyRef: { name: {{ include "quorate.bucketSecret" . }}, key: QUORATE_BACKUP_IDENTITY, optional: true } }
             {{- end }}
+            {{- end }}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
-          envFrom:
+          envFrom:{{ if and .isReplica .Values.auth.enabled }} []{{ end }}
             {{- if not .Values.auth.enabled }}{{ include "quorate.passwordEnv" . | nindent 12 }}{{ end }}
+            {{- if not .isReplica }}
             {{- include "quorate.bucketEnv" . | nindent 12 }}
+            {{- end }}
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
@@ -106,7 +117,9 @@ spec:
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/quorate }
+            {{- if not .isReplica }}
             - { name: identity, mountPath: /run/secrets/quorate, readOnly: true }
+            {{- end }}
             {{- if .Values.tls.enabled }}
             - { name: member-tls, mountPath: /run/secrets/member-tls, readOnly: true }
             {{- include "quorate.rootMount" . | nindent 12 }}
@@ -115,8 +128,10 @@ spec:
             - { name: rules, mountPath: /run/quorate, readOnly: true }
             {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
-      volumes:
+      volumes:{{ if and .isReplica (not (or .Values.tls.enabled $hasRules .Values.extraVolumes)) }} []{{ end }}
+        {{- if not .isReplica }}
         {{- include "quorate.identityVolume" . | nindent 8 }}
+        {{- end }}
         {{- if .Values.tls.enabled }}
         - name: member-tls
           secret: { secretName: {{ include "quorate.memberSecret" . }} }
@@ -124,10 +139,12 @@ spec:
         {{- end }}
         {{- if $hasRules }}
         - name: rules
-          configMap: { name: {{ $name }} }
+          configMap: { name: {{ include "quorate.name" . }} }
         {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata:
         name: data
       spec: {{- include "quorate.claimSpec" .Values.storage | nindent 8 }}
+{{- end }}
+{{- end }}

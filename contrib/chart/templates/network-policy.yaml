@@ -8,17 +8,19 @@ metadata:
 spec:
   podSelector:
     matchExpressions:
-      - { key: app.kubernetes.io/name, operator: In, values: [{{ $name }}, {{ $name }}-backup] }
+      - { key: app.kubernetes.io/name, operator: In, values: [{{ include "quorate.sets" . }}, {{ $name }}-backup] }
   policyTypes: [Ingress]
   ingress:
     - ports: [{ port: 2380 }]
       from:
-        - podSelector: { matchLabels: { app.kubernetes.io/name: {{ $name }} } }
+        {{- range include "quorate.sets" . | splitList ", " }}
+        - podSelector: { matchLabels: { app.kubernetes.io/name: {{ . }} } }
+        {{- end }}
     - ports: [{ port: 2379 }]
       from:
         - podSelector:
             matchExpressions:
-              - { key: app.kubernetes.io/name, operator: In, values: [{{ $name }}, {{ $name }}-backup, {{ $name }}-hook] }
+              - { key: app.kubernetes.io/name, operator: In, values: [{{ include "quorate.sets" . }}, {{ $name }}-backup, {{ $name }}-hook] }
         - podSelector: { matchLabels: { {{ $name }}-client: "true" } }
         {{- with .Values.networkPolicy.clients }}{{ toYaml . | nindent 8 }}{{ end }}
     {{- with .Values.networkPolicy.monitors }}

@@ -9,12 +9,16 @@ spec:
   jobLabel: app.kubernetes.io/name
   selector:
     matchExpressions:
-      - { key: app.kubernetes.io/name, operator: In, values: [{{ $name }}, {{ $name }}-backup] }
+      - { key: app.kubernetes.io/name, operator: In, values: [{{ include "quorate.sets" . }}, {{ $name }}-backup] }
   podMetricsEndpoints:
     - port: metrics
 {{- end }}
 {{- if .Values.prometheus.alerts }}
 {{- $members := printf "{namespace=%q,job=%q}" .Release.Namespace $name }}
+{{- $withReplicas := $members }}
+{{- if .Values.readReplicas }}
+  {{- $withReplicas = printf "{namespace=%q,job=~\"%s(-replica)?\"}" .Release.Namespace $name }}
+{{- end }}
 {{- $backup := printf "{namespace=%q,job=\"%s-backup\"}" .Release.Namespace $name }}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -38,6 +42,14 @@ spec:
           labels: { severity: warning }
           annotations:
             summary: A member is down or cut off. quorate status names it.
+        {{- with .Values.readReplicas }}
+        - alert: QuorateReplicaDown
+          expr: (sum(etcd_server_has_leader{namespace={{ quote $.Release.Namespace }},job="{{ $name }}-replica"}) or vector(0)) < {{ . }}
+          for: 10m
+          labels: { severity: warning, namespace: {{ quote $.Release.Namespace }}, job: {{ $name }}-replica }
+          annotations:
+            summary: A read replica is down or cut off. quorate status names it.
+        {{- end }}
         # etcd's own rules cover the quota, but by default only for jobs with etcd in their name.
         - alert: QuorateQuotaFillingUp
           expr: etcd_mvcc_db_total_size_in_bytes{{ $members }} / etcd_server_quota_backend_bytes{{ $members }} > 0.8
@@ -55,7 +67,7 @@ spec:
     {{- $isBackup := eq .name "quorate-backup" }}
     {{- if or $.Values.backup.enabled (not $isBackup) }}
     {{- /* Each series gets this release's labels, so that another release neither fires nor hides an alert. */}}
-    {{- $scoped := print "${1}" (ternary $backup $members $isBackup) }}
+    {{- $scoped := print "${1}" (ternary $backup $withReplicas $isBackup) }}
     {{- range .rules }}
       {{- $_ := set . "expr" (regexReplaceAll "\\b(quorate_\\w+|up)\\b" .expr $scoped | replace "}{" ",") }}
     {{- end }}

@@ -1,4 +1,5 @@
-{{- $name := include "quorate.name" . -}}
+{{- range $name := include "quorate.sets" . | splitList ", " }}
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -22,3 +23,4 @@ spec:
   selector: { app.kubernetes.io/name: {{ $name }} }
   ports:
     - { name: client, port: 2379 }
+{{- end }}
