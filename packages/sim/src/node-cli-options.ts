@@ -29,6 +29,7 @@ many runs
 both
   --hint JSON      what the drawn plans must have: {"favour":["crash"],"voters":3}
   --limits         every drawn plan has rate limits and a quota; default: a fifth of the plans
+  --replicas       every drawn plan has read replicas; default: none
   --out DIR        the folder for a failure's page and plan; default: data-sim
   --no-shrink      does not shrink a failing plan
 `;
@@ -90,7 +91,11 @@ export function parseCommand(argv: readonly string[]): Command {
   const many = FOR_MANY.find((name) => values[name] !== undefined);
   if (one !== undefined && many !== undefined) throw new UsageError(`--${one} is for one run, --${many} for many`);
   const both = {
-    hint: { ...hintOf(values.hint), ...(values.limits === true && { limits: true }) },
+    hint: {
+      ...hintOf(values.hint),
+      ...(values.limits === true && { limits: true }),
+      ...(values.replicas === true && { replicas: true }),
+    },
     isQuiet: values.quiet === true,
     shrinks: values["no-shrink"] !== true,
     out: values.out ?? "data-sim",
@@ -110,7 +115,7 @@ type Both = Pick<OneCommand, "hint" | "isQuiet" | "shrinks" | "out">;
 function parseOne(values: Values, both: Both): OneCommand {
   if (values.plan !== undefined && values.seed !== undefined)
     throw new UsageError("--seed and --plan name two different runs");
-  const drawing = (["hint", "limits"] as const).find((name) => values[name] !== undefined);
+  const drawing = (["hint", "limits", "replicas"] as const).find((name) => values[name] !== undefined);
   if (values.plan !== undefined && drawing !== undefined)
     throw new UsageError(`--${drawing} is for drawn plans, not for --plan`);
   const source: OneCommand["source"] =
@@ -185,6 +190,7 @@ const FLAGS = [
   "json",
   "ledger",
   "limits",
+  "replicas",
   "no-shrink",
   "regressions",
   "help",

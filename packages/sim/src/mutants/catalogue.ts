@@ -12,6 +12,7 @@ import { LEASE_MUTANTS } from "./catalogue/leases.ts";
 import { LIMIT_MUTANTS } from "./catalogue/limits.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
 import { READ_MUTANTS } from "./catalogue/reads.ts";
+import { REPLICA_MUTANTS } from "./catalogue/replicas.ts";
 import { RESTORE_FROM_MUTANTS } from "./catalogue/restore-from.ts";
 import { SERVICE_MUTANTS } from "./catalogue/services.ts";
 import { SERVING_MUTANTS } from "./catalogue/serving.ts";
@@ -32,6 +33,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...WATCH_MUTANTS,
   ...SERVICE_MUTANTS,
   ...LIMIT_MUTANTS,
+  ...REPLICA_MUTANTS,
   ...CLIENT_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
   ...START_MUTANTS,

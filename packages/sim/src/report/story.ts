@@ -23,6 +23,7 @@ const GUARANTEES: Readonly<Record<string, string>> = {
   C32: "Members that have all lost their data restore one cluster from the backup, with revisions that are new.",
   C34: "A backup belongs to one cluster: a fork is not saved, and in doubt nothing is deleted or restored by default.",
   C35: "Scaling down keeps a quorum, and only a removed member gives up its data.",
+  C36: "A read replica never votes, raises no alarm, and waits its turn for a snapshot.",
 };
 const OTHER_GUARANTEE = "The rule holds at every moment of every run.";
 

@@ -31,6 +31,7 @@ import { networkHostOf } from "./network-host.ts";
 import { PeerRequests } from "./peer-requests.ts";
 import type { Loss, Plan, Slot } from "./plan.ts";
 import { Repairs } from "./repairs.ts";
+import { ReplicaCheck } from "./replica-check.ts";
 import { Roster } from "./roster.ts";
 import { ServingCheck } from "./serving-check.ts";
 
@@ -58,6 +59,7 @@ export class Cluster implements ClusterOps {
   readonly lostDisks: LostDisks;
   readonly histories: Histories;
   readonly versionClaims: VersionClaims = new VersionClaims(this);
+  readonly replicaCheck: ReplicaCheck = new ReplicaCheck(this);
   readonly corruption: CorruptionCheck;
   readonly repairs: Repairs;
   readonly fullDisk: FullDiskCheck;
@@ -97,8 +99,8 @@ export class Cluster implements ClusterOps {
     this.#deps = deps;
     this.queue = deps.queue;
     this.#random = deps.random.fork("cluster");
-    const { voters, spares, network } = plan.options;
-    this.roster = new Roster(voters, spares);
+    const { voters, spares, replicas, network } = plan.options;
+    this.roster = new Roster(voters, spares, replicas);
     const host = networkHostOf(this, (member) => this.#removed(member));
     this.network = new SimNetwork(this.queue, deps.random.fork("network"), network, host, deps.trace);
     const timeoutMs = requestTimeoutMs(plan.options.member);
@@ -271,7 +273,8 @@ export class Cluster implements ClusterOps {
   branch(deps: Partial<ClusterDeps>, survivor?: SimMember): Cluster {
     // The copy may have a CORRUPT alarm whose cause the branch does not know. Its checks expect a stable leader.
     const member = { ...this.#plan.options.member, corruptCheckMs: undefined, priorities: undefined };
-    const options = { ...this.#plan.options, member, spares: this.#plan.options.spares + 1 };
+    const { spares, replicas = 0 } = this.#plan.options;
+    const options = { ...this.#plan.options, member, spares: spares + replicas + 1, replicas: 0 };
     const branch = new Cluster({ ...this.#plan, options }, { ...this.#deps, ...deps });
     if (survivor === undefined) return branch;
     for (const founder of branch.current) branch.#dismiss(founder);
@@ -374,6 +377,7 @@ export class Cluster implements ClusterOps {
     if (isUp) this.crash(member, "kill");
     if (this.atlas.isDamaged(member.id)) return this.markLost(member);
     if (isUp && member.backend.damage !== undefined && isDamage(error)) return this.startLater(member, LINGER_MS);
+    if (this.corruption.explainsExit(member, error)) return this.startLater(member, LINGER_MS);
     const injected = this.#injectedBefore.get(member.id);
     if (injected === undefined || injected === member.disk.injected) return this.#deps.observer.failed(member, error);
     this.#injectedBefore.set(member.id, member.disk.injected);
@@ -388,11 +392,13 @@ export class Cluster implements ClusterOps {
     return {
       send: (from, messages) => {
         observer.leaving(member, messages);
+        this.replicaCheck.leaving(member, messages);
         this.network.send(from, messages);
       },
       sendSnapshot: (from, message, image) => {
         if (isRepairSnapshot(message)) return this.repairs.deliverSnapshot(member, message, image);
         observer.leaving(member, [message]);
+        this.replicaCheck.sendingSnapshot(member, message);
         this.network.sendSnapshot(from, message, image);
       },
       isConnected: (from, to) => this.#isConnected(from, to),
@@ -420,6 +426,7 @@ export class Cluster implements ClusterOps {
     }
     this.#noteConfiguration(member, host, effects);
     this.#servingCheck.stepped(member, !effects.leadChanged);
+    this.replicaCheck.stepped(member, host);
     this.#deps.observer.stepped(member, host, effects);
   }
 
@@ -461,10 +468,9 @@ export class Cluster implements ClusterOps {
   }
 
   #versions(host: SimHost): (string | undefined)[] {
-    return host.machine.parts.cluster.list().map(({ id }) => {
-      return id === host.id || this.#isConnected(host.id, id)
-        ? this.roster.byId(id)?.running?.server.version
-        : undefined;
+    return host.machine.parts.cluster.list().flatMap(({ id, isReplica }) => {
+      if (id === host.id || this.#isConnected(host.id, id)) return this.roster.byId(id)?.running?.server.version;
+      return isReplica === true ? [] : undefined;
     });
   }
 

@@ -3,7 +3,7 @@
  * refuses a start or begins a repair; these name the member that diverged; and a detectable divergence is found. At
  * most one member diverges in a run, so the majority is always right.
  */
-import { idToHex } from "@quorate/base";
+import { idToHex, messageOf } from "@quorate/base";
 import { type InitialMismatch, type RepairRequest, WHOLE_CLUSTER } from "@quorate/control";
 import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
 import { RuleBroken } from "../check/raft-rule-broken.ts";
@@ -51,6 +51,21 @@ export class CorruptionCheck {
     const isEtcd = this.#cluster.roster.byId(id)?.version === OLD_VERSION;
     this.#hasMetEtcd ||= isEtcd;
     return isEtcd;
+  }
+
+  get hasMetEtcd(): boolean {
+    return this.#hasMetEtcd;
+  }
+
+  /** A replica may exit because it has diverged, or because a voter has and no majority tells which of them. */
+  explainsExit(member: SimMember, error: unknown): boolean {
+    const divergence = this.#divergence;
+    if (divergence === undefined || !messageOf(error).includes("read replica has other data")) return false;
+    const isVoterInDoubt =
+      !this.#cluster.roster.isReplica(divergence.member.id) && this.#mayBlame(WHOLE_CLUSTER, divergence);
+    if (member !== divergence.member && !isVoterInDoubt) return false;
+    this.#detected(divergence, `the replica ${member.lane} exits`);
+    return true;
   }
 
   worldOf(member: () => SimMember): CorruptionWorld {
@@ -177,7 +192,10 @@ export class CorruptionCheck {
    */
   #isVisible(diverged: SimMember): boolean {
     const { configuration, roster, network, leader } = this.#cluster;
-    const ids = [...configuration.voters, ...[...configuration.learners].filter((id) => roster.byId(id)?.isUp)];
+    // Only a replica itself compares its data, and it does not do so beside an etcd.
+    if (roster.isReplica(diverged.id) && this.#hasMetEtcd) return false;
+    const learners = [...configuration.learners].filter((id) => id === diverged.id || !roster.isReplica(id));
+    const ids = [...configuration.voters, ...learners.filter((id) => roster.byId(id)?.isUp)];
     const members = ids.flatMap((id) => roster.byId(id) ?? []);
     const hashes = members.flatMap(({ id, running }) => {
       const isReachable = running?.clock.isPaused === false && ids.every((to) => id === to || network.isOpen(id, to));

@@ -14,6 +14,7 @@ export function describeOptions({ seed, options, faults }: Plan): string[] {
   return [
     `seed ${seed}`,
     row("cluster", `${counted(options.voters, "voter")}, ${counted(options.spares, "spare")}`),
+    ...(options.replicas === undefined ? [] : [row("replicas", String(options.replicas))]),
     row("faults for", `${options.durationMs / 1000} s${options.isSteady === true ? ", with checks of progress" : ""}`),
     ...describeMember(options),
     row(

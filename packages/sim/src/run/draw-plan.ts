@@ -8,6 +8,7 @@ import { drawLasting, drawLastingFaults } from "./draw-lasting.ts";
 import { drawLimits } from "./draw-limits.ts";
 import { drawMix } from "./draw-mix.ts";
 import { drawOptions } from "./draw-options.ts";
+import { withReplicas } from "./draw-replicas.ts";
 import { type Plan, slotsOf } from "./plan.ts";
 import type { PlanHint } from "./plan-hint.ts";
 
@@ -20,9 +21,10 @@ const PRIORITIES = { plain: 0.2, lasting: 0.55 };
  * The plan of a seed. Within one version, the same seed and hint always give the same plan. A hint aims at one bug, so
  * its plans have lasting faults only if it names them, and otherwise no drawn priorities or limits.
  */
-export function drawPlan(seed: number, { limits, ...hint }: PlanHint = {}): Plan {
+export function drawPlan(seed: number, { limits, replicas, ...hint }: PlanHint = {}): Plan {
   const isFree = Object.keys(hint).length === 0;
-  const plan = drawUnlimited(seed, hint, isFree);
+  const drawn = drawUnlimited(seed, hint, isFree);
+  const plan = replicas === true ? withReplicas(drawn, new Prng(seed).fork("replicas"), hint) : drawn;
   const { options } = plan;
   const prng = new Prng(seed).fork("limits");
   const isDrawn = prng.chance(LIMITS_SHARE) && isFree;

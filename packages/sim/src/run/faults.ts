@@ -43,7 +43,7 @@ const PAIR: Need = { voters: 2, spares: 0 };
 const TRIO: Need = { voters: 3, spares: 0 };
 const SPARE: Need = { voters: 1, spares: 1 };
 
-const target = record({ who: oneOf(["slot", "leader", "follower"]), nth: whole });
+const target = record({ who: oneOf(["slot", "leader", "follower", "replica"]), nth: whole });
 const LOSSES = ["kill", "power", "power"] as const;
 const ERRORS = ["EIO", "ENOSPC", "short"] as const;
 const DAMAGES = ["bitrot", "latent", "misdirected"] as const;
@@ -354,7 +354,7 @@ function name(slot: Slot): string {
 
 function describeTarget({ who, nth }: Target): string {
   if (who === "slot") return name(nth);
-  return who === "leader" ? "the leader" : `follower no. ${nth + 1}`;
+  return who === "leader" ? "the leader" : `${who} no. ${nth + 1}`;
 }
 
 function slow(cause: SlowCause, delayMs: number): string {

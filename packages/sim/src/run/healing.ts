@@ -73,7 +73,7 @@ export class Healing {
     const down = this.core.find(({ isUp }) => !isUp);
     if (down !== undefined) return `${down.lane} does not run`;
     this.#write();
-    const silent = this.core.find((member) => this.#isVoter(member) && !this.#written.has(member.id));
+    const silent = this.core.find((member) => this.#servesClients(member) && !this.#written.has(member.id));
     if (silent !== undefined) return `no write succeeds through ${silent.lane}`;
     if (!workload.isIdle) return "operations are pending";
     if (cluster.queue.nowMs < this.#startedMs + LEASES_GONE_MS && this.#hasLeases(leader)) return "leases are alive";
@@ -109,6 +109,10 @@ export class Healing {
     return this.#deps.cluster.configuration.voters.has(id);
   }
 
+  #servesClients(member: SimMember): boolean {
+    return this.#isVoter(member) || this.#deps.cluster.roster.isReplica(member.id);
+  }
+
   #startMembers(): void {
     const { cluster } = this.#deps;
     for (const member of this.core) {
@@ -138,11 +142,11 @@ export class Healing {
     }
   }
 
-  /** Sends a final write through each voter. Once it succeeds, all earlier commits are visible there. */
+  /** Sends a final write through each voter and replica. Once it succeeds, all earlier commits are visible there. */
   #write(): void {
     for (const member of this.core) {
       const { id } = member;
-      if (this.#writing.has(id) || !this.#isVoter(member)) continue;
+      if (this.#writing.has(id) || !this.#servesClients(member)) continue;
       this.#writing.add(id);
       const request = newPutRequest({
         key: encodeUtf8("zz/healed"),
@@ -173,11 +177,11 @@ export class Healing {
     return (running?.host.machine.parts.lessor.size ?? 0) > 0;
   }
 
-  /** A watcher on a healthy member must receive every change. Learners serve no watches. */
+  /** A watcher on a healthy member must receive every change. Plain learners serve no watches. */
   #watchesBehind({ running }: SimMember): string | undefined {
     const revision = running!.host.machine.parts.store.currentRev;
     const isBehind = (member: SimMember): boolean =>
-      this.#isVoter(member) && this.#deps.workload.isWatchBehind(member.id, revision);
+      this.#servesClients(member) && this.#deps.workload.isWatchBehind(member.id, revision);
     const late = this.core.find(isBehind);
     if (late === undefined) return this.#deps.workload.findStuck(revision);
     return `a watch at ${late.lane} has not reached revision ${revision}`;

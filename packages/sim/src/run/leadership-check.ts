@@ -55,7 +55,8 @@ export class LeadershipCheck {
   }
 
   #checkTransfer(leader: SimMember, target: SimMember): void {
-    const { current, queue } = this.#cluster;
+    const { roster, queue } = this.#cluster;
+    const current = roster.withoutReplicas;
     const { lastCutMs, lastSlowdownMs } = this.#lasting;
     const transfer = `${leader.lane} transfers its leadership to ${target.lane}`;
     const isPreferred = target.priority > leader.priority;
@@ -86,7 +87,8 @@ export class LeadershipCheck {
 
   /** The transfer that this leader owes, unless the back-off excuses it. */
   #findDue(leader: SimMember): Due | undefined {
-    const { current, queue } = this.#cluster;
+    const { roster, queue } = this.#cluster;
+    const current = roster.withoutReplicas;
     const earlier = [...this.#transfers].flatMap(([term, transfer]) => (term < termOf(leader) ? transfer : []));
     if (earlier.length >= MAX_TRANSFERS || earlier.some(({ isOffSlowLeader }) => isOffSlowLeader)) return undefined;
     const healthy = current.filter((member) => !isSlow(member));
@@ -104,7 +106,7 @@ export class LeadershipCheck {
   }
 
   #reachesQuorum(member: SimMember, among: readonly SimMember[]): boolean {
-    return 2 * this.#linkedTo(member, among).length > this.#cluster.current.length;
+    return 2 * this.#linkedTo(member, among).length > this.#cluster.roster.withoutReplicas.length;
   }
 
   #linkedTo(member: SimMember, among: readonly SimMember[]): SimMember[] {

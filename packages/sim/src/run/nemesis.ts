@@ -291,7 +291,8 @@ export class Nemesis {
   #find({ who, nth }: Target): SimMember | undefined {
     const cluster = this.#cluster;
     if (who === "leader") return cluster.leader;
-    const members = who === "slot" ? cluster.current : cluster.current.filter((m) => m.isUp && m !== cluster.leader);
+    const group = cluster.current.filter(({ id }) => cluster.roster.isReplica(id) === (who === "replica"));
+    const members = who === "follower" ? group.filter((m) => m.isUp && m !== cluster.leader) : group;
     return members.length === 0 ? undefined : members[nth % members.length];
   }
 }

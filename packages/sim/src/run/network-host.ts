@@ -7,8 +7,9 @@ import type { SimMember } from "../member/sim-member.ts";
 import type { LostDisks } from "../start/lost-disks.ts";
 import type { NetworkHost } from "../world/network.ts";
 import type { ClusterOps } from "./cluster-ops.ts";
+import type { ReplicaCheck } from "./replica-check.ts";
 
-type Cluster = ClusterOps & { readonly lostDisks: LostDisks };
+type Cluster = ClusterOps & { readonly lostDisks: LostDisks; readonly replicaCheck: ReplicaCheck };
 
 /** @param onRemoved called when a peer notifies a running member that it was removed. */
 export function networkHostOf(cluster: Cluster, onRemoved: (member: SimMember) => void): NetworkHost<SimBackend> {
@@ -28,7 +29,10 @@ export function networkHostOf(cluster: Cluster, onRemoved: (member: SimMember) =
       cluster.lostDisks.receive(to, message);
     },
     unreachable: (at, id) => void host(at)?.push({ kind: "unreachable", id }),
-    snapshotSent: (at, id, outcome) => void host(at)?.push({ kind: "snapshotSent", id, outcome }),
+    snapshotSent: (at, id, outcome) => {
+      cluster.replicaCheck.snapshotSent(at, id);
+      host(at)?.push({ kind: "snapshotSent", id, outcome });
+    },
     refuses: (to, from) => host(to)?.machine.parts.cluster.removed.has(from) === true,
     removed: (id) => {
       const member = roster.byId(id);

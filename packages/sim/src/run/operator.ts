@@ -81,10 +81,12 @@ export class Operator {
     else if (!this.#enqueue({ kind: "remove", id })) queue.after(TRY_AGAIN_MS, () => this.replace(member));
   }
 
-  /** A learner whose data directory is intact. */
+  /** A plain learner whose data directory is intact. */
   someLearner(nth: number): SimMember | undefined {
     const cluster = this.#cluster;
-    const learners = cluster.current.filter((m) => cluster.isLearner(m) && !m.isLost && !cluster.isRolledBack(m));
+    const learners = cluster.roster.withoutReplicas.filter(
+      (m) => cluster.isLearner(m) && !m.isLost && !cluster.isRolledBack(m),
+    );
     return learners[nth % Math.max(1, learners.length)];
   }
 
@@ -192,11 +194,12 @@ export class Operator {
     this.#cluster.admit(slot, id);
   }
 
-  /** The member has been removed. A damaged one gets a replacement. */
+  /** The member has been removed. A damaged one gets a replacement, but a replica joins again by itself. */
   #removed(id: bigint): void {
     const { roster, atlas } = this.#cluster;
     const member = roster.byId(id);
     this.#cluster.dismiss(id);
+    if (roster.isReplica(id)) return;
     if (member !== undefined && atlas.isDamaged(id) && roster.inSlot(member.slot) === undefined)
       this.#addIn(member.slot, false);
   }

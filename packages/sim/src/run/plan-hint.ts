@@ -11,6 +11,8 @@ export type PlanHint = {
   readonly scenarios?: readonly ScenarioName[];
   /** Every plan has drawn limits. It changes no other draw. */
   readonly limits?: boolean;
+  /** Every plan has read replicas, and further faults that hit them. It changes no other draw. */
+  readonly replicas?: boolean;
   readonly voters?: number;
   readonly spares?: number;
   readonly durationMs?: number;

@@ -90,6 +90,7 @@ const plan = record({
   options: record({
     voters: whole,
     spares: whole,
+    replicas: optional(whole),
     durationMs: number,
     isSteady: optional(flag),
     network: record(NETWORK),
@@ -104,6 +105,7 @@ const hint = partial({
   only: list(oneOf(FAULT_KINDS)),
   scenarios: list(oneOf(SCENARIOS)),
   limits: flag,
+  replicas: flag,
   voters: whole,
   spares: whole,
   durationMs: number,

@@ -7,10 +7,10 @@
 export type Slot = number;
 
 /**
- * The member that a fault hits, resolved at injection. `nth` selects among the members or the followers, modulo their
- * count.
+ * The member that a fault hits, resolved at injection. `nth` selects among the members, the followers or the
+ * read replicas, modulo their count.
  */
-export type Target = { readonly who: "slot" | "leader" | "follower"; readonly nth: number };
+export type Target = { readonly who: "slot" | "leader" | "follower" | "replica"; readonly nth: number };
 
 /** How a process ends: after a kill its writes survive, and after a power loss unsynced writes may be lost. */
 export type Loss = "kill" | "power";
@@ -243,6 +243,8 @@ export type SimOptions = {
   readonly voters: number;
   /** Free slots for new members. */
   readonly spares: number;
+  /** Read replicas have this many further slots, after the spares. */
+  readonly replicas?: number;
   /** The length of the fault phase. */
   readonly durationMs: number;
   /** Only lasting faults occur and the network loses nothing, so progress is checked while they last. */

@@ -62,10 +62,11 @@ function fewerClients(plan: Plan): Plan[] {
   ];
 }
 
-/** Removes the last spare or the last voter, with the faults that name it. */
+/** Removes a replica, or the last spare or the last voter with the faults that name it. */
 function fewerSlots(plan: Plan): Plan[] {
-  const { voters, spares } = plan.options;
+  const { voters, spares, replicas = 0 } = plan.options;
   const plans: Plan[] = [];
+  if (replicas > 0) plans.push(withOptions(plan, { replicas: replicas - 1 }));
   if (spares > 0) plans.push(withoutSlot(plan, voters + spares - 1));
   // With fewer than three voters a cut link leaves no quorum.
   if (voters > (plan.options.isSteady === true ? 3 : 1)) plans.push(withoutSlot(plan, voters - 1));

@@ -15,13 +15,18 @@ export class Roster {
   readonly clusterId: bigint;
   /** The initial members, as passed to each of them at bootstrap. */
   readonly founders: readonly Peer[];
+  /** These slots hold only read replicas, and no other slot holds one. */
+  readonly replicaSlots: readonly Slot[];
+  /** These are the ids of the current and former read replicas. */
+  readonly replicaIds: bigint[] = [];
   readonly #slots: number;
   readonly #bySlot: (SimMember | undefined)[];
   readonly #byId = new Map<bigint, SimMember>();
   readonly #generations: number[];
 
-  constructor(voters: number, spares: number) {
-    this.#slots = voters + spares;
+  constructor(voters: number, spares: number, replicas = 0) {
+    this.#slots = voters + spares + replicas;
+    this.replicaSlots = Array.from({ length: replicas }, (_, i) => voters + spares + i);
     this.#bySlot = Array.from({ length: this.#slots }, () => undefined);
     this.#generations = Array.from({ length: this.#slots }, () => 0);
     const urls = Array.from({ length: voters }, (_, slot) => this.peerUrl(slot));
@@ -38,6 +43,14 @@ export class Roster {
     return this.#bySlot.filter((member) => member !== undefined);
   }
 
+  get withoutReplicas(): SimMember[] {
+    return this.current.filter(({ id }) => !this.isReplica(id));
+  }
+
+  isReplica(id: bigint): boolean {
+    return this.replicaIds.includes(id);
+  }
+
   byId(id: bigint): SimMember | undefined {
     return this.#byId.get(id);
   }
@@ -48,7 +61,7 @@ export class Roster {
 
   get freeSlot(): Slot | undefined {
     const slot = this.#bySlot.indexOf(undefined);
-    return slot < 0 ? undefined : slot;
+    return slot < 0 || this.replicaSlots.includes(slot) ? undefined : slot;
   }
 
   /** Returns a URL that no member has had. Call it once for each new member of the slot. */
@@ -61,6 +74,7 @@ export class Roster {
     assert(this.#bySlot[member.slot] === undefined, "a slot holds one member");
     this.#bySlot[member.slot] = member;
     this.#byId.set(member.id, member);
+    if (this.replicaSlots.includes(member.slot)) this.replicaIds.push(member.id);
   }
 
   /** Frees the member's slot. It can still be found by id. */

@@ -1,6 +1,7 @@
 /** The result of a run. */
 import type { History, LogEntry, Violation } from "../history/history.ts";
 import type { FaultKind, Plan } from "./plan.ts";
+import type { ReplicaCounts } from "./replica-counts.ts";
 
 /** Counted for the ledger. */
 export type RunCounts = {
@@ -15,6 +16,7 @@ export type RunCounts = {
   readonly leaderChanges: number;
   readonly snapshotsInstalled: number;
   readonly repairs?: number;
+  readonly replicas?: ReplicaCounts;
   readonly membershipChanges: number;
   readonly starts: number;
   readonly compactions: number;

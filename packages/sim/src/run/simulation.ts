@@ -7,6 +7,7 @@ import type { TraceEvent as RaftTraceEvent } from "@quorate/raft";
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import { createWorkload } from "../client/workload.ts";
 import type { Violation } from "../history/history.ts";
+import { superviseReplica } from "../start/replicas.ts";
 import { EventQueue } from "../world/event-queue.ts";
 import { checkRun } from "./check-run.ts";
 import { ClientSide } from "./client-side.ts";
@@ -20,6 +21,7 @@ import { electionMs, type Plan } from "./plan.ts";
 import { ProgressCheck } from "./progress-check.ts";
 import { observeRaft } from "./raft-observer.ts";
 import { Recorder } from "./recorder.ts";
+import { countReplicas } from "./replica-counts.ts";
 import type { RunOptions } from "./run-plan.ts";
 import type { RunResult } from "./run-result.ts";
 
@@ -121,6 +123,7 @@ class Simulation {
     for (const member of this.#cluster.current) {
       this.#queue.after(random.below(START_WITHIN_MS), () => this.#cluster.start(member));
     }
+    for (const slot of this.#cluster.roster.replicaSlots) superviseReplica(this.#cluster, this.#operator, slot);
     this.#nemesis.plan(this.#plan.faults);
     this.#workload.start();
     for (const check of this.#steadyChecks) check.start();
@@ -186,6 +189,7 @@ class Simulation {
     const log = this.#raft.check.log();
     const { called, answered, unknown } = this.#workload.counts;
     const { starts, installs, membershipChanges, leaderChanges } = this.#cluster.counts;
+    const { roster, replicaCheck } = this.#cluster;
     let watchEvents = 0;
     for (const { deliveries } of history.watches) {
       for (const delivery of deliveries) if (delivery.kind === "events") watchEvents += delivery.events.length;
@@ -210,6 +214,9 @@ class Simulation {
         repairs: this.#cluster.repairs.count,
         compactions: log.reduce((n, { body }) => (body?.kind === "compaction" ? n + 1 : n), 0),
         faults: this.#nemesis.hits,
+        ...(roster.replicaSlots.length > 0 && {
+          replicas: countReplicas(history, roster.replicaIds, replicaCheck.snapshots),
+        }),
       },
     };
   }

@@ -1,5 +1,6 @@
 /** Sums the counts of many runs, for the ledger and the summary line. */
 import type { FaultKind } from "./plan.ts";
+import { REPLICA_COUNTS, type ReplicaCounts } from "./replica-counts.ts";
 import type { RunCounts } from "./run-result.ts";
 
 const SUMMED = [
@@ -14,6 +15,7 @@ const SUMMED = [
 
 export type Totals = Readonly<Record<"seeds" | (typeof SUMMED)[number], number>> & {
   readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
+  readonly replicas?: ReplicaCounts;
 };
 
 export const NO_TOTALS: Totals = {
@@ -33,7 +35,12 @@ export function addRun(totals: Totals, counts: RunCounts | undefined): Totals {
   const seeds = totals.seeds + 1;
   if (counts === undefined) return { ...totals, seeds };
   const sums = Object.fromEntries(SUMMED.map((name) => [name, totals[name] + counts[name]]));
-  return { ...totals, ...sums, seeds, faults: addFaults(totals.faults, counts.faults) };
+  const replicas = counts.replicas && { replicas: addReplicas(totals.replicas, counts.replicas) };
+  return { ...totals, ...sums, ...replicas, seeds, faults: addFaults(totals.faults, counts.faults) };
+}
+
+function addReplicas(a: ReplicaCounts | undefined, b: ReplicaCounts): ReplicaCounts {
+  return { ...b, ...Object.fromEntries(REPLICA_COUNTS.map((name) => [name, (a?.[name] ?? 0) + b[name]])) };
 }
 
 export function addFaults(a: Totals["faults"], b: Totals["faults"]): Totals["faults"] {
@@ -52,7 +59,15 @@ export function describeTotals(totals: Totals): string {
   return (
     `${grouped(totals.seeds)} seeds, ${hours} simulated hours, ${grouped(totals.operations)} operations, ` +
     `${grouped(faultCount(totals))} faults, ${grouped(totals.leaderChanges)} leader changes, ` +
-    `${grouped(totals.snapshotsInstalled)} snapshots installed, ${grouped(totals.membershipChanges)} membership changes`
+    `${grouped(totals.snapshotsInstalled)} snapshots installed, ${grouped(totals.membershipChanges)} membership changes` +
+    (totals.replicas === undefined ? "" : `; ${describeReplicas(totals.replicas)}`)
+  );
+}
+
+function describeReplicas({ joins, snapshots, reads, writes, renewals, events }: ReplicaCounts): string {
+  return (
+    `${grouped(joins)} replicas were sent ${grouped(snapshots)} snapshots, and served ${grouped(reads)} linearizable reads, ` +
+    `${grouped(writes)} writes, ${grouped(renewals)} lease renewals and ${grouped(events)} watch events`
   );
 }
 

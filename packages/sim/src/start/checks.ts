@@ -13,6 +13,10 @@ export function responder({ roster, network }: ClusterOps, from: SimMember, to: 
   return network.isOpen(from.id, to) && network.isOpen(to, from.id) ? peer.running : undefined;
 }
 
+export function versionResponseOf({ host, server }: Running): { readonly server: string; readonly cluster: string } {
+  return { server: server.version, cluster: host.machine.parts.cluster.version ?? "not_decided" };
+}
+
 /** Ends the run. It throws from an event of its own, so that the error is not taken for the failure of a member. */
 export function violate({ queue }: Pick<ClusterOps, "queue">, rule: string, sentence: string): void {
   queue.after(0, () => {

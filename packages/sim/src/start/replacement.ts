@@ -14,7 +14,7 @@ import type { Cluster } from "../run/cluster.ts";
 import type { Operator } from "../run/operator.ts";
 import type { Fault } from "../run/plan.ts";
 import { callThrough } from "./call-through.ts";
-import { responder, violate } from "./checks.ts";
+import { responder, versionResponseOf, violate } from "./checks.ts";
 
 type ReplaceFault = Extract<Fault, { readonly kind: "replace" }>;
 type Options = Pick<ReplaceFault, "what" | "kills"> & { readonly peerUrls: readonly string[] };
@@ -79,7 +79,7 @@ export class Replacement {
     this.#random = cluster.randomOf("replacement");
     this.#finish = finish;
     this.#killsLeft = options.kills;
-    this.#isToBeAbandoned = options.kills === 0;
+    this.#isToBeAbandoned = options.kills === 0 && !cluster.roster.isReplica(old.id);
   }
 
   /** Starts a process without data. The healing phase stops it, and starts the learner that it may have added. */
@@ -113,13 +113,13 @@ export class Replacement {
 
   #join(runtime: JoinRuntime): void {
     const limits = { maxLearners: MAX_LEARNERS, learnerTimeoutMs: LEARNER_TIMEOUT_MS, advertiseVersion: undefined };
-    const options = { name: this.#old.lane, peerUrls: this.#peerUrls, replaces: true, ...limits };
+    const isReplica = this.#cluster.roster.isReplica(this.#old.id);
+    const options = { name: this.#old.lane, peerUrls: this.#peerUrls, replaces: true, isReplica, ...limits };
     const askVersion: JoinDeps["askVersion"] = ({ id }, done) =>
       this.#requestPeer(runtime, id, (peer) => {
         if (peer === undefined) this.#responding.delete(id);
         else this.#responding.add(id);
-        const cluster = peer?.host.machine.parts.cluster.version ?? "not_decided";
-        done(peer && { server: peer.server.version, cluster });
+        done(peer && versionResponseOf(peer));
       });
     const refused = (error: unknown): void => {
       this.#cluster.trace(this.#old, "stop", `its replacement exits: ${messageOf(error)}`);
@@ -135,7 +135,8 @@ export class Replacement {
     if (this.#isToBeAbandoned) return this.#abandon(id);
     cluster.dismiss(this.#old.id);
     cluster.admit(this.#old.slot, id);
-    this.#supervise(cluster.roster.byId(id)!, undefined);
+    if (cluster.roster.isReplica(id)) this.#finish();
+    else this.#supervise(cluster.roster.byId(id)!, undefined);
   }
 
   #abandon(id: bigint): void {

@@ -23,8 +23,9 @@ const PAUSE_MS = 500;
 /** Returns false unless the membership is settled, all data is intact, and the members that stay are voters. */
 export function scaleDownAndUp(cluster: Cluster, operator: Operator, fault: ScaleFault): boolean {
   const { voters, learners } = cluster.configuration;
-  const pods = cluster.current.filter((member) => isListed(cluster, member));
-  if (pods.length !== voters.size + learners.size || pods.length <= fault.size) return false;
+  const listed = cluster.current.filter((member) => isListed(cluster, member));
+  const pods = listed.filter(({ id }) => !cluster.roster.isReplica(id));
+  if (listed.length !== voters.size + learners.size || pods.length <= fault.size) return false;
   if (!pods.every((pod, ordinal) => cluster.mayDamage(pod) && (ordinal >= fault.size || voters.has(pod.id))))
     return false;
   new Scaling(cluster, operator, pods, fault).start();
@@ -91,9 +92,11 @@ class Scaling {
   }
 
   #shrink(members: readonly Member[], statuses: readonly Status[]): void {
-    const numbered = members.map(({ ID, peerURLs, isLearner }) => {
-      const name = `${SET_NAME}-${this.#pods.findIndex(({ id }) => id === ID)}`;
-      return { id: ID, name, peerUrls: peerURLs, isLearner };
+    const numbered = members.map(({ ID, peerURLs, isLearner, isReplica }) => {
+      const name = isReplica
+        ? `${SET_NAME}-replica-${ID}`
+        : `${SET_NAME}-${this.#pods.findIndex(({ id }) => id === ID)}`;
+      return { id: ID, name, peerUrls: peerURLs, isLearner, isReplica };
     });
     const view = shrinkViewOf(numbered, statuses);
     if (view === undefined) return this.#retry();

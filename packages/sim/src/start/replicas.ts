@@ -1,0 +1,56 @@
+/** Runs control's --join --replica in each replica's slot: when the run begins, and again after each removal. */
+import { NO_REPLICA_SUPPORT } from "@quorate/api";
+import { messageOf, silentLogger, type Timers } from "@quorate/base";
+import { type JoinDeps, join } from "@quorate/control";
+import { MAX_LEARNERS } from "../member/open-state.ts";
+import type { Cluster } from "../run/cluster.ts";
+import type { Operator } from "../run/operator.ts";
+import type { Slot } from "../run/plan.ts";
+import { callThrough } from "./call-through.ts";
+import { versionResponseOf, violate } from "./checks.ts";
+
+const POLL_MS = 500;
+const PEER_REQUEST_MS = 5;
+
+/** Keeps a replica in the slot until the healing phase begins. */
+export function superviseReplica(cluster: Cluster, operator: Operator, slot: Slot): void {
+  const deps = joinDepsOf(cluster, operator);
+  const options = {
+    name: `m${slot + 1}`,
+    peerUrls: [cluster.roster.peerUrl(slot)],
+    isReplica: true,
+    replaces: false,
+    maxLearners: MAX_LEARNERS,
+    learnerTimeoutMs: Number.POSITIVE_INFINITY,
+    advertiseVersion: undefined,
+  };
+  const pollLater = (): void => void deps.timers.after(POLL_MS, poll);
+  const admitted = ({ id }: { readonly id: bigint }): void => {
+    cluster.admit(slot, id);
+    pollLater();
+  };
+  const refused = (error: unknown): void => {
+    if (messageOf(error).includes(NO_REPLICA_SUPPORT) && cluster.corruption.hasMetEtcd) pollLater();
+    else violate(cluster, "C36 join refused", `${options.name}: ${messageOf(error)}`);
+  };
+  const poll = (): void => {
+    if (cluster.roster.inSlot(slot) !== undefined || cluster.leader === undefined) pollLater();
+    else join(options, deps, admitted, refused);
+  };
+  pollLater();
+}
+
+function joinDepsOf(cluster: Cluster, operator: Operator): JoinDeps {
+  const after: Timers["after"] = (ms, wake) => cluster.queue.after(ms, () => void (cluster.isHealing || wake()));
+  return {
+    now: () => cluster.queue.nowMs,
+    timers: { after },
+    logger: silentLogger,
+    call: (method, request, done) => callThrough(operator.connection(), { after })(method, request, done),
+    askVersion: ({ id }, done) =>
+      void after(PEER_REQUEST_MS, () => {
+        const peer = cluster.roster.byId(id)?.running;
+        done(peer?.clock.isPaused === false ? versionResponseOf(peer) : undefined);
+      }),
+  };
+}
