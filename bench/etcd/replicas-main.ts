@@ -14,7 +14,7 @@ import { revisionOf } from "./queries.ts";
 import type { Mix, Read, Written } from "./replica-loads.ts";
 import { findSubject, PlainError } from "./systems.ts";
 
-const DEFAULTS = { rounds: 3, "warm-up": 8, seconds: 20, keys: 50_000, watchers: 5_000, writes: 150, lists: 50 };
+const DEFAULTS = { rounds: 3, "warm-up": 8, seconds: 20, keys: 50_000, watchers: 5_000, writes: 50, lists: 50 };
 const PHASES = ["voters", "replicas", "frozen"] as const;
 const COLUMNS = ["voterCores", "p50Ms", "p99Ms", "listP50Ms", "idleCores"] as const;
 
