@@ -29,7 +29,7 @@ export function serverRecipe(root: string, command: string, flags: readonly stri
 
 function clusterFlags(ports: Ports, i: number): string[] {
   const voters = voterCount(ports);
-  if (i >= voters) return ["--join", urls(ports.client.slice(0, voters)).join(","), "--replica"];
+  if (i >= voters) return ["--join", urls(ports.client.slice(0, voters)).join(","), "--replica", "--replace"];
   const cluster = urls(ports.peer.slice(0, voters)).map((url, n) => `${memberName(ports, n)}=${url}`);
   return ["--initial-cluster", cluster.join(","), "--initial-cluster-token", "npm-start"];
 }

@@ -40,9 +40,9 @@ export type RunOptions = Layout & { readonly say: Say };
 type Say = (text: string) => void;
 
 /** `ended` says how the process ended. */
-type Member = { readonly child: ChildProcess; readonly ended: Promise<string> };
+type Member = { readonly child: ChildProcess; readonly port: number; readonly ended: Promise<string> };
 
-/** Runs until a signal arrives. If a member exits, it stops the others and rejects. */
+/** Runs until a signal arrives. If a voter exits, it stops the others and rejects. */
 export async function runCluster(recipe: Recipe, directory: string, { say, ...layout }: RunOptions): Promise<void> {
   const dataDir = resolve(directory);
   const ports = await portsFor(dataDir, layout, recipe.preferred);
@@ -60,9 +60,11 @@ export async function runCluster(recipe: Recipe, directory: string, { say, ...la
   try {
     say(`starting ${count} ...`);
     for (const i of ports.client.keys()) members.push(startMember(recipe, dataDir, ports, i));
-    const ended = Promise.race([interrupted, ...members.map((member) => member.ended)]);
+    const ends = members.map((member) => member.ended);
+    for (const end of ends.splice(voterCount(ports))) void end.then((how) => polling.signal.aborted || say(how));
+    const ended = Promise.race([interrupted, ...ends]);
     const aborted = ended.then(() => polling.abort());
-    if (await Promise.race([allReady(recipe, ports, polling.signal, say), aborted]))
+    if (await Promise.race([allReady(recipe, members, polling.signal, say), aborted]))
       say(`\nrunning ${count}; data and logs are in ${dataDir}\n\n${recipe.welcome(ports)}\n\nCtrl-C stops them.`);
     const failure = await ended;
     if (failure !== undefined) throw new Error(failure);
@@ -91,14 +93,23 @@ function startMember(recipe: Recipe, dataDir: string, ports: Ports, i: number): 
       done(`${label} ended (${signal ?? `exit code ${code}`}); see ${memberDir}.log`),
     );
   });
-  return { child, ended };
+  return { child, port: ports.client[i]!, ended };
 }
 
-/** False if `signal` fires first. */
-async function allReady({ isReady }: Recipe, ports: Ports, signal: AbortSignal, say: Say): Promise<boolean> {
+/** Waits until every member is ready or has exited. Returns false if `signal` fires first. */
+async function allReady(
+  { isReady }: Recipe,
+  members: readonly Member[],
+  signal: AbortSignal,
+  say: Say,
+): Promise<boolean> {
   const slow = setTimeout(() => say("not all members are ready yet; their logs may say why"), SLOW_START_MS).unref();
-  for (const port of ports.client)
-    while (!signal.aborted && !(await isReady(port).catch(() => false)))
+  for (const { child, port } of members)
+    while (
+      !signal.aborted &&
+      (child.exitCode ?? child.signalCode) === null &&
+      !(await isReady(port).catch(() => false))
+    )
       await new Promise((next) => setTimeout(next, POLL_MS));
   clearTimeout(slow);
   return !signal.aborted;

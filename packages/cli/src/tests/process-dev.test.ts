@@ -1,11 +1,11 @@
 /** `quorate dev` as a user runs it. The raft example's test covers the choice of default ports. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { SERVER_MAIN } from "@quorate/harness";
+import { runQuorate, SERVER_MAIN } from "@quorate/harness";
 import { canListen, freePort, type Spawned, spawnLogged, spawnNode, tempFolder, waitUntil } from "@quorate/testkit";
 
 /** The first of `count` consecutive free ports. */
@@ -73,6 +73,21 @@ describe("cli/process-dev", () => {
     assert.ok(text.includes(`replicas are at 127.0.0.1:${port + 2},127.0.0.1:${port + 4}\n`), text);
     const [row] = /^replica-1\t.*\treplica\t/m.exec(before)!;
     assert.match(tryOut(text, /export|status/), new RegExp(`${row}.*\nreplica-2\t.*\treplica\t[^]*No problems`));
+  });
+
+  it("replaces a replica whose directory is gone, and continues without one that is removed", async (t) => {
+    const [dir, port] = [join(tempFolder(), "data"), await freeRun(4)];
+    const first = dev(t, dir, "--members=1", "--replicas=1", `--port=${port}`);
+    await welcome(first);
+    await first.stop("SIGTERM");
+    rmSync(join(dir, "replica-1"), { recursive: true });
+    const second = dev(t, dir);
+    assert.doesNotMatch(await welcome(second), /ended/);
+    assert.equal(runQuorate("member", "remove", "replica-1", `--endpoints=127.0.0.1:${port}`).status, 0);
+    await second.stop("SIGTERM");
+    const text = await welcome(dev(t, dir));
+    assert.match(text, /replica 1 ended/);
+    assert.match(tryOut(text, /export|status/), /No problems/);
   });
 
   it("suggests its own path if npm started it outside the checkout", async (t) => {
