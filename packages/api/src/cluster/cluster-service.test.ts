@@ -4,8 +4,11 @@ import { describe, it, type TestContext } from "node:test";
 import { EMPTY_BYTES, StatusCode } from "@quorate/base";
 import { addedMemberId } from "@quorate/machine";
 import {
+  ConfChangeType,
   encodeUtf8,
   ClusterService as Methods,
+  newConfChange,
+  newHistoryQuery,
   newMemberAddRequest,
   newMemberPromoteRequest,
   newMemberUpdateRequest,
@@ -53,6 +56,15 @@ const NOT_STARTED = `${Unknown} etcdserver: re-configuration failed due to not e
 const NO_MEMBER = `${NotFound} etcdserver: member not found`;
 
 describe("api/cluster-service", () => {
+  it("tells a probe that it is stale once it is removed", async (t) => {
+    const { lab, server } = start(t);
+    const probe = () => lab.ok(Methods.memberList, { linearizable: false, history: newHistoryQuery() });
+    assert.equal((await probe()).isStale, false);
+    const removal = newConfChange({ type: ConfChangeType.ConfChangeRemoveNode, nodeId: server.memberId });
+    server.machine.parts.cluster.applyConfChange(removal);
+    assert.equal((await probe()).isStale, true);
+  });
+
   it("adds a member under the id that etcd would give it, and lists it without a name", async (t) => {
     const { lab, server } = start(t);
     const response = await lab.ok(Methods.memberAdd, add(" http://b:1 ", "http://a:1"));

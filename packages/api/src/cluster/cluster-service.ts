@@ -101,8 +101,11 @@ export class ClusterService {
     const server = this.#server;
     if (mustAwaitHistory(server, query)) return failCall(call, "HistoryPending");
     const history = { historyId: historyIdFor(server, query), isHistoryPending: server.history?.isPending === true };
-    const isReplica = server.machine.parts.cluster.isReplica(server.memberId);
-    const isStale = isReplica && (server.raft.lead === 0n || (server.serving?.state ?? "serving") !== "serving");
+    const { cluster } = server.machine.parts;
+    const isReplica = cluster.isReplica(server.memberId);
+    const isCurrent = server.raft.lead !== 0n && (server.serving?.state ?? "serving") === "serving";
+    // A removed replica has lost its mark, and must not pass for a healthy voter until it exits.
+    const isStale = isReplica ? !isCurrent : cluster.removed.has(server.memberId);
     call.respond(newMemberListResponse({ header: newHeader(server, 0), ...history, isReplica, isStale }));
   }
 

@@ -48,10 +48,11 @@ describe("control/join/next-step", () => {
     assert.match(step([A, B, C], { replaces: false }), /^refuse: member 3 \(c at http:\/\/c:2380\) .* add --replace/);
   });
 
-  it("lets a replica replace only a replica or learner, without a learner's place", () => {
+  it("never swaps a voter and a replica, and needs no learner's place for a replica", () => {
     const replica = { isLearner: true, isReplica: true };
     assert.equal(step([A, B, { ...C, ...replica }, LEARNER], { isReplica: true }), "remove 3");
     assert.match(step([A, B, C], { isReplica: true }), /^refuse: .* is a voter/);
+    assert.match(step([A, B, { ...C, ...replica }]), /^refuse: .* is a read replica: add --replica/);
     assert.equal(step([A, B, C, member(4, "d", replica)]), "remove 3");
   });
 

@@ -104,6 +104,8 @@ function objectionToRemoving(
   if (responding.has(member.id)) return "is running: stop it first, or give this member another name and peer URL";
   if (joiner.isReplica === true && !member.isLearner)
     return "is a voter, which a read replica does not replace: remove it first, or choose another name and peer URL";
+  if (joiner.isReplica !== true && member.isReplica === true)
+    return "is a read replica: add --replica, or remove it first if this member is to be a voter";
   // A learner that never started is what an interrupted join leaves behind.
   if (joiner.replaces || (member.name === "" && member.isLearner)) return undefined;
   return "is already in the cluster, and this directory does not have its data: add --replace if that data is lost";

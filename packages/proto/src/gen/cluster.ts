@@ -672,7 +672,7 @@ export type MemberListResponse = {
   isHistoryPending: boolean;
   /** Ours, like `history_id`: the responding member is a read replica. */
   isReplica: boolean;
-  /** Ours: that replica has no leader, or is catching up. */
+  /** Ours: the member was removed, or is a read replica that has no leader or is catching up. */
   isStale: boolean;
 };
 
