@@ -15,6 +15,7 @@ import type { Operator } from "../run/operator.ts";
 import type { Fault } from "../run/plan.ts";
 import { callThrough } from "./call-through.ts";
 import { responder, versionResponseOf, violate } from "./checks.ts";
+import { isRefusedForOldMember } from "./replicas.ts";
 
 type ReplaceFault = Extract<Fault, { readonly kind: "replace" }>;
 type Options = Pick<ReplaceFault, "what" | "kills"> & { readonly peerUrls: readonly string[] };
@@ -123,7 +124,8 @@ export class Replacement {
       });
     const refused = (error: unknown): void => {
       this.#cluster.trace(this.#old, "stop", `its replacement exits: ${messageOf(error)}`);
-      if (this.#old.isLost) violate(this.#cluster, "C24 join refused", `${this.#old.lane}: ${messageOf(error)}`);
+      const isExpected = !this.#old.isLost || (isReplica && isRefusedForOldMember(this.#cluster, error));
+      if (!isExpected) violate(this.#cluster, "C24 join refused", `${this.#old.lane}: ${messageOf(error)}`);
       this.#finish();
     };
     join(options, { ...runtime, askVersion }, (admission) => this.#admit(admission), refused);

@@ -30,7 +30,7 @@ export function superviseReplica(cluster: Cluster, operator: Operator, slot: Slo
     pollLater();
   };
   const refused = (error: unknown): void => {
-    if (messageOf(error).includes(NO_REPLICA_SUPPORT) && cluster.corruption.hasMetEtcd) pollLater();
+    if (isRefusedForOldMember(cluster, error)) pollLater();
     else violate(cluster, "C36 join refused", `${options.name}: ${messageOf(error)}`);
   };
   const poll = (): void => {
@@ -53,4 +53,9 @@ function joinDepsOf(cluster: Cluster, operator: Operator): JoinDeps {
         done(peer?.clock.isPaused === false ? versionResponseOf(peer) : undefined);
       }),
   };
+}
+
+/** A replica must be refused beside a member of the old version, whether it joins or replaces another. */
+export function isRefusedForOldMember(cluster: Cluster, error: unknown): boolean {
+  return messageOf(error).includes(NO_REPLICA_SUPPORT) && cluster.corruption.hasMetEtcd;
 }
