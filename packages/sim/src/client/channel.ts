@@ -2,6 +2,7 @@
 import type { Cancel } from "@quorate/base";
 import type { CallHeaders, Channel, RpcMethod, Stream, StreamListener, UnaryEnd } from "@quorate/client";
 import { StatusCode } from "@quorate/grpc";
+import { ClusterService } from "@quorate/proto";
 import type { AttemptLog, Outcomes } from "./attempts.ts";
 import type { ClientLink, ClientWorld, Connection } from "./client-world.ts";
 
@@ -9,7 +10,10 @@ export type ChannelDeps = {
   readonly world: ClientWorld;
   readonly attempts: AttemptLog;
   readonly link: ClientLink;
-  /** Sends KV requests without `hasleader`, as most other clients do, so that members without a leader serve them. */
+  /**
+   * Sends KV requests without `hasleader`, as most other clients do, so that members without a leader serve them. Like
+   * them it does not recognize read replicas, and so also writes and renews leases through those.
+   */
   readonly omitsLeaderHeader: boolean;
 };
 
@@ -48,7 +52,8 @@ export class RecordingChannel implements Channel {
     const onEnd = (end: UnaryEnd<Res>): void => {
       record?.(end);
       this.#release(call);
-      done(end);
+      const hidesRole = this.#deps.omitsLeaderHeader && method.path === ClusterService.memberList.path;
+      done(hidesRole && end.kind === "ok" ? { ...end, response: { ...end.response, isReplica: false } } : end);
     };
     const sent = isOmitted ? { ...headers, requiresLeader: false } : headers;
     const call = this.#connection.unary(method, request, timeoutMs, onEnd, sent);
