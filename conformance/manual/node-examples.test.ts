@@ -11,7 +11,7 @@ import { suiteCluster } from "@quorate/harness";
 import { type CodeBlock, manualBlocks, spawnNode, tempFolder } from "@quorate/testkit";
 import { isForShell, PAGES, ROOT, runPage } from "./run-page.ts";
 
-const SHELL_PAGES = ["README.md", "docs/migrate.md", ...PAGES.map((path) => relative(ROOT, path))];
+const SHELL_PAGES = ["README.md", "docs/migrate.md", "docs/replicas.md", ...PAGES.map((path) => relative(ROOT, path))];
 /** What docs/client.md says that its examples leave out. */
 const PRELUDE = `import { ClientError, compare, connect, op } from "quorate/client";
 await using db = await connect({ endpoints: ["127.0.0.1:2379"], connectTimeoutMs: 60_000, timeoutMs: 60_000 });
@@ -50,6 +50,13 @@ describe("conformance/manual/examples", () => {
     const args = [join(ROOT, "node_modules/typescript/bin/tsc"), ...flags, ...types];
     const files = examples.map(({ file }) => `${file}.mts`);
     compiled = spawnSync(process.execPath, [...args, ...files], { cwd: folder, encoding: "utf8" });
+  });
+
+  it("adds a read replica as docs/replicas.md says", async () => {
+    const frame = { before: README_MEMBER, after: "" };
+    const { failure, output } = await runPage(join(ROOT, "docs/replicas.md"), "", [], frame);
+    assert.equal(failure, undefined);
+    assert.match(output, /\tr1\tstarted\treplica\t/);
   });
 
   it("runs every code block, or finds `<!-- run by FILE -->` or `<!-- output -->` above it", () => {
