@@ -3,8 +3,9 @@ import type { LabCluster, LabMember } from "@quorate/harness";
 import { parseMembers } from "@quorate/machine";
 import { request } from "@quorate/testkit";
 
+/** The endpoints have no scheme, so that they use TLS if the `--join-` flags name a CA. */
 export function joinFlag(members: readonly LabMember[]): string {
-  return `--join=${members.map(({ clientUrl }) => clientUrl).join(",")}`;
+  return `--join=${members.map(({ place }) => `127.0.0.1:${place.clientPort}`).join(",")}`;
 }
 
 /** Joins through the first member, and resolves when the replica serves. */
