@@ -25,10 +25,13 @@ import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 
 const { slotMs, stableMs } = DEFAULT_LEADER_TUNING;
 /** The long election timeout keeps a busy machine from replacing a starved leader before the policy does. */
-const CLUSTER = { mode: "spawned", size: 3, flags: ["--election-timeout=3000"] } as const;
+const CLUSTER = { mode: "spawned", size: 3, flags: ["--election-timeout=5000"] } as const;
 /** The tests mostly wait, so several of them run at once. */
 const CONCURRENCY = 3;
 const LEASE = 7n;
+/** The first writes cost a member the most, so they happen before it is slowed down. */
+const WARM_UP_WRITES = 60;
+const TRANSFER_LINE = "automatic leadership transfer finished";
 const SLOW_LINE = "this member is much slower than its peers";
 
 /** Writes at every member and renews a short lease, while `during` runs. Nothing may fail or be lost. */
@@ -41,6 +44,7 @@ async function underLoad(cluster: LabCluster, holder: LabMember, during: () => P
   const clients = cluster.running.map((member) => member.client);
   const writes = startSteadyLoad(clients, "w/", 200);
   try {
+    await cluster.wait("the first writes", () => writes.acknowledged >= WARM_UP_WRITES || undefined);
     await during();
     assert.equal((await client.ok(KVService.range, get("leased"))).count, 1, "the lease is alive");
   } finally {
@@ -49,13 +53,14 @@ async function underLoad(cluster: LabCluster, holder: LabMember, during: () => P
   }
   assert.deepEqual(writes.failures, []);
   assert.deepEqual(await writes.lostWrites(client), []);
-  assert.ok(writes.acknowledged > 0);
+  assert.ok(writes.acknowledged > WARM_UP_WRITES);
 }
 
 /** Waits until `old` has given up its leadership once for this reason. An election does not count as a transfer. */
 async function transferred(cluster: LabCluster, old: LabMember, reason: "slow" | "priority"): Promise<void> {
-  const series = `quorate_server_leader_transfers_total{reason="${reason}"}`;
-  assert.equal(await cluster.wait(`${series} grows`, async () => (await metricSum(old, series)) || undefined), 1);
+  // Polling the metric would use up the processor time that a starved leader needs for its heartbeats.
+  await cluster.wait(`${old.place.name} transfers its leadership`, () => old.log.includes(TRANSFER_LINE) || undefined);
+  assert.equal(await metricSum(old, `quorate_server_leader_transfers_total{reason="${reason}"}`), 1);
   assert.notEqual(await cluster.leader(), old);
 }
 
