@@ -22,13 +22,18 @@ export function certificatesAt(
     const name = isName ? { servername: host } : {};
     const { connect } = process.getBuiltinModule("node:tls");
     const socket = connect({ ...address, ...name, ...clientOptions(tls), rejectUnauthorized: false });
-    const timer = setTimeout(() => finish([]), timeoutMs);
-    const finish = (chain: readonly Uint8Array[]): void => {
+    let chain: readonly Uint8Array[] = [];
+    const timer = setTimeout(() => finish(), timeoutMs);
+    const finish = (): void => {
       clearTimeout(timer);
       socket.destroy();
       resolve(chain.map((certificate, i) => observed(certificate, i === 0 ? use : "ca")));
     };
-    socket.on("error", () => finish([])).on("secureConnect", () => finish(chainOf(socket.getPeerCertificate(true))));
+    socket.on("error", finish).on("secureConnect", () => {
+      chain = chainOf(socket.getPeerCertificate(true));
+      // With TLS 1.3 the handshake's last message is still unsent, and without it the member logs a bad certificate.
+      socket.end(finish);
+    });
   });
 }
 
