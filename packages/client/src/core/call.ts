@@ -82,7 +82,11 @@ export function* call<Req, Res>(
       const sentMs = deps.pool.slow.sending(path, kind === "write", route.headers);
       const end = yield* perform(send(route, method, request, options));
       deps.pool.slow.ended(path, kind === "write", sentMs, end);
-      if (end.kind === "ok") return end.response;
+      if (end.kind === "ok") {
+        // If a rejection, the login and the retry each took a turn, every retry could go to the same hanging member.
+        if (path === AUTHENTICATE) deps.pool.turnTo(route.endpoint);
+        return end.response;
+      }
       const failure = classify(path, end.status);
       const isTimeout = end.status.code === StatusCode.DeadlineExceeded;
       const error = isTimeout ? timedOut(timeoutMs) : retries.errorOf(failure, end.status.message, end.status);

@@ -8,8 +8,8 @@ import { operationOf } from "./task.ts";
 
 const key = encodeUtf8("k");
 const EXPIRED = [16, "etcdserver: invalid auth token"];
-const loggedIn = () =>
-  new ScriptedMembers({ a: "up" }, { credentials: { kind: "password", user: "u", password: "p", token: "old" } });
+const loggedIn = (conditions = { a: "up" }) =>
+  new ScriptedMembers(conditions, { credentials: { kind: "password", user: "u", password: "p", token: "old" } });
 const open = (members, method) => members.received.findLast((call) => call.isOpen && call.method === method);
 
 /** Advances the clock until the client sends this request. */
@@ -40,6 +40,19 @@ describe("client/a token that expires during an outage", () => {
     next(members, "LeaseKeepAlive").respond({ TTL: 30 });
     members.advance(9_000);
     assert.equal(session.isAlive, true);
+  });
+
+  it("is replaced by the member that then gets the retry, since the next one may hang", () => {
+    const members = loggedIn({ a: "up", b: "up", c: "up" });
+    for (let round = 0; round < 3; round++) {
+      members.start(members.core.call(KVService.range, newRangeRequest({ key })));
+      next(members, "Range").fail(...EXPIRED);
+      const login = next(members, "Authenticate");
+      login.respond({ token: `new ${round}` });
+      const retry = next(members, "Range");
+      assert.equal(retry.url, login.url, "the retry goes to the member that has just responded");
+      retry.respond({});
+    }
   });
 
   it("makes a call time out, and only the rejection of new tokens makes it unauthenticated", () => {

@@ -8,7 +8,12 @@ import { DONE, ignore, type Operation, Waiters } from "./task.ts";
 
 export type Picked<C extends Channel = Channel> = { readonly endpoint: Endpoint<C>; readonly channel: C };
 
-const Rank = { Preferred: 0, OtherRole: 1, Slow: 2, Avoided: 3, Learner: 4 } as const;
+// A request goes to an endpoint with the lowest of these ranks.
+const PREFERRED = 0;
+const OTHER_ROLE = 1;
+const SLOW = 2;
+const AVOIDED = 3;
+const LEARNER = 4;
 
 export class EndpointPool<C extends Channel = Channel> {
   readonly history: HistoryTracker;
@@ -101,7 +106,7 @@ export class EndpointPool<C extends Channel = Channel> {
     const lastTurn = this.#turn;
     let best: Picked<C> | undefined;
     let bestRank = Number.POSITIVE_INFINITY;
-    for (let i = 1; i <= endpoints.length && bestRank > Rank.Preferred; i++) {
+    for (let i = 1; i <= endpoints.length && bestRank > PREFERRED; i++) {
       const turn = (lastTurn + i) % endpoints.length;
       const endpoint = endpoints[turn]!;
       const channel = endpoint.channel();
@@ -115,15 +120,18 @@ export class EndpointPool<C extends Channel = Channel> {
     return best;
   }
 
+  /** Makes the next `pick` begin its search at this endpoint. */
+  turnTo(endpoint: Endpoint<C>): void {
+    this.#turn = Math.max(0, this.#endpoints.indexOf(endpoint)) - 1;
+  }
+
   /** Whether a watch should leave the endpoint: it is slow or not a preferred replica, and a better one is ready. */
   hasBetterThan(endpoint: Endpoint): boolean {
     const isSlow = this.slow.has(endpoint);
     if (!isSlow && (endpoint.isReplica || !this.preferReplicas)) return false;
     const wantsReplica = isSlow ? undefined : true;
     const nowMs = this.#deps.host.now();
-    return this.#endpoints.some(
-      (other) => this.#rankOf(other, nowMs, wantsReplica) === Rank.Preferred && other.channel(),
-    );
+    return this.#endpoints.some((other) => this.#rankOf(other, nowMs, wantsReplica) === PREFERRED && other.channel());
   }
 
   /** Why `pick` finds nothing, for an error message. */
@@ -147,10 +155,10 @@ export class EndpointPool<C extends Channel = Channel> {
   }
 
   #rankOf(endpoint: Endpoint, nowMs: number, wantsReplica = endpoint.isReplica): number {
-    if (endpoint.isLearner) return Rank.Learner;
-    if (endpoint.isAvoided(nowMs)) return Rank.Avoided;
-    if (this.slow.has(endpoint)) return Rank.Slow;
-    return endpoint.isReplica === wantsReplica ? Rank.Preferred : Rank.OtherRole;
+    if (endpoint.isLearner) return LEARNER;
+    if (endpoint.isAvoided(nowMs)) return AVOIDED;
+    if (this.slow.has(endpoint)) return SLOW;
+    return endpoint.isReplica === wantsReplica ? PREFERRED : OTHER_ROLE;
   }
 
   #scheduleTick(): void {
