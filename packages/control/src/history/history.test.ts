@@ -94,7 +94,7 @@ describe("control/history/survey", () => {
 
 describe("control/history/keeper", () => {
   /** Member 1 of history 1, whose peers respond with the records in `peers`. */
-  function running(holders = [2n, 3n]) {
+  function running(holders = [2n, 3n], origin = "bootstrap") {
     const world = {
       raft: { lead: 0n },
       extras: {},
@@ -106,7 +106,7 @@ describe("control/history/keeper", () => {
     };
     const members = new Map([1n, 2n, 3n].map((id) => [id, newMember({ id, name: "m", peerUrls: [`${id}`] })]));
     const machine = { parts: { cluster: { members } } };
-    const keeper = new HistoryKeeper(known(1n, { holders }), {
+    const keeper = new HistoryKeeper(known(1n, { holders, origin }), {
       server: {
         clusterId: 9n,
         memberId: 1n,
@@ -137,8 +137,25 @@ describe("control/history/keeper", () => {
     const advance = (ms) => {
       for (const until = world.nowMs + ms; world.nowMs < until; world.nowMs += 100) world.tick();
     };
-    return { world, keeper, advance };
+    return { world, keeper, advance, machine };
   }
+
+  it("sees no other history in a member that was removed while it drew the first ID after an upgrade", () => {
+    const treatment = (ownOrigin, memberId, fields) => {
+      const { keeper, machine } = running([], ownOrigin);
+      machine.parts.cluster.removed = new Set([4n]);
+      const header = formatLabel(label(memberId, known(2n, { origin: "upgrade", holders: [], ...fields })));
+      const seen = [keeper.admits(header)];
+      const body = encodeUtf8(JSON.stringify({ label: header, hasServed: true, isClaiming: false }));
+      keeper.serve({ method: "POST", body }, ({ status }) => seen.push(status));
+      return seen;
+    };
+    assert.deepEqual(treatment("upgrade", 4n), [true, 410]);
+    assert.deepEqual(treatment("upgrade", 2n), [false, 200]);
+    assert.deepEqual(treatment("upgrade", 4n, { holders: [2n] }), [false, 200]);
+    assert.deepEqual(treatment("upgrade", 4n, { origin: "bootstrap" }), [false, 200]);
+    assert.deepEqual(treatment("force-new-cluster", 4n), [false, 200]);
+  });
 
   it("asks its peers once if all have the ID, and it has a leader", () => {
     const { world, advance } = running();

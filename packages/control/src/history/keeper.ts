@@ -169,7 +169,7 @@ export class HistoryKeeper implements HistoryView {
     const label = parseLabel(header);
     if (label === undefined) return true;
     this.#note(label);
-    if (!conflicts(this.#label, label)) return true;
+    if (!conflicts(this.#label, label) || this.#wasRemovedWhileClaiming(label)) return true;
     // The peer may have been silent in the last survey.
     this.#surveyLater();
     return false;
@@ -179,6 +179,8 @@ export class HistoryKeeper implements HistoryView {
   serve({ method, body }: RepairHttpRequest, respond: (response: RepairHttpResponse) => void): void {
     const request = method === "POST" ? parseHistoryRequest(body) : undefined;
     if (request === undefined) return respond({ status: 400, body: '{"message":"expected a POST with a label"}' });
+    if (this.#wasRemovedWhileClaiming(request.label))
+      return respond({ status: 410, body: '{"message":"the member has been removed"}' });
     const { server, name, dataDir } = this.#deps;
     const reply = (isStranger: boolean): void => {
       const isBusy = this.#meetClaim(request);
@@ -189,6 +191,17 @@ export class HistoryKeeper implements HistoryView {
     };
     if (server.raft.lead === 0n || !this.#looksStrange(request)) return reply(false);
     server.confirmRead((failure) => reply(failure === undefined && this.#looksStrange(request)));
+  }
+
+  /**
+   * Later claims do not ask a removed member, so it can be left with an ID that nobody shares. That is no other
+   * history, and the transport must get to tell the member that it was removed.
+   */
+  #wasRemovedWhileClaiming({ clusterId, memberId, history }: HistoryLabel): boolean {
+    const own = this.#label.history;
+    if (clusterId !== this.#label.clusterId || history.kind !== "known" || own.kind !== "known") return false;
+    if (history.origin !== "upgrade" || own.origin !== "upgrade" || history.id === own.id) return false;
+    return history.holders.length === 0 && this.#deps.server.machine.parts.cluster.removed.has(memberId);
   }
 
   /** Of two claims, that of the lower member ID continues. Returns true if the caller must yield. */
