@@ -25,7 +25,7 @@ import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 
 const { slotMs, stableMs } = DEFAULT_LEADER_TUNING;
 /** The long election timeout keeps a busy machine from replacing a starved leader before the policy does. */
-const CLUSTER = { mode: "spawned", size: 3, flags: ["--election-timeout=5000"] } as const;
+const CLUSTER = { mode: "spawned", size: 3, flags: ["--election-timeout=3000"] } as const;
 /** The tests mostly wait, so several of them run at once. */
 const CONCURRENCY = 3;
 const LEASE = 7n;
