@@ -79,17 +79,14 @@ class Restore {
     this.#takeSteps();
     const lostRevision = this.#put(LOST_PUTS);
     this.#expect("a watch stalls or fails before any restore", () => clients.watchRevision >= lostRevision);
-    const lostTerm = this.#term();
     this.#restore(backup, bump);
-    const hasLowerTerm = this.#term() <= lostTerm - 2;
     // Then only the ID or the compaction shows the restore.
     if ((this.#hasIds || bump > 0) && this.#random.chance(0.7)) this.#put(lostRevision - backup.revision);
     clients.world = this.#side;
     this.#expect("a watch continues in another history", () => clients.watchError !== undefined);
     const code = clients.watchError?.code;
-    const expected = bump > 0 && !this.#hasIds ? "Compacted" : "ClusterChanged";
-    // A watch can notice a term that went back by two before it is told of the compaction.
-    if (code !== expected && !(hasLowerTerm && code === "ClusterChanged")) throwViolation(`a watch fails with ${code}`);
+    if (code !== (bump > 0 && !this.#hasIds ? "Compacted" : "ClusterChanged"))
+      throwViolation(`a watch fails with ${code}`);
     this.#checkView();
     this.#checkLock();
     this.#checkRegistrations();
@@ -106,10 +103,6 @@ class Restore {
     );
     const random = cluster.randomOf("client side");
     return new ClientSide({ queue, random, trace: silentTraceSink, cluster, recorder: new Recorder(queue) });
-  }
-
-  #term(): number {
-    return Math.max(...this.#cluster.current.map(({ running }) => running?.host.member.term ?? 0));
   }
 
   #takeSteps(): void {
