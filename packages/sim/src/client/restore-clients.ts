@@ -38,6 +38,8 @@ export class RestoreClients {
   readonly registrations: Map<string, KeptKey> = new Map();
   waiters = 0;
   watchRevision = 0;
+  /** The highest term in which a member has accepted the watch. */
+  watchTerm = 0;
   watchError: ClientError | undefined;
   readonly #random: Prng;
   readonly #core: ClientCore;
@@ -50,6 +52,9 @@ export class RestoreClients {
     this.view = new Mirror(this.#core, prefixed(DATA_PREFIX));
     run(this.#follow(), world);
     this.#core.watch(newWatchCreateRequest({ ...prefixed(DATA_PREFIX), startRevision: 1 }), {
+      onResponse: ({ created, header }) => {
+        if (created) this.watchTerm = Math.max(this.watchTerm, header?.raftTerm ?? 0);
+      },
       onEvents: (_events, revision) => {
         this.watchRevision = revision;
       },

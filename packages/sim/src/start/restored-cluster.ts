@@ -83,10 +83,7 @@ class Restore {
     // Then only the ID or the compaction shows the restore.
     if ((this.#hasIds || bump > 0) && this.#random.chance(0.7)) this.#put(lostRevision - backup.revision);
     clients.world = this.#side;
-    this.#expect("a watch continues in another history", () => clients.watchError !== undefined);
-    const code = clients.watchError?.code;
-    if (code !== (bump > 0 && !this.#hasIds ? "Compacted" : "ClusterChanged"))
-      throwViolation(`a watch fails with ${code}`);
+    this.#checkWatch(bump);
     this.#checkView();
     this.#checkLock();
     this.#checkRegistrations();
@@ -174,6 +171,17 @@ class Restore {
     for (const member of this.#cluster.current) member.replaceDisk(restoredDisk(member, backup, bump));
     this.#side = this.#start();
     this.#operator = this.#clients.connect(() => this.#side);
+  }
+
+  /** The watch is told of the bump's compaction only if neither a history ID nor the term shows the restore first. */
+  #checkWatch(bump: number): void {
+    const clients = this.#clients;
+    const lostTerm = clients.watchTerm;
+    this.#expect("a watch continues in another history", () => clients.watchError !== undefined);
+    const term = Math.max(...this.#cluster.current.map(({ running }) => running?.host.member.term ?? 0));
+    const expected = bump === 0 || this.#hasIds || term <= lostTerm - 2 ? "ClusterChanged" : "Compacted";
+    const code = clients.watchError?.code;
+    if (code !== expected) throwViolation(`a watch fails with ${code} instead of ${expected}`);
   }
 
   #checkView(): void {
