@@ -3,7 +3,7 @@ import type { Cluster, ConfChangeOutcome } from "@quorate/machine";
 import type { ConfChange, ConfState } from "@quorate/proto";
 import { confChangeAsV2, NONE } from "@quorate/raft";
 import type { Effects } from "./events.ts";
-import type { RaftDriver } from "./raft-driver.ts";
+import type { RaftDriver, RaftEffects } from "./raft-driver.ts";
 
 export class ConfChanges {
   readonly #id: bigint;
@@ -31,7 +31,7 @@ export class ConfChanges {
     change: ConfChange,
     outcome: ConfChangeOutcome,
     cluster: Cluster,
-    effects: Pick<Effects<never>, "membership" | "removed">,
+    effects: RaftEffects & Pick<Effects<never>, "membership" | "removed">,
   ): void {
     const isApplied = outcome.kind === "applied";
     const effective = isApplied ? change : { ...change, nodeId: NONE };
@@ -39,6 +39,9 @@ export class ConfChanges {
     cluster.saveConfState(this.#confState);
     if (!isApplied) return;
     effects.membership.push({ change: outcome.change, member: outcome.member });
-    if (outcome.change === "remove" && outcome.member.id === this.#id) effects.removed = true;
+    if (outcome.change !== "remove") return;
+    if (outcome.member.id === this.#id) effects.removed = true;
+    // The removed member exits. If a power loss made this one forget the commit, it could wait for that vote forever.
+    else this.#raft.syncCommitIndex(effects);
   }
 }

@@ -1,6 +1,16 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { encodeUtf8, type Message, MessageType, newEntry, newPutRequest } from "@quorate/proto";
+import {
+  ConfChangeType,
+  EntryType,
+  encodeConfChange,
+  encodeUtf8,
+  type Message,
+  MessageType,
+  newConfChange,
+  newEntry,
+  newPutRequest,
+} from "@quorate/proto";
 import type { MemberEvent } from "./events.ts";
 import { type Answers, codesOf, LONE_ID, LoneMember, PEER, receive, TICK_MS } from "./testing/lone-member.ts";
 
@@ -30,6 +40,18 @@ describe("member/raft-driver", () => {
     lone.step(append({ from: PEER, term: 3, logTerm: 2, index: 5, commit: 4 }));
     lone.settle();
     assert.equal(lone.member.logBounds.last, 5);
+  });
+
+  it("syncs the commit index that removes a member, but no other", () => {
+    const lone = new LoneMember({}, [LONE_ID, PEER]);
+    lone.settle();
+    const append = (init) => receive({ type: MessageType.MsgApp, term: 2, logTerm: 2, index: 4, ...init });
+    const data = encodeConfChange(newConfChange({ type: ConfChangeType.ConfChangeRemoveNode, nodeId: PEER }));
+    const removal = newEntry({ index: 4, term: 2, type: EntryType.EntryConfChange, data });
+    lone.settle(append({ logTerm: 1, index: 2, entries: [newEntry({ index: 3, term: 2 }), removal], commit: 2 }));
+    const synced = ({ appends }) => appends.filter(({ mustSync }) => mustSync).map(({ hardState }) => hardState.commit);
+    assert.deepEqual(synced(lone.step(append({ commit: 3 }))), []);
+    assert.deepEqual(synced(lone.step(append({ commit: 4 }))), [4]);
   });
 
   it("falls silent and leads no more while its disk does nothing, and comes back with it", () => {

@@ -9,6 +9,7 @@ import {
   type ConfState,
   type Entry,
   type EntryBatch,
+  type HardState,
   type Message,
   MessageType,
   newMessage,
@@ -78,6 +79,8 @@ export class RaftDriver {
   readonly #node: RawNode;
   #term: number;
   #commitIndex: number;
+  /** The last HardState that raft has handed out to be saved. Undefined while the one on disk is still current. */
+  #hardState: HardState | undefined;
   /** The last entry that raft has handed out to be saved. */
   #lastIndex = 0;
   readonly #commits = new DeferredCommits();
@@ -228,6 +231,13 @@ export class RaftDriver {
   applyConfChange(change: ConfChangeV2): ConfState {
     this.#pacer.reset();
     return this.#node.applyConfChange(change);
+  }
+
+  /** Makes the commit index durable, which raft itself never asks for. */
+  syncCommitIndex(effects: RaftEffects): void {
+    const hardState = this.#hardState;
+    if (hardState !== undefined)
+      this.#save({ hardState, entries: [], snapshot: undefined, mustSync: true, responses: [] }, effects);
   }
 
   /** Whether nothing can follow from this event before another one comes. */
@@ -381,6 +391,7 @@ export class RaftDriver {
     const { hardState, softState } = ready;
     const isCommitAdvanced = hardState !== undefined && hardState.commit > this.#commitIndex;
     if (hardState !== undefined) {
+      this.#hardState = hardState;
       this.#term = hardState.term;
       this.#commitIndex = hardState.commit;
     }
