@@ -166,6 +166,9 @@ describeInBrowser("dashboard/playground", { size: 1 }, (lab) => {
           assert.deepEqual(await coveredByToken(page), [], `step ${id}`);
           const values = (await page.locator(".pg-inside svg").textContent()) ?? "";
           assert.match(values, /term1roleleader.*commit \d.*term1rolefollower.*commit \d/, `step ${id}`);
+          assert.equal(values.includes("waits for advance"), [16, 17, 18, 19, 23, 24].includes(id), `step ${id}`);
+          assert.equal(values.includes("read index 2"), id === "R3" || id === "R4", `step ${id}`);
+          assert.equal(values.includes("match"), typeof id === "number", `step ${id}`);
           // The picture has neither the step's number nor its text.
           const clip = (await page.locator(".pg-inside svg").boundingBox())!;
           const pixels = (await page.screenshot({ clip, caret: "initial" })).toString("base64");

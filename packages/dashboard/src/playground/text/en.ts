@@ -167,6 +167,7 @@ export const en = {
   "tour.wire": "between the members",
   "tour.alsoTo": "also to",
   "tour.clientWaits": "client waits",
+  "tour.setAside": "waits for advance",
   "tour.note.1": "One PUT enters the leader of five members. The picture shows one of its four followers.",
   "tour.note.14": "Step 13 comes later: no quorum has the entry yet.",
   "tour.note.23": "Steps 23 and 24 run inside the call of step 19.",

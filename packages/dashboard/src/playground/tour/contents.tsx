@@ -57,9 +57,15 @@ function contentsOf({ part, member, step, width, isHere }: ContentsProps, t: Tra
           <Label key="count" x={width - 3} y={47} text={`\u00d7${member.outbox.length}`} isAtEnd />
         ),
         heldBack(member, step),
+        setAside(member, t),
       ];
     case "ready":
       return <ReadyFields member={member} />;
+    case "raft":
+      return (
+        member.id === LEADER &&
+        (step.id === "R3" || step.id === "R4") && <Label x={8} y={75} text={`read index ${member.committed}`} />
+      );
     case "proposeC":
     case "commitC":
     case "transport":
@@ -68,7 +74,6 @@ function contentsOf({ part, member, step, width, isHere }: ContentsProps, t: Tra
     case "node":
     case "propc":
     case "recvc":
-    case "raft":
       return undefined;
   }
 }
@@ -172,6 +177,17 @@ function Entries({ x, y, entries }: { x: number; y: number; entries: readonly Lo
 function heldBack({ afterSync, ready }: MemberState, { form }: Step): ComponentChildren {
   const held = afterSync.find((message) => !ready?.messages.includes(message));
   return held && form !== "MsgAppResp" && <Label x={7} y={29} text={messageTitle(held)} />;
+}
+
+/** A leader's acknowledgement of its own entries waits until the Ready that saves them is advanced. */
+function setAside({ id, role, ready }: MemberState, t: Translate): ComponentChildren {
+  if (role !== "leader" || !ready?.entries.length) return undefined;
+  return (
+    <g key="aside">
+      <Label x={7} y={29} text={`MsgAppResp ${id}\u2192${id}`} isQuiet />
+      <Label x={7} y={43} text={t("tour.setAside")} isQuiet />
+    </g>
+  );
 }
 
 function ReadyFields({ member: { ready } }: { member: MemberState }) {

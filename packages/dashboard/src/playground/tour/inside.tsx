@@ -18,7 +18,7 @@ import {
   WIDTH,
 } from "./layout.ts";
 import { FOLLOWER, type Frame, LEADER } from "./recording.ts";
-import { destinationOf, goes, routesOf, type Side, type Spot, type Step } from "./steps.ts";
+import { destinationOf, goes, isRead, routesOf, type Side, type Spot, type Step } from "./steps.ts";
 
 /** The names are those of the source and of etcd, in every language. */
 const NAMES: Readonly<Record<Part, string>> = {
@@ -47,6 +47,8 @@ const NAMES: Readonly<Record<Part, string>> = {
   ready: "Ready",
 };
 const INNER: readonly Part[] = ["peer", "outQueue", "inQueue", "propc", "recvc"];
+/** These names are lower than the others. That of a peer leaves the token its place beside the outgoing queue. */
+const NAME_Y: Partial<Record<Part, number>> = { match: 27, peer: 46 };
 const CHARACTER_WIDTH = 6.7;
 const OUT = boxOf("outQueue", false);
 const [WIRE_Y, WIRE_BACK_Y] = [OUT.y + OUT.height / 2, boxOf("inQueue", false).y + OUT.height / 2];
@@ -107,8 +109,9 @@ function Member({ side, member, step }: MemberProps) {
 }
 
 function PartBox({ part, side, member, step }: MemberProps & { part: Part }) {
-  // Only a leader admits proposals and tracks the others' logs.
-  if (side === "follower" && (part === "member" || part === "config" || part === "match")) return null;
+  // Only a leader admits proposals and tracks the others' logs, and a read uses neither.
+  if ((side === "follower" || isRead(step)) && (part === "member" || part === "config" || part === "match"))
+    return null;
   const { x, y, width, height } = boxOf(part, side === "follower");
   const spot: Spot = `${side}.${part}`;
   const kind = ROWS.includes(part) ? "row" : INNER.includes(part) ? "inner" : "outer";
@@ -118,7 +121,7 @@ function PartBox({ part, side, member, step }: MemberProps & { part: Part }) {
   return (
     <g class={`pg-part pg-part-${kind} pg-part-${look}`} transform={`translate(${x} ${y})`}>
       <rect width={width} height={height} rx={5} />
-      <text class="pg-part-name" x={nameX} y={part === "match" ? 27 : Math.min(16, height / 2 + 4)}>
+      <text class="pg-part-name" x={nameX} y={NAME_Y[part] ?? Math.min(16, height / 2 + 4)}>
         {NAMES[part]}
         {part === "peer" && ` ${side === "leader" ? FOLLOWER : LEADER}`}
       </text>

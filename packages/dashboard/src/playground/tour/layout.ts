@@ -87,7 +87,7 @@ export function mirrored(original: Box): Box {
 export function slotOf(part: Part, isFollower: boolean, tokenWidth: number): Point {
   const { x, y, width, height } = boxOf(ROWS.includes(part) ? "raft" : part, isFollower);
   if (NARROW.includes(part)) return [x + width / 2, y + height - 12];
-  if (part === "peer") return [x + tokenWidth / 2 + 3, y + height - 15];
+  if (part === "peer") return [x + tokenWidth / 2 + 3, y + 15];
   const margin = part === "node" ? 0 : 3;
   return [x + width - tokenWidth / 2 - margin, y + Math.min(13, height / 2)];
 }
