@@ -26,7 +26,9 @@ export function parseNetwork(text: string): Network | undefined {
 /** The empty address of a Unix socket is in no network. */
 export function isInAny(address: string, networks: readonly Network[]): boolean {
   const bits = CACHE.get(address) ?? cached(address);
-  return networks.some((network) => bits.startsWith(network));
+  // This runs for every call. `startsWith` means the same, but takes nearly twice as long on these strings.
+  for (const network of networks) if (bits.lastIndexOf(network, 0) === 0) return true;
+  return false;
 }
 
 function cached(address: string): string {
