@@ -81,8 +81,6 @@ export interface ClientWorld extends Timeline {
   endpoints(): readonly string[];
   memberAt(url: string): bigint | undefined;
   connect(member: bigint, options?: ConnectOptions): Connection;
-  /** Whether the cluster has lost this history ID by going back to etcd, so that its next one looks like a restore. */
-  hasLostHistoryId?(id: bigint): boolean;
   readonly history: HistoryRecorder;
   readonly trace: TraceSink;
 }

@@ -66,11 +66,9 @@ export class Follower {
     const place = { client, member: ANY_MEMBER, stream: client * STREAM_STRIDE + this.#watches++, watchId: 0 };
     const record: WatchRecord = { ...place, request, created: history.now(), resumes: undefined, deliveries };
     history.watch(record);
-    let watched = core.history.current;
     this.#watch = core.watch(request, {
       progressIntervalMs: PROGRESS_INTERVAL_MS,
       onConnected: (revision) => {
-        watched = core.history.current;
         if (deliveries.length > 0) return;
         deliveries.push({ kind: "created", at: history.now(), revision });
         this.#watchRevision = revision;
@@ -82,9 +80,7 @@ export class Follower {
         );
         this.#watchRevision = revision;
       },
-      onError: ({ code, compactRevision = 0, message: reason }) => {
-        if (code === "ClusterChanged" && this.#world.hasLostHistoryId?.(watched.historyId) === true)
-          return this.#startWatch({ ...request, startRevision: this.#watchRevision + 1 });
+      onError: ({ compactRevision = 0, message: reason }) => {
         deliveries.push({ kind: "canceled", at: history.now(), compactRevision, reason });
         if (compactRevision > 0) this.#startWatch({ ...request, startRevision: compactRevision });
       },

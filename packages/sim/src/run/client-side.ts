@@ -71,10 +71,6 @@ export class ClientSide implements ClientWorld {
     return this.#network.connect(member, options);
   }
 
-  hasLostHistoryId(id: bigint): boolean {
-    return this.#deps.cluster.histories.hasLeftWithHolders(id);
-  }
-
   /** The simulator's own shared connection to a member. */
   connection(member: bigint): Connection {
     let own = this.#own.get(member);

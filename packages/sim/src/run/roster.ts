@@ -43,11 +43,6 @@ export class Roster {
     return this.#bySlot.filter((member) => member !== undefined);
   }
 
-  /** The current members, and all that have ever occupied a slot. */
-  get all(): SimMember[] {
-    return [...this.#byId.values()];
-  }
-
   get withoutReplicas(): SimMember[] {
     return this.current.filter(({ id }) => !this.isReplica(id));
   }

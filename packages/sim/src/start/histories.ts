@@ -92,15 +92,6 @@ export class Histories {
       violate(this.#cluster, "C26 histories mix", `${member.lane} repairs itself from ${source.lane}`);
   }
 
-  /** Whether every member that stored this ID has been removed, from a cluster in which etcd did not store it. */
-  hasLeftWithHolders(historyId: bigint): boolean {
-    const { roster, configuration } = this.#cluster;
-    const holders = roster.all.filter(({ history }) => history.kind === "known" && history.id === historyId);
-    const isRemoved = ({ id }: SimMember): boolean => !configuration.voters.has(id) && !configuration.learners.has(id);
-    const hasHadEtcd = roster.all.some(({ options }) => options.version === OLD_VERSION);
-    return hasHadEtcd && holders.length > 0 && holders.every(isRemoved);
-  }
-
   #shareHistory(a: SimMember, b: SimMember): boolean {
     return this.returned.has(a) === this.returned.has(b);
   }
