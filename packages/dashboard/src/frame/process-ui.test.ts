@@ -62,18 +62,20 @@ describeInBrowser("dashboard/frame/process-ui", { flags: [STEADY_LEADER] }, (lab
 
   it("moves to another member when its own stops", async (t) => {
     const leader = await lab.cluster.leader();
-    const follower = lab.cluster.members.find((member) => member !== leader)!;
-    const [first, second] = [follower, leader].map(({ place }) => `127.0.0.1:${place.clientPort}`);
-    const ui = await startUi([`--endpoints=${first},${second}`]);
+    const followers = lab.cluster.members.filter((member) => member !== leader);
+    const endpoints = followers.map(({ place }) => `127.0.0.1:${place.clientPort}`);
+    const ui = await startUi([`--endpoints=${endpoints.join(",")}`]);
     const page = await lab.open(t, "#/keys?key=moved", { url: ui.url, expectFailedRequests: true });
     page.once("close", () => void ui.stop());
     await enterCode(page, ui.code);
-    await page.getByText(first!).waitFor();
-    await follower.kill();
+    // The command takes the endpoint that responds first, which need not be the first of the list.
+    const named = await page.getByText(/^127\.0\.0\.1:\d+$/).textContent();
+    const own = endpoints.indexOf(named!);
+    await followers[own]!.kill();
     await lab.db.put("moved", "written meanwhile");
     await page.getByText("written meanwhile").waitFor();
-    await page.getByText(second!).waitFor();
-    await lab.restart(follower);
+    await page.getByText(endpoints[1 - own]!).waitFor();
+    await lab.restart(followers[own]!);
   });
 
   it("has the rights of the user that its certificate names", async (t) => {
