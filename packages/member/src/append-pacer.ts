@@ -12,7 +12,7 @@ export const PACE_MS = 5;
 /** Appends of this size are worth a write and a sync of their own. */
 const MAX_HELD_BYTES = 8 * 1024;
 /** After a follower forwards a proposal, its clients are assumed to be waiting on it for this long. */
-const CLIENT_ACTIVITY_MS = 1_000;
+export const CLIENT_ACTIVITY_MS = 1_000;
 
 type Follower = {
   readonly id: bigint;

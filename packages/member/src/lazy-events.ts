@@ -41,3 +41,15 @@ export function mayMessageWait({ node, commitIndex, lastIndex }: LeaderView, m: 
   });
   return isCurrent;
 }
+
+/** A read replica responds to an append or a heartbeat, and raft has already handed out every entry for it. */
+export function mayReplicaWait({ node, lastIndex }: LeaderView, m: Message): boolean {
+  const isResponse = m.type === MessageType.MsgHeartbeatResp || (m.type === MessageType.MsgAppResp && !m.reject);
+  if (!isResponse || m.term !== node.basicStatus().hardState.term) return false;
+  let isServed = false;
+  node.withProgress((peer, progress) => {
+    if (peer !== m.from || progress.state !== ProgressState.Replicate) return;
+    isServed = progress.next > lastIndex && !progress.isPaused();
+  });
+  return isServed;
+}

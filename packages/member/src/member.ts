@@ -158,7 +158,7 @@ export class Member<W> {
       this.#loop.freezeOn(error);
     }
     if (isBackendBehind) effects.stepAgainMs = BACKEND_POLL_MS;
-    raft.releaseMessages(nowMs, effects);
+    raft.releaseMessages(nowMs, this.machine.parts.cluster, effects);
     raft.releaseSnapshots(this.machine.parts.cluster, effects);
     effects.readLog = raft.takeLogRead();
     return effects;

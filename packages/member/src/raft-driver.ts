@@ -35,11 +35,12 @@ import type { CommittedBatch } from "./applier.ts";
 import { DeferredCommits } from "./deferred-commits.ts";
 import type { Append, DiskSpace, Effects, LogRange, MemberEvent } from "./events.ts";
 import { HeldProposals } from "./held-proposals.ts";
-import { type LeaderView, mayAppendWait, mayMessageWait } from "./lazy-events.ts";
+import { type LeaderView, mayAppendWait, mayMessageWait, mayReplicaWait } from "./lazy-events.ts";
 import { type FollowerProgress, LogRetention } from "./log-retention.ts";
 import { logLimits, type MemberOptions, type MemberStart, raftConfig } from "./member-options.ts";
 import { PackedLog } from "./packed-log.ts";
 import { RepeatedAcks } from "./repeated-acks.ts";
+import { ReplicaFeed } from "./replica-feed.ts";
 import { SnapshotQueue } from "./snapshot-queue.ts";
 
 const REQUEST_ID_BYTES = 8;
@@ -86,6 +87,7 @@ export class RaftDriver {
   readonly #commits = new DeferredCommits();
   readonly #acks = new RepeatedAcks();
   readonly #pacer = new AppendPacer();
+  readonly #feed = new ReplicaFeed();
   readonly #snapshots = new SnapshotQueue();
   readonly #held: HeldProposals;
   readonly #backlog: LogBacklog;
@@ -170,6 +172,7 @@ export class RaftDriver {
     this.#held.tick();
     this.#log.reads.tick();
     this.#backlog.tick();
+    this.#feed.tick();
     if (this.disk === "away") return;
     // Low on space it would be a poor leader, so others campaign first.
     const isPatient = this.disk !== "enough" && this.#node.basicStatus().raftState === StateType.Follower;
@@ -250,7 +253,10 @@ export class RaftDriver {
       commitIndex: this.#commitIndex,
       lastIndex: this.#lastIndex,
     };
-    return event.kind === "receive" ? mayMessageWait(view, event.message) : mayAppendWait(view, event.append);
+    if (event.kind === "appended") return mayAppendWait(view, event.append);
+    const { message } = event;
+    if (!this.#feed.has(message.from)) return mayMessageWait(view, message);
+    return !this.#feed.awaits(message) && mayReplicaWait(view, message);
   }
 
   /** Takes a message from a peer. */
@@ -258,6 +264,7 @@ export class RaftDriver {
     // A full disk can store neither a vote nor an entry. This member appears down, and catches up when it is back.
     if (this.disk === "away" || (this.disk !== "enough" && message.type === MessageType.MsgTimeoutNow)) return;
     if (isFromLeader(message) && message.term >= this.#term) this.#silentTicks = 0;
+    this.#feed.received(message);
     if (message.type === MessageType.MsgProp) {
       this.#commits.proposedBy(message.from);
       this.#pacer.proposedBy(message.from);
@@ -330,10 +337,11 @@ export class RaftDriver {
   }
 
   /** The end of a step: decides which commit indexes and appends are sent now. */
-  releaseMessages(nowMs: number, effects: Pick<Effects<never>, "messages" | "stepAgainMs">): void {
+  releaseMessages(nowMs: number, cluster: Cluster, effects: Pick<Effects<never>, "messages" | "stepAgainMs">): void {
     // In a rapid stream the next append is near, and one timer serves both.
     this.#commits.release(nowMs, effects, this.#pacer.isHolding ? PACE_MS : undefined);
     this.#pacer.pace(nowMs, effects);
+    if (this.#softState.raftState === StateType.Leader) this.#feed.pace(nowMs, cluster, effects);
   }
 
   /** Starts the transfers of the snapshots that need not wait any longer. */
@@ -409,6 +417,7 @@ export class RaftDriver {
     if (softState !== undefined) {
       this.#softState = softState;
       this.#pacer.reset();
+      this.#feed.reset();
     } else if (hardState !== undefined && this.#softState.raftState === StateType.Leader) this.#findSpareFollowers();
     const readStates = ready.readStates.length === 0 ? NO_READ_STATES : ready.readStates.flatMap(readStateOf);
     return { softState, readStates, committed: apply };
@@ -426,7 +435,7 @@ export class RaftDriver {
     this.#node.withProgress((id, { match, state, isLearner }) => {
       if (id === this.#id) return;
       const isNeeded = !isLearner && match >= this.#commitIndex && missing-- > 0;
-      this.#pacer.setSpare(id, !isNeeded && state === ProgressState.Replicate);
+      this.#pacer.setSpare(id, !isNeeded && state === ProgressState.Replicate && !this.#feed.has(id));
     });
   }
 
@@ -451,6 +460,7 @@ export class RaftDriver {
   #softUpdate(): RaftUpdate {
     const { lead, raftState } = this.#node.basicStatus();
     this.#softState = { lead, raftState };
+    this.#feed.reset();
     return { softState: this.#softState, readStates: NO_READ_STATES, committed: undefined };
   }
 

@@ -1,0 +1,140 @@
+/**
+ * Decides when the leader's messages leave for read replicas, so that a distant one costs it little. No commit waits
+ * for a replica, and it can apply only what is committed. So its appends are merged into one, which leaves once it
+ * has a committed entry and the replica has acknowledged the last one, or after an interval. A nearby replica thus
+ * gets each write with its commit, and a distant one gets a batch per interval.
+ */
+import type { Cluster } from "@quorate/machine";
+import { type Message, MessageType } from "@quorate/proto";
+import { payloadsSize } from "@quorate/raft";
+import { CLIENT_ACTIVITY_MS } from "./append-pacer.ts";
+import { type Effects, stepWithin } from "./events.ts";
+
+/** The longest time for which a committed entry waits for the acknowledgement of earlier ones. */
+export const FEED_MS = 50;
+/** An append of this size does not wait. */
+const MAX_HELD_BYTES = 64 * 1024;
+
+type Replica = {
+  held: Message | undefined;
+  heldBytes: number;
+  sentIndex: number;
+  ackedIndex: number;
+  /** The end of the interval that began with the last append sent. */
+  dueMs: number;
+  hasClientsUntilMs: number;
+  isHeartbeatDue: boolean;
+};
+
+export class ReplicaFeed {
+  readonly #replicas = new Map<bigint, Replica>();
+  #nowMs = 0;
+
+  has(id: bigint): boolean {
+    return this.#replicas.size > 0 && this.#replicas.has(id);
+  }
+
+  /** Whether this message from a replica is the acknowledgement that a held append waits for. */
+  awaits(m: Message): boolean {
+    const replica = this.#replicas.get(m.from);
+    return replica?.held !== undefined && isAck(m) && m.index >= replica.sentIndex;
+  }
+
+  /** Takes note of a message from any peer. */
+  received(m: Message): void {
+    const replica = this.#replicas.size === 0 ? undefined : this.#replicas.get(m.from);
+    if (replica === undefined) return;
+    if (isAck(m)) replica.ackedIndex = m.index;
+    else if (m.type === MessageType.MsgProp) replica.hasClientsUntilMs = this.#nowMs + CLIENT_ACTIVITY_MS;
+  }
+
+  tick(): void {
+    for (const replica of this.#replicas.values()) replica.isHeartbeatDue = true;
+  }
+
+  /** The leader has changed. To raft, the held appends were lost. */
+  reset(): void {
+    this.#replicas.clear();
+  }
+
+  /** At the end of a leader's step: removes the messages that wait from the effects, and adds those that are due. */
+  pace(nowMs: number, cluster: Cluster, effects: Pick<Effects<never>, "messages" | "stepAgainMs">): void {
+    if (cluster.replicaCount === 0 && this.#replicas.size === 0) return;
+    this.#nowMs = nowMs;
+    const { messages } = effects;
+    for (const message of messages.splice(0)) {
+      const replica = this.#replicas.get(message.to) ?? (cluster.isReplica(message.to) ? this.#add(message.to) : null);
+      if (replica === null) messages.push(message);
+      else this.#post(replica, message, messages);
+    }
+    for (const [id, replica] of this.#replicas) {
+      const isRemoved = !cluster.isReplica(id);
+      const waitMs = isRemoved ? 0 : this.#waitMs(replica);
+      if (waitMs <= 0) this.#flush(replica, messages);
+      else if (waitMs <= FEED_MS) stepWithin(effects, waitMs);
+      if (isRemoved) this.#replicas.delete(id);
+    }
+  }
+
+  #add(id: bigint): Replica {
+    const times = { dueMs: 0, hasClientsUntilMs: 0, isHeartbeatDue: true };
+    const replica = { held: undefined, heldBytes: 0, sentIndex: 0, ackedIndex: 0, ...times };
+    this.#replicas.set(id, replica);
+    return replica;
+  }
+
+  #post(replica: Replica, message: Message, leaving: Message[]): void {
+    if (message.type === MessageType.MsgApp) return this.#hold(replica, message, leaving);
+    if (message.type === MessageType.MsgHeartbeat) {
+      // The heartbeats between two ticks confirm reads, for which a replica's response does not count.
+      if (!replica.isHeartbeatDue) return;
+      replica.isHeartbeatDue = false;
+    }
+    // A replica that gets a read index waits for the entries up to it.
+    this.#flush(replica, leaving);
+    leaving.push(message);
+  }
+
+  #hold(replica: Replica, append: Message, leaving: Message[]): void {
+    const bytes = payloadsSize(append.entries);
+    const { held } = replica;
+    if (held !== undefined && continues(append, held) && replica.heldBytes + bytes < MAX_HELD_BYTES) {
+      for (const entry of append.entries) held.entries.push(entry);
+      held.commit = append.commit;
+    } else {
+      this.#flush(replica, leaving);
+      replica.held = { ...append, entries: [...append.entries] };
+    }
+    replica.heldBytes += bytes;
+  }
+
+  /** Returns how much longer the held append waits. It is Infinity without one, or until an entry is committed. */
+  #waitMs({ held, heldBytes, sentIndex, ackedIndex, dueMs, hasClientsUntilMs }: Replica): number {
+    if (held === undefined) return Number.POSITIVE_INFINITY;
+    if (heldBytes >= MAX_HELD_BYTES || this.#nowMs < hasClientsUntilMs) return 0;
+    if (held.entries.length > 0 && held.commit <= held.index) return Number.POSITIVE_INFINITY;
+    return ackedIndex >= sentIndex ? 0 : Math.min(dueMs - this.#nowMs, FEED_MS);
+  }
+
+  #flush(replica: Replica, leaving: Message[]): void {
+    const { held } = replica;
+    if (held === undefined) return;
+    leaving.push(held);
+    replica.held = undefined;
+    replica.heldBytes = 0;
+    replica.sentIndex = lastIndexOf(held);
+    replica.dueMs = this.#nowMs + FEED_MS;
+  }
+}
+
+function isAck({ type, reject }: Message): boolean {
+  return type === MessageType.MsgAppResp && !reject;
+}
+
+function continues(append: Message, earlier: Message): boolean {
+  return append.term === earlier.term && append.index === lastIndexOf(earlier);
+}
+
+function lastIndexOf({ index, entries }: Message): number {
+  return index + entries.length;
+}
