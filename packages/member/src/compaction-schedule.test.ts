@@ -42,6 +42,26 @@ describe("member/compaction-schedule", () => {
     assert.equal(nowMs, 105);
   });
 
+  it("leaves five sixths of the time to writes while its rows are slow, and speeds up after ten seconds", () => {
+    let nowMs = 0;
+    const rows = new Rows(1_000);
+    rows.stepCompaction = (budget, isOver) => {
+      for (let n = 0; n < budget && !isOver(); n++) nowMs++;
+      rows.compactionVisits += 10;
+      return false;
+    };
+    const schedule = new CompactionSchedule({ compactionBatchRows: 1_000, compactionPauseMs: 10 }, () => nowMs);
+    const busyMsOf60 = (): number => {
+      let idleMs = 0;
+      rows.index.changes++;
+      for (const endMs = nowMs + 60; nowMs < endMs; nowMs++, idleMs++) schedule.step(rows, nowMs, newWants());
+      return 60 - idleMs;
+    };
+    assert.equal(busyMsOf60(), 10);
+    nowMs = 10_000;
+    assert.equal(busyMsOf60(), 50);
+  });
+
   it("removes a batch in slices, pauses, and goes on no sooner than the pause is over", () => {
     const rows = new Rows(2_100);
     const finished: number[] = [];

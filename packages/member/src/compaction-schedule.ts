@@ -13,8 +13,8 @@ const SLICE_MS = 5;
 /** The slice while clients write, and how long after a write that holds. */
 const GENTLE_ROWS = 100;
 const WRITING_MS = 1_000;
-/** The pause after it. A compaction that is not over in ten seconds continues at the average pace of the defaults. */
-const GENTLE_PAUSE_MS = { early: 5, late: 1 } as const;
+/** The longest such slice, and the pause after it. A compaction that is not over in ten seconds speeds up. */
+const GENTLE_PACE = { early: { sliceMs: 1, pauseMs: 5 }, late: { sliceMs: SLICE_MS, pauseMs: 1 } } as const;
 const EARLY_MS = 10_000;
 /** etcd's defaults. If an operator has chosen a slower pace, every pause is kept. */
 const DEFAULT_BATCH_ROWS = 1_000;
@@ -105,12 +105,14 @@ export class CompactionSchedule {
   #slice(run: Run, nowMs: number, effects: Pick<Effects<unknown>, "more" | "stepAgainMs">): boolean {
     const isGentle = this.#maySkipPauses && nowMs < this.#writingUntilMs && !isBehindWrites(run);
     const rows = isGentle ? GENTLE_ROWS : Math.min(SLICE_ROWS, run.rowsLeft);
-    const endMs = this.#now() + SLICE_MS;
+    const gentle = isGentle ? GENTLE_PACE[nowMs - run.startedMs < EARLY_MS ? "early" : "late"] : undefined;
+    const beganMs = this.#now();
+    const endMs = beganMs + (gentle?.sliceMs ?? SLICE_MS);
     if (run.store.stepCompaction(rows, () => this.#now() >= endMs)) return true;
     if (isGentle || this.#pausesAfterSlice(run)) {
-      const stage = nowMs - run.startedMs < EARLY_MS ? "early" : "late";
-      const pauseMs = isGentle ? GENTLE_PAUSE_MS[stage] : this.#options.compactionPauseMs;
-      this.#resumeMs = nowMs + pauseMs;
+      const pauseMs = gentle?.pauseMs ?? this.#options.compactionPauseMs;
+      // The pause begins when the slice ends. Otherwise the next request would start another slice at once.
+      this.#resumeMs = nowMs + (this.#now() - beganMs) + pauseMs;
       stepWithin(effects, pauseMs);
     } else effects.more = true;
     return false;
