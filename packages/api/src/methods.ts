@@ -141,7 +141,7 @@ export const METHODS: {
     put: {
       permission: "keys",
       keys: PUT_ACCESS,
-      describe: (put) => putAction(put instanceof PlainPut ? put.decode() : put),
+      describe: (put) => (put instanceof PlainPut ? put.describe() : putAction(put)),
       isSmall: (put) => payloadOf(put) <= SMALL_REQUEST_BYTES,
       growth: (put) => putCost(payloadOf(put)),
       needsMemory: always,

@@ -16,7 +16,7 @@ export { HistorySample } from "./history-sample.ts";
 export { emptyIndexes, type Indexes } from "./indexes.ts";
 export { IntervalTree } from "./interval-tree.ts";
 export type { KeyIndex } from "./key-index.ts";
-export { contains, isEmptyRange, type KeyRange, keyRange, OPEN_END } from "./key-range.ts";
+export { contains, isEmptyRange, type KeyRange, keyRange, OPEN_END, singleKeyRange } from "./key-range.ts";
 export { type LeaseAttachments, noLeases } from "./lease-attachments.ts";
 export { LeaseIndex } from "./lease-index.ts";
 export { evaluateRange } from "./range.ts";

@@ -27,9 +27,13 @@ export const OPEN_END = "\u0100";
  */
 export function keyRange(key: Uint8Array, rangeEnd?: Uint8Array): KeyRange {
   const from = latin1FromBytes(key);
-  if (rangeEnd === undefined) return { from, to: `${from}\0`, single: true };
+  if (rangeEnd === undefined) return singleKeyRange(from);
   const open = rangeEnd.length === 0 || (rangeEnd.length === 1 && rangeEnd[0] === 0);
   return { from, to: open ? OPEN_END : latin1FromBytes(rangeEnd), single: false };
+}
+
+export function singleKeyRange(key: string): KeyRange {
+  return { from: key, to: `${key}\0`, single: true };
 }
 
 /** True where no key can be in the interval. */

@@ -5,6 +5,7 @@ import { encodePutProposal, NOBODY } from "@quorate/host";
 import { decodePutRequest, encodeInternalRaftRequest, encodePutRequest, newPutRequest } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
 import fc from "fast-check";
+import { putAction } from "../account/action.ts";
 import { decodePut, PlainPut } from "./plain-put.ts";
 
 const SLAB = new Slab(4096);
@@ -51,6 +52,8 @@ describe("api/plain-put", () => {
           const plain = decodePut(encodePutRequest(request));
           assert(plain instanceof PlainPut);
           assert.equal(plain.payloadBytes, key.length + value.length);
+          assert.deepEqual(plain.describe(), putAction(request));
+          assert.deepEqual(putAction(plain.decode()), putAction(request));
           const header = { ID: id, username: caller.user, authRevision: caller.authRevision };
           const expected = encodeInternalRaftRequest({ header, ID: 0n, body: { kind: "put", value: request } });
           assert.equal(toHex(encodePutProposal(id, plain.bytes, SLAB, caller)), toHex(expected));

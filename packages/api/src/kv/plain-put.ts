@@ -3,7 +3,10 @@
  * the log unchanged, since decoding and encoding them would give the same bytes. Anything but the canonical encoding is
  * left to the codec.
  */
+import { latin1FromBytes } from "@quorate/base";
+import { singleKeyRange } from "@quorate/mvcc";
 import { decodePutRequest, type PutRequest, sizeNumber } from "@quorate/proto";
+import type { Action } from "../account/action.ts";
 
 /** Tags of a PutRequest. */
 const KEY = 10;
@@ -20,7 +23,16 @@ export class PlainPut {
     this.payloadBytes = payloadBytes;
   }
 
-  /** Views of its parts. */
+  /** Describes the put for the limits and the audit log, without the cost of the views that `decode` creates. */
+  describe(): Action {
+    const keyBytes = lengthAt(this.bytes, 1);
+    const keyAt = 1 + sizeNumber(keyBytes);
+    const range = singleKeyRange(latin1FromBytes(this.bytes, keyAt, keyAt + keyBytes));
+    const valueBytes = this.payloadBytes - keyBytes;
+    return { kind: "write", op: { op: "put", range, valueBytes, lease: 0n }, isExempt: false };
+  }
+
+  /** Returns the key and the value as views of the request's bytes. */
   decode(): Pick<PutRequest, "key" | "value" | "lease"> {
     const { bytes } = this;
     const keyBytes = lengthAt(bytes, 1);

@@ -2,6 +2,7 @@
 import { contains, type KeyRange } from "@quorate/mvcc";
 import type { Account } from "../account/account.ts";
 import { type ActionKind, type KeyOp, rangeOfPut } from "../account/action.ts";
+import { appended } from "./short-lists.ts";
 
 /** What a request gets. The responses of each shape tend to have similar sizes. `wide` exceeds a rule's prefixes. */
 export type ReadShape = "key" | "range" | "wide";
@@ -86,8 +87,6 @@ function addAll(demand: Demand, ops: readonly KeyOp[]): number {
 }
 
 function addRange(demand: Demand, range: KeyRange): void {
-  // Most requests have one range, and a literal allocates less than a first push.
-  if (demand.ranges.length === 0) demand.ranges = [range];
-  else demand.ranges.push(range);
+  demand.ranges = appended(demand.ranges, range);
   demand.heldBytes += range.from.length + (range.single ? 0 : range.to.length);
 }

@@ -21,7 +21,8 @@ type Scope = {
 
 /** @param creditsDeletions costs more, and can only lower the result. @throws MvccError `Corrupt`. */
 export function growthOf(op: KeyOp, store: Store, usage: Scope["usage"], creditsDeletions: boolean): Growth {
-  return ofOp(op, { store, usage, budget: { left: creditsDeletions ? DELETION_UNITS : 0 } }, new Set());
+  const scope = { store, usage, budget: { left: creditsDeletions ? DELETION_UNITS : 0 } };
+  return op.op === "put" ? ofPut(op, scope) : ofOp(op, scope, new Set());
 }
 
 /** Whether any branch puts or deletes a key of the range. */
@@ -63,7 +64,7 @@ export class JointGrowth {
       if (leaf.op !== "put") continue;
       const key = rangeOfPut(leaf).from;
       const known = changed.get(key) ?? this.#byKey.get(key) ?? NONE;
-      const { keys, bytes } = ofPut(leaf, this.#scope, new Set());
+      const { keys, bytes } = ofPut(leaf, this.#scope);
       const extra = { keys: Math.max(0, keys - known.keys), bytes: Math.max(0, bytes - known.bytes) };
       changed.set(key, sumOf(known, extra));
       total = sumOf(total, extra);
@@ -110,13 +111,14 @@ function ofAll(ops: readonly KeyOp[], scope: Scope, credited: Set<string>): Grow
   return sum;
 }
 
-function ofPut(put: PutOp, scope: Scope, credited: Set<string>): Growth {
+/** A put that is judged alone needs no `credited`. */
+function ofPut(put: PutOp, scope: Scope, credited?: Set<string>): Growth {
   const key = rangeOfPut(put).from;
   if (put.valueBytes === undefined || !contains(scope.usage.range, key)) return NONE;
   const bytes = scope.usage.countsBytes ? key.length + put.valueBytes : 0;
-  const before = credited.has(key) ? undefined : scope.store.index.get(key);
+  const before = credited?.has(key) ? undefined : scope.store.index.get(key);
   if (before === undefined || before.version === 0) return { keys: 1, bytes };
-  credited.add(key);
+  credited?.add(key);
   return { keys: 0, bytes: bytes - bytesOf(before, scope) };
 }
 

@@ -15,6 +15,7 @@ import { type Growth, growthOf, hasDeletion, JointGrowth, leastOf, sumOf, writes
 import { type QuotaWaiter, QuotaWaits } from "./quota-waits.ts";
 import type { OnLimited } from "./rates.ts";
 import { type LimitRule, overQuota, type Quota } from "./rules.ts";
+import { appended } from "./short-lists.ts";
 
 /** The work of counting in one turn, about a millisecond. */
 const SLICE_UNITS = 10_000;
@@ -126,7 +127,9 @@ export class Quotas {
   }
 
   #rulesFor(op: KeyOp): QuotaRule[] {
-    return this.#rules.filter(({ quota }) => writesTo(quota.range, op));
+    let rules: QuotaRule[] | undefined;
+    for (const entry of this.#rules) if (writesTo(entry.quota.range, op)) rules = appended(rules, entry);
+    return rules ?? [];
   }
 
   /** Nothing waits for a lock or campaign, whose call may stay open for ever. */
@@ -153,7 +156,7 @@ export class Quotas {
   /** Reserves the write's growth, or returns what it exceeds. @param joints is set for the second check. */
   #reserve(account: Account, op: KeyOp, rules: readonly QuotaRule[], joints: Joints | undefined): Excess | undefined {
     this.followStore();
-    const reservations: Reservation[] = [];
+    let reservations: Reservation[] = [];
     let mayFree = hasDeletion(op);
     for (const entry of rules) {
       const { rule, ledger } = entry;
@@ -163,8 +166,9 @@ export class Quotas {
       if (rule.isEnforced) maximum ??= this.#excessInFlight(op, entry, growth, joints);
       if (maximum !== undefined && rule.isEnforced) return { rule, maximum };
       if (maximum !== undefined && joints === undefined) this.#onLimited(rule, "over_quota", account);
-      if (growth.keys > 0 || growth.bytes > 0)
-        reservations.push({ ledger, keys: Math.max(0, growth.keys), bytes: Math.max(0, growth.bytes) });
+      const keys = Math.max(0, growth.keys);
+      const bytes = Math.max(0, growth.bytes);
+      if (keys > 0 || bytes > 0) reservations = appended(reservations, { ledger, keys, bytes });
       mayFree ||= growth.bytes < 0;
     }
     if (reservations.length === 0 && !mayFree) return undefined;

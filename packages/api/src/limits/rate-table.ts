@@ -8,6 +8,7 @@ import { type Cost, costWithin, type Demand } from "./demand.ts";
 import { boundsOf } from "./key-tally.ts";
 import { RuleBuckets } from "./rule-buckets.ts";
 import { type LimitRule, matches, newRate, type Rate } from "./rules.ts";
+import { appended } from "./short-lists.ts";
 
 /** However low a rule's rate is, an address may have this many logins under way or recently failed. */
 export const MIN_LOGIN_BURST = 10;
@@ -66,10 +67,7 @@ export function duesOf(group: readonly RatedRule[], demand: Demand, isArrival = 
   for (const { rule, buckets } of group) {
     if (!matches(rule, demand)) continue;
     if (isArrival) buckets.matched++;
-    const due = { rule, bucket: buckets.of(demand), cost: costWithin(rule.prefixes, demand) };
-    // Usually one rule matches, and the first push to an empty array would allocate seventeen slots.
-    if (dues === undefined) dues = [due];
-    else dues.push(due);
+    dues = appended(dues, { rule, bucket: buckets.of(demand), cost: costWithin(rule.prefixes, demand) });
   }
   return dues ?? [];
 }
