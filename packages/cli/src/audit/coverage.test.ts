@@ -25,6 +25,8 @@ describe("cli/audit/coverage", () => {
     ["a missing stop", ["a-1 Audit.Start 1", "b-1 Audit.Start 5"], /^0-1 .*could not write its log$/],
     ["a run without records", ["a-1 Audit.Stop 5", "b-1 Audit.Start 6"], /ran without these files/],
     ["a restore by another program", ["a-1 Audit.Stop 5", "b-1 Audit.Start 4"], /restored or replaced$/],
+    ["a stop without a revision", ["a-1 Audit.Start 1", "a-2 Audit.Stop", "b-1 Audit.Start 1"], /^1-2 .*or replaced$/],
+    ["a repair after such a stop", ["a-1 Audit.Stop", "b-1 Member.Repair", "b-2 Audit.Start 1"], /^$/],
     ["a restore in format 1", ["a-1 KV.Put 5", "b-1 KV.Put 5"], /0\.2\.0\n.*went back from 5/],
   ] as const) {
     it(`judges ${name}`, () => assert.match(gapsOf(lines), expected));

@@ -133,6 +133,8 @@ function doubtsBetween(previous: Run, next: Run): string[] {
     doubts.push(`the member stopped at revision ${stopped} and started at ${started}: ${cause}`);
   } else if (next.minRevision <= previous.maxRevision) {
     doubts.push(`the revision went back from ${previous.maxRevision} to below ${next.minRevision}, as in a restore`);
+  } else if (previous.stop !== undefined && stopped === undefined) {
+    doubts.push("the member stopped at an unknown revision, so it may have been restored or replaced");
   }
   return doubts;
 }
