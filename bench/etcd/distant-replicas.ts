@@ -81,7 +81,7 @@ function forward(from: Socket, to: Socket): void {
 async function* whenDue(chunks: AsyncIterable<Delayed>): AsyncGenerator<Buffer> {
   for await (const { chunk, dueAt } of chunks) {
     // A timer can fire up to a millisecond early.
-    while (performance.now() < dueAt) await delay(Math.ceil(dueAt - performance.now()));
+    while (performance.now() < dueAt) await delay(Math.max(1, Math.ceil(dueAt - performance.now())));
     yield chunk;
   }
 }
