@@ -111,6 +111,11 @@ export class Member<W> {
     return this.#parts.raft.matchOf(id);
   }
 
+  /** Whether the transport should tell this peer that it was removed, which makes it exit. */
+  reportsRemovalOf(id: bigint): boolean {
+    return this.machine.parts.cluster.removed.has(id) && !this.#parts.confChanges.hidesRemovalOf(id);
+  }
+
   nextId(): bigint {
     return this.#parts.ids.next();
   }
@@ -159,6 +164,7 @@ export class Member<W> {
     }
     if (isBackendBehind) effects.stepAgainMs = BACKEND_POLL_MS;
     raft.releaseMessages(nowMs, this.machine.parts.cluster, effects);
+    this.#parts.confChanges.withholdMessages(effects);
     raft.releaseSnapshots(this.machine.parts.cluster, effects);
     effects.readLog = raft.takeLogRead();
     return effects;
@@ -289,6 +295,7 @@ export class Member<W> {
   }
 
   #appended(append: Append, effects: Effects<W>): void {
+    this.#parts.confChanges.appended(append);
     const { raft, applier, maintenance } = this.#parts;
     const { snapshot } = append;
     if (snapshot !== undefined) {

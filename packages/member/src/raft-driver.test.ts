@@ -54,6 +54,20 @@ describe("member/raft-driver", () => {
     assert.deepEqual(synced(lone.step(append({ commit: 4 }))), [4]);
   });
 
+  it("tells the only other voter of its removal only once the commit index is durable", () => {
+    const lone = leaderOfTwo();
+    const { member } = lone;
+    const ack = () => receive({ type: MessageType.MsgAppResp, term: member.term, index: member.logBounds.last });
+    const data = encodeConfChange(newConfChange({ type: ConfChangeType.ConfChangeRemoveNode, nodeId: PEER }));
+    const entries = [newEntry({ type: EntryType.EntryConfChange, data })];
+    lone.settle(ack());
+    lone.settle(receive({ type: MessageType.MsgProp, term: 0, entries }));
+    const { messages } = lone.step(ack());
+    assert.deepEqual([member.confState.voters, messages, member.reportsRemovalOf(PEER)], [[LONE_ID], [], false]);
+    lone.settle();
+    assert.equal(member.reportsRemovalOf(PEER), true);
+  });
+
   it("falls silent and leads no more while its disk does nothing, and comes back with it", () => {
     const lone = leaderOfTwo();
     lone.step(lone.request(put("a")).event);

@@ -236,11 +236,12 @@ export class RaftDriver {
     return this.#node.applyConfChange(change);
   }
 
-  /** Makes the commit index durable, which raft itself never asks for. */
-  syncCommitIndex(effects: RaftEffects): void {
+  /** Makes the commit index durable, which raft itself never asks for. Returns false if it is durable already. */
+  syncCommitIndex(effects: RaftEffects): boolean {
     const hardState = this.#hardState;
-    if (hardState !== undefined)
-      this.#save({ hardState, entries: [], snapshot: undefined, mustSync: true, responses: [] }, effects);
+    if (hardState === undefined) return false;
+    this.#save({ hardState, entries: [], snapshot: undefined, mustSync: true, responses: [] }, effects);
+    return true;
   }
 
   /** Whether nothing can follow from this event before another one comes. */

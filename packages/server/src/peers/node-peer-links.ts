@@ -34,7 +34,7 @@ export type PeerLinksOptions = {
 };
 
 export type PeerLinksDeps = {
-  readonly host: () => Pick<MemberHost<LmdbBackend, PeerImage>, "push" | "machine" | "noteFailure" | "leaderPosition">;
+  readonly host: () => Pick<MemberHost<LmdbBackend, PeerImage>, "push" | "member" | "noteFailure" | "leaderPosition">;
   readonly peerClient: PeerClient;
   readonly metrics: Metrics;
   readonly logger: StructuredLogger;
@@ -66,7 +66,7 @@ export class PeerLinks implements Peers<PeerImage> {
             const isQueued = gate?.receive(message, (accepted) => this.#receive(accepted)) ?? this.#receive(message);
             if (!isQueued) throw new Error("the event queue is full");
           },
-          isIdRemoved: (peer) => host().machine.parts.cluster.removed.has(peer),
+          isIdRemoved: (peer) => host().member.reportsRemovalOf(peer),
           reportUnreachable: (peer) => void host().push({ kind: "unreachable", id: peer }),
           reportDown: (peer) => void host().push({ kind: "down", id: peer }),
           reportSnapshot: (peer, outcome) => void host().push({ kind: "snapshotSent", id: peer, outcome }),

@@ -33,7 +33,7 @@ export function networkHostOf(cluster: Cluster, onRemoved: (member: SimMember) =
       cluster.replicaCheck.snapshotSent(at, id);
       host(at)?.push({ kind: "snapshotSent", id, outcome });
     },
-    refuses: (to, from) => host(to)?.machine.parts.cluster.removed.has(from) === true,
+    refuses: (to, from) => host(to)?.member.reportsRemovalOf(from) === true,
     removed: (id) => {
       const member = roster.byId(id);
       if (member?.isUp === true) onRemoved(member);
