@@ -33,13 +33,18 @@ async function assertRenews(member: LabMember, metadata?): Promise<void> {
 }
 
 describe("server/process-lease-batches", () => {
-  for (const { name, program, skip } of OTHERS) {
+  for (const { name, program, claim, skip } of OTHERS) {
     it(`renews in order beside a member of ${name}, whoever leads`, { skip }, async (t) => {
       const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 3, flags: ["--bcrypt-cost=4"] });
       const { members } = cluster;
       members[0] = new LabMember(members[0].place, "spawned", program);
-      await cluster.bootAll();
       const [other, next, follower] = members;
+      // A leader that claims 3.5 writes v2 requests while a founder is missing, and etcd 3.7 panics on them.
+      const flags = claim ? [`--advertise-version=${claim}`] : [];
+      await Promise.all([cluster.boot(next, flags), cluster.boot(follower, flags)]);
+      await follower.logged("published local member");
+      await cluster.boot(other);
+      await cluster.leader();
       const { client } = follower;
       for (const ID of [1n, 2n]) await client.ok(LeaseService.leaseGrant, { ID, TTL: ttlOf(ID) });
       await client.ok(KVService.put, newPutRequest({ key: Uint8Array.of(1), lease: 2n }));
