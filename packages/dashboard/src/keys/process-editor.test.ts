@@ -5,7 +5,7 @@ import { Prng } from "@quorate/base";
 import { drawSeed, rounds } from "@quorate/testkit";
 import type { Locator, Page } from "playwright-core";
 import { button, go, link, region, shows } from "../testing/locators.ts";
-import { describeInBrowser, logIn, PASSWORD, typeValue, valueEditor } from "../testing/node-browser-lab.ts";
+import { describeInBrowser, intercept, logIn, PASSWORD, typeValue, valueEditor } from "../testing/node-browser-lab.ts";
 import { randomText } from "../testing/random-text.ts";
 
 const FAILING = { expectFailedRequests: true };
@@ -20,7 +20,7 @@ async function press(page: Page, keys: string): Promise<void> {
 /** Applies the page's next write, and then waits for `respond`, which returns false to lose the response. */
 function interceptWrite(page: Page, respond: () => Promise<boolean>): Promise<unknown> {
   let isFirst = true;
-  return page.route("**/v3/kv/txn", async (route) => {
+  return intercept(page, "**/v3/kv/txn", async (route) => {
     if (!isFirst || !WRITE.test(route.request().postData()!)) return route.continue();
     isFirst = false;
     const response = await route.fetch();
@@ -213,7 +213,7 @@ describeInBrowser("dashboard/keys/process-editor", { size: 1 }, (lab) => {
     const key = await edit(page, "old");
     await typeValue(page, "first");
     // The page must not see the write before its response.
-    await page.route("**/v3/kv/range", () => {});
+    await intercept(page, "**/v3/kv/range", () => {});
     let respond = (_: boolean): void => {};
     const typedMore = new Promise<boolean>((resolve) => {
       respond = resolve;
@@ -239,7 +239,9 @@ describeInBrowser("dashboard/keys/process-editor", { size: 1 }, (lab) => {
     const key = await edit(page, "stored");
     await typeValue(page, "draft");
     await link(page, "Leases").click();
-    await page.route("**/v3/kv/*", (route) => route.fulfill({ status: 403, json: { code: 7, message: "denied" } }));
+    await intercept(page, "**/v3/kv/*", (route) =>
+      route.fulfill({ status: 403, json: { code: 7, message: "denied" } }),
+    );
     await link(page, key).click();
     await shows(valueEditor(page), "draft");
     await lab.check(page, "editor-stranded");
@@ -283,6 +285,33 @@ describeInBrowser("dashboard/keys/process-editor", { size: 1 }, (lab) => {
     await press(page, "Escape");
     await logIn(page, "ann");
     await dialog.waitFor({ state: "detached" });
+    await valueEditor(page).focus();
+    assert.equal(await save(page, key), "draft");
+  });
+
+  it("says to try again after a save that an expired login has refused", async (t) => {
+    const [page, key] = await withDraft(t, "ann");
+    let isFirst = true;
+    await intercept(page, "**/v3/kv/txn", async (route) => {
+      if (isFirst && WRITE.test(route.request().postData()!)) {
+        isFirst = false;
+        await lab.db.auth.users.changePassword("ann", PASSWORD);
+      }
+      await route.continue();
+    });
+    await press(page, "Control+Enter");
+    const dialog = page.getByRole("dialog", { name: "Log in again" });
+    await dialog.waitFor();
+    await logIn(page, "ann");
+    await dialog.waitFor({ state: "detached" });
+    assert.match(
+      await page
+        .getByText(/login ha. expired/)
+        .first()
+        .textContent(),
+      /Try again/,
+    );
+    assert.equal(await stored(key), "stored");
     await valueEditor(page).focus();
     assert.equal(await save(page, key), "draft");
   });

@@ -4,7 +4,7 @@ import { it } from "node:test";
 import { op } from "@quorate/client";
 import type { Page, Route } from "playwright-core";
 import { button, field, go, link, shows } from "../testing/locators.ts";
-import { describeInBrowser } from "../testing/node-browser-lab.ts";
+import { describeInBrowser, intercept } from "../testing/node-browser-lab.ts";
 
 const POD = "/registry/pods/kube-system/coredns-5d78c9869d-x7k2p";
 const MARKUP = "/registry/<img src=x>/CoreDNS";
@@ -16,7 +16,7 @@ async function hold(page: Page, url: string, body: RegExp, passing: number): Pro
   const held = new Promise<Route>((resolve) => {
     onHeld = resolve;
   });
-  await page.route(url, (route) =>
+  await intercept(page, url, (route) =>
     body.test(route.request().postData() ?? "") && seen++ === passing ? onHeld(route) : route.continue(),
   );
   return () => held;

@@ -4,7 +4,7 @@ import { it } from "node:test";
 import { op } from "@quorate/client";
 import type { Page } from "playwright-core";
 import { button, go, link, region, shows } from "../testing/locators.ts";
-import { describeInBrowser, typeValue, valueEditor } from "../testing/node-browser-lab.ts";
+import { describeInBrowser, intercept, typeValue, valueEditor } from "../testing/node-browser-lab.ts";
 
 const row = (page: Page, name: string) => page.getByRole("treeitem", { name, exact: true });
 const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
@@ -147,7 +147,7 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
     await link(page, key).click();
     // The other write comes after the user has clicked, so only the comparison at the member can notice it.
     let isFirstWrite = true;
-    await page.route("**/v3/kv/txn", async (route) => {
+    await intercept(page, "**/v3/kv/txn", async (route) => {
       if (isFirstWrite && /requestPut|request_put/.test(route.request().postData()!)) {
         isFirstWrite = false;
         await lab.db.put(key, settings(2, "debug"));
@@ -271,7 +271,7 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
     const movedOn = new Promise<void>((resolve) => {
       respond = resolve;
     });
-    await page.route("**/lease/revoke", async (route) => {
+    await intercept(page, "**/lease/revoke", async (route) => {
       const response = await route.fetch();
       await movedOn;
       await route.fulfill({ response });

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { type Client, type ConnectOptions, createClient, type Permission } from "@quorate/client";
 import { LabCluster, type LabMember, urlOf } from "@quorate/harness";
-import { findChromium, NO_CHROMIUM } from "@quorate/testkit";
+import { findChromium, NO_CHROMIUM, waitUntil } from "@quorate/testkit";
 import axe from "axe-core";
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
 
@@ -167,6 +167,14 @@ export function valueEditor(page: Page): Locator {
 export async function typeValue(page: Page, text: string): Promise<void> {
   await valueEditor(page).press("ControlOrMeta+a");
   await (text === "" ? page.keyboard.press("Delete") : page.keyboard.insertText(text));
+}
+
+/** Like `page.route`, which can resolve before Chromium intercepts the requests of a page that is already loaded. */
+export async function intercept(page: Page, ...route: Parameters<Page["route"]>): Promise<void> {
+  await page.route(...route);
+  await page.route(/\?probe$/, (probe) => probe.fulfill({ status: 204 }));
+  const isIntercepted = () => page.evaluate(async () => (await fetch("?probe")).status === 204 || undefined);
+  await waitUntil("the page's requests are intercepted", WITHIN_MS, isIntercepted);
 }
 
 async function setTheme(page: Page, colorScheme: "light" | "dark"): Promise<void> {

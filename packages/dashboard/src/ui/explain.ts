@@ -6,7 +6,8 @@ import { escapeText } from "./bytes.ts";
 const SENTENCES: Partial<Record<ClientErrorCode, string>> = {
   AuthFailed: "The user name or the password is wrong.",
   PermissionDenied: "Your user does not have the permission for this.",
-  Unauthenticated: "Your login has expired.",
+  // This sentence is still shown after the next login.
+  Unauthenticated: "The request was refused because your login had expired. Try again.",
 };
 
 export function explain(error: unknown): string {
