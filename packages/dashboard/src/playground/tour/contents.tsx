@@ -46,11 +46,11 @@ function contentsOf({ part, member, step, width, isHere }: ContentsProps, t: Tra
       return corner(member.role, 13);
     case "member":
     case "config":
-      return hasReached(step, `leader.${part}`) && corner("\u2713", 13);
+      return !isRead(step) && corner(hasReached(step, `leader.${part}`) ? "\u2713" : "?", 13);
     case "match":
       return <Matches member={member} />;
     case "raftLog":
-      return <RaftLog member={member} />;
+      return <RaftLog member={member} isCommitting={member.id === LEADER && step.id === 13} />;
     case "msgs":
       return [
         member.outbox.length > 1 && (
@@ -138,7 +138,8 @@ function Matches({ member: { progress, entries } }: { member: MemberState }) {
 }
 
 /** An entry is stable once the Ready that saves it has been advanced. */
-function RaftLog({ member: { entries, stored, committed, ready } }: { member: MemberState }) {
+function RaftLog({ member, isCommitting }: { member: MemberState; isCommitting: boolean }) {
+  const { entries, stored, committed, ready } = member;
   const firstUnstable = ready?.entries[0]?.index ?? stored + 1;
   return (
     <>
@@ -147,7 +148,9 @@ function RaftLog({ member: { entries, stored, committed, ready } }: { member: Me
       <rect class="pg-unstable" x={66} y={25} width={56} height={22} rx={4} />
       <Entries x={69} y={27} entries={entries.filter(({ index }) => index >= firstUnstable)} />
       <Label x={68} y={58} text="unstable" isQuiet />
-      <Label x={7} y={70} text={`commit ${committed}`} />
+      <g class={isCommitting ? "pg-changed" : undefined}>
+        <Label x={7} y={69} text={`commit ${committed}`} />
+      </g>
     </>
   );
 }
