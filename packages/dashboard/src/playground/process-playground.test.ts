@@ -183,9 +183,20 @@ describeInBrowser("dashboard/playground", { size: 1 }, (lab) => {
     await lab.check(page, "playground-tour-R5-chinese");
   });
 
+  it("draws the quorum that confirms a read", async (t) => {
+    const page = await lab.open(t, "#/playground/tour?step=R3");
+    const acknowledged = page.locator(".pg-chip", { hasText: "✓" });
+    await see(page, "Step R3");
+    assert.deepEqual(await acknowledged.allTextContents(), ["m1✓"]);
+    await button(page, "Next").click();
+    await see(page, "Step R4");
+    assert.match((await acknowledged.allTextContents()).join(" "), /^m1✓ m2✓ m[345]✓$/);
+  });
+
   it("links to a step, and continues in free play", async (t) => {
     const page = await lab.open(t, "#/playground/tour?step=13&order=time");
     await page.getByRole("img", { name: "MsgAppResp: Leader, match" }).waitFor();
+    assert.equal(await page.locator(".pg-step h2").textContent(), "Step 13 of 28 Commit");
     await page.setViewportSize({ width: 1280, height: 720 });
     const links = page.locator(".pg-steps a");
     const rows = await links.evaluateAll((all) => new Set(all.map((link) => link.getBoundingClientRect().top)).size);

@@ -97,7 +97,7 @@ export class RunningMember {
     const serving = this.#serving;
     if (serving?.doneAt !== this.busyAt) this.#tick();
     else if (serving.waitsFor === "disk") this.#saveAndSend(serving.ready);
-    else this.#publishAndAdvance(serving.ready);
+    else this.#applyAndAdvance(serving.ready);
     this.#runTurns();
   }
 
@@ -220,12 +220,12 @@ export class RunningMember {
       this.#unflushed.push(message);
       this.#trace("Peer.send");
     }
-    if (committedEntries.length === 0) this.#publishAndAdvance(ready);
+    if (committedEntries.length === 0) this.#applyAndAdvance(ready);
+    else this.#trace("raftNode.publishEntries");
   }
 
-  #publishAndAdvance({ committedEntries, readStates }: Ready): void {
+  #applyAndAdvance({ committedEntries, readStates }: Ready): void {
     if (committedEntries.length > 0) {
-      this.#trace("raftNode.publishEntries");
       for (const entry of committedEntries.map(readEntry)) {
         this.#store.apply(entry);
         if (entry.write !== undefined) this.#answer(entry.write.id, "succeeded");

@@ -176,8 +176,9 @@ export const en = {
   "tour.note.28": "The last number, but steps 13, 20 and 22 are still to come.",
   "tour.note.13":
     "Member 2 has saved the entry, and is the second follower to respond. With the leader, that is three of five.",
-  "tour.note.20": "The commit has caused a second Ready, which has passed steps 16 to 19.",
-  "tour.note.22": "The followers apply the entry when the new commit index reaches them.",
+  "tour.note.20":
+    "The commit has caused a second Ready, which has passed steps 16 to 19. Its MsgApp has the new commit index.",
+  "tour.note.22": "The new commit index has left the out queue. The followers apply the entry when it reaches them.",
   "tour.note.R1":
     "The client has its 204 and asks member 2 at once. That member has saved the entry, but not applied it.",
   "tour.note.R4": "The MsgHeartbeatResp of member 2 completes the quorum. Meanwhile that member has applied the entry.",

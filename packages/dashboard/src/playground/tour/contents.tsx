@@ -1,17 +1,18 @@
 /** What each part of a member holds at one step. It is read from the recording, and drawn relative to the part. */
 import { type Entry, type Message, messageTypeName } from "@quorate/proto";
 import type { ComponentChildren } from "preact";
+import { MEMBER_IDS, type MemberId } from "../model/settings.ts";
 import type { LogEntry, MemberState } from "../model/state.ts";
 import { messageTitle, writeText } from "../text/explain.ts";
 import { type Translate, useText } from "../text/text.ts";
 import type { Part } from "./layout.ts";
-import { FOLLOWER, LEADER } from "./recording.ts";
-import { hasReached, isRead, type Step, TASKS } from "./steps.ts";
+import { FOLLOWER, type Frame, LEADER } from "./recording.ts";
+import { type Form, hasReached, isRead, type Step, TASKS } from "./steps.ts";
 
 type ContentsProps = {
   readonly part: Part;
   readonly member: MemberState;
-  readonly step: Step;
+  readonly frame: Frame;
   readonly width: number;
   /** The token of the request is in this part. */
   readonly isHere: boolean;
@@ -19,13 +20,15 @@ type ContentsProps = {
 
 const SECOND_LINE = 41;
 const NOTHING = "\u2013";
+const CHECK = "\u2713";
 const CHIP_PITCH = 22;
 
 export function Contents(props: ContentsProps) {
   return <>{contentsOf(props, useText())}</>;
 }
 
-function contentsOf({ part, member, step, width, isHere }: ContentsProps, t: Translate): ComponentChildren {
+function contentsOf({ part, member, frame, width, isHere }: ContentsProps, t: Translate): ComponentChildren {
+  const { step } = frame;
   const corner = (text: string, y = 16) => <Label x={width - 6} y={y} text={text} isAtEnd />;
   const line = (text: string) => <Label x={7} y={SECOND_LINE} text={text} />;
   switch (part) {
@@ -46,9 +49,11 @@ function contentsOf({ part, member, step, width, isHere }: ContentsProps, t: Tra
       return corner(member.role, 13);
     case "member":
     case "config":
-      return !isRead(step) && corner(hasReached(step, `leader.${part}`) ? "\u2713" : "?", 13);
+      return corner(hasReached(step, `leader.${part}`) ? CHECK : "?", 13);
     case "match":
       return <Matches member={member} />;
+    case "acks":
+      return <ReadAcks acks={frame.readAcks} />;
     case "raftLog":
       return <RaftLog member={member} isCommitting={member.id === LEADER && step.id === 13} />;
     case "msgs":
@@ -122,18 +127,35 @@ function Matches({ member: { progress, entries } }: { member: MemberState }) {
   const written = entries.find(({ write }) => write !== undefined)?.index;
   return (
     <>
-      {progress.map(({ id, match }, i) => (
-        <g
-          key={id}
-          class={match === written ? "pg-chip pg-form-entry" : "pg-chip"}
-          transform={`translate(${51 + 18 * i} 0)`}
-        >
-          <text class="pg-value-quiet" y={12}>{`m${id}`}</text>
-          <rect x={-7.5} y={15} width={15} height={14} rx={3} />
-          <text y={26}>{match}</text>
-        </g>
+      {progress.map(({ id, match }) => (
+        <MemberChip key={id} id={id} text={`${match}`} form={match === written ? "entry" : undefined} />
       ))}
     </>
+  );
+}
+
+function ReadAcks({ acks }: { acks: readonly MemberId[] }) {
+  return (
+    <>
+      {MEMBER_IDS.map((id) =>
+        acks.includes(id) ? (
+          <MemberChip key={id} id={id} text={CHECK} form="MsgHeartbeat" />
+        ) : (
+          <MemberChip key={id} id={id} text="?" />
+        ),
+      )}
+    </>
+  );
+}
+
+/** Draws a value below the name of a member, in the colour of `form`. */
+function MemberChip({ id, text, form }: { id: MemberId; text: string; form?: Form | undefined }) {
+  return (
+    <g class={form ? `pg-chip pg-form-${form}` : "pg-chip"} transform={`translate(${33 + 18 * id} 0)`}>
+      <text class="pg-value-quiet" y={12}>{`m${id}`}</text>
+      <rect x={-7.5} y={15} width={15} height={14} rx={3} />
+      <text y={26}>{text}</text>
+    </g>
   );
 }
 

@@ -18,7 +18,7 @@ import {
   WIDTH,
 } from "./layout.ts";
 import { FOLLOWER, type Frame, LEADER } from "./recording.ts";
-import { destinationOf, goes, isRead, routesOf, type Side, type Spot, type Step } from "./steps.ts";
+import { destinationOf, goes, isRead, type Side, type Spot, type Step, touches } from "./steps.ts";
 
 /** The names are those of the source and of etcd, in every language. */
 const NAMES: Readonly<Record<Part, string>> = {
@@ -42,13 +42,14 @@ const NAMES: Readonly<Record<Part, string>> = {
   member: "member",
   config: "config",
   match: "match",
+  acks: "acks",
   raftLog: "raftLog",
   msgs: "msgs",
   ready: "Ready",
 };
 const INNER: readonly Part[] = ["peer", "outQueue", "inQueue", "propc", "recvc"];
 /** These names are lower than the others. That of a peer leaves the token its place beside the outgoing queue. */
-const NAME_Y: Partial<Record<Part, number>> = { match: 27, peer: 46 };
+const NAME_Y: Partial<Record<Part, number>> = { match: 27, acks: 27, peer: 46 };
 const CHARACTER_WIDTH = 6.7;
 const OUT = boxOf("outQueue", false);
 const [WIRE_Y, WIRE_BACK_Y] = [OUT.y + OUT.height / 2, boxOf("inQueue", false).y + OUT.height / 2];
@@ -69,8 +70,8 @@ export function Inside({ frame }: { frame: Frame }) {
     // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
     <section class="pg-inside" ref={scroller} tabIndex={0} aria-label={t("tour.picture")}>
       <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={`${step.form}: ${place}`}>
-        <Member side="leader" member={state.members[LEADER - 1]!} step={step} />
-        <Member side="follower" member={state.members[FOLLOWER - 1]!} step={step} />
+        <Member side="leader" member={state.members[LEADER - 1]!} frame={frame} />
+        <Member side="follower" member={state.members[FOLLOWER - 1]!} frame={frame} />
         <Wires step={step} />
         <Token step={step} />
       </svg>
@@ -78,9 +79,9 @@ export function Inside({ frame }: { frame: Frame }) {
   );
 }
 
-type MemberProps = { side: Side; member: MemberState; step: Step };
+type MemberProps = { side: Side; member: MemberState; frame: Frame };
 
-function Member({ side, member, step }: MemberProps) {
+function Member({ side, member, frame }: MemberProps) {
   const t = useText();
   const isFollower = side === "follower";
   const [outline, library] = isFollower ? [mirrored(MEMBER), mirrored(LIBRARY)] : [MEMBER, LIBRARY];
@@ -95,27 +96,32 @@ function Member({ side, member, step }: MemberProps) {
       <rect class="pg-library" {...library} rx={7} />
       <Label x={libraryX} y={library.y - 4} text="quorate/raft" isQuiet />
       {(Object.keys(NAMES) as Part[]).map((part) => (
-        <PartBox key={part} part={part} side={side} member={member} step={step} />
+        <PartBox key={part} part={part} side={side} member={member} frame={frame} />
       ))}
       {ARROWS.map((arrow) => (
         <Line
           key={`${arrow.from} ${arrow.to}`}
           points={arrow.points.map(([x, y]) => [isFollower ? WIDTH - x : x, y])}
-          isUsed={goes(step, `${side}.${arrow.from}`, `${side}.${arrow.to}`)}
+          isUsed={goes(frame.step, `${side}.${arrow.from}`, `${side}.${arrow.to}`)}
         />
       ))}
     </g>
   );
 }
 
-function PartBox({ part, side, member, step }: MemberProps & { part: Part }) {
+function isShown(part: Part, side: Side, step: Step): boolean {
   // Only a leader admits proposals and tracks the others' logs, and a read uses neither.
-  if ((side === "follower" || isRead(step)) && (part === "member" || part === "config" || part === "match"))
-    return null;
+  if (part === "member" || part === "config" || part === "match") return side === "leader" && !isRead(step);
+  return part !== "acks" || touches(step, `${side}.acks`);
+}
+
+function PartBox({ part, side, member, frame }: MemberProps & { part: Part }) {
+  const { step } = frame;
+  if (!isShown(part, side, step)) return null;
   const { x, y, width, height } = boxOf(part, side === "follower");
   const spot: Spot = `${side}.${part}`;
   const kind = ROWS.includes(part) ? "row" : INNER.includes(part) ? "inner" : "outer";
-  const look = step.route.at(-1) === spot ? "here" : routesOf(step).flat().includes(spot) ? "passed" : "idle";
+  const look = step.route.at(-1) === spot ? "here" : touches(step, spot) ? "passed" : "idle";
   // The follower's peer has its queues on the left, and its name on the right.
   const nameX = spot === "follower.peer" ? OUT.width + 12 : kind === "outer" ? 7 : 5;
   return (
@@ -125,7 +131,7 @@ function PartBox({ part, side, member, step }: MemberProps & { part: Part }) {
         {NAMES[part]}
         {part === "peer" && ` ${side === "leader" ? FOLLOWER : LEADER}`}
       </text>
-      <Contents part={part} member={member} step={step} width={width} isHere={look === "here"} />
+      <Contents part={part} member={member} frame={frame} width={width} isHere={look === "here"} />
     </g>
   );
 }

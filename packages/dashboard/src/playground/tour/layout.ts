@@ -33,6 +33,7 @@ const BOXES = {
   member: box(129, 270, 134, 18),
   config: box(129, 288, 134, 18),
   match: box(129, 306, 134, 32),
+  acks: box(129, 306, 134, 32),
   raftLog: box(278, 208, 128, 74),
   msgs: box(278, 286, 128, 55),
   ready: box(418, 208, 86, 133),
@@ -40,8 +41,8 @@ const BOXES = {
 
 export type Part = keyof typeof BOXES;
 
-/** These parts are drawn as rows inside `raft`. */
-export const ROWS: readonly Part[] = ["term", "role", "member", "config", "match"];
+/** These parts are drawn as rows inside `raft`. In a read, `acks` takes the place of `match`. */
+export const ROWS: readonly Part[] = ["term", "role", "member", "config", "match", "acks"];
 
 export type Arrow = { readonly from: Part; readonly to: Part; readonly points: readonly Point[] };
 

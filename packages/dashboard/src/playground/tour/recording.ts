@@ -3,7 +3,7 @@
  * these recordings: a step that does not happen has none, and fails the tour.
  */
 import { assert } from "@quorate/base";
-import { type Message, MessageType, messageTypeName } from "@quorate/proto";
+import { decodeMessage, type Message, MessageType, messageTypeName } from "@quorate/proto";
 import { Cluster } from "../model/cluster.ts";
 import { BEFORE_READY } from "../model/running-member.ts";
 import type { MemberId } from "../model/settings.ts";
@@ -19,7 +19,7 @@ const SEED = 99;
 const SETTLE_MS = 130;
 const LONGEST_TOUR_MS = 150;
 /** These steps are recorded at their trace point, because what follows in the same event is not part of them. */
-const RECORDED_AT_ONCE: readonly StepId[] = [13, 22];
+const RECORDED_AT_ONCE: readonly StepId[] = [13, 20, 22];
 const KEY = "greeting";
 
 export type Frame = {
@@ -31,6 +31,8 @@ export type Frame = {
   readonly state: ClusterState;
   /** This is the value that the latest get has returned, if there is one. */
   readonly value: string | undefined;
+  /** These members have confirmed the leader for the linearizable read. The leader counts itself. */
+  readonly readAcks: readonly MemberId[];
 };
 
 /** Returns the frames of all steps, in order of time. */
@@ -49,6 +51,7 @@ class Recording {
   /** An open frame follows the cluster until the next step, the next Ready, or the end of the current event. */
   #isOpen = false;
   #value: string | undefined;
+  readonly #readAcks = new Set([LEADER]);
   readonly cluster = new Cluster(SEED, { active: true, emit: (point, id) => this.#onTrace(point, Number(id)) });
 
   constructor(last: StepId) {
@@ -78,6 +81,7 @@ class Recording {
   #onTrace(point: string, member: MemberId): void {
     if (!this.#isRecording) return;
     const state = this.cluster.state();
+    if (point === "Peer.recvLoop") this.#countReadAck(decodeMessage(state.lastArrival!.packet.bytes));
     const remaining = STEPS.filter((step) => !this.frames.some((frame) => frame.step === step));
     const step = remaining.find((each) => isReportedBy(each, point, state.members[member - 1]!));
     if (step === undefined) {
@@ -85,8 +89,13 @@ class Recording {
       if (point === BEFORE_READY) this.#isOpen = false;
       return;
     }
-    this.frames.push({ step, member, elapsedMs: state.now - SETTLE_MS, state, value: this.#value });
+    const readAcks = [...this.#readAcks];
+    this.frames.push({ step, member, elapsedMs: state.now - SETTLE_MS, state, value: this.#value, readAcks });
     this.#isOpen = !RECORDED_AT_ONCE.includes(step.id) && !isRead(step);
+  }
+
+  #countReadAck({ type, context, from }: Message): void {
+    if (type === MessageType.MsgHeartbeatResp && context?.length) this.#readAcks.add(Number(from));
   }
 
   #update(): void {

@@ -84,8 +84,12 @@ const COMMIT = [
 const READ = [
   step("R1", "kvstore.lookup", "404", follower("api", "store", "api")),
   step("R2", BEFORE_READY, "MsgReadIndex", follower("api", "node", "raft", "msgs")),
-  step("R3", BEFORE_READY, "MsgHeartbeat", across(follower, leader, "msgs"), { branches: [leader("raftLog", "raft")] }),
-  step("R4", BEFORE_READY, "MsgReadIndexResp", across(follower, leader, "msgs")),
+  step("R3", BEFORE_READY, "MsgHeartbeat", across(follower, leader, "msgs"), {
+    branches: [leader("raftLog", "raft", "acks")],
+  }),
+  step("R4", BEFORE_READY, "MsgReadIndexResp", across(follower, leader, "msgs"), {
+    branches: [leader("raft", "acks")],
+  }),
   step("R5", "kvstore.lookup", "200", follower("api", "store", "api"), {
     branches: [across(leader, follower), follower("ready", "raftNode")],
   }),
@@ -102,6 +106,10 @@ export const PHASES = [
 
 export const STEPS: readonly Step[] = PHASES.flatMap(({ steps }) => steps);
 
+export function phaseOf(current: Step): (typeof PHASES)[number]["name"] {
+  return PHASES.find(({ steps }) => steps.includes(current))!.name;
+}
+
 export function isRead({ id }: Step): boolean {
   return typeof id === "string";
 }
@@ -113,6 +121,10 @@ export function destinationOf({ route }: Step): Part | undefined {
 
 export function routesOf({ route, branches = [] }: Step): readonly Route[] {
   return [route, ...branches];
+}
+
+export function touches(current: Step, spot: Spot): boolean {
+  return routesOf(current).some((route) => route.includes(spot));
 }
 
 /** Tells whether the step goes directly from one spot to the other, in that direction. */

@@ -38,7 +38,6 @@ describe("dashboard/playground/tour", () => {
       chinese?.map(({ where }) => codeOf(where)),
       english?.map(({ where }) => codeOf(where)),
     );
-    assert.deepEqual([english?.[7]?.section, chinese?.[7]?.section], ["Inside raft", "raft 内部"]);
     for (const { what, where, why } of [...english!, ...chinese!]) {
       assert.doesNotMatch(`${what} ${where} ${why}`, /\*\*|\]\(/, "the tour renders only code spans");
     }
@@ -117,6 +116,11 @@ describe("dashboard/playground/tour", () => {
     const quorum = memberAt(13, LEADER).progress.flatMap(({ id, match }) => (match === 2 ? [id] : []));
     assert.deepEqual([quorum.length, quorum.slice(0, 2)], [3, [LEADER, FOLLOWER]]);
     assert.equal(memberAt(22, LEADER).store.get("greeting"), "hello");
+  });
+
+  it("publishes the entry while the new commit index is still queued, as the example does", () => {
+    const queued = (id) => memberAt(id, LEADER).unflushed.filter(({ to }) => Number(to) === FOLLOWER);
+    assert.deepEqual([queued(20).map(({ commit }) => commit), queued(22)], [[2], []]);
   });
 
   it("ends each step in the part that its text names", () => {
@@ -228,7 +232,7 @@ describe("dashboard/playground/tour", () => {
   });
 
   it("calls only the store a state machine", () => {
-    const steps = [...english!, ...chinese!].flatMap(({ section, what, why }) => [section, what, why]);
+    const steps = [...english!, ...chinese!].flatMap(({ what, why }) => [what, why]);
     const texts = [...steps, ...Object.values(TEXTS.en), ...Object.values(TEXTS["zh-CN"])];
     const uses = texts.filter((text) => /state machine|状态机/i.test(text));
     assert.ok(uses.length > 0);

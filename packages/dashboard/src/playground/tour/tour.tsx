@@ -11,7 +11,7 @@ import { StepBar } from "./navigation.tsx";
 import { type Frame, recordTour } from "./recording.ts";
 import { SceneView } from "./scene-view.tsx";
 import { Source } from "./source.tsx";
-import { isRead, STEPS, type StepId } from "./steps.ts";
+import { isRead, phaseOf, STEPS, type StepId } from "./steps.ts";
 import { parseWalkthrough } from "./walkthrough.ts";
 
 const WALKTHROUGHS = { en: parseWalkthrough(english), "zh-CN": parseWalkthrough(chinese) };
@@ -66,7 +66,7 @@ function StepView({ id, onTakeOver }: { id: StepId; onTakeOver: TourProps["onTak
         <section class="card pg-step" aria-live="polite">
           <h2>
             {t(isRead(frame.step) ? "tour.stepN" : "tour.stepOf", { number: id, count: WRITE_STEPS })}{" "}
-            <span class="muted">{text.section}</span>
+            <span class="muted">{t(`tour.phase.${phaseOf(frame.step)}`)}</span>
           </h2>
           {note && <p class="pg-note">{t(note)}</p>}
           <p class="pg-step-what">

@@ -7,7 +7,6 @@ import type { StepId } from "./steps.ts";
 /** The cells of one table row, in Markdown with code spans only. */
 export type StepText = {
   readonly id: StepId;
-  readonly section: string;
   readonly what: string;
   readonly where: string;
   readonly why: string;
@@ -19,10 +18,7 @@ const SAME_AS_ABOVE = "\u540c\u4e0a";
 /** @throws Error if a row is incomplete or out of order. */
 export function parseWalkthrough(markdown: string): StepText[] {
   const steps: StepText[] = [];
-  let section = "";
   for (const line of markdown.split(/\r?\n/)) {
-    // A heading ends with the range of its steps in parentheses, which are full-width in Chinese.
-    if (line.startsWith("## ")) section = line.slice("## ".length).replace(/\s*[(\uff08].*/, "");
     if (!/^\| R?\d+ \|/.test(line)) continue;
     const cells = line.split("|").slice(1, -1);
     const [number, what, where, why] = cells.map((cell) => cell.trim());
@@ -32,7 +28,7 @@ export function parseWalkthrough(markdown: string): StepText[] {
       throw new Error(`expected step ${id} with four cells, found: ${line}`);
     }
     const place = where === SAME_AS_ABOVE ? (steps.at(-1)?.where ?? where) : where;
-    steps.push({ id, section, what, where: place, why });
+    steps.push({ id, what, where: place, why });
   }
   return steps;
 }
