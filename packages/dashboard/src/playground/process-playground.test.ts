@@ -169,6 +169,7 @@ describeInBrowser("dashboard/playground", { size: 1 }, (lab) => {
           assert.equal(values.includes("waits for advance"), [16, 17, 18, 19, 23, 24].includes(id), `step ${id}`);
           assert.equal(values.includes("read index 2"), id === "R3" || id === "R4", `step ${id}`);
           assert.equal(values.includes("match"), typeof id === "number", `step ${id}`);
+          assert.equal(values.includes("also to"), id === 25 || id === 26, `step ${id}`);
           // The picture has neither the step's number nor its text.
           const clip = (await page.locator(".pg-inside svg").boundingBox())!;
           const pixels = (await page.screenshot({ clip, caret: "initial" })).toString("base64");

@@ -178,10 +178,13 @@ export const en = {
     "Member 2 has saved the entry, and is the second follower to respond. With the leader, that is three of five.",
   "tour.note.20":
     "The commit has caused a second Ready, which has passed steps 16 to 19. Its MsgApp has the new commit index.",
-  "tour.note.22": "The new commit index has left the out queue. The followers apply the entry when it reaches them.",
+  "tour.note.22":
+    "The write is done. The followers apply it when they receive the new commit index, which is on its way.",
   "tour.note.R1":
     "The client has its 204 and asks member 2 at once. That member has saved the entry, but not applied it.",
+  "tour.note.R3": "The MsgReadIndex has arrived along the marked path. In acks, only the leader has confirmed so far.",
   "tour.note.R4": "The MsgHeartbeatResp of member 2 completes the quorum. Meanwhile that member has applied the entry.",
+  "tour.note.R5": "Member 2 has already applied index 2, so the read index releases the waiting GET at once.",
 
   "scene.term": "Term",
   "scene.term.text":

@@ -141,17 +141,17 @@ function Wires({ step }: { step: Step }) {
   const line = (from: number, to: number, y: number): Point[] => [from, to].map((x) => [x, y]);
   const others = MEMBER_IDS.filter((id) => id !== LEADER && id !== FOLLOWER);
   const t = useText();
+  const isLeaderSending = goes(step, "leader.outQueue", "wire") || goes(step, "wire", "follower.inQueue");
   return (
     <g>
-      <Line
-        points={line(left, right, WIRE_Y)}
-        isUsed={goes(step, "leader.outQueue", "wire") || goes(step, "wire", "follower.inQueue")}
-      />
+      <Line points={line(left, right, WIRE_Y)} isUsed={isLeaderSending} />
       <Line points={line(right, left, WIRE_BACK_Y)} isUsed={goes(step, "wire", "leader.inQueue")} />
-      <g class="pg-others" transform={`translate(${WIDTH / 2} 0)`}>
-        <Label x={0} y={WIRE_BACK_Y + 22} text={t("tour.alsoTo")} isQuiet />
-        <Label x={0} y={WIRE_BACK_Y + 36} text={others.join(",")} isQuiet />
-      </g>
+      {isLeaderSending && !isRead(step) && (
+        <g class="pg-others" transform={`translate(${WIDTH / 2} 0)`}>
+          <Label x={0} y={WIRE_Y - 32} text={t("tour.alsoTo")} isQuiet />
+          <Label x={0} y={WIRE_Y - 18} text={others.join(",")} isQuiet />
+        </g>
+      )}
     </g>
   );
 }

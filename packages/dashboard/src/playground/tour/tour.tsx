@@ -30,7 +30,9 @@ const NOTES: Readonly<Record<StepId, TextKey>> = {
   20: "tour.note.20",
   22: "tour.note.22",
   R1: "tour.note.R1",
+  R3: "tour.note.R3",
   R4: "tour.note.R4",
+  R5: "tour.note.R5",
 };
 
 type TourProps = { readonly place: Place; readonly onTakeOver: (frame: Frame) => void };
