@@ -12,9 +12,10 @@ import { type Panel, recordScene } from "./scenes.ts";
 import { destinationOf, isRead, routesOf, STEPS, type StepId } from "./steps.ts";
 import { parseWalkthrough } from "./walkthrough.ts";
 
-const [english, chinese] = ["walkthrough.md", "walkthrough.zh-CN.md"].map((name) =>
-  parseWalkthrough(readFileSync(new URL(`../../../../../docs/${name}`, import.meta.url), "utf8")),
+const pages = ["walkthrough.md", "walkthrough.zh-CN.md"].map((name) =>
+  readFileSync(new URL(`../../../../../docs/${name}`, import.meta.url), "utf8"),
 );
+const [english, chinese] = pages.map(parseWalkthrough);
 const frames = recordTour();
 const frameOf = (id: StepId): Frame => frames.find(({ step }) => step.id === id)!;
 const memberAt = (step: StepId, id: number): MemberState => frameOf(step).state.members[id - 1]!;
@@ -233,7 +234,8 @@ describe("dashboard/playground/tour", () => {
 
   it("calls only the store a state machine", () => {
     const steps = [...english!, ...chinese!].flatMap(({ what, why }) => [what, why]);
-    const texts = [...steps, ...Object.values(TEXTS.en), ...Object.values(TEXTS["zh-CN"])];
+    const headings = pages.flatMap((page) => page.match(/^## .*/gm));
+    const texts = [...headings, ...steps, ...Object.values(TEXTS.en), ...Object.values(TEXTS["zh-CN"])];
     const uses = texts.filter((text) => /state machine|状态机/i.test(text));
     assert.ok(uses.length > 0);
     for (const text of uses) assert.match(text, /store|存储/);
