@@ -113,7 +113,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: backup
-          image: quorate:0.2.0
+          image: quorate:0.3.0
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -201,7 +201,7 @@ spec:
           labelSelector: { matchLabels: { app.kubernetes.io/name: quorate } }
       containers:
         - name: quorate
-          image: quorate:0.2.0
+          image: quorate:0.3.0
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -1,4 +1,4 @@
-/** The peer endpoint at which a member reports the digests of its last compactions. etcd and Quorate 0.2 lack it. */
+/** The peer endpoint at which a member reports the digests of its last compactions. etcd and Quorate 0.2.0 lack it. */
 import type { EtcdServer } from "@quorate/api";
 import { idToHex } from "@quorate/base";
 import type { CompactionDigest } from "@quorate/mvcc";
