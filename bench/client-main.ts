@@ -1,5 +1,5 @@
 /**
- * `npm run bench:client [-- --rounds N --calls N]`: the calls per CPU second of the client's process, for
+ * `npm run bench -- client [--rounds N --calls N]`: the calls per CPU second of the client's process, for
  * `quorate/client` and for npm's `etcd3`, against one member. The two take turns, each time in a new process.
  */
 import { fork } from "node:child_process";

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:join -- [MB]`: a fourth replica joins three under load, each in a process of its own, with a state of
+ * `npm run bench -- join [MB]`: a fourth replica joins three under load, each in a process of its own, with a state of
  * 1,024 MB. Fails if that causes an election, or if a process needs 200 MB beyond its state.
  */
 import { type ChildProcess, fork } from "node:child_process";

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:keys [-- COUNT]`: the time from opening a link until the tree shows its rows, with a million keys in
+ * `npm run bench -- keys [COUNT]`: the time from opening a link until the tree shows its rows, with a million keys in
  * each of three shapes. Each load is in a new browser profile. It fails if a median is a second or more.
  */
 import { connect, op } from "@quorate/client";

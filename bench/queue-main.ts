@@ -1,5 +1,5 @@
 /**
- * `npm run bench:queue [-- --rounds N --seconds N --redis PATH]`: jobs per second of `quorate/client` on one member, and
+ * `npm run bench -- queue [--rounds N --seconds N --redis PATH]`: jobs per second of `quorate/client` on one member, and
  * of BullMQ on one Redis that syncs every write. It installs BullMQ in a temporary folder. The two take turns.
  */
 import { createRequire } from "node:module";

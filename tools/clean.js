@@ -4,6 +4,6 @@ import { join } from "node:path";
 
 const ROOT = join(import.meta.dirname, "..");
 const packages = readdirSync(join(ROOT, "packages")).map((name) => `packages/${name}`);
-for (const folder of [".", "tools", "bench", "conformance", ...packages]) {
+for (const folder of [".", "tools", "bench", "suites", ...packages]) {
   rmSync(join(ROOT, folder, "dist"), { recursive: true, force: true });
 }

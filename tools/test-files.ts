@@ -15,12 +15,12 @@ const ONLY_COMPUTES = [
   /\/node-sim-(seeds|regressions)\.test\.ts$/,
 ];
 /** Slow files go first, so that none is left running alone at the end. */
-const IS_SLOW = /\/(process-|node-sim-|package\/node-)[^/]*$/;
+const IS_SLOW = /\/(process-|node-sim-|install\/node-)[^/]*$/;
 
 /** Returns every compiled test whose source still exists, in a stable order. */
 export function findTestFiles(): string[] {
   const projects = readdirSync(join(ROOT, "packages")).map((name) => `packages/${name}`);
-  const found = [...projects, "tools", "bench", "conformance"]
+  const found = [...projects, "tools", "bench", "suites"]
     .map((project) => join(ROOT, project, "dist"))
     .filter((folder) => existsSync(folder))
     .flatMap((folder) => readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name)))

@@ -23,22 +23,22 @@ jobs:
             script: test:all -- --expect-skips .ci/skips/rights
         script:
           - test -- --long --expect-skips .ci/skips/rights
-          - test:clients -- --slow
-          - test:mixed
-          - test:install
-          - test:artifacts
-          - test:windows
-          - test:failover
-          - test:services
           - sim -- --seeds 2000
-          - sim:mutants
-          - damage
-          - test:repair
-          - test:overload
-          - test:restores
-          - test:replicas
-          - fuzz
-          - bench
+          - suite -- artifacts
+          - suite -- clients --slow
+          - suite -- damage
+          - suite -- failover
+          - suite -- fuzz
+          - suite -- install
+          - suite -- mixed
+          - suite -- mutants
+          - suite -- overload
+          - suite -- repair
+          - suite -- restores
+          - suite -- schedules
+          - suite -- services
+          - suite -- windows
+          - bench -- micro
     steps:
       - uses: actions/checkout@v6
         with:
@@ -47,13 +47,13 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
-      - if: matrix.script == 'test:windows'
+      - if: matrix.script == 'suite -- windows'
         run: sudo apt-get update && sudo apt-get install -y --no-install-recommends wine wine64
       - uses: ./.github/actions/setup
       - run: .ci/install
       - run: npm ci
-      - if: matrix.script != 'test:artifacts'
+      - if: matrix.script != 'suite -- artifacts'
         run: npm run ${{ matrix.script }}
       # Building and running the images needs root.
-      - if: matrix.script == 'test:artifacts'
-        run: sudo env "PATH=$PATH" "QUORATE_PROGRAMS=$HOME/.cache/quorate-tests" npm run test:artifacts
+      - if: matrix.script == 'suite -- artifacts'
+        run: sudo env "PATH=$PATH" "QUORATE_PROGRAMS=$HOME/.cache/quorate-tests" npm run suite -- artifacts

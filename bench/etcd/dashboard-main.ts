@@ -1,5 +1,5 @@
 /**
- * `npm run bench:dashboard [-- --view NAME --clusters N --seconds N]`: what an open dashboard costs the load of the row
+ * `npm run bench -- dashboard [--view NAME --clusters N --seconds N]`: what an open dashboard costs the load of the row
  * put3. The load never pauses, and short windows with and without the dashboard alternate, so that both suffer alike
  * from a growing store and a noisy machine.
  */

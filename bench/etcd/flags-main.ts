@@ -1,5 +1,5 @@
 /**
- * `npm run bench:flags -- [--members N --clusters N --windows N] "PROGRAM [FLAG...]"...`: what a flag or a build costs
+ * `npm run bench -- flags [--members N --clusters N --windows N] "PROGRAM [FLAG...]"...`: what a flag or a build costs
  * the load of the row put3, against the first one. A flag's `{dir}` is a folder of that cluster. All clusters run at
  * once, and the load moves between them in short windows, so that they suffer alike from a noisy machine.
  */

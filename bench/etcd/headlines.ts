@@ -55,7 +55,7 @@ function checkRounds(page: string): void {
   const quoted = Object.values(CLAIMS_BY_LOAD).flatMap((claims) => claims.map(([row]) => row));
   const lacking = quoted.filter((row) => Number(recordedCell(page, row, "rounds") ?? 0) < LEAST_ROUNDS);
   if (lacking.length === 0) return;
-  throw new Error(`a headline needs ${LEAST_ROUNDS} rounds: npm run bench:etcd -- --write --rows ${lacking.join(",")}`);
+  throw new Error(`a headline needs ${LEAST_ROUNDS} rounds: npm run bench -- etcd --write --rows ${lacking.join(",")}`);
 }
 
 function lineOf(page: string, load: string, claims: readonly Claim[]): string {

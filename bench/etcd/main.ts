@@ -1,4 +1,4 @@
-/** `npm run bench:etcd`: puts the same loads on etcd and on Quorate in turns, and reports ratios. See docs/benchmarks.md. */
+/** `npm run bench -- etcd`: puts the same loads on etcd and on Quorate in turns, and reports ratios. See docs/benchmarks.md. */
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
@@ -60,7 +60,7 @@ async function main(args: string[]): Promise<void> {
   );
   const names = Object.fromEntries(entrants.map(({ side, system }) => [side, system.name]));
   const [figures, machine] = [new Figures(), describeMachine(folder)];
-  const command = `npm run bench:etcd -- ${args.join(" ")}`.replaceAll(` ${homedir()}/`, " ~/");
+  const command = `npm run bench -- etcd ${args.join(" ")}`.replaceAll(` ${homedir()}/`, " ~/");
   const run = { figures, machine, rows, names: { ...names, ours: ours.name }, command, at: new Date() };
   const commit = options.write ? currentCommit() : undefined;
   // An interrupted run keeps the rounds that it has finished.

@@ -1,5 +1,5 @@
 /**
- * `npm run profile -- NAME [--seconds N] [--keys N] [--top N]`: runs Quorate under the load of one row, with Node's
+ * `npm run bench -- profile NAME [--seconds N] [--keys N] [--top N]`: runs Quorate under the load of one row, with Node's
  * profiler in every member. Writes .cpuprofile files (for Chrome's DevTools or speedscope) and prints each thread's top
  * functions.
  */

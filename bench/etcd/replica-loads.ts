@@ -1,5 +1,5 @@
 /**
- * The two loads of `bench:replicas`. They run at the same time, each in its own process (loader-main.ts), so that
+ * The two loads of replicas-main.ts. They run at the same time, each in its own process (loader-main.ts), so that
  * reading events and lists does not delay the timing of writes.
  */
 import { cpus } from "node:os";

@@ -20,8 +20,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { VERSION } from "@quorate/base";
-import { QUIETLY } from "../package/installs.ts";
-import { npm, ownToolchain, packBuilt } from "../package/trial.ts";
+import { npm, ownToolchain, packBuilt, QUIETLY } from "@quorate/testkit";
 import { ROOT } from "../tidy/repository.ts";
 import { COMMANDS, launcherOf } from "./launcher.ts";
 import { thirdPartyLicenses } from "./licenses.ts";

@@ -4,10 +4,9 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
+import { environment, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { parse } from "yaml";
 import { ROOT, readTexts } from "../tidy/repository.ts";
-import { environment } from "./trial.ts";
 
 type Manifest = { readonly name: string; readonly private?: boolean; readonly bin: unknown };
 type Workflow = { readonly jobs: { readonly pack: { readonly steps: readonly { id?: string; run?: string }[] } } };

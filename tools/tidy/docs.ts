@@ -15,7 +15,7 @@ export function checkPages(pages: ReadonlyMap<string, string>, exists: (path: st
       const target = `packages/${match[1]}`;
       if (!exists(target)) findings.push({ path, line: lineAt(text, match.index), message: `no such file: ${target}` });
     }
-    for (const match of text.matchAll(/`((?:packages|tools|bench|docs|bin)\/[A-Za-z0-9_./-]+)`/g)) {
+    for (const match of text.matchAll(/`((?:packages|tools|suites|bench|docs|bin)\/[A-Za-z0-9_./-]+)`/g)) {
       const target = match[1] as string;
       if (!exists(target)) findings.push({ path, line: lineAt(text, match.index), message: `no such file: ${target}` });
     }

@@ -6,7 +6,7 @@ runs:
     - uses: actions/setup-go@v6
       with:
         go-version: stable
-        cache-dependency-path: conformance/clients/clientv3/go.sum
+        cache-dependency-path: suites/clients/clientv3/go.sum
     - uses: mamba-org/setup-micromamba@v3
     # A release does not trust what other runs have cached.
     - if: github.ref_type != 'tag'

@@ -2,7 +2,6 @@
 export { ETCD_RELEASES } from "@quorate/testkit";
 export { authenticate, enableAuth } from "./auth.ts";
 export * from "./bulk-data.ts";
-export { isFailure, runCampaign } from "./damage/node-damage-campaign.ts";
 export { assertSameHash, haveEqualHashes } from "./equal-hashes.ts";
 export { type Answered, CallError, LabClient, type OpenStream } from "./lab-client.ts";
 export { filesIn } from "./node-files-in.ts";

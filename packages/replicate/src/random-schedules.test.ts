@@ -1,4 +1,4 @@
-/** `npm run test:replicas` runs 5,000 schedules. */
+/** `npm run suite -- schedules` runs 5,000 schedules. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { drawSeed, rerun } from "@quorate/testkit";

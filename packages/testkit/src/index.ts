@@ -9,6 +9,7 @@ export { handleInteraction } from "./interaction-commands.ts";
 export { type DiskOperation, MemoryDisk, PowerLoss } from "./memory-disk.ts";
 export { type PowerLossOptions, SECTOR_BYTES } from "./memory-file.ts";
 export { repeated } from "./mutations.ts";
+export { type Catalogue, runFromCatalogue } from "./node-catalogue.ts";
 export { type Certificate, type CertificateAuthority, createCertificateAuthority } from "./node-certificates.ts";
 export { findChromium, NO_CHROMIUM } from "./node-chromium.ts";
 export {
@@ -28,12 +29,14 @@ export {
   findEtcdProgram,
   skipWithoutEtcd,
 } from "./node-etcd-lines.ts";
+export { hideExtraCas } from "./node-extra-cas.ts";
 export { canListen, freePort } from "./node-free-port.ts";
 export { fuzz } from "./node-fuzz.ts";
 export { type Reply, request, waitUntil } from "./node-http-probe.ts";
 export { skipWithoutLinux } from "./node-linux.ts";
 export { listenOnLoopback } from "./node-listen.ts";
 export { type CodeBlock, codeBlocksOf, examplesRunBy, manualBlocks } from "./node-manual.ts";
+export { environment, npm, ownToolchain, type Packed, packBuilt, QUIETLY, type Toolchain } from "./node-npm.ts";
 export {
   type FakePeer,
   type MemberOptions,

@@ -1,6 +1,6 @@
 /**
  * A seeded mutation fuzzer for parsers. A parser must accept an input or refuse it with an error of its own, in memory
- * and time that are linear in the input. `npm test` runs a few cases and measures no time; `npm run fuzz` sets
+ * and time that are linear in the input. `npm test` runs a few cases and measures no time; `npm run suite -- fuzz` sets
  * FUZZ_CASES.
  */
 import { getHeapStatistics } from "node:v8";

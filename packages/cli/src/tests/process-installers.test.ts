@@ -1,4 +1,4 @@
-/** Installers repeat these commands. conformance/contrib runs them as the hooks of the Helm chart. */
+/** Installers repeat these commands. suites/contrib runs them as the hooks of the Helm chart. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { initialCluster, LabCluster, LabMember, newPlace, writeIn } from "@quorate/harness";

@@ -1,4 +1,4 @@
-/** --restore-from on three members, with a folder. conformance/contrib has a bucket, and writes during the loss. */
+/** --restore-from on three members, with a folder. suites/contrib has a bucket, and writes during the loss. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, mkdirSync, renameSync } from "node:fs";

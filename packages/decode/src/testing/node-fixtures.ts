@@ -1,4 +1,4 @@
-/** Values that kube-apiserver 1.34 has stored in conformance/applications/process-kubernetes-ui.test.ts. */
+/** Values that kube-apiserver 1.34 has stored in suites/clients/applications/process-kubernetes-ui.test.ts. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 

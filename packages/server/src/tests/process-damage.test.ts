@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { chmodSync, chownSync } from "node:fs";
 import { describe, it } from "node:test";
-import { get, isFailure, LabCluster, LabMember, pairs, put, runCampaign, SERVER_MAIN } from "@quorate/harness";
+import { get, LabCluster, LabMember, pairs, put, SERVER_MAIN } from "@quorate/harness";
 import { KVService, MaintenanceService } from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
-import { drawSeed, rerun, skipWithoutLinux } from "@quorate/testkit";
+import { skipWithoutLinux } from "@quorate/testkit";
 
 const NOBODY = 65_534;
 const AS_NOBODY = ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups"];
@@ -45,15 +45,6 @@ async function assertServes(member, flags = []) {
 }
 
 describe("server/process-damage", () => {
-  it("serves the right data or names the file and the remedy, whatever is damaged", async () => {
-    const seed = drawSeed();
-    const results = [];
-    const indexes = Array.from({ length: 16 }, (_, i) => i);
-    await runCampaign({ seed, indexes, jobs: 2, keepsDirectories: false, report: (result) => results.push(result) });
-    assert.deepEqual(results.filter(isFailure), [], rerun("process-damage", seed));
-    assert.equal(results.length, indexes.length);
-  });
-
   it("starts with any quota under a limit on address space, and names a limit that is too low", {
     skip: skipWithoutLinux("ulimit -v"),
   }, async (t) => {

@@ -1,4 +1,4 @@
-/** --join and --replace on real processes. conformance/contrib also runs them together with --initial-cluster. */
+/** --join and --replace on real processes. suites/contrib also runs them together with --initial-cluster. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, rmSync } from "node:fs";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { runPhases } from "./raft-phases.ts";
 
-/** `npm run sim:mutants` runs hundreds of seeds; this checks a few for false alarms. */
+/** `npm run suite -- mutants` runs hundreds of seeds; this checks a few for false alarms. */
 const SEEDS = 10;
 
 describe("sim/mutants/raft-phases", () => {

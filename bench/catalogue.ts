@@ -1,0 +1,67 @@
+/** The benchmarks. Each needs an idle machine. */
+import type { Catalogue } from "@quorate/testkit";
+
+export const BENCHMARKS: Catalogue = {
+  script: "bench",
+  base: import.meta.url,
+  page: "docs/benchmarks.md",
+  entries: {
+    client: {
+      does: "compares the calls per CPU second of quorate/client and etcd3",
+      takes: "5 min",
+      run: ["client-main.js"],
+    },
+    dashboard: {
+      does: "measures what an open dashboard costs the put benchmark",
+      needs: "h2load, and .ci/install system",
+      takes: "4 min",
+      run: ["etcd/dashboard-main.js"],
+    },
+    etcd: {
+      does: "puts the same loads on etcd and Quorate; --rows selects some",
+      needs: "h2load, and .ci/install etcd",
+      takes: "2 h",
+      run: ["etcd/main.js"],
+    },
+    flags: {
+      does: "measures what a flag or another build costs the put benchmark",
+      needs: "h2load",
+      takes: "3 min",
+      run: ["etcd/flags-main.js"],
+    },
+    join: {
+      does: "adds a replica to quorate/replicate with 1 GB; fails on an election or 200 MB of extra memory",
+      takes: "1 min",
+      run: ["join-main.js"],
+    },
+    keys: {
+      does: "opens the dashboard's tree with a million keys in each of three shapes; fails at a second",
+      needs: ".ci/install system",
+      takes: "2 min",
+      run: ["keys-main.js"],
+    },
+    micro: {
+      does: "measures single packages; a pattern such as raft selects some",
+      takes: "90 s",
+      run: ["micro-main.js"],
+    },
+    profile: {
+      does: "profiles the members under one load, such as put3",
+      needs: "h2load",
+      takes: "20 s",
+      run: ["etcd/profile-main.js"],
+    },
+    queue: {
+      does: "compares the jobs per second with BullMQ's",
+      needs: "redis-server, and a registry",
+      takes: "2 min",
+      run: ["queue-main.js"],
+    },
+    replicas: {
+      does: "measures what two distant read replicas save the voters, and what a frozen one costs",
+      needs: "Linux",
+      takes: "5 min",
+      run: ["etcd/replicas-main.js"],
+    },
+  },
+};

@@ -1,0 +1,114 @@
+/** The long suites. Each has a folder here, except those that run test files of the packages. */
+import type { Catalogue } from "@quorate/testkit";
+
+const TESTS = "../../tools/dist/run-tests.js";
+
+export const SUITES: Catalogue = {
+  script: "suite",
+  base: import.meta.url,
+  page: "docs/TESTING.md",
+  entries: {
+    artifacts: {
+      does: "builds and uses the archive and the images, also as kubeadm's pod",
+      needs: "a registry, root for the images, and .ci/install conda etcd images",
+      takes: "10 min",
+      run: ["artifacts/main.js"],
+    },
+    clients: {
+      does: "compares Quorate with etcd 3.5 through etcdctl, other clients and applications",
+      needs: ".ci/install conda etcd; Go and Python 3, except with --quick",
+      takes: "7 min, and 4 min for its first downloads",
+      run: ["clients/main.js"],
+    },
+    contrib: {
+      does: "runs the Helm chart, the Kubernetes and Compose files, and the alerts",
+      needs: "user namespaces, and .ci/install system conda releases",
+      takes: "6 min",
+      run: [TESTS, "suites/contrib/"],
+    },
+    damage: {
+      does: "starts members on 1,000 damaged data directories; none may serve wrong data",
+      takes: "10 min",
+      run: ["damage/main.js"],
+    },
+    failover: {
+      does: "shares a counter and a watch among three processes through 20 leader kills",
+      needs: "a registry",
+      takes: "3 min",
+      run: ["failover/main.js"],
+    },
+    fuzz: {
+      does: "tries 100,000 mutated inputs on each parser",
+      takes: "2 min",
+      run: [TESTS, "fuzz.test", "--fuzz=100000"],
+    },
+    h2spec: {
+      does: "tests the HTTP/2 server with h2spec in strict mode",
+      needs: ".ci/install h2spec",
+      takes: "2 s",
+      run: [TESTS, "node-h2spec"],
+    },
+    install: {
+      does: "installs the last commit with each Node and npm, and tries other runtimes and bundlers",
+      needs: "a registry, and .ci/install system",
+      takes: "25 min",
+      run: ["install/main.js"],
+    },
+    manual: {
+      does: "runs the commands and programs of the manual",
+      needs: ".ci/install system conda etcd",
+      takes: "4 min",
+      run: [TESTS, "suites/manual/"],
+    },
+    mixed: {
+      does: "migrates clusters of etcd 3.5, 3.6 and 3.7 to Quorate and back, 20 times each",
+      needs: ".ci/install etcd",
+      takes: "30 min",
+      run: ["mixed/main.js"],
+    },
+    mutants: {
+      does: "injects known bugs, one at a time; the simulator must find each",
+      takes: "20 min",
+      run: ["mutants/main.js"],
+    },
+    overload: {
+      does: "overloads three members; fails above two automatic leadership transfers",
+      takes: "10 min",
+      run: ["overload/main.js"],
+    },
+    repair: {
+      does: "damages one of three members under writes until it has repaired itself 50 times",
+      takes: "4 min",
+      run: ["repair/main.js"],
+    },
+    restores: {
+      does: "restores 100 random revisions from each of three backups that were taken through leader kills",
+      needs: ".ci/install conda etcd",
+      takes: "7 min",
+      run: ["restores/main.js"],
+    },
+    schedules: {
+      does: "runs 5,000 random schedules of quorate/replicate",
+      takes: "10 min",
+      run: [TESTS, "random-schedules", "--fuzz=5000"],
+    },
+    services: {
+      does: "uses the installed client as services do, through leader kills and a full restart",
+      needs: "a registry",
+      takes: "11 min",
+      run: ["services/main.js"],
+    },
+    upstream: {
+      does: "runs etcd's own end-to-end suite against Quorate",
+      needs: "QUORATE_ETCD_REFERENCE and QUORATE_E2E_BASELINE",
+      takes: "15 min",
+      run: ["upstream/main.js"],
+    },
+    windows: {
+      does: "runs the built package on Node.js for Windows",
+      needs: "a registry, and Wine",
+      takes: "2 min",
+      run: ["windows/main.js"],
+    },
+  },
+};

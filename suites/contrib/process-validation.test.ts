@@ -1,0 +1,123 @@
+/** Gives each file of contrib/ to the program that will read it. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { LabCluster, spawnMember } from "@quorate/harness";
+import { findOnPath, freePort, notInstalled, request, tempFolder } from "@quorate/testkit";
+import { parse } from "yaml";
+import { CHART, COMPOSE_FILE, CONTRIB, kubernetesObjects } from "./testing/containers.ts";
+import { ControlPlane, pathOf, skipWithoutKubernetes } from "./testing/control-plane.ts";
+
+const ALERTS = join(CONTRIB, "prometheus/alerts.yaml");
+const ALERT_TESTS = join(CONTRIB, "prometheus/alerts.test.yaml");
+/** The tests that run the chart do not set these values. */
+const OTHER_VALUES = [
+  "replicas=7,image.pullSecrets={pull},spread.zones=none,spread.nodes=none,podSecurityContext.runAsUser=1000680000",
+  "nodeSelector.disk=ssd,tolerations[0].key=db,priorityClassName=high,serviceAccountName=db,podAnnotations.team=shop",
+  "tls.enabled=true,tls.peers=false,tls.memberSecret=a,tls.rootSecret=b,auth.enabled=true,auth.passwordSecret=c",
+  "audit.enabled=true,audit.output=volume,audit.strict=true,backup.extraArgs={--verify-interval=0}",
+  "networkPolicy.enabled=true,networkPolicy.clients[0].podSelector.matchLabels.team=shop",
+  "podLabels.team=shop,image.pullPolicy=Always,extraEnv[0].name=AWS_CA_BUNDLE,extraEnv[0].value=/ca/ca.crt",
+  "extraVolumes[0].name=ca,extraVolumes[0].configMap.name=ca",
+  "extraVolumeMounts[0].name=ca,extraVolumeMounts[0].mountPath=/ca",
+];
+
+type Rules = { readonly groups: readonly { readonly rules: readonly { alert: string; expr: string }[] }[] };
+
+function skipWithout(program: string, part: string): string | false {
+  return findOnPath(program) === undefined && notInstalled(program, part);
+}
+
+function succeed(program: string, ...args: readonly string[]): { readonly stderr: string } {
+  const result = spawnSync(program, args, { encoding: "utf8" });
+  assert.equal(result.status, 0, result.stdout + result.stderr);
+  return result;
+}
+
+describe("suites/contrib/validation", () => {
+  it("kube-apiserver accepts every object, strictly and under the restricted pod security level", {
+    skip: skipWithoutKubernetes(),
+  }, async (t) => {
+    const plane = await ControlPlane.start();
+    t.after(() => plane.stop());
+    const { stdout, stderr, exitCode } = await plane.helm(["template", "other", CHART, `--set=${OTHER_VALUES.join()}`]);
+    assert.equal(exitCode, 0, stderr);
+    for (const object of [...kubernetesObjects(), ...kubernetesObjects(stdout)]) await plane.apply(object);
+  });
+
+  it("the chart's checks are not misled by a failed rollback or upgrade", {
+    skip: skipWithoutKubernetes(),
+  }, async (t) => {
+    const plane = await ControlPlane.start();
+    t.after(() => plane.stop());
+    const helm = async (...args: string[]): Promise<void> => {
+      const { exitCode, stderr } = await plane.helm([...args, "--no-hooks"]);
+      assert.equal(exitCode, 0, stderr);
+    };
+    const deploy = (settings: string) =>
+      helm("upgrade", "--install", "quorate", CHART, `--set=backup.enabled=false,storage.size=1.5Gi,${settings}`);
+    await deploy("storage.size=1Gi");
+    const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+    for (const n of [0, 1, 2])
+      await plane.send("POST", pathOf("PersistentVolumeClaim"), { metadata: { name: `data-quorate-${n}` }, spec });
+    await plane.send("DELETE", `${pathOf("StatefulSet", "apps/v1")}/quorate`);
+    await deploy("replicas=3");
+    await assert.rejects(helm("rollback", "quorate", "1"), /Forbidden/);
+    await assert.rejects(deploy("storage.size=1Gi"), /storage has size 1536Mi/);
+    await deploy("replicas=3");
+
+    const [invalid, auth] = [
+      "podLabels.a=-",
+      "tls.enabled=true,tls.peers=false,auth.enabled=true,auth.passwordSecret=a",
+    ];
+    await assert.rejects(deploy(`${invalid},${auth}`), /is invalid/);
+    await assert.rejects(deploy(`${invalid},replicas=5`), /is invalid/);
+    await helm("uninstall", "quorate");
+    await assert.rejects(deploy("replicas=1"), /belong to 3 members/);
+    await deploy(auth);
+    await assert.rejects(deploy("replicas=3"), /before you turn off TLS/);
+  });
+
+  it("docker-compose accepts the Compose file without a warning", {
+    skip: skipWithout("docker-compose", "conda"),
+  }, () => {
+    assert.equal(succeed("docker-compose", "--file", COMPOSE_FILE, "config").stderr, "");
+  });
+
+  it("promtool accepts the alerts, and their tests pass", { skip: skipWithout("promtool", "system") }, () => {
+    succeed("promtool", "check", "rules", ALERTS);
+    succeed("promtool", "test", "rules", ALERT_TESTS);
+  });
+
+  it("every alert has a test, and names only series that a member or the backup reports", async (t) => {
+    const noRules = join(tempFolder(), "rules.yaml");
+    writeFileSync(noRules, "rules: []");
+    const optional = ["--audit-log=-", `--audit-policy=${noRules}`, `--limits=${noRules}`];
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: optional });
+    await (await cluster.place()).serveFor(t, [`--join=${cluster.clientUrls[0]}`, "--replica"]);
+    const ports = [cluster.members[0]!.place.clientPort, await freePort()];
+    const flags = [`--endpoints=127.0.0.1:${ports[0]}`, `--listen-metrics=127.0.0.1:${ports[1]}`];
+    const backup = spawnMember(
+      ["backup", "run", `--to=${cluster.root}/backup`, "--verify-interval=500ms", ...flags],
+      `${cluster.root}/backup.log`,
+    );
+    let metrics = "";
+    try {
+      await cluster.wait("a restore has been tested", () => backup.output().includes("Verified") || undefined);
+      for (const port of ports) metrics += (await request(port, "GET", "/metrics")).body;
+    } finally {
+      await backup.stop("SIGKILL");
+    }
+    const tests = readFileSync(ALERT_TESTS, "utf8");
+    for (const { alert, expr } of (parse(readFileSync(ALERTS, "utf8")) as Rules).groups.flatMap(({ rules }) => rules)) {
+      assert.ok(tests.includes(`alertname: ${alert}\n`), `${alert} has no test`);
+      const named = expr.match(/quorate_\w+(\{.*?\})?/g) ?? [];
+      assert.ok(named.length > 0, alert);
+      // A name alone selects a whole family, which may have labels.
+      const exists = (series: string): boolean => [`\n${series} `, `\n${series}{`].some((s) => metrics.includes(s));
+      for (const series of named) assert.ok(exists(series), `${alert}: there is no ${series}`);
+    }
+  });
+});

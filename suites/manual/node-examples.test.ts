@@ -1,0 +1,106 @@
+/**
+ * No example of the manual goes untested. Plain "```ts" blocks are compiled against the package's types and run against
+ * a member here; each must print what its `// prints` comments say. Shell blocks are run by `runPage`.
+ */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { before, describe, it } from "node:test";
+import { suiteCluster } from "@quorate/harness";
+import { type CodeBlock, manualBlocks, spawnNode, tempFolder } from "@quorate/testkit";
+import { ROOT } from "../common/root.ts";
+import { isForShell, PAGES, runPage } from "./run-page.ts";
+
+const SHELL_PAGES = ["README.md", "docs/migrate.md", "docs/replicas.md", ...PAGES.map((path) => relative(ROOT, path))];
+/** What docs/client.md says that its examples leave out. */
+const PRELUDE = `import { ClientError, compare, connect, op } from "quorate/client";
+await using db = await connect({ endpoints: ["127.0.0.1:2379"], connectTimeoutMs: 60_000, timeoutMs: 60_000 });
+`;
+const README_MEMBER = `ln -s '${join(ROOT, "bin")}' bin
+quorate --listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379 \\
+  --listen-peer-urls http://127.0.0.1:2380 --initial-advertise-peer-urls http://127.0.0.1:2380 \\
+  --initial-cluster default=http://127.0.0.1:2380 > member.log 2>&1 &
+until grep -qs 'ready to serve client requests' member.log; do kill -0 $!; sleep 0.1; done`;
+
+const isTypeScriptExample = ({ language, name, runBy, isOutput }: CodeBlock): boolean =>
+  language === "ts" && name === undefined && runBy === undefined && !isOutput;
+const hasOwnTest = ({ runBy }: CodeBlock): boolean =>
+  runBy !== undefined && readFileSync(join(ROOT, runBy), "utf8").includes(`examplesRunBy("${runBy}")`);
+
+describe("suites/manual/examples", () => {
+  const folder = tempFolder();
+  const examples = manualBlocks()
+    .filter(isTypeScriptExample)
+    .map(({ page, line, text }) => ({ title: `${page}:${line}`, file: `${page.replace(/\W/g, "-")}-${line}`, text }));
+  const cluster = suiteCluster({ mode: "spawned", size: 1 });
+  let compiled: { readonly status: number | null; readonly stdout: string };
+  before(() => {
+    mkdirSync(join(folder, "node_modules"));
+    symlinkSync(ROOT, join(folder, "node_modules/quorate"), "junction");
+    for (const { file, text } of examples) {
+      const program = text.startsWith("import ") ? text : PRELUDE + text;
+      assert.ok(!/connect\(\)/.test(program), "an example names its endpoints, so that they can be replaced");
+      writeFileSync(
+        join(folder, `${file}.mts`),
+        program.replace(/\b[23]?2379\b/g, `${cluster.members[0]?.place.clientPort}`),
+      );
+    }
+    const flags = ["--strict", "--module", "nodenext", "--target", "es2022", "--skipLibCheck"];
+    const types = ["--types", "node", "--typeRoots", join(ROOT, "node_modules/@types")];
+    const args = [join(ROOT, "node_modules/typescript/bin/tsc"), ...flags, ...types];
+    const files = examples.map(({ file }) => `${file}.mts`);
+    compiled = spawnSync(process.execPath, [...args, ...files], { cwd: folder, encoding: "utf8" });
+  });
+
+  it("adds a read replica as docs/replicas.md says", async () => {
+    const frame = { before: README_MEMBER, after: "" };
+    const { failure, output } = await runPage(join(ROOT, "docs/replicas.md"), "", [], frame);
+    assert.equal(failure, undefined);
+    assert.match(output, /\tr1\tstarted\treplica\t/);
+  });
+
+  it("runs every code block, or finds `<!-- run by FILE -->` or `<!-- output -->` above it", () => {
+    const untested = manualBlocks()
+      .filter((block) => !(isForShell(block) && SHELL_PAGES.includes(block.page)))
+      .filter((block) => !isTypeScriptExample(block) && !hasOwnTest(block) && !block.isOutput)
+      .map(({ page, line }) => `${page}:${line}`);
+    assert.deepEqual(untested, []);
+  });
+
+  it("explains every error code of the client", () => {
+    const source = readFileSync(join(ROOT, "packages/client/src/core/errors.ts"), "utf8");
+    const codes = [...source.matchAll(/^ {2}\| "(\w+)"/gm)].map(([, code]) => `\`${code}\``);
+    const table =
+      readFileSync(join(ROOT, "docs/client.md"), "utf8")
+        .match(/^\| `[^|]*/gm)
+        ?.join() ?? "";
+    assert.ok(codes.length > 0);
+    assert.deepEqual(
+      codes.filter((code) => !table.includes(code)),
+      [],
+    );
+  });
+
+  it("compiles the TypeScript examples", () => {
+    assert.ok(examples.length > 0);
+    assert.equal(compiled.status, 0, compiled.stdout);
+  });
+
+  for (const { title, file, text } of examples) {
+    it(`${title} prints what it says`, async () => {
+      const { exited, output } = spawnNode([`${file}.mjs`], join(folder, `${file}.log`), folder);
+      const expected = [...text.matchAll(/\/\/ prints (.*)/g)].map(([, line]) => `${line}\n`).join("");
+      assert.deepEqual([(await exited).code, output()], [0, expected]);
+    });
+  }
+
+  it("runs the README's commands without etcdctl", async () => {
+    const { blocks, failure } = await runPage(join(ROOT, "README.md"), join(ROOT, "bin/quorate"), [], {
+      before: README_MEMBER,
+      after: "",
+    });
+    assert.equal(failure, undefined);
+    assert.ok(blocks > 0);
+  });
+});

@@ -1,0 +1,60 @@
+/** Every command that CI, the workflows and the pages name must exist. */
+import assert from "node:assert/strict";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { pathToFileURL } from "node:url";
+import { commandOutput, runCommand } from "@quorate/testkit";
+import { parse } from "yaml";
+import { SUITES } from "./catalogue.ts";
+import { ROOT } from "./common/root.ts";
+
+const { BENCHMARKS } = await import(pathToFileURL(join(ROOT, "bench/dist/catalogue.js")).href);
+const read = (path) => readFileSync(join(ROOT, path), "utf8");
+const jobsOf = (workflow) => parse(read(`.github/workflows/${workflow}.yml`)).jobs;
+const MAIN = join(import.meta.dirname, "main.js");
+
+describe("suites/catalogue", () => {
+  it("has a program for each entry, and an entry for each folder", () => {
+    for (const { base, entries } of [SUITES, BENCHMARKS])
+      for (const { run } of Object.values(entries)) assert.ok(existsSync(new URL(run[0], base)), run[0]);
+    const others = readdirSync(join(ROOT, "suites")).filter((name) => !name.includes(".") && !(name in SUITES.entries));
+    assert.deepEqual(others, ["common", "dist"]);
+  });
+
+  it("lists the suites, passes arguments and exit codes on, and refuses an unknown name", async () => {
+    assert.match(await commandOutput(process.execPath, [MAIN]), /^mixed +migrates.*\n +takes 30 min; needs .*etcd$/m);
+    const files = await commandOutput(process.execPath, [MAIN, "h2spec", "--list"]);
+    assert.equal(files.trim(), "packages/grpc/src/node-h2spec.test.ts");
+    for (const [args, message] of [
+      [["constructor"], /^unknown name "constructor"\n\nusage: /],
+      [["damage", "--count=0"], /^--count must be a whole number/],
+    ]) {
+      const { exitCode, stderr } = await runCommand(process.execPath, [MAIN, ...args]);
+      assert.equal(exitCode, 2);
+      assert.match(stderr, message);
+    }
+  });
+
+  it("has a workflow that runs what the README says", () => {
+    const runs = Object.values(jobsOf("ci")).map(({ steps }) => steps.flatMap(({ run }) => run ?? []));
+    assert.deepEqual(runs, [["npm install", "npm test"], [".ci/run"]]);
+  });
+
+  it("has every script, suite and benchmark that CI and the pages name", () => {
+    const { scripts } = JSON.parse(read("package.json"));
+    const docs = readdirSync(join(ROOT, "docs"), { recursive: true }).filter((name) => name.endsWith(".md"));
+    const texts = [
+      read(".ci/run").replace(/^ *dose /gm, "npm run suite -- "),
+      ...jobsOf("nightly").suite.strategy.matrix.script.map((script) => `npm run ${script}`),
+      ...["README.md", "CONTRIBUTING.md", ...docs.map((name) => `docs/${name}`)].map(read),
+    ];
+    const commands = [...texts.join("\n").matchAll(/npm run (?:-s |--silent )?([\w:]+)(?: -- ([a-z][\w-]*))?/g)];
+    assert.ok(commands.length > 50);
+    for (const [command, script, name] of commands) {
+      const catalogue = [SUITES, BENCHMARKS].find((one) => one.script === script);
+      assert.ok(script in scripts, command);
+      if (catalogue !== undefined && name !== undefined) assert.ok(name in catalogue.entries, command);
+    }
+  });
+});

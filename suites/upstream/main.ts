@@ -1,0 +1,66 @@
+/**
+ * `npm run suite -- upstream [PATTERN] [--subject BIN] [--lanes N]`: runs etcd's own end-to-end suite on this
+ * server, and compares with the tests that etcd passes. Prints each failed test with its log, and a summary.
+ */
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { ROOT } from "../common/root.ts";
+import { evaluate, PASSED_BY_UPSTREAM, readBaseline, readExplained } from "./evaluate.ts";
+import { Suite } from "./suite.ts";
+
+const SHARED = join(ROOT, "../shared");
+const BUILDER = process.env["QUORATE_ETCD_REFERENCE"] ?? join(SHARED, "tools/etcd-reference");
+const BASELINE = process.env["QUORATE_E2E_BASELINE"] ?? join(SHARED, "spec/e2e-baseline.txt");
+const FOLDER = process.env["QUORATE_E2E_DIR"] ?? join(ROOT, "node_modules/.cache/etcd-e2e");
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { subject: { type: "string" }, lanes: { type: "string" } },
+});
+
+/** They allow 150 ms under a load that takes all cores, so they run alone. */
+const MEASURES_TIME = /^TestWatchDelay/;
+
+async function runAll(suite: Suite, names: readonly string[]): Promise<ReadonlyMap<string, boolean>> {
+  const results = new Map<string, boolean>();
+  const waiting = names.filter((name) => !MEASURES_TIME.test(name));
+  const runLane = async (): Promise<void> => {
+    for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
+      const hasPassed = await suite.run(name);
+      results.set(name, hasPassed);
+      if (!hasPassed) console.log(`FAIL ${name}  ${suite.logOf(name)}`);
+    }
+  };
+  const lanes = suite.hasOwnNetworks ? Number(values.lanes ?? availableParallelism()) : 1;
+  await Promise.all(Array.from({ length: lanes }, runLane));
+  waiting.push(...names.filter((name) => MEASURES_TIME.test(name)));
+  await runLane();
+  return results;
+}
+
+async function main(): Promise<boolean> {
+  const missing = [BUILDER, BASELINE].find((path) => !existsSync(path));
+  if (missing !== undefined) {
+    console.log(`SKIPPED: there is no ${missing}`);
+    return true;
+  }
+  mkdirSync(FOLDER, { recursive: true });
+  console.log("building etcd's end-to-end suite, which takes minutes the first time ...");
+  if (spawnSync(BUILDER, ["e2e", FOLDER], { stdio: "inherit" }).status !== 0) return false;
+  const suite = new Suite(FOLDER, values.subject ?? join(ROOT, "bin/quorate"));
+  try {
+    const wanted = new Set([...readBaseline(readFileSync(BASELINE, "utf8")), ...PASSED_BY_UPSTREAM]);
+    const names = suite.list(positionals[0] ?? ".").filter((name) => wanted.has(name));
+    const page = readFileSync(join(ROOT, "docs/divergence.md"), "utf8");
+    const { hasPassed, lines } = evaluate(await runAll(suite, names), readExplained(page));
+    for (const line of lines) console.log(line);
+    return hasPassed;
+  } finally {
+    suite.close();
+  }
+}
+
+process.exitCode = (await main()) ? 0 : 1;
