@@ -20,6 +20,13 @@ describe("tools/test-levels", () => {
     assert.deepEqual([...new Set([...(await listed()), ...(await listed("--rest"))])].sort(), tests);
   });
 
+  it("runs each file that starves a member alone, and has none of them in the sample", async () => {
+    const [alone, others, sample] = [await listed("--alone"), await listed("--all", "--no-alone"), await listed()];
+    assert.deepEqual([...alone, ...others].sort(), tests);
+    for (const file of others) assert.ok(!/\bstarve\(/.test(sources.get(file).code), file);
+    for (const file of alone) assert.ok(!sample.includes(file), file);
+  });
+
   it("names only files that exist", () => {
     for (const file of [...SAMPLED, ...NOT_SAMPLED]) assert.ok(tests.includes(file), file);
   });
@@ -34,7 +41,7 @@ describe("tools/test-levels", () => {
   });
 
   for (const [argument, message] of [
-    ["--seed=x", /^--seed needs a whole number, not "x"/],
+    ["--seed=x", /^--seed needs a whole number or "random", not "x"/],
     ["mistyped", /^no test file has "mistyped" in its path/],
     ["--name=(", /^Invalid regular expression/],
     ["--expect-skips=missing", /^ENOENT.*missing/],

@@ -1,26 +1,21 @@
 /** `npm test`: selects compiled tests, runs them in child processes, and reports. test-options.ts has the usage. */
-import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { run } from "node:test";
-import { pathToFileURL } from "node:url";
 import { messageOf } from "@quorate/base";
-import { drawSeed, hideExtraCas, PROGRAMS_FOLDER, tempFolder } from "@quorate/testkit";
-import { LoadAwareTimeout } from "./load-aware-timeout.ts";
+import { hideExtraCas, PROGRAMS_FOLDER, tempFolder } from "@quorate/testkit";
 import { dependsOnNodeVersion } from "./node-version.ts";
 import { toSourceLines } from "./source-lines.ts";
-import { compiledOf, findTestFiles, needsOwnProcess, planProcesses, type TestProcess } from "./test-files.ts";
-import { type Priority, runInLanes } from "./test-lanes.ts";
+import { compiledOf, findTestFiles, needsOwnProcess, planProcesses, runsAlone } from "./test-files.ts";
+import { runInLanes } from "./test-lanes.ts";
 import { isInLevel } from "./test-levels.ts";
 import { readTestOptions, type TestOptions, USAGE } from "./test-options.ts";
+import { runProcess } from "./test-process.ts";
 import { TestReport } from "./test-report.ts";
+import { type FileTimes, timesTable } from "./test-times.ts";
 import { IN_PRODUCT } from "./tidy/layers.ts";
 import { ROOT, readSources } from "./tidy/repository.ts";
 
-/** A test process may take this long before it counts as hung, on a machine without other work. */
-const TIMEOUT_MS = 360_000;
-/** A process with this niceness gets a tenth of the time that a normal one gets, on a busy processor. */
-const LOW_NICENESS = 10;
+const TIMES_FOLDER = "data-test-times";
 /** Matches the code of a test that tries many random inputs, or starts a process. */
 const IS_COSTLY = /\b(withSeed|drawSeed|fuzz|startEtcd)\(|"(fast-check|node:child_process)"/;
 
@@ -33,7 +28,7 @@ else process.exitCode = (await runSelected()) ? 0 : 1;
 
 function optionsOrExit(): TestOptions {
   try {
-    const given = readTestOptions(process.argv.slice(2));
+    const given = readTestOptions(process.argv.slice(2), process.env);
     for (const word of given.words)
       if (!allFiles.some((file) => hasInPath(file, word))) throw new Error(`no test file has "${word}" in its path`);
     return given;
@@ -50,6 +45,7 @@ function select(files: readonly string[]): string[] {
   return files
     .filter((file) => words.length === 0 || words.some((word) => hasInPath(file, word)))
     .filter((file) => sources === undefined || dependsOnNodeVersion(file, sources))
+    .filter((file) => options.alone === undefined || runsAlone(file) === options.alone)
     .filter((file) => isInLevel(file, level) && (!unit || isUnitTest(file)));
 }
 
@@ -66,25 +62,37 @@ async function runSelected(): Promise<boolean> {
   prepareEnvironment(process.env);
   const processes = planProcesses(selected);
   const report = new TestReport({
-    processes: processes.computing.length + processes.others.length,
+    processes: Object.values(processes).flat().length,
     expectedSkips: options.expectedSkips,
     print: (line) => console.log(toSourceLines(line)),
   });
-  const what = `${selected.length} of ${allFiles.length} test files on Node ${process.version} with --seed=${process.env["SEED"]}`;
+  const what = `${selected.length} of ${allFiles.length} test files on Node ${process.version} with --seed=${options.seed}`;
   console.log(`Running ${what}`);
-  await runInLanes(processes, (next, priority) => runProcess(next, priority, report));
+  const times: FileTimes[] = [];
+  await runInLanes(processes, async (next, priority) => {
+    times.push(...(await runProcess(next, priority, options, report)));
+  });
   const leftOut = [
     "Left out: most tests of real clusters, the long simulations, and all that need etcd, a browser or another program.",
     "To run every file: .ci/install && npm run test:all. To run some: npm test -- WORD (see npm test -- --help).",
   ];
   return report.finish([
+    ...(times.length > 1 ? [`The slowest files (${saveTimes(times)} has all):`, ...timesTable(times)] : []),
     `Ran ${what} in ${Math.round(process.uptime())} s.`,
     ...(options.level === "sample" ? leftOut : []),
   ]);
 }
 
+/** Returns the file's path. CI makes several runs, so each kind of selection has a file of its own. */
+function saveTimes(times: readonly FileTimes[]): string {
+  const path = `${TIMES_FOLDER}/${options.alone === true ? "alone" : options.level}.txt`;
+  mkdirSync(join(ROOT, TIMES_FOLDER), { recursive: true });
+  writeFileSync(join(ROOT, path), `${timesTable(times, times.length).join("\n")}\n`);
+  return path;
+}
+
 function prepareEnvironment(env: NodeJS.ProcessEnv): void {
-  env["SEED"] = options.seed ?? `${drawSeed()}`;
+  env["SEED"] = options.seed;
   if (options.fuzz !== undefined) env["FUZZ_CASES"] = options.fuzz;
   if (options.rewrite === true) env["REWRITE"] = "1";
   if (options.long === true) env["LONG"] = "1";
@@ -93,39 +101,4 @@ function prepareEnvironment(env: NodeJS.ProcessEnv): void {
   // The tests start the same programs thousands of times. Node 22 and later then compile them only once.
   env["NODE_COMPILE_CACHE"] ??= tempFolder();
   hideExtraCas(env);
-}
-
-async function runProcess({ name, files }: TestProcess, priority: Priority, report: TestReport): Promise<void> {
-  const startMs = performance.now();
-  const isSlowed = priority === "low" || options.long === true || options.fuzz !== undefined;
-  const timeout = new LoadAwareTimeout(TIMEOUT_MS * (isSlowed ? 10 : 1));
-  const stream = run({
-    files: [entryPoint(files, priority)],
-    signal: timeout.signal,
-    ...(options.name === undefined ? {} : { testNamePatterns: [options.name] }),
-  });
-  stream.on("test:pass", (event) => report.passed(name, event));
-  stream.on("test:fail", (event) => report.failed(name, event));
-  stream.on("test:stdout", (event) => report.printed(event.message));
-  stream.on("test:stderr", (event) => report.printed(event.message));
-  // Node reports an error that is thrown after its test has ended only as a diagnostic, and fails the whole file.
-  stream.on("test:diagnostic", ({ message }) => {
-    if (/asynchronous activity/.test(message)) report.printed(`${name}: ${message}`);
-  });
-  stream.resume();
-  await once(stream, "end");
-  timeout.stop();
-  report.ended(name, performance.now() - startMs);
-}
-
-/** Returns the path of a module that runs the test files at this priority. */
-function entryPoint(files: readonly string[], priority: Priority): string {
-  const compiled = files.map((file) => join(ROOT, compiledOf(file)));
-  if (compiled.length === 1 && priority === "normal") return compiled[0]!;
-  const lines = compiled.map((path) => `import ${JSON.stringify(pathToFileURL(path).href)};`);
-  if (priority === "low")
-    lines.push('import os from "node:os";', `os.setPriority(Math.max(os.getPriority(), ${LOW_NICENESS}));`);
-  const path = join(tempFolder(), "tests.mjs");
-  writeFileSync(path, lines.join("\n"));
-  return path;
 }

@@ -1,10 +1,11 @@
 /** Finds the test files, and plans the processes that run them. A test file is named by its source's path. */
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, relative, sep } from "node:path";
 import type { TestProcesses } from "./test-lanes.ts";
 import { ROOT } from "./tidy/repository.ts";
 
 export type TestProcess = { readonly name: string; readonly files: readonly string[] };
+type Lane = keyof TestProcesses<TestProcess>;
 
 /** Tests that use files, sockets or processes say so in their name, as the code does. */
 const TOUCHES_NODE = /\/(node-|process-)[^/]*$|-main\.test\.ts$/;
@@ -14,6 +15,8 @@ const ONLY_COMPUTES = [
   /^packages\/storage\/src\/wal\/(?!node-|process-)[^/]+$/,
   /\/node-sim-(seeds|regressions)\.test\.ts$/,
 ];
+/** A file whose outcome depends on getting the processor says so in its first comment, with the reason. */
+const RUNS_ALONE = /^ \* Runs alone: \S/m;
 /** Slow files go first, so that none is left running alone at the end. */
 const IS_SLOW = /\/(process-|node-sim-|install\/node-)[^/]*$/;
 
@@ -34,9 +37,19 @@ export function needsOwnProcess(file: string): boolean {
   return TOUCHES_NODE.test(file);
 }
 
+export function runsAlone(file: string): boolean {
+  return RUNS_ALONE.test(readFileSync(join(ROOT, file), "utf8"));
+}
+
 export function planProcesses(files: readonly string[]): TestProcesses<TestProcess> {
-  const onlyComputes = (file: string): boolean => ONLY_COMPUTES.some((kind) => kind.test(file));
-  return { computing: group(files.filter(onlyComputes)), others: group(files.filter((file) => !onlyComputes(file))) };
+  const lanes: Record<Lane, string[]> = { alone: [], computing: [], others: [] };
+  for (const file of files) lanes[laneOf(file)].push(file);
+  return { alone: group(lanes.alone), computing: group(lanes.computing), others: group(lanes.others) };
+}
+
+function laneOf(file: string): Lane {
+  if (runsAlone(file)) return "alone";
+  return ONLY_COMPUTES.some((kind) => kind.test(file)) ? "computing" : "others";
 }
 
 /** The pure tests of a package share a process, because starting one costs more than most of them do. */

@@ -11,7 +11,7 @@ async function runAll(computing: readonly string[], others: readonly string[]) {
   const running = { normal: 0, low: 0 };
   const most = { normal: 0, low: 0 };
   await runInLanes(
-    { computing, others },
+    { alone: [], computing, others },
     async (file, priority) => {
       started[priority].push(file);
       most[priority] = Math.max(most[priority], ++running[priority]);
@@ -42,7 +42,11 @@ describe("tools/test-lanes", () => {
       return () => {};
     };
     const run = () => new Promise((end) => ends.push(end));
-    const all = runInLanes({ computing: [], others: named("other", MAX_RUNNING + MIN_RUNNING + 1) }, run, watch);
+    const all = runInLanes(
+      { alone: [], computing: [], others: named("other", MAX_RUNNING + MIN_RUNNING + 1) },
+      run,
+      watch,
+    );
     for (let i = 0; i < 2 * MAX_RUNNING; i++) onSpare();
     for (const running of [MAX_RUNNING, MIN_RUNNING, 1]) {
       assert.equal(await promiseState(all), "pending");
@@ -50,6 +54,28 @@ describe("tools/test-lanes", () => {
       for (const end of ends.splice(0)) end();
     }
     await all;
+  });
+
+  it("runs nothing beside a file that needs the processor, even if there is spare time", async () => {
+    const events = [];
+    let onSpare = () => {};
+    const processes = {
+      alone: ["a", "b"],
+      computing: named("computing", 9),
+      others: named("other", 2 * MIN_WAITING_FOR_LOW),
+    };
+    const run = async (file, priority) => {
+      events.push(`${file} starts, ${priority}`);
+      await nextTurn();
+      onSpare();
+      events.push(`${file} ends`);
+    };
+    await runInLanes(processes, run, (listener) => {
+      onSpare = listener;
+      return () => {};
+    });
+    assert.equal(events.length, 2 * Object.values(processes).flat().length);
+    assert.deepEqual(events.slice(-4), ["a starts, normal", "a ends", "b starts, normal", "b ends"]);
   });
 
   it("gives no file of a short run a low priority", async () => {

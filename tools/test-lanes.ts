@@ -12,8 +12,10 @@ const MIN_SPARE_SHARE = 0.35;
 
 export type Priority = "normal" | "low";
 
-/** Both lists run in order. */
+/** Each list runs in order. */
 export type TestProcesses<T> = {
+  /** These fail if they do not get the processor. They run at the end, one at a time. */
+  readonly alone: readonly T[];
   /** These have no deadline and read no clock, so they pass however slowly they run. */
   readonly computing: readonly T[];
   readonly others: readonly T[];
@@ -48,6 +50,7 @@ export async function runInLanes<T>(
   // The loop also visits the lanes that are added while it waits.
   for (const lane of lanes) await lane;
   stop();
+  for (const next of processes.alone) await run(next, "normal");
 }
 
 /** Calls `onSpare` after each period in which the processors had time to spare. Returns a function that stops it. */

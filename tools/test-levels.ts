@@ -23,6 +23,7 @@ export const SAMPLED: readonly string[] = [
   "packages/raftexample/src/testing/node-trace-run.test.ts",
   "packages/rafthttp/src/node-transport.test.ts",
   "packages/server/src/tests/process-failures.test.ts",
+  "packages/sim/src/node-sim-regressions.test.ts",
   "packages/sim/src/node-sim-seeds.test.ts",
 ];
 

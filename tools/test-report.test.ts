@@ -15,12 +15,12 @@ describe("tools/test-report", () => {
     for (const process of ["a", "b", "a"]) report.passed(process, event("runs"));
     report.passed("a", event("a suite", { details: { type: "suite" } }));
     report.failed("b", event("breaks", { details: { error: new Error("why") } }));
-    report.ended("b", 1_500);
-    report.ended("a", 20_000);
+    report.ended("b", { wallMs: 1_500, cpuMs: 2_000 });
+    report.ended("a", { wallMs: 20_000, cpuMs: 300 });
     assert.deepEqual(lines, [
       "FAIL  breaks\n      b\n      why",
-      "[ 1/12] FAIL b: 1 passed, 1 failed (1.5 s)",
-      "[ 2/12] ok   a: 2 passed (20.0 s)",
+      "[ 1/12] FAIL b: 1 passed, 1 failed (1.5 s, CPU 2.0 s)",
+      "[ 2/12] ok   a: 2 passed (20.0 s, CPU 0.3 s)",
     ]);
     assert.equal(report.finish(), false);
   });

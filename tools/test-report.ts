@@ -1,12 +1,15 @@
 /** Turns the events of Node's test runner into a report: a line for each process, and a short summary. */
 import { inspect } from "node:util";
+import type { Times } from "./test-times.ts";
 
 /** The part of Node's event type that is used here. */
 export type TestEvent = {
   readonly name: string;
+  readonly file?: string | undefined;
   readonly nesting: number;
   readonly skip?: string | boolean | undefined;
   readonly details: {
+    readonly duration_ms: number;
     readonly type?: string | undefined;
     readonly error?: Error & { readonly failureType?: string; readonly signal?: string | null };
   };
@@ -57,13 +60,15 @@ export class TestReport {
     this.#options.print(indent(text.trimEnd()));
   }
 
-  ended(process: string, ms: number): void {
+  ended(process: string, { wallMs, cpuMs }: Times): void {
     const { processes, print } = this.#options;
     const { passed, failed, skipped } = this.#counts.get(process) ?? noCounts();
     const progress = `${++this.#ended}`.padStart(`${processes}`.length);
     const more = `${failed > 0 ? `, ${failed} failed` : ""}${skipped > 0 ? `, ${skipped} skipped` : ""}`;
     const outcome = `${failed > 0 ? "FAIL" : "ok  "} ${process}: ${passed} passed${more}`;
-    print(`[${progress}/${processes}] ${outcome} (${(ms / 1_000).toFixed(1)} s)`);
+    print(
+      `[${progress}/${processes}] ${outcome} (${(wallMs / 1_000).toFixed(1)} s, CPU ${(cpuMs / 1_000).toFixed(1)} s)`,
+    );
   }
 
   /** Prints the summary, with `notes` before the totals. Returns true if at least one test passed and none failed. */

@@ -18,24 +18,24 @@ jobs:
         node: [24]
         include:
           - node: 20
-            script: test:all -- --expect-skips .ci/skips/rights --expect-skips .ci/skips/node-20
+            script: test:all -- --seed=random --expect-skips .ci/skips/rights --expect-skips .ci/skips/node-20
           - node: 22
-            script: test:all -- --expect-skips .ci/skips/rights
+            script: test:all -- --seed=random --expect-skips .ci/skips/rights
         script:
-          - test -- --long --expect-skips .ci/skips/rights
+          - test -- --long --seed=random --expect-skips .ci/skips/rights
           - sim -- --seeds 2000
           - suite -- artifacts
           - suite -- clients --slow
           - suite -- damage
           - suite -- failover
-          - suite -- fuzz
+          - suite -- fuzz --seed=random
           - suite -- install
           - suite -- mixed
           - suite -- mutants
           - suite -- overload
           - suite -- repair
           - suite -- restores
-          - suite -- schedules
+          - suite -- schedules --seed=random
           - suite -- services
           - suite -- windows
           - bench -- micro
