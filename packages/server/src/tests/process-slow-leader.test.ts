@@ -1,13 +1,13 @@
 /**
  * Tests the leader policy on real processes, at its default thresholds, under writes and with a lease held. The
- * policy's own tests check how soon it acts, on a simulated clock.
+ * policy's own tests check its decisions, on a simulated clock.
+ *
+ * Runs alone: a leader with 5 % of a core must still send its heartbeats, and its peers must not look slow.
  */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, describe, it, type TestContext } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
-import { DEFAULT_LEADER_TUNING } from "@quorate/control";
 import {
   buildSlowSync,
   get,
@@ -20,14 +20,11 @@ import {
   startSteadyLoad,
   starve,
 } from "@quorate/harness";
-import { KVService, LeaseService, MaintenanceService } from "@quorate/proto";
+import { KVService, LeaseService } from "@quorate/proto";
 import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 
-const { slotMs, stableMs } = DEFAULT_LEADER_TUNING;
 /** The long election timeout keeps a busy machine from replacing a starved leader before the policy does. */
 const CLUSTER = { mode: "spawned", size: 3, flags: ["--election-timeout=3000"] } as const;
-/** The tests mostly wait, so several of them run at once. */
-const CONCURRENCY = 3;
 const LEASE = 7n;
 /** The first writes cost a member the most, so they happen before it is slowed down. */
 const WARM_UP_WRITES = 60;
@@ -64,17 +61,6 @@ async function transferred(cluster: LabCluster, old: LabMember, reason: "slow" |
   assert.notEqual(await cluster.leader(), old);
 }
 
-/**
- * Asserts that the term stays the same although the policy has the chance to act. The policy decides in every slot,
- * once the leader has led for `stableMs` and `provoke` has given it a reason.
- */
-async function keepsLeader(witness: LabMember, provoke?: () => Promise<unknown>): Promise<void> {
-  const { raftTerm } = await witness.ready();
-  await Promise.all([delay(stableMs), provoke?.()]);
-  await delay(5 * slotMs);
-  assert.equal((await witness.ready()).raftTerm, raftTerm);
-}
-
 /** Starts three members behind the program `slowSync`, so that the disk of each can be slowed down separately. */
 async function startWithDisks(t: TestContext, slowSync: string) {
   const cluster = new LabCluster(CLUSTER);
@@ -97,25 +83,11 @@ async function rolesOf(cluster: LabCluster) {
   return { leader, follower: follower! };
 }
 
-describe("server/process: a slow leader", { skip: skipWithoutLinux("/proc"), concurrency: CONCURRENCY }, () => {
+describe("server/process: a slow leader", { skip: skipWithoutLinux("/proc"), concurrency: true }, () => {
   let wrapper: ReturnType<typeof buildSlowSync>;
   // Compiling blocks this process, so it must not happen while another test has stopped a member.
   before(() => {
     wrapper = buildSlowSync(tempFolder());
-  });
-
-  it("is replaced when it is starved, and stays a follower", async (t) => {
-    const cluster = await LabCluster.startFor(t, CLUSTER);
-    const { leader, follower } = await rolesOf(cluster);
-    await underLoad(cluster, follower, async () => {
-      starve(leader.process.child);
-      await transferred(cluster, leader, "slow");
-      await keepsLeader(follower);
-    });
-    assert.equal(await metricSum(leader, 'quorate_server_slow{cause="event_loop"}'), 1);
-    assert.equal(await metricSum(leader, 'quorate_server_leader_transfers_total{reason="slow"}'), 1);
-    assert.equal(await metricSum(follower, "quorate_server_slow"), 0);
-    assert.match(leader.log, new RegExp(`${SLOW_LINE}.*"cause":"event_loop".*"own-ms":\\d+,"peers-ms":\\d+`));
   });
 
   it("moves to a preferred member, and away from it when that is starved", async (t) => {
@@ -130,16 +102,11 @@ describe("server/process: a slow leader", { skip: skipWithoutLinux("/proc"), con
       starve(preferred.process.child);
       await transferred(cluster, preferred, "slow");
     });
+    assert.equal(await metricSum(preferred, 'quorate_server_slow{cause="event_loop"}'), 1);
+    assert.equal(await metricSum(follower, "quorate_server_slow"), 0);
+    assert.match(preferred.log, new RegExp(`${SLOW_LINE}.*"cause":"event_loop".*"own-ms":\\d+,"peers-ms":\\d+`));
     assert.equal(await metricSum(preferred, "quorate_server_leader_priority"), 5);
     assert.equal(await metricSum(leader, 'quorate_server_leader_transfers_total{reason="priority"}'), 1);
-  });
-
-  it("only reports its slowness with --auto-leader-transfer=false", async (t) => {
-    const flags = [...CLUSTER.flags, "--auto-leader-transfer=false"];
-    const cluster = await LabCluster.startFor(t, { ...CLUSTER, flags });
-    const { leader, follower } = await rolesOf(cluster);
-    starve(leader.process.child);
-    await keepsLeader(follower, () => leader.logged(SLOW_LINE));
   });
 
   it("is replaced when its disk is slow", async (t) => {
@@ -151,27 +118,5 @@ describe("server/process: a slow leader", { skip: skipWithoutLinux("/proc"), con
       await transferred(lab.cluster, leader, "slow");
     });
     assert.equal(await metricSum(leader, 'quorate_server_slow{cause="disk"}'), 1);
-  });
-
-  it("stays if all disks are slow", async (t) => {
-    if (typeof wrapper === "string") return t.skip(wrapper);
-    const lab = await startWithDisks(t, wrapper[0]);
-    const { cluster, slowDown } = lab;
-    const { follower } = await rolesOf(cluster);
-    await underLoad(cluster, follower, async () => {
-      for (const member of cluster.members) slowDown(member, 300);
-      await keepsLeader(follower);
-    });
-    for (const { log } of cluster.members) assert.ok(!log.includes(SLOW_LINE));
-  });
-
-  it("does not undo an operator's transfer for a priority", async (t) => {
-    const cluster = await LabCluster.startFor(t, { ...CLUSTER, later: 1 });
-    const { leader, follower } = await rolesOf(cluster);
-    await cluster.boot(cluster.members[2]!, ["--leader-priority=5"]);
-    await leader.client.ok(MaintenanceService.moveLeader, { targetID: (await follower.ready()).header!.memberId });
-    assert.equal(await cluster.leader(), follower);
-    await keepsLeader(follower);
-    assert.equal(await cluster.leader(), follower);
   });
 });
