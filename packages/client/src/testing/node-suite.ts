@@ -1,6 +1,6 @@
 /**
- * The frame of the client suite: each test body runs against every server, over every transport. `CLIENT_SUITE=3.5,3.7`
- * selects servers, and `CLIENT_SUITE=quorate` only ours.
+ * The frame of the client suite: each test body runs against Quorate over both transports, and against two versions of
+ * etcd over one each. `CLIENT_SUITE=3.5,3.7` selects servers and runs each over both; `CLIENT_SUITE=quorate` only ours.
  */
 import assert from "node:assert/strict";
 import { before, describe, it, type TestContext } from "node:test";
@@ -39,6 +39,7 @@ const TRANSPORTS: readonly Transport[] = [
   { name: "gRPC", connect },
   { name: "fetch", connect: connectWithFetch },
 ];
+const ETCD_TRANSPORTS: Readonly<Record<string, string>> = { "3.5": "fetch", "3.7": "gRPC" };
 
 export const PATIENT_MS = 60_000;
 /** The TTL of what must not expire during a test. */
@@ -55,8 +56,13 @@ export function forEachTarget(title: string, body: (target: Target) => void): vo
   for (const server of SERVERS.filter(({ name }) => isSelected(name))) {
     const label = `${title}: ${server.program === undefined ? "Quorate" : `etcd ${server.name}`}`;
     if (server.skip !== false) describe(label, () => void it("all tests", { skip: server.skip }));
-    else for (const one of TRANSPORTS) describe(`${label}, ${one.name}`, () => body(targetOf(server, one)));
+    else for (const one of transportsOf(server)) describe(`${label}, ${one.name}`, () => body(targetOf(server, one)));
   }
+}
+
+function transportsOf(server: Server): readonly Transport[] {
+  const only = process.env["CLIENT_SUITE"] === undefined ? ETCD_TRANSPORTS[server.name] : undefined;
+  return TRANSPORTS.filter(({ name }) => only === undefined || name === only);
 }
 
 function targetOf({ name, program }: Server, transport: Transport): Target {
