@@ -12,7 +12,7 @@ describe("control/force-new-cluster", () => {
     assert.equal(hasStateToForce(1n, { snapshot: undefined, entries: [] }), false);
     const log = { snapshot: { metadata: { confState: { voters: [1n], learners: [2n] } } }, entries: [] };
     assert.ok(hasStateToForce(1n, log) && hasStateToForce(2n, log));
-    assert.throws(() => hasStateToForce(3n, log), { code: "BadCluster" });
+    assert.throws(() => hasStateToForce(3n, log), { code: "BadCluster", message: /refused: .* does not list it/ });
   });
 
   it("keeps what may have been acknowledged and removes everybody else", () => {

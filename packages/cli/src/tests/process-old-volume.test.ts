@@ -58,8 +58,9 @@ describe("cli/process-old-volume", () => {
     for (const member of members) await member.stop();
     await cluster.boot(forced, ["--force-new-cluster"]);
     await forced.ready();
+    await forced.client.ok(KVService.put, put("a", "forced"));
     await cluster.boot(old);
-    await logs(old, /refusing members of another history/);
+    await logs(old, /refusing members of another history.*begun by --force-new-cluster/);
     await logs(old, /ready to serve/);
     await old.waitAlive("it refuses a read", () =>
       old.client.ok(KVService.range, LOCAL_READ).then(
@@ -79,5 +80,6 @@ describe("cli/process-old-volume", () => {
 
     await cluster.boot(other);
     await old.waitAlive("it serves again", () => old.client.ok(KVService.range, LOCAL_READ).catch(() => undefined));
+    assert.deepEqual([(await read(old, "a")).found, (await read(forced, "a")).found], [["a=old"], ["a=forced"]]);
   });
 });

@@ -63,14 +63,4 @@ describe("server/forced-everywhere", () => {
     await untilVoters(empty, 2);
     await assertHasKey(empty);
   });
-
-  it("refuses a member whose log has removed it", async (t) => {
-    const cluster = await LabCluster.startFor(t, { ...OPTIONS, size: 2 });
-    const leader = await cluster.leader();
-    await untilVoters(leader, 2);
-    await leader.client.call(ClusterService.memberRemove, { ID: (await leader.ready()).header!.memberId });
-    await leader.ended();
-    await cluster.dispose();
-    await assert.rejects(cluster.boot(leader, [FORCE]), { message: /refused: .* does not list it/ });
-  });
 });

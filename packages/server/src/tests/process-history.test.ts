@@ -187,21 +187,6 @@ describe("server/process-history", () => {
     assert.deepEqual([idOf(dirOf(m1)), await countOf(m1, "new/")], [idOf(dirOf(m2)), 1]);
   });
 
-  it("does not let a forced cluster stop the quorum that it has left", async () => {
-    mount(m1, "real");
-    await cluster.boot(m1, ["--force-new-cluster"]);
-    await write("forced/", 1);
-    for (const member of [m2, m3]) mount(member, "real");
-    await Promise.all([m2, m3].map((member) => cluster.boot(member)));
-    await m2.waitAlive(
-      "it refuses the forced member",
-      () => /refusing .*begun by --force-new-cluster/.test(m2.log) || undefined,
-    );
-    await m2.ready();
-    assert.deepEqual([await countOf(m2, "real/"), await countOf(m2, "forced/")], [50, 0]);
-    assert.equal(await countOf(m1, "forced/"), 1);
-  });
-
   it("refuses a WAL directory of another history than the data directory", async () => {
     const walDir = join(cluster.root, "wal");
     mount(m1, "real");
