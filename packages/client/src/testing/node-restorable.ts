@@ -28,8 +28,8 @@ export class Restorable {
     this.endpoint = this.member.clientUrl;
   }
 
-  static async start(lab: Target["lab"]): Promise<Restorable> {
-    const cluster = await LabCluster.start({ ...lab, size: 1, flags: [...SINGLE_FLAGS, "--bcrypt-cost=4"] });
+  static async start(lab: Target["lab"], flags: readonly string[] = []): Promise<Restorable> {
+    const cluster = await LabCluster.start({ ...lab, size: 1, flags: [...SINGLE_FLAGS, "--bcrypt-cost=4", ...flags] });
     await cluster.members[0]!.loggedReady();
     return new Restorable(cluster, lab.program);
   }

@@ -1,31 +1,37 @@
 /** Queues beside the client of 0.2.0, through restarts and restores, and what they write to the raft log. */
 import assert from "node:assert/strict";
-import { describe, it } from "node:test";
+import { after, before, describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
-import { LabCluster } from "@quorate/harness";
 import { AlarmAction, AlarmType, MaintenanceService } from "@quorate/proto";
 import { findInstalled, notInstalled, waitUntil } from "@quorate/testkit";
 import { connect } from "../node-connect.ts";
 import { PATIENT, Restorable } from "../testing/node-restorable.ts";
-import { collect, failsWith, LONG, PATIENT_MS, SINGLE_FLAGS, times } from "../testing/node-suite.ts";
+import { collect, failsWith, LONG, PATIENT_MS, times } from "../testing/node-suite.ts";
 
 const RELEASED = findInstalled("quorate-44280a5/dist/client.js");
 const withRelease = { skip: !RELEASED && notInstalled("earlier release", "releases") };
 const HOUR_MS = 3_600_000;
 
 const eventually = (what, check) => waitUntil(what, PATIENT_MS, async () => (await check()) || undefined);
-const start = (t) =>
-  LabCluster.startFor(t, {
-    mode: "spawned",
-    size: 1,
-    flags: [...SINGLE_FLAGS, "--bcrypt-cost=4", "--auto-disarm-nospace=false"],
-  });
 
 describe("client/queue-clusters", () => {
+  let cluster: Restorable;
+  before(async () => {
+    cluster = await Restorable.start({ mode: "spawned" }, ["--auto-disarm-nospace=false"]);
+  });
+  after(() => cluster.stop());
+
+  /** The tests share the server, so each has a namespace of its own. */
+  async function open(t, options = {}, connectWith = connect) {
+    const db = await connectWith({ ...PATIENT, endpoints: [cluster.endpoint], namespace: `${t.name}/`, ...options });
+    t.after(() => db.close({ force: true }));
+    return db;
+  }
+
+  // This test counts the entries and leases of the whole server, so it comes first.
   it("writes at most 8 entries for a job with 50 idle clients, and none for a poll", async (t) => {
-    const cluster = await start(t);
-    const [db, ...others] = await Promise.all(times(51, () => cluster.connect(PATIENT)));
-    const index = async () => Number((await cluster.members[0].status()).raftIndex);
+    const [db, ...others] = await Promise.all(times(51, () => open(t)));
+    const index = async () => Number((await cluster.member.status()).raftIndex);
     const isIdle = async () => (await db.count({ prefix: "q/waiters/" })) === 50 && (await db.count()) === 50;
     const workers = others.map((other) => other.queue("q").work(() => {}, LONG));
     await eventually("all are in line", isIdle);
@@ -46,13 +52,8 @@ describe("client/queue-clusters", () => {
   });
 
   it("shares a queue with producers and consumers of 0.2.0", withRelease, async (t) => {
-    const cluster = await start(t);
-    const db = await cluster.connect(PATIENT);
-    const oldDb = await (await import(pathToFileURL(RELEASED).href)).connect({
-      ...PATIENT,
-      endpoints: cluster.clientUrls,
-    });
-    t.after(() => oldDb.close({ force: true }));
+    const db = await open(t);
+    const oldDb = await open(t, {}, (await import(pathToFileURL(RELEASED).href)).connect);
     const [queue, old] = [db.queue("q"), oldDb.queue("q")];
     const finish = async (from) => {
       const job = await from.take(LONG);
@@ -88,20 +89,20 @@ describe("client/queue-clusters", () => {
   });
 
   it("lets a producer push with a permission only for jobs/, and ends a worker without one", async (t) => {
-    const cluster = await start(t);
-    const { auth } = await cluster.connect(PATIENT);
+    const { auth } = await open(t, { namespace: undefined });
     await auth.roles.add("ann");
-    await auth.roles.grant("ann", "readwrite", { prefix: "q/jobs/" });
+    await auth.roles.grant("ann", "readwrite", { prefix: `${t.name}/q/jobs/` });
     for (const user of ["root", "ann"])
       await auth.users.add(user, "secret").then(() => auth.users.grantRole(user, user));
     await auth.enable();
-    const queue = (await cluster.connect({ ...PATIENT, user: "ann", password: "secret" })).queue("q");
+    t.after(() => cluster.asRoot((root) => root.auth.disable()));
+    const queue = (await open(t, { user: "ann", password: "secret" })).queue("q");
     await queue.push("job");
     await failsWith("PermissionDenied", queue.work(assert.fail).closed);
   });
 
   it("cancels waiting and delayed jobs, but not a running one", async (t) => {
-    const db = await (await start(t)).connect(PATIENT);
+    const db = await open(t);
     const queue = db.queue("q");
     await queue.push("running");
     const job = await queue.take(LONG);
@@ -118,7 +119,7 @@ describe("client/queue-clusters", () => {
   });
 
   it("keeps the causes of an error", async (t) => {
-    const queue = (await (await start(t)).connect(PATIENT)).queue("q");
+    const queue = (await open(t)).queue("q");
     const refused = new Error("ECONNREFUSED");
     refused.cause = new TypeError("fetch failed", { cause: new AggregateError([refused]) });
     await queue.push("job");
@@ -130,21 +131,21 @@ describe("client/queue-clusters", () => {
   });
 
   it("refuses pushes at the quota, and still finishes jobs", async (t) => {
-    const cluster = await start(t);
-    const db = await cluster.connect({ ...PATIENT, namespace: "app/" });
+    const db = await open(t);
     const queue = db.queue("q");
     await queue.push("a");
     const job = await queue.take(LONG);
-    await db.call(MaintenanceService.alarm, { action: AlarmAction.ACTIVATE, memberID: 1n, alarm: AlarmType.NOSPACE });
+    const alarm = (action) =>
+      cluster.member.client.ok(MaintenanceService.alarm, { action, memberID: 1n, alarm: AlarmType.NOSPACE });
+    await alarm(AlarmAction.ACTIVATE);
+    t.after(() => alarm(AlarmAction.DEACTIVATE));
     await assert.rejects(queue.push("b", { id: "b" }), { reason: "NoSpace" });
     await db.transact((tx) => tx.ack(job));
     assert.equal(await db.count(), 0);
   });
 
   it("continues a delay after an election, and after a restore of an earlier state", async (t) => {
-    const cluster = await Restorable.start({ mode: "spawned" });
-    const db = await connect({ ...PATIENT, endpoints: [cluster.endpoint] });
-    t.after(() => db.close({ force: true }).then(() => cluster.stop()));
+    const db = await open(t);
     const queue = db.queue("q");
     const clock = async () => (await db.get("q/clock")).json();
     await queue.push("late", { delayMs: HOUR_MS });
@@ -165,9 +166,7 @@ describe("client/queue-clusters", () => {
   });
 
   it("makes up for a backup's age if a new client is back first, and only for the jobs of the backup", async (t) => {
-    const cluster = await Restorable.start({ mode: "spawned" });
-    const db = await connect({ ...PATIENT, endpoints: [cluster.endpoint] });
-    t.after(() => db.close({ force: true }).then(() => cluster.stop()));
+    const db = await open(t);
     const queues = [db.queue("q"), db.queue("q")];
     const hoursLeft = async (queue) =>
       (await collect(queue.list("delayed"))).map((job) => `${job.text()} ${Math.round(job.delayMs / HOUR_MS)}`);
@@ -178,7 +177,7 @@ describe("client/queue-clusters", () => {
     await db.update("q/clock", (clock) => JSON.stringify({ ...clock.json(), start: 7_200 }));
     for (const queue of queues) assert.deepEqual(await hoursLeft(queue), ["due 0", ...times(40, () => "old 3")]);
     await cluster.restore();
-    await cluster.asRoot((other) => other.queue("q").push("new", { delayMs: HOUR_MS }));
+    await cluster.asRoot((other) => other.namespace(`${t.name}/`).queue("q").push("new", { delayMs: HOUR_MS }));
 
     const done = [];
     // Workers with different TTLs share nothing, so each of them tries to move the timers.
