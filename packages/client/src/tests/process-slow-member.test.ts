@@ -1,3 +1,8 @@
+/**
+ * The client beside a member that has 5 % of a core.
+ *
+ * Runs alone: the client notices the starved member only while the others respond several times faster.
+ */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { LabCluster, starve } from "@quorate/harness";

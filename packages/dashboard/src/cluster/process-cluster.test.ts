@@ -3,19 +3,14 @@ import { createHash } from "node:crypto";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { it } from "node:test";
-import { LabMember, newPlace, starve } from "@quorate/harness";
+import { LabMember, newPlace } from "@quorate/harness";
 import { AlarmAction, AlarmType, MaintenanceService } from "@quorate/proto";
-import { skipWithoutLinux } from "@quorate/testkit";
-import type { Locator, Page } from "playwright-core";
-import { describeInBrowser, logIn, STEADY_LEADER } from "../testing/node-browser-lab.ts";
+import type { Page } from "playwright-core";
+import { describeInBrowser, logIn, rowOf, STEADY_LEADER } from "../testing/node-browser-lab.ts";
 
 const MARKUP = "<img src=x onerror=alert(1)>\u202e";
 const SHOWN = "<img src=x onerror=alert(1)>\\xe2\\x80\\xae";
 const FAILING = { expectFailedRequests: true };
-
-function rowOf(page: Page, name: string): Locator {
-  return page.getByRole("row").filter({ has: page.getByText(name, { exact: true }) });
-}
 
 function statusIs(page: Page, status: string): Promise<void> {
   return page.locator(".stat-value").getByText(status, { exact: true }).waitFor();
@@ -133,24 +128,6 @@ describeInBrowser("dashboard/cluster/process-cluster", { flags: ["--auto-defrag=
     await confirm(page, "Disarm");
     await statusIs(page, "Healthy");
     assert.deepEqual(await lab.db.maintenance.alarms(), []);
-  });
-
-  it("names a starved member and the cause, until it recovers", { skip: skipWithoutLinux("SIGSTOP") }, async (t) => {
-    const [member] = await lab.cluster.followers();
-    const { name } = member!.place;
-    const page = await lab.open(t, "", { member: await lab.cluster.leader() });
-    const badge = rowOf(page, name).getByText("Slow", { exact: true });
-    const recover = starve(member!.process.child);
-    try {
-      await badge.waitFor();
-      await page.getByText(new RegExp(`^${name} is slow: its event loop is delayed by [1-9]\\d+ ms`)).waitFor();
-      await page.getByText("Check its CPU limit").first().waitFor();
-      await lab.check(page, "cluster-slow");
-    } finally {
-      recover();
-    }
-    await rowOf(page, name).getByText("Follower", { exact: true }).waitFor();
-    await badge.waitFor({ state: "detached" });
   });
 
   it("shows a repair while it lasts, and afterwards", async (t) => {

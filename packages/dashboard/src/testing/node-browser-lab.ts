@@ -158,6 +158,11 @@ export async function logIn(page: Page, user: string, password: string = PASSWOR
   await page.keyboard.press("Enter");
 }
 
+/** The row of a table that has this text in a cell. */
+export function rowOf(page: Page, name: string): Locator {
+  return page.getByRole("row").filter({ has: page.getByText(name, { exact: true }) });
+}
+
 /** The editor of a key's value. */
 export function valueEditor(page: Page): Locator {
   return page.getByRole("textbox", { name: "Value", exact: true });

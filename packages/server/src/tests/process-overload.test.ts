@@ -1,4 +1,8 @@
-/** Under overload every request is eventually served, and small ones do not wait for large ones. */
+/**
+ * Under overload every request is eventually served, and small ones do not wait for large ones.
+ *
+ * Runs alone: the member must serve each burst within its request timeout, and the small put must be sent in time.
+ */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { get, LabClient, LabCluster, put } from "@quorate/harness";
