@@ -5,7 +5,7 @@ export * from "./bulk-data.ts";
 export { assertSameHash, haveEqualHashes } from "./equal-hashes.ts";
 export { type Answered, CallError, LabClient, type OpenStream } from "./lab-client.ts";
 export { filesIn } from "./node-files-in.ts";
-export { LabCluster, moveLeader, suiteCluster } from "./node-lab-cluster.ts";
+export { LabCluster, moveLeader, STABLE_LEADER, suiteCluster } from "./node-lab-cluster.ts";
 export {
   initialCluster,
   LabMember,

@@ -19,6 +19,9 @@ import {
   waitWithLogs,
 } from "./node-lab-member.ts";
 
+/** Flags for a test that no election or automatic transfer may disturb, even if the machine stalls for a moment. */
+export const STABLE_LEADER: readonly string[] = ["--election-timeout=3000", "--auto-leader-transfer=false"];
+
 export type LabClusterOptions = {
   readonly mode: LabMode;
   /** The number of initial members. */

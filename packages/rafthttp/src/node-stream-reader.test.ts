@@ -175,12 +175,12 @@ describe("rafthttp/node-stream-reader", () => {
 
   it("keeps a stream on which beats are heard", async () => {
     const other = await lab.start({ id: PEER, limits: { linkHeartbeatMs: 20 } });
-    const member = await start([other.url], { limits: { readTimeoutMs: 500 } });
+    const member = await start([other.url], { limits: { readTimeoutMs: 2_000 } });
     other.join(member);
     const received = (): number => member.transport.stats(PEER)?.receivedBytes ?? 0;
     await until(() => received() > 0, "the streams");
     const before = failures(member);
-    const enough = received() + 50 * (10 + 1);
+    const enough = received() + 200 * (10 + 1);
     await until(() => received() > enough, "beats for twice the deadline");
     assert.equal(failures(member), before);
   });

@@ -163,7 +163,7 @@ describe("storage/node-storage-thread", () => {
     await storage.save(sampleState(1, 0), sampleEntries(1, 3), true);
     // The thread must be at rest, its next segment prepared, so that it opens nothing meanwhile.
     const spare = join(base, "g/member/wal/0.tmp");
-    await until(() => existsSync(spare) && statSync(spare).size >= 64 * 1024, "a prepared segment", 10_000);
+    await until(() => existsSync(spare) && statSync(spare).size >= 64 * 1024, "a prepared segment");
     loseBacking(join(base, "g/member/wal/0000000000000000-0000000000000000.wal"));
     const isPoisoned = (error: unknown): boolean =>
       hasCode(error, "Poisoned") && /fdatasync failed with EINVAL.*this process must end/.test(error.message);

@@ -7,7 +7,8 @@ import { createServer, type Server } from "node:net";
 
 /** Above the ports that `npm start` prefers, and below those that the kernel assigns to outgoing connections. */
 const FIRST_PORT = 23_000;
-const BLOCKS = 180;
+/** The blocks end below 30731, where the fixed ports of the released programs begin. */
+const BLOCKS = 150;
 const BLOCK_SIZE = 50;
 /** A process that needs more ports than these blocks hold reuses its oldest. */
 const MAX_BLOCKS_PER_PROCESS = 10;

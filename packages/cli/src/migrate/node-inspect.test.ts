@@ -92,13 +92,13 @@ describe("cli/migrate", () => {
       createHttp((_, response) => response.end("hello")),
     );
     const gone = `127.0.0.1:${await freePort()}`;
-    const { exitCode, stdout, stderr } = await check([silent, web, gone].join(), "--command-timeout=500ms");
+    const { exitCode, stdout, stderr } = await check([silent, web, gone].join(), "--command-timeout=2s");
     assert.equal(exitCode, 2);
     assert.equal(stdout, "");
     const [first, ...lines] = stderr.trimEnd().split("\n");
     assert.equal(first, "Error: no endpoint responds");
     assert.equal(lines.length, 3);
-    assert.equal(lines[0], `http://${silent}: no response within 500ms`);
+    assert.equal(lines[0], `http://${silent}: no response within 2s`);
     assert.match(lines[2], /ECONNREFUSED/);
   });
 

@@ -62,8 +62,8 @@ forEachTarget("client/lasting", (target) => {
 
   it("resolves with a live session after a stall of its whole TTL", async (t) => {
     const db = await server.empty(t);
-    const opening = db.session({ ttl: 1 });
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_000);
+    const opening = db.session({ ttl: 2 });
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_000);
     assert.equal((await opening).signal.aborted, false);
   });
 

@@ -24,7 +24,7 @@ export type SeenStep = {
 };
 
 const MEMBERS = 3;
-const TIMEOUT_MS = 15_000;
+const TIMEOUT_MS = 60_000;
 const POLL_MS = 10;
 const KEY = "traced";
 

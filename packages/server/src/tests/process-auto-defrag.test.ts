@@ -1,6 +1,14 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { compactAll, get, KEYS_PER_BATCH, LabCluster, type LabMember, scatteredPuts } from "@quorate/harness";
+import {
+  compactAll,
+  get,
+  KEYS_PER_BATCH,
+  LabCluster,
+  type LabMember,
+  STABLE_LEADER,
+  scatteredPuts,
+} from "@quorate/harness";
 import { HealthService, KVService, newHealthCheckRequest } from "@quorate/proto";
 
 const BATCHES = 12;
@@ -25,7 +33,7 @@ describe("server/process: automatic defragmentation", () => {
   it("shrinks three members one at a time while they serve, and none that has it turned off", async (t) => {
     const off = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: ["--auto-defrag=false"] });
     await fragment(off);
-    const flags = ["--feature-gates=StopGRPCServiceOnDefrag=true"];
+    const flags = [...STABLE_LEADER, "--feature-gates=StopGRPCServiceOnDefrag=true"];
     const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, flags });
     const health = cluster.members.map(({ client }) => client.stream(HealthService.watch));
     for (const { call } of health) {

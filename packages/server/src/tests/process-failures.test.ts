@@ -9,6 +9,7 @@ import {
   type LabLoad,
   pairs,
   put,
+  STABLE_LEADER,
   startFailoverLoad,
   suiteCluster,
 } from "@quorate/harness";
@@ -20,9 +21,6 @@ import {
   newMemberListRequest,
   newMoveLeaderRequest,
 } from "@quorate/proto";
-
-/** With these flags, a busy machine causes no change of leader that a test has not asked for. */
-const STABLE_LEADER = ["--election-timeout=3000", "--auto-leader-transfer=false"];
 
 describe("server/process-failures: three members", () => {
   const cluster = suiteCluster({ mode: "spawned", size: 3, flags: STABLE_LEADER });

@@ -5,7 +5,7 @@ import { closeSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { hasCode } from "@quorate/base";
-import { get, LabCluster, type LabMember, pairs, put } from "@quorate/harness";
+import { get, LabCluster, type LabMember, pairs, put, STABLE_LEADER } from "@quorate/harness";
 import { KVService, MaintenanceService, newMoveLeaderRequest } from "@quorate/proto";
 import { startBalancedWriters } from "../testing/node-balanced-writers.ts";
 
@@ -74,7 +74,7 @@ async function startOnSmallDisk(t: TestContext, size: number): Promise<LabCluste
     mount(place.dataDir);
     mounted.push(place.dataDir);
   };
-  const cluster = await LabCluster.start({ mode: "spawned", size, onPlaced });
+  const cluster = await LabCluster.start({ mode: "spawned", size, onPlaced, flags: size > 1 ? STABLE_LEADER : [] });
   t.after(async () => {
     await Promise.all(cluster.running.map((member) => member.kill()));
     for (const dir of mounted) spawnSync("umount", ["-l", dir]);

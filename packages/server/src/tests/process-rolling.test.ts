@@ -1,7 +1,7 @@
 /** Rolling restarts, as in an upgrade, under load from a client that knows all members. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { getPrefix, LabClient, LabCluster } from "@quorate/harness";
+import { getPrefix, LabClient, LabCluster, STABLE_LEADER } from "@quorate/harness";
 import {
   HealthService,
   KVService,
@@ -18,7 +18,7 @@ const WRITES = 20;
 
 describe("server/process-rolling", () => {
   it(`fails no write in ${RESTARTS} restarts, most of them the leader's`, async (t) => {
-    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3 });
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, flags: STABLE_LEADER });
     const writers = startBalancedWriters(t, cluster);
     for (let restart = 0; restart < RESTARTS; restart++) {
       const wanted = writers.acknowledged + WRITES;
