@@ -23,7 +23,7 @@ describe("tools/test-levels", () => {
   it("runs each file that starves a member alone, and has none of them in the sample", async () => {
     const [alone, others, sample] = [await listed("--alone"), await listed("--all", "--no-alone"), await listed()];
     assert.deepEqual([...alone, ...others].sort(), tests);
-    for (const file of others) assert.ok(!/\bstarve\(/.test(sources.get(file).code), file);
+    for (const file of others) assert.ok(!/\sstarve\(|kill\s-STOP/.test(sources.get(file).text), file);
     for (const file of alone) assert.ok(!sample.includes(file), file);
   });
 
