@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { describe, it } from "node:test";
-import { raftError, snapshotAt } from "@quorate/testkit";
+import { raftError, snapshotAt, warningOf } from "@quorate/testkit";
 import { type Config, resolveConfig } from "./config.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import { RawNode } from "./raw-node.ts";
@@ -26,11 +25,12 @@ function refuses(config: Config, message: string): void {
 
 describe("raft/config", () => {
   it("warns about an unknown option, and uses the default for undefined", async () => {
-    const warned = once(process, "warning");
     const required = { id: 1n, electionTick: 10, heartbeatTick: 1, storage: new MemoryStorage(), maxInflightMsgs: 8 };
-    const resolved = resolveConfig({ ...required, prevote: true, maxSizePerMsg: undefined } as unknown as Config);
-    assert.equal(resolved.maxSizePerMsg, 1 << 20);
-    assert.equal((await warned)[0].message, 'raft ignores the unknown option "prevote"; did you mean "preVote"?');
+    const warning = await warningOf(() => {
+      const resolved = resolveConfig({ ...required, prevote: true, maxSizePerMsg: undefined } as unknown as Config);
+      assert.equal(resolved.maxSizePerMsg, 1 << 20);
+    });
+    assert.equal(warning, 'raft ignores the unknown option "prevote"; did you mean "preVote"?');
   });
 
   for (const [change, message] of problems) {

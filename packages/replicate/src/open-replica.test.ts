@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { describe, it } from "node:test";
+import { warningOf } from "@quorate/testkit";
 import { Cluster, MEMBERS, type Sentence, text, url } from "./testing/cluster.ts";
 
 describe("replicate/open-replica", () => {
@@ -173,8 +173,6 @@ describe("replicate/open-replica", () => {
   });
 
   it("warns of an unknown option, and names the nearest", async () => {
-    const warningOf = async (call: () => Promise<unknown>) =>
-      (await Promise.all([once(process, "warning"), call()]))[0][0].message;
     const cluster = new Cluster({ members: { 1: url(1) } });
     assert.equal(
       await warningOf(() => cluster.start(1, { timeout: 5 } as never)),

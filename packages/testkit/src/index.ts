@@ -55,7 +55,7 @@ export { type S3Server, skipWithoutS3, startS3 } from "./node-s3-server.ts";
 export { fixturePath, readFixture, releasedProgram, releasedVersions, unpackReleased } from "./node-samples.ts";
 export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";
 export { removeFolder, tempFolder } from "./node-temp-folder.ts";
-export { collectWarnings, promiseState, until } from "./node-wait.ts";
+export { collectWarnings, promiseState, until, warningOf } from "./node-wait.ts";
 export { WriteLoad, type Writer } from "./node-write-load.ts";
 export { RaftCluster } from "./raft-cluster.ts";
 export { termIn as raftTermIn } from "./raft-cluster-disk.ts";

@@ -37,3 +37,17 @@ export function collectWarnings(): { readonly warnings: readonly string[]; reado
   process.on("warning", listener);
   return { warnings, stop: () => process.off("warning", listener) };
 }
+
+/** Returns the message of the warning that `cause` emits. The warning is expected, so Node does not print it. */
+export async function warningOf(cause: () => unknown): Promise<string> {
+  const printers = process.listeners("warning");
+  process.removeAllListeners("warning");
+  try {
+    const warned = new Promise<Error>((resolve) => process.once("warning", resolve));
+    await cause();
+    return (await warned).message;
+  } finally {
+    process.removeAllListeners("warning");
+    for (const printer of printers) process.on("warning", printer);
+  }
+}

@@ -1,7 +1,6 @@
 /** Embedded members, used as an application's tests would use them. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -15,7 +14,7 @@ import {
   newLeaseLeasesRequest,
   newMemberListRequest,
 } from "@quorate/proto";
-import { listenOnLoopback, tempFolder } from "@quorate/testkit";
+import { listenOnLoopback, tempFolder, warningOf } from "@quorate/testkit";
 import { startCluster, startMember } from "../embed.ts";
 
 /** Runs `work` with a client of the endpoint. */
@@ -127,15 +126,13 @@ describe("server/embed", () => {
       await assert.rejects(startMember(bad as never), { code: "BadOption", message });
     }
     await assert.rejects(startCluster({ size: 0 }), { code: "BadOption", message: /^size must be / });
-    const warned = once(process, "warning");
     const options = {
       datadir: "x",
       name: undefined,
       clientPort: undefined,
       flags: { "heartbeat-interval": undefined },
     };
-    await (await startMember(options)).close();
-    const [{ message }] = await warned;
+    const message = await warningOf(async () => (await startMember(options)).close());
     assert.equal(message, 'startMember ignores the unknown option "datadir"; did you mean "dataDir"?');
   });
 
