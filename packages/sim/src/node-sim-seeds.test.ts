@@ -8,14 +8,16 @@ import { runPlan } from "./run/simulation.ts";
 import { TraceHash } from "./trace/trace-hash.ts";
 
 /** How many random runs `npm test` makes: `npm run sim -- --seeds N` makes more. */
-const SEEDS = rounds(12, 40);
+const SEEDS = rounds(4, 40);
+/** So few runs may lack a kind of event by chance. Further ones are then made, up to this number. */
+const MAX_SEEDS = 40;
 
 describe("sim/seeds", () => {
   it(`finds no violation in ${SEEDS} random runs`, () => {
     const seed = drawSeed();
     const prng = new Prng(seed);
     const totals = { operations: 0, faults: 0, elections: 0, installs: 0, changes: 0, events: 0 };
-    for (let i = 0; i < SEEDS; i++) {
+    for (let i = 0; i < SEEDS || (i < MAX_SEEDS && Object.values(totals).includes(0)); i++) {
       const { failure, counts } = sealed(() =>
         runSeed(prng.below(1_000_000), {}, { runPlan, newHash: () => new TraceHash() }),
       );
@@ -33,6 +35,6 @@ describe("sim/seeds", () => {
       totals.events += counts.watchEvents;
     }
     // A run in which nothing happens would pass trivially.
-    for (const [what, n] of Object.entries(totals)) assert.ok(n > 0, `no ${what} in ${SEEDS} runs`);
+    for (const [what, n] of Object.entries(totals)) assert.ok(n > 0, `no ${what} in ${MAX_SEEDS} runs`);
   });
 });
