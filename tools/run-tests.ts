@@ -1,4 +1,5 @@
 /** `npm test`: selects compiled tests, runs them in child processes, and reports. test-options.ts has the usage. */
+import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { messageOf } from "@quorate/base";
@@ -101,4 +102,7 @@ function prepareEnvironment(env: NodeJS.ProcessEnv): void {
   // The tests start the same programs thousands of times. Node 22 and later then compile them only once.
   env["NODE_COMPILE_CACHE"] ??= tempFolder();
   hideExtraCas(env);
+  // A member exits by a signal, and then Node saves no cache.
+  if (selected.some(needsOwnProcess))
+    spawnSync(process.execPath, [join(ROOT, "dist/quorate.js"), "--version"], { env });
 }

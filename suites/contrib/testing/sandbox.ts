@@ -22,12 +22,15 @@ export const CAN_SANDBOX: readonly string[] = [
   process.execPath,
 ];
 
+/** The containers share it. It is on a tmpfs, because their root is read-only. */
+const NODE_COMPILE_CACHE = "/run/compile-cache";
+const AS_USER = "unshare --map-user=1000 --map-group=1000";
 const SUBNET = "10.0.0";
 /** The containers reach the test's own process at this address. */
 export const GATEWAY: string = `${SUBNET}.254`;
 const ENTER = `mount --bind "$1" "$2"; mount -o remount,bind,rw "$2"; cd "$2"; mount -o remount,bind,ro /; shift 2
 while [ "$1" != -- ]; do mkdir -p "$1"; mount --bind -o ro "$2" "$1"; shift 2; done; shift
-exec unshare --map-user=1000 --map-group=1000 "$@"`;
+exec ${AS_USER} "$@"`;
 
 export class Sandbox {
   readonly #root: string;
@@ -40,6 +43,8 @@ export class Sandbox {
     appendFileSync(join(root, "hosts"), "127.0.0.1 localhost\n");
     shell(`mount --bind "$1/hosts" /etc/hosts; mount -t tmpfs none /run; mount -t tmpfs none /var/lib`, root);
     shell(`ip link set lo up; ip link add bridge0 up type bridge; ip address add ${GATEWAY}/24 dev bridge0`);
+    // A member exits by a signal, and then Node saves no cache.
+    shell(`NODE_COMPILE_CACHE=${NODE_COMPILE_CACHE} ${AS_USER} "$1" --version`, QUORATE);
   }
 
   /** From now on this process and new containers resolve names as a pod does, with a DNS server at `GATEWAY`. */
@@ -81,7 +86,9 @@ export class Sandbox {
     const PATH = `${dirname(process.execPath)}:${process.env["PATH"]}`;
     const volume = this.volumeOf(container);
     const paths = [volume, mountPath, ...Object.entries(mounts).flat(), "--"];
-    return spawnLogged([...enter, ...paths, ...command], `${volume}.log`, { env: { ...env, PATH } });
+    return spawnLogged([...enter, ...paths, ...command], `${volume}.log`, {
+      env: { ...env, PATH, NODE_COMPILE_CACHE },
+    });
   }
 }
 

@@ -2,9 +2,12 @@
 import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { shellWord } from "@quorate/flags";
-import { endWithTest, until } from "@quorate/testkit";
+import { endWithTest, tempFolder, until } from "@quorate/testkit";
 
 export const INSTALLED: string = join(import.meta.dirname, "../../../../bin/installed.cjs");
+const { PATH, NODE_COMPILE_CACHE } = process.env;
+/** The client commands keep their compiled code below HOME. With both caches, a command starts as it does for a user. */
+const INHERITED = { PATH, NODE_COMPILE_CACHE, HOME: tempFolder() };
 
 export type Ended = { readonly code: number | null; readonly out: string; readonly err: string };
 type Environment = Readonly<Record<string, string>>;
@@ -17,7 +20,7 @@ export class Running {
 
   constructor([program = "", ...args]: readonly string[], env: Environment) {
     // Its own session, so that it cannot reach the terminal of the person who runs the tests.
-    this.child = spawn(program, args, { env: { PATH: process.env["PATH"], ...env }, detached: true });
+    this.child = spawn(program, args, { env: { ...INHERITED, ...env }, detached: true });
     endWithTest(this.child);
     this.child.stdout.on("data", (chunk: Buffer) => this.#out.push(chunk));
     this.child.stderr.on("data", (chunk: Buffer) => this.#err.push(chunk));
