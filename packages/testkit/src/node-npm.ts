@@ -29,7 +29,9 @@ export function npm({ node, npm: program }: Toolchain, args: readonly string[], 
 /** A tarball's location, and the paths of the files in it. */
 export type Packed = { readonly tarball: string; readonly paths: readonly string[] };
 
-/** Packs a package that is already built. It skips the scripts, which would rebuild files that other tests are running. */
+/**
+ * Packs a package that is already built. It skips the scripts, which would rebuild files that other tests are running.
+ */
 export function packBuilt(toolchain: Toolchain, source: string, destination: string): Packed {
   type Report = { readonly filename: string; readonly files: readonly { readonly path: string }[] };
   const output = npm(toolchain, ["pack", "--ignore-scripts", "--json", "--pack-destination", destination], source);
@@ -38,7 +40,10 @@ export function packBuilt(toolchain: Toolchain, source: string, destination: str
   return { tarball: join(destination, filename), paths: files.map(({ path }) => path) };
 }
 
-/** Returns an environment with `node` first on the PATH. Of npm's variables it keeps only those that say where packages come from. */
+/**
+ * Returns an environment with `node` first on the PATH. Of npm's variables it keeps only those that say where packages
+ * come from.
+ */
 export function environment(node: string): NodeJS.ProcessEnv {
   const own = Object.entries(process.env).filter(([name]) => !name.startsWith("npm_") || SOURCES.test(name));
   return { ...Object.fromEntries(own), PATH: `${dirname(node)}${delimiter}${process.env["PATH"] ?? ""}` };

@@ -6,7 +6,9 @@ import { endWithTest, tempFolder, until } from "@quorate/testkit";
 
 export const INSTALLED: string = join(import.meta.dirname, "../../../../bin/installed.cjs");
 const { PATH, NODE_COMPILE_CACHE } = process.env;
-/** The client commands keep their compiled code below HOME. With both caches, a command starts as it does for a user. */
+/**
+ * The client commands keep their compiled code below HOME. With both caches, a command starts as it does for a user.
+ */
 const INHERITED = { PATH, NODE_COMPILE_CACHE, HOME: tempFolder() };
 
 export type Ended = { readonly code: number | null; readonly out: string; readonly err: string };

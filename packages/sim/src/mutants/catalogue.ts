@@ -1,4 +1,6 @@
-/** All mutants. To add one, put a patch in the file of its subject, and check that `npm run suite -- mutants` finds it. */
+/**
+ * All mutants. To add one, put a patch in the file of its subject, and check that `npm run suite -- mutants` finds it.
+ */
 
 import { BACKEND_MUTANTS } from "./catalogue/backend.ts";
 import { CLIENT_MUTANTS } from "./catalogue/client.ts";
