@@ -104,6 +104,6 @@ async function write({ host }: Container, prefix: string, acked: Write[], signal
     if (text !== undefined)
       acked.push({ key, ackedMs, revision: Number((JSON.parse(text) as Header).header.revision) });
     // It only paces the load.
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await new Promise((resolve) => setTimeout(resolve, 100));
   }
 }

@@ -7,6 +7,7 @@ import { LabClient, startFailoverLoad } from "@quorate/harness";
 import { MaintenanceService, newStatusRequest } from "@quorate/proto";
 
 const WRITERS = 8;
+const PUTS_PER_SECOND = 80;
 /** No write may need retries for longer than this, even on a busy machine. */
 const MAX_PAUSE_MS = 60_000;
 
@@ -16,7 +17,7 @@ const STATUS_MS = 5_000;
 const LEAST_MEMBERS = 3;
 
 const ports = process.argv.slice(2).map(Number);
-const load = startFailoverLoad(ports, WRITERS);
+const load = startFailoverLoad(ports, WRITERS, PUTS_PER_SECOND);
 
 while (load.acknowledged === 0) await sleep(10);
 load.resetGap();

@@ -11,7 +11,7 @@ export type LabLoad = WriteLoad<LabClient>;
  * For clusters whose members fail. Each writer overwrites one key, through a client that fails over between `ports`
  * and abandons a request after a second.
  */
-export function startFailoverLoad(ports: readonly number[], count: number): LabLoad {
+export function startFailoverLoad(ports: readonly number[], count: number, maxPutsPerSecond: number = 500): LabLoad {
   const db = createClient({ endpoints: ports.map((port) => `127.0.0.1:${port}`), sync: false, timeoutMs: 1_000 });
   const writers = Array.from(
     { length: count },
@@ -30,8 +30,7 @@ export function startFailoverLoad(ports: readonly number[], count: number): LabL
   );
   return new WriteLoad({
     writers,
-    // Together the writers send at most 500 puts a second, however many they are.
-    pauseMs: 2 * count,
+    pauseMs: (1_000 * count) / maxPutsPerSecond,
     readEvery: 10,
     readAll: readerOf("load/"),
     close: () => db.close(),

@@ -24,7 +24,7 @@ const BOUND_MIB = 110;
 function liveMib() {
   // The second collection waits until the buffers that the first one found are freed.
   gc();
-  gc();
+  gc({ type: "minor" });
   return process.memoryUsage().arrayBuffers / MIB;
 }
 

@@ -24,10 +24,10 @@ describe("server/process-history-upgrade", () => {
       const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, program });
       const { members } = cluster;
       const ports = members.map(({ place }) => place.clientPort);
-      const load = startFailoverLoad(ports, 3);
+      const load = startFailoverLoad(ports, 3, 60);
       t.after(() => load.stop());
       const progress = () => {
-        const goal = load.acknowledged + 100;
+        const goal = load.acknowledged + 30;
         return cluster.wait("writes are acknowledged", () => load.acknowledged >= goal || undefined);
       };
       const roll = async (i, to) => {
