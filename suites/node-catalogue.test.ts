@@ -36,16 +36,20 @@ describe("suites/catalogue", () => {
     }
   });
 
-  it("has a workflow that runs what the README says", () => {
+  it("has a workflow that runs what the README says, and every part of .ci/run", () => {
     const runs = Object.values(jobsOf("ci")).map(({ steps }) => steps.flatMap(({ run }) => run ?? []));
-    assert.deepEqual(runs, [["npm install", "npm test"], [".ci/run"]]);
+    assert.deepEqual(runs, [["npm install", "npm test"], ['.ci/run "$PART"']]);
+    const script = read(".ci/run");
+    const parts = /^PARTS=\((.*)\)$/m.exec(script)[1].split(" ");
+    assert.deepEqual(jobsOf("ci").part.strategy.matrix.part, parts);
+    assert.deepEqual(script.match(/(?<=if wants )\S+(?=;)/g), parts);
   });
 
   it("has every script, suite and benchmark that CI and the pages name", () => {
     const { scripts } = JSON.parse(read("package.json"));
     const docs = readdirSync(join(ROOT, "docs"), { recursive: true }).filter((name) => name.endsWith(".md"));
     const texts = [
-      read(".ci/run").replace(/^ *dose /gm, "npm run suite -- "),
+      read(".ci/run").replace(/(^ +|part=\w+ )dose /gm, "npm run suite -- "),
       ...jobsOf("nightly").suite.strategy.matrix.script.map((script) => `npm run ${script}`),
       ...["README.md", "CONTRIBUTING.md", ...docs.map((name) => `docs/${name}`)].map(read),
     ];

@@ -17,4 +17,10 @@ describe(".ci/steps.sh", { skip: skipWithoutLinux("bash") }, () => {
       const { exitCode, stdout } = await runCommand("bash", ["-c", script], { cwd: ROOT });
       assert.deepEqual([exitCode, stdout.includes("continued")], [code, continues]);
     });
+
+  it("refuses an unknown part of .ci/run before it runs a step", async () => {
+    const { exitCode, stdout, stderr } = await runCommand(".ci/run", ["file"], { cwd: ROOT });
+    assert.deepEqual([exitCode, stdout], [2, ""]);
+    assert.match(stderr, /^there is no part file\nusage: /);
+  });
 });

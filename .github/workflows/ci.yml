@@ -1,4 +1,4 @@
-# On every push, runs the README's test command on each system, and .ci/run on Linux. The long suites are in nightly.yml.
+# On every push, runs the README's test command on each system, and the parts of .ci/run side by side on Linux. The long suites are in nightly.yml.
 name: ci
 on:
   push:
@@ -6,9 +6,6 @@ on:
   pull_request:
 permissions:
   contents: read
-env:
-  # A commit gets the same random inputs in every run; nightly.yml draws new ones.
-  SEED: 1
 concurrency:
   group: ci-${{ github.ref }}
   cancel-in-progress: true
@@ -39,9 +36,13 @@ jobs:
       - run: npm install
       - run: npm test
 
-  all:
+  part:
     runs-on: ubuntu-latest
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [sample, old-node, install, mutants, artifacts, clusters, files, alone]
     steps:
       - uses: actions/checkout@v6
         with:
@@ -51,5 +52,9 @@ jobs:
         with:
           node-version: 20
           cache: npm
-      - uses: ./.github/actions/setup
-      - run: .ci/run
+      # These parts install few programs or none, so they must not save the cache that the others restore.
+      - if: matrix.part != 'sample' && matrix.part != 'install' && matrix.part != 'mutants'
+        uses: ./.github/actions/setup
+      - run: .ci/run "$PART"
+        env:
+          PART: ${{ matrix.part }}

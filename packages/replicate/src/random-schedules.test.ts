@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { drawSeed, rerun } from "@quorate/testkit";
 import { runSchedule } from "./testing/schedule.ts";
 
-const SCHEDULES = Number(process.env["FUZZ_CASES"] ?? 50);
+const SCHEDULES = Number(process.env["FUZZ_CASES"] ?? 150);
 
 describe("replicate/random-schedules", () => {
   it(`lose nothing and apply nothing twice, in ${SCHEDULES} schedules`, async (t) => {
