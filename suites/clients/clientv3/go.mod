@@ -1,4 +1,4 @@
-module quorate/conformance/clientv3
+module quorate/suites/clientv3
 
 go 1.25.0
 
