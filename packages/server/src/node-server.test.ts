@@ -149,8 +149,8 @@ function checkCluster(mode: LabMode, size: number): void {
   });
 
   it("keeps leases alive through any member, and revokes them when they expire", async () => {
-    const { ID, TTL } = await at(0).client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL: 2 }));
-    assert.equal(TTL, 2);
+    const { ID, TTL } = await at(0).client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL: 4 }));
+    assert.equal(TTL, 4);
     await at(1).client.ok(KVService.put, put("leased", "1", { lease: ID }));
     for (const { client } of cluster.members) {
       const {
@@ -158,8 +158,8 @@ function checkCluster(mode: LabMode, size: number): void {
         grantedTTL,
         keys,
       } = await client.ok(LeaseService.leaseTimeToLive, newLeaseTimeToLiveRequest({ ID, keys: true }));
-      assert.equal(grantedTTL, 2);
-      assert.ok(left <= 2);
+      assert.equal(grantedTTL, 4);
+      assert.ok(left <= 4);
       assert.equal(keys.length, 1);
     }
     const stream = at(2).client.stream(LeaseService.leaseKeepAlive);
@@ -167,13 +167,13 @@ function checkCluster(mode: LabMode, size: number): void {
     const renewed = performance.now();
     stream.call.write(newLeaseKeepAliveRequest({ ID }));
     const [alive] = await stream.until(1);
-    assert.equal(alive?.TTL, 2);
+    assert.equal(alive?.TTL, 4);
     stream.call.end();
     const gone = await cluster.wait("the lease is over", async () => {
       const { count } = await at(1).client.ok(KVService.range, get("leased"));
       return count === 0 ? performance.now() : undefined;
     });
-    assert.ok(gone - renewed >= 1_900, `gone ${gone - renewed} ms after the last keep-alive`);
+    assert.ok(gone - renewed >= 3_900, `gone ${gone - renewed} ms after the last keep-alive`);
   });
 
   it("answers serializable reads with what it has", async () => {

@@ -5,13 +5,12 @@ import { get, LabCluster, LabMember, newPlace, pairs, put, spawnMember } from "@
 import { KVService } from "@quorate/proto";
 import { findLatest } from "../restore-from/node-backups.ts";
 
-const FAST = ["--heartbeat-interval=50", "--election-timeout=500"];
 /** A restore starts four processes one after the other, and the usual deadline is for one. */
 const WITHIN_MS = 240_000;
 
 /** Its members have not started. It is stopped after the test. */
 export async function placeCluster(t: TestContext, size: number): Promise<LabCluster> {
-  const cluster = new LabCluster({ mode: "spawned", size, flags: FAST });
+  const cluster = new LabCluster({ mode: "spawned", size });
   t.after(() => cluster.stop());
   for (let i = 1; i <= size; i++) {
     const place = await newPlace(cluster.root, `m${i}`);

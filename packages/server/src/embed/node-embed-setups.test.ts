@@ -5,7 +5,7 @@ import type { Client } from "@quorate/client";
 import { startCluster, startMember } from "../embed.ts";
 
 const ROOT = { user: "root", password: "secret", timeoutMs: 60_000 };
-const FAST = { "bcrypt-cost": 4, "heartbeat-interval": 50, "election-timeout": 500 };
+const FAST = { "bcrypt-cost": 4 };
 
 async function enableAuth({ auth }: Client): Promise<void> {
   await auth.users.add(ROOT.user, ROOT.password);

@@ -32,11 +32,7 @@ async function refusalOf(member, from = 0) {
 }
 
 describe("server/process-history", () => {
-  const cluster = suiteCluster({
-    mode: "spawned",
-    size: 3,
-    flags: ["--heartbeat-interval=50", "--election-timeout=500"],
-  });
+  const cluster = suiteCluster({ mode: "spawned", size: 3 });
   let m1: LabMember;
   let m2: LabMember;
   let m3: LabMember;
