@@ -27,7 +27,7 @@ describe("server/process-history-upgrade", () => {
       const load = startFailoverLoad(ports, 3, 60);
       t.after(() => load.stop());
       const progress = () => {
-        const goal = load.acknowledged + 30;
+        const goal = load.acknowledged + 100;
         return cluster.wait("writes are acknowledged", () => load.acknowledged >= goal || undefined);
       };
       const roll = async (i, to) => {
