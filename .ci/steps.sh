@@ -14,8 +14,11 @@ step() (
 )
 
 # check NAME COMMAND...: a step that no other depends on. If it fails, the script continues, and fails at its end.
+# Its last lines are repeated there, since they may be an hour up in the log.
 check() {
-  step "$@" || true
+  local log
+  log=$(mktemp "$steps_folder/check.XXXXXX")
+  step "$@" > >(tee "$log") 2>&1 || ln -s "$log" "$log.failed"
 }
 
 # start NAME COMMAND...: a step in the background, in its own process group. `finish_started` prints its output.
@@ -45,11 +48,14 @@ record_step() {
 }
 
 end_steps() {
-  local status=$? pid
+  local status=$? pid log
   if ((status == 0)) && grep -qs ^FAIL "$steps_folder/durations"; then status=1; fi
   record_step "in all" "$SECONDS" "$status"
   echo
   cat "$steps_folder/durations"
+  for log in "$steps_folder"/*.failed; do
+    [[ ! -e $log ]] || { echo && sed -n 1p "$log" && sed 1d "$log" | tail -n 40; }
+  done
   for pid in ${started[@]+"${started[@]}"}; do kill -- "-$pid" 2>/dev/null || true; done
   wait
   rm -rf "$steps_folder"

@@ -18,6 +18,13 @@ describe(".ci/steps.sh", { skip: skipWithoutLinux("bash") }, () => {
       assert.deepEqual([exitCode, stdout.includes("continued")], [code, continues]);
     });
 
+  it("ends with the last lines of a failed check", async () => {
+    const script =
+      "set -euo pipefail; source .ci/steps.sh; check a sh -c 'echo the cause >&2; false' | cat; check b true";
+    const { stdout } = await runCommand("bash", ["-c", script], { cwd: ROOT });
+    assert.match(stdout, /in all\n\n=== a\nthe cause\n$/);
+  });
+
   it("refuses an unknown part of .ci/run before it runs a step", async () => {
     const { exitCode, stdout, stderr } = await runCommand(".ci/run", ["file"], { cwd: ROOT });
     assert.deepEqual([exitCode, stdout], [2, ""]);
