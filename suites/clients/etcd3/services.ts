@@ -96,8 +96,12 @@ export const SERVICES: Checks<Etcd3> = {
     await lease.put("restart/lease").value("1");
     const watcher = await client.watch().prefix("restart/").create();
     const disconnected = once(watcher, "disconnected");
+    let isConnected = true;
+    watcher.on("disconnected", () => (isConnected = false)).on("connected", () => (isConnected = true));
     await system.restart("m1");
     await disconnected;
+    // grpc-js fails every call while its connection waits for the next dial.
+    if (!isConnected) await once(watcher, "connected");
     const told = once(watcher, "put");
     const { header } = await client.put("restart/a").value("2");
     const [{ key, mod_revision: revision }] = await told;

@@ -9,6 +9,8 @@ import type { Ending, GrpcJs, Message } from "./client.ts";
 
 const SHA256_BYTES = 32;
 const SHORT_MS = 300;
+/** A busy machine must be able to connect and to create a watch before it. */
+const DEADLINE_MS = 2_000;
 
 export const STREAMS: Checks<GrpcJs> = {
   "watchers on one stream see their own events": async (client) => {
@@ -72,7 +74,7 @@ export const STREAMS: Checks<GrpcJs> = {
   "a watch that asks for a leader, with a deadline": async (client) => {
     const metadata = new Metadata();
     metadata.set("hasleader", "true");
-    const watch = new Reader(client.bidi("Watch/Watch", { metadata, deadlineMs: SHORT_MS }));
+    const watch = new Reader(client.bidi("Watch/Watch", { metadata, deadlineMs: DEADLINE_MS }));
     watch.write({ create_request: { key: bytes("leader") } });
     const { created } = await watch.next();
     const { code } = await watch.ended();
