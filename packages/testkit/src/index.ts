@@ -53,6 +53,7 @@ export { findInstalled, findProgram, notInstalled, PROGRAMS_FOLDER } from "./nod
 export { rounds } from "./node-rounds.ts";
 export { type S3Server, skipWithoutS3, startS3 } from "./node-s3-server.ts";
 export { fixturePath, readFixture, releasedProgram, releasedVersions, unpackReleased } from "./node-samples.ts";
+export { SlowLink } from "./node-slow-link.ts";
 export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";
 export { removeFolder, tempFolder } from "./node-temp-folder.ts";
 export { collectWarnings, promiseState, until, warningOf } from "./node-wait.ts";
