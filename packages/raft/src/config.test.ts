@@ -85,6 +85,8 @@ describe("raft/config", () => {
       preVote: false,
       readOnlyOption: "safe",
       commitInVoteRequests: false,
+      protectsLastVoter: false,
+      maxProbeBytes: Number.POSITIVE_INFINITY,
       disableProposalForwarding: false,
       disableConfChangeValidation: false,
       stepDownOnRemoval: false,

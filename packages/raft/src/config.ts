@@ -80,6 +80,16 @@ export type Config = {
    * elects a leader.
    */
   readonly commitInVoteRequests?: boolean;
+  /**
+   * Makes it safe to remove one of two voters. A leader drops the proposal of its own removal and transfers the
+   * leadership, so propose it again. The removal is applied, and its commit is sent, only once that commit is synced.
+   */
+  readonly protectsLastVoter?: boolean;
+  /**
+   * Limits the entries in an append to a peer whose position is unknown. Such a probe is repeated after each heartbeat,
+   * so large ones would pile up on a slow link. Default: only `maxSizePerMsg` applies, as in etcd.
+   */
+  readonly maxProbeBytes?: number;
   /** Followers drop proposals instead of forwarding them. */
   readonly disableProposalForwarding?: boolean;
   /** The leader appends configuration changes without validating them. For applications that do so themselves. */
@@ -124,6 +134,8 @@ export function resolveConfig(config: Config): ResolvedConfig {
     logger: config.logger ?? silentLogger,
     random: config.random ?? new Prng(`raft:${config.id}`),
     commitInVoteRequests: config.commitInVoteRequests ?? false,
+    protectsLastVoter: config.protectsLastVoter ?? false,
+    maxProbeBytes: config.maxProbeBytes ?? Number.POSITIVE_INFINITY,
     disableProposalForwarding: config.disableProposalForwarding ?? false,
     disableConfChangeValidation: config.disableConfChangeValidation ?? false,
     stepDownOnRemoval: config.stepDownOnRemoval ?? false,
@@ -143,6 +155,7 @@ const OPTIONAL_NUMBERS = [
   "maxCommittedSizePerReady",
   "maxUncommittedEntriesSize",
   "maxInflightBytes",
+  "maxProbeBytes",
 ] as const;
 const STORAGE_METHODS = ["initialState", "entries", "term", "lastIndex", "firstIndex", "snapshot"] as const;
 

@@ -1,5 +1,6 @@
 /** Leader election (thesis 3.4): starts campaigns, and requests, grants and counts votes. */
 import { EntryType, type Message, MessageType, messageTypeName, newMessage } from "@quorate/proto";
+import { isLeavingCandidate } from "./last-voter.ts";
 import { send } from "./outbox.ts";
 import { isLeader, promotable, type Raft, x } from "./raft.ts";
 import { becomeCandidate, becomePreCandidate } from "./roles.ts";
@@ -72,7 +73,7 @@ export function handleVoteRequest(r: Raft, m: Message): void {
     r.vote === m.from || (r.vote === 0n && r.lead === 0n) || (m.type === MessageType.MsgPreVote && m.term > r.term);
   const last = r.log.lastEntryId();
   const logLine = describeVoteRequest(r, m, last);
-  if (canVote && r.log.isUpToDate({ term: m.logTerm, index: m.index })) {
+  if (canVote && r.log.isUpToDate({ term: m.logTerm, index: m.index }) && !isLeavingCandidate(r, m)) {
     r.logger.info(logLine("cast", "for"));
     // Respond with the request's term. For a pre-vote ours may be lower, and the candidate would ignore that.
     send(r, newMessage({ type: responseTo(m.type), to: m.from, term: m.term }));

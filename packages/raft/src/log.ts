@@ -21,6 +21,8 @@ export class RaftLog {
   applying: Index;
   /** Highest index that the application applied. */
   applied: Index;
+  /** Later entries are not applied yet, even if they are committed (last-voter.ts). */
+  applyLimit: Index = Number.POSITIVE_INFINITY;
   readonly #logger: Logger;
   /** Limit on the encoded size of the entries that are being applied. */
   readonly #maxApplyingEntriesSize: number;
@@ -310,7 +312,8 @@ export class RaftLog {
   }
 
   #maxAppliableIndex(allowUnstable: boolean): Index {
-    return allowUnstable ? this.committed : Math.min(this.committed, this.unstable.offset - 1);
+    const index = allowUnstable ? this.committed : Math.min(this.committed, this.unstable.offset - 1);
+    return Math.min(index, this.applyLimit);
   }
 
   #stableEntries(lo: Index, hi: Index, maxSize: number): Entry[] {

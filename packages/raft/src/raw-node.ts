@@ -25,6 +25,7 @@ import { checkProposedConfChange } from "./conf-change-admission.ts";
 import type { Config } from "./config.ts";
 import { entriesSize } from "./entries.ts";
 import { invalidMessage, RaftError } from "./errors.ts";
+import { commitSyncedResponse, isGuardingRemoval } from "./last-voter.ts";
 import { applyConfChange } from "./membership.ts";
 import { checkMessage, isLocalMessage, isLocalMessageTarget, isResponseMessage } from "./message-type.ts";
 import { newRaft } from "./new-raft.ts";
@@ -260,6 +261,7 @@ export class RawNode {
     const steps = r.messagesAfterAppend.filter((m) => m.to === r.id);
     const appended = storageAppendResponse(r, ready.snapshot);
     if (appended !== undefined) steps.push(appended);
+    if (isGuardingRemoval(r)) steps.push(commitSyncedResponse(r));
     if (ready.committedEntries.length > 0) steps.push(storageApplyResponse(r, ready.committedEntries));
     this.#stepsOnAdvance = steps;
   }

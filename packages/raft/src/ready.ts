@@ -1,6 +1,7 @@
 /** Defines Ready, the output of raft, and builds one from raft's state without modifying that state. */
 import type { Entry, HardState, Message, Snapshot } from "@quorate/proto";
 import { MessageType, newHardState, newMessage } from "@quorate/proto";
+import { commitSyncedResponse, isGuardingRemoval } from "./last-voter.ts";
 import { hardState, type Raft, softState } from "./raft.ts";
 import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD, type ReadState, type SoftState } from "./types.ts";
 
@@ -50,8 +51,11 @@ export function buildReady(r: Raft, prev: PreviousState, asyncStorageWrites: boo
     messages: r.messages.slice(),
     mustSync: snapshot !== undefined || mustSync(hard, prev.hardState, entries.length),
   };
+  const isGuarded = isGuardingRemoval(r);
+  ready.mustSync ||= isGuarded && ready.hardState !== undefined;
   if (asyncStorageWrites) {
-    if (needsStorageAppend(r, ready)) ready.messages.push(storageAppend(r, ready));
+    if (isGuarded) ready.messages = sentAfterAppend(r, ready);
+    else if (needsStorageAppend(r, ready)) ready.messages.push(storageAppend(r, ready));
     if (ready.committedEntries.length > 0) ready.messages.push(storageApply(r, ready.committedEntries));
   } else {
     for (const m of r.messagesAfterAppend) if (m.to !== r.id) ready.messages.push(m);
@@ -134,6 +138,15 @@ function storageAppend(r: Raft, work: AppendWork): Message {
   const response = storageAppendResponse(r, work.snapshot);
   if (response !== undefined) m.responses.push(response);
   return m;
+}
+
+/** Makes the messages for peers wait for the disk too (last-voter.ts). A snapshot has only what is applied. */
+function sentAfterAppend(r: Raft, work: AppendWork): Message[] {
+  const append = storageAppend(r, work);
+  const snapshots: Message[] = [];
+  for (const m of r.messages) (m.type === MessageType.MsgSnap ? snapshots : append.responses).push(m);
+  if (work.hardState !== undefined) append.responses.push(commitSyncedResponse(r));
+  return [...snapshots, append];
 }
 
 /**

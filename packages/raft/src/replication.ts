@@ -77,10 +77,12 @@ export function maybeSendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean): 
   const prevIndex = peer.next - 1;
   const prevTerm = r.log.termOrUndefined(prevIndex);
   if (prevTerm === undefined) return maybeSendSnapshot(r, peer);
-  const entries = entriesFor(r, peer);
-  if (entries === "Compacted") return maybeSendSnapshot(r, peer);
-  if (entries === "LogTemporarilyUnavailable") return false;
-  if (entries.length === 0 && !sendIfEmpty) return false;
+  const found = entriesFor(r, peer);
+  if (found === "Compacted") return maybeSendSnapshot(r, peer);
+  if (found === "LogTemporarilyUnavailable") return false;
+  const entries = found === "TooLargeToProbe" ? [] : found;
+  if (found === "TooLargeToProbe") peer.msgAppFlowPaused = true;
+  else if (entries.length === 0 && !sendIfEmpty) return false;
   const { committed } = r.log;
   const { trace } = r.config;
   if (trace.active && entries.length > 0) {
@@ -102,11 +104,14 @@ export function maybeSendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean): 
   return true;
 }
 
-/** The next entries for `peer`, or why they cannot be read. None if its window is full: an empty append probes. */
-function entriesFor(r: Raft, peer: Progress): Entry[] | "Compacted" | "LogTemporarilyUnavailable" {
+/** The next entries for `peer`, or why they cannot be sent. None if its window is full: an empty append probes. */
+function entriesFor(r: Raft, peer: Progress): Entry[] | "Compacted" | "LogTemporarilyUnavailable" | "TooLargeToProbe" {
   if (peer.state === ProgressState.Replicate && peer.inflights.full()) return [];
+  const { maxSizePerMsg, maxProbeBytes } = r.config;
   try {
-    return r.log.entries(peer.next, r.config.maxSizePerMsg);
+    if (peer.state === ProgressState.Replicate) return r.log.entries(peer.next, maxSizePerMsg);
+    const entries = r.log.entries(peer.next, Math.min(maxSizePerMsg, maxProbeBytes));
+    return payloadsSize(entries) > maxProbeBytes ? "TooLargeToProbe" : entries;
   } catch (error) {
     if (hasCode(error, "Compacted")) return "Compacted";
     if (hasCode(error, "LogTemporarilyUnavailable")) return "LogTemporarilyUnavailable";

@@ -7,6 +7,7 @@
  */
 import { assert } from "@quorate/base";
 import { newEntry } from "@quorate/proto";
+import { guardPendingRemoval } from "./last-voter.ts";
 import { abortLeaderTransfer, type Raft, x } from "./raft.ts";
 import { ReadOnly } from "./read-only.ts";
 import { appendEntry } from "./replication.ts";
@@ -74,6 +75,7 @@ export function becomeLeader(r: Raft): void {
   self.recentActive = true;
   // The log may contain an unapplied configuration change, so a new one must wait until the whole log is applied.
   r.pendingConfIndex = r.log.lastIndex();
+  guardPendingRemoval(r);
   traceState(r, "BecomeLeader");
   const appended = appendEntry(r, [newEntry()]);
   assert(appended, "empty entry was dropped");

@@ -4,6 +4,7 @@ import { type Message, MessageType } from "@quorate/proto";
 import { admitConfChange } from "./conf-change-admission.ts";
 import { sendTimeoutNow } from "./election.ts";
 import { invalidMessage, proposalDropped } from "./errors.ts";
+import { guardPendingRemoval, requiredLeader } from "./last-voter.ts";
 import { abortLeaderTransfer, type Raft, x } from "./raft.ts";
 import { handleReadIndex, handleReadIndexAck, releasePendingReadIndexMessages } from "./read-index.ts";
 import { appendEntry, bcastAppend, bcastHeartbeat, maybeCommit, maybeSendAppend, sendAppend } from "./replication.ts";
@@ -84,6 +85,11 @@ function handlePropose(r: Raft, m: Message): void {
     );
     throw proposalDropped(`leadership is moving to ${x(r.leadTransferee)}`);
   }
+  const successor = requiredLeader(r, m.entries);
+  if (successor !== NONE) {
+    handleTransferLeader(r, r.tracker.progress.get(successor)!);
+    throw proposalDropped(`${x(successor)} must lead before the only other voter is removed`);
+  }
   const { pendingConfIndex } = r;
   const entries = m.entries.map((entry, i) => admitConfChange(r, entry, r.log.lastIndex() + i + 1));
   if (!appendEntry(r, entries)) {
@@ -91,6 +97,7 @@ function handlePropose(r: Raft, m: Message): void {
     r.pendingConfIndex = pendingConfIndex;
     throw proposalDropped("too much is waiting to be applied (maxUncommittedEntriesSize)");
   }
+  if (r.pendingConfIndex !== pendingConfIndex) guardPendingRemoval(r);
   bcastAppend(r);
 }
 

@@ -7,6 +7,7 @@ import { type Message, MessageType, messageTypeName, newMessage } from "@quorate
 import { appliedSnapshot, appliedTo } from "./applied.ts";
 import { handleVoteRequest, hup, inLease, rejectVote } from "./election.ts";
 import { entriesSize, payloadsSize } from "./entries.ts";
+import { commitSynced } from "./last-voter.ts";
 import { send } from "./outbox.ts";
 import { type Raft, x } from "./raft.ts";
 import { reduceUncommittedSize } from "./replication.ts";
@@ -116,9 +117,10 @@ function handleLowerTerm(r: Raft, m: Message): void {
   }
 }
 
-/** The append thread made entries, a snapshot, or both durable. */
+/** The append thread made entries, a snapshot or a commit index durable. */
 function handleStorageAppendResp(r: Raft, m: Message): void {
   if (m.index !== 0) r.log.stableTo({ term: m.logTerm, index: m.index });
+  commitSynced(r, m);
   if (m.snapshot !== undefined) appliedSnapshot(r, m.snapshot);
 }
 
