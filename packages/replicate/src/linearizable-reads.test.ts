@@ -100,10 +100,11 @@ describe("replicate/linearizable-reads", () => {
     h.nowMs += 1;
     h.reads.expire();
     assert.deepEqual(h.requested, [1, 2]);
+    h.read();
     h.reads.confirmed(1, 1);
-    assert.deepEqual(await h.now(), ["waits"], "a response to the first attempt is ignored");
+    assert.deepEqual(await h.now(), ["done", "waits"], "a late response to the first attempt counts");
     h.reads.confirmed(2, 1);
-    assert.deepEqual(await h.now(), ["done"]);
+    assert.deepEqual(await h.now(), ["done", "waits"], "the second attempt is older than the next read");
   });
 
   it("does not retry while only the store is behind", () => {

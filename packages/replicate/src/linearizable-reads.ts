@@ -1,7 +1,8 @@
 /**
  * Decides when a linearizable read may be served. All waiting reads share one ReadIndex round. A read that arrives
  * during a round waits for the next, because the current round may have read the commit index before the read arrived.
- * A round without a response is retried under a new context (thesis section 6.4; etcd's linearizableReadLoop).
+ * A round without a response is retried under a new context (thesis section 6.4; etcd's linearizableReadLoop). The
+ * first response to any of its requests counts.
  */
 import { CodedError } from "@quorate/base";
 
@@ -15,7 +16,8 @@ export class ReadError extends CodedError<{ readonly code: "Busy" | "TimedOut" |
 
 type Read = { readonly resolve: () => void; readonly reject: (error: ReadError) => void; readonly deadline: number };
 
-type Round = { context: number; requestedAt: number; index: number | undefined; readonly reads: Read[] };
+/** All contexts from `firstContext` on are those of the current round. */
+type Round = { readonly firstContext: number; requestedAt: number; index: number | undefined; readonly reads: Read[] };
 
 export type ReadOptions = {
   readonly now: () => number;
@@ -49,8 +51,8 @@ export class LinearizableReads {
 
   /** Raft confirmed the round tagged `context`: its reads may see everything up to `index`. */
   confirmed(context: number, index: number): void {
-    if (this.#round === undefined || this.#round.context !== context) return;
-    this.#round.index = index;
+    if (this.#round === undefined || context < this.#round.firstContext || context > this.#context) return;
+    this.#round.index ??= index;
     this.#finishRound();
   }
 
@@ -89,15 +91,14 @@ export class LinearizableReads {
 
   #startRound(): void {
     if (this.#round !== undefined || this.#waiting.length === 0) return;
-    this.#round = { context: 0, requestedAt: 0, index: undefined, reads: this.#waiting };
+    this.#round = { firstContext: this.#context + 1, requestedAt: 0, index: undefined, reads: this.#waiting };
     this.#waiting = [];
     this.#requestIndex(this.#round);
   }
 
   #requestIndex(round: Round): void {
-    round.context = ++this.#context;
     round.requestedAt = this.#options.now();
-    this.#options.readIndex(round.context);
+    this.#options.readIndex(++this.#context);
   }
 
   #finishRound(): void {

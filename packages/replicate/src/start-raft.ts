@@ -9,6 +9,7 @@ const HEARTBEAT_TICKS = 1;
 const MAX_SIZE_PER_MESSAGE = 1024 * 1024;
 /** The most that is applied in one turn of the event loop. */
 const MAX_APPLIED_BYTES = 256 * 1024;
+const MAX_PROBE_BYTES = 16 * 1024;
 const MAX_INFLIGHT_MESSAGES = 512;
 const MAX_UNCOMMITTED_BYTES = 1 << 30;
 
@@ -59,6 +60,8 @@ export function startRaft(options: RaftOptions, restored: Restored, log: MemoryS
     checkQuorum: true,
     preVote: true,
     commitInVoteRequests: true,
+    protectsLastVoter: true,
+    maxProbeBytes: MAX_PROBE_BYTES,
     logger,
     trace,
     random: new Prng(`${id}:${origin.join()}`),

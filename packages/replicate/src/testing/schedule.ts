@@ -87,7 +87,7 @@ class Schedule {
   readonly #toRetry: Command[] = [];
   readonly #problems: string[] = [];
   readonly #snapshotEvery: number;
-  /** Two of the first members stay: a crash during the step from two voters to one can stop the cluster, as in etcd. */
+  /** Two of the first members stay. last-voter.test.ts has the step from two voters to one. */
   readonly #removable: number;
   #last = 0;
   #loss = 0;
