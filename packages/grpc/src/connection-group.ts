@@ -16,7 +16,7 @@ import { Silence } from "./silence.ts";
 import { type Status, StatusCode } from "./status.ts";
 
 /** A long call keeps its stream for any length of time, so nothing may wait for it. */
-export type Lane = "urgent" | "long" | "short";
+export type Lane = "urgent" | "long" | "short" | "overtaking";
 
 /** A connection with its socket. */
 export interface GroupConnection {
@@ -59,9 +59,9 @@ type Member = {
 };
 
 /** In the order in which they get the streams of the main connection. */
-const LANES: readonly Lane[] = ["urgent", "long", "short"];
+const LANES: readonly Lane[] = ["urgent", "long", "short", "overtaking"];
 /** Besides the main one. Beyond these, a long call fails, and the others wait for calls of their own lane. */
-const MAX_CONNECTIONS: Readonly<Record<Lane, number>> = { urgent: 8, long: 1_000, short: 4 };
+const MAX_CONNECTIONS: Readonly<Record<Lane, number>> = { urgent: 8, long: 1_000, short: 4, overtaking: 1 };
 const MAX_HANDSHAKES_PER_LANE = 16;
 const MAX_WAITING_CALLS = 200_000;
 /** The part of the stream IDs that remains for the time in which a successor connects. */
@@ -82,6 +82,7 @@ export class ConnectionGroup {
     urgent: new RingQueue(MAX_WAITING_CALLS),
     long: new RingQueue(MAX_WAITING_CALLS),
     short: new RingQueue(MAX_WAITING_CALLS),
+    overtaking: new RingQueue(MAX_WAITING_CALLS),
   };
   /** The calls that were made before the server told its limit. They keep their order if all of them fit. */
   #early: RingQueue<readonly [Call, Lane]> | undefined = new RingQueue(MAX_WAITING_CALLS);
@@ -105,6 +106,13 @@ export class ConnectionGroup {
     return this.#end !== undefined || this.#mainFailure !== undefined;
   }
 
+  /** Changes while data moves on any of the connections. */
+  get progress(): number {
+    let sum = 0;
+    for (const { core } of this.#members) sum += core.connection.intake.progress;
+    return sum;
+  }
+
   /** A unary call. `callback` is called exactly once, and synchronously only if the call is refused. */
   unary<Req, Res>(
     descriptor: MethodDescriptor<Req, Res>,
@@ -117,6 +125,19 @@ export class ConnectionGroup {
     const call = core.newCall(descriptor, options, unaryListener(callback));
     call.send(request);
     this.#place(call as unknown as Call, this.#deps.laneOf(descriptor.path, request));
+    return call;
+  }
+
+  /** Like `unary`, but never on the main connection, where the call may wait behind the data of others. */
+  overtake<Req, Res>(
+    descriptor: MethodDescriptor<Req, Res>,
+    request: Req,
+    options: CallOptions,
+    callback: UnaryCallback<Res>,
+  ): ClientCall<Req, Res> {
+    const call = this.#main.core.newCall(descriptor, options, unaryListener(callback));
+    call.send(request);
+    this.#place(call as unknown as Call, "overtaking");
     return call;
   }
 
@@ -172,7 +193,8 @@ export class ConnectionGroup {
   #fill(member: Member, lane: Lane): boolean {
     const { role, core } = member;
     const queue = this.#waiting[lane];
-    if (role !== lane && (role !== "main" || (lane === "long" && this.#hasRolledOver))) return false;
+    const avoidsMain = lane === "overtaking" || (lane === "long" && this.#hasRolledOver);
+    if (role !== lane && (role !== "main" || avoidsMain)) return false;
     while (queue.length > 0 && core.connection.hasCapacity) {
       const call = queue.shift()!;
       member.idleTicks = 0;
@@ -194,7 +216,7 @@ export class ConnectionGroup {
     let { all, pending } = this.#count(lane);
     if (lane === "long") all += this.#count("retired").all;
     if (lane === "long" && all >= max && pending === 0) return this.#fail(lane, tooManyStreams(streams, all));
-    const needed = Math.min(Math.ceil(queue.length / streams), MAX_HANDSHAKES_PER_LANE);
+    const needed = Math.min(Math.max(1, Math.ceil(queue.length / streams)), MAX_HANDSHAKES_PER_LANE);
     for (; pending < needed && all < max; pending++, all++) if (!this.#tryDial(lane)) return;
   }
 
@@ -260,8 +282,8 @@ export class ConnectionGroup {
     // Proxies also send a GOAWAY on a connection that is idle or old. If the server stops, the main one gets one too.
     if (goaway !== undefined) member.role = "retired";
     else if (role === "successor") this.#promote(member);
-    const { urgent, long, short } = this.#waiting;
-    if (urgent.length + long.length + short.length === 0) return;
+    const { urgent, long, short, overtaking } = this.#waiting;
+    if (urgent.length + long.length + short.length + overtaking.length === 0) return;
     for (const lane of LANES) if (!this.#fill(member, lane) && role === lane) this.#grow(lane);
     this.#replaceMainIfLow();
   }

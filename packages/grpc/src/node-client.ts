@@ -48,6 +48,7 @@ const DEFAULT_TICK_MS = 1_000;
 const CLIENT_WINDOWS: Partial<Limits> = {
   streamWindowBytes: 1024 * 1024,
   connectionWindowBytes: 4 * 1024 * 1024,
+  maxWindowBytes: 16 * 1024 * 1024,
   maxConcurrentStreams: 0,
 };
 

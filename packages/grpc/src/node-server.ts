@@ -135,14 +135,20 @@ export class GrpcServer {
     this.#admit("hold");
   }
 
-  /** Closes HTTP/2 connections within `graceMs` and accepts none until `resume`. HTTP/1.1 is still served. */
-  async suspend(graceMs: number): Promise<void> {
+  /**
+   * Closes HTTP/2 connections within `graceMs` and accepts none until `resume`. HTTP/1.1 is still served.
+   * @param keptPaths a connection that has called one of these methods stays open, and only loses its other calls.
+   */
+  async suspend(graceMs: number, keptPaths: readonly string[] = []): Promise<void> {
     this.#admit("refuse");
-    const links = [...this.#links];
-    for (const { core } of links) core.connection.drain();
-    if (links.length === 0) return;
+    const ends = [...this.#links].map(({ core, link }) => {
+      if (core.hasCalled(keptPaths)) return core.prepareEnd(keptPaths);
+      core.connection.drain();
+      return (why: string) => link.destroy(why);
+    });
+    if (ends.length === 0) return;
     await new Promise((resolve) => setTimeout(resolve, graceMs).unref());
-    for (const entry of links) if (this.#links.has(entry)) entry.link.destroy("the server is suspended");
+    for (const end of ends) end("the server is suspended");
   }
 
   resume(): void {

@@ -56,6 +56,8 @@ export class ServerConnection implements Role<Exchange, Head> {
   readonly connection: Connection<Exchange, Head>;
   readonly #options: ServerConnectionOptions;
   readonly #context: CallContext;
+  /** The paths of the methods that were called. The router bounds them. */
+  readonly #calledPaths = new Set<string>();
 
   constructor(options: ServerConnectionOptions, deps: ServerConnectionDeps) {
     const { limits, keepalive, maxReceiveBytes } = options;
@@ -77,6 +79,20 @@ export class ServerConnection implements Role<Exchange, Head> {
     this.connection.tick(nowMs);
   }
 
+  hasCalled(paths: readonly string[]): boolean {
+    return paths.some((path) => this.#calledPaths.has(path));
+  }
+
+  /** Returns a function that ends the calls which are open now, except for those of these methods. */
+  prepareEnd(keptPaths: readonly string[]): (why: string) => void {
+    const calls = [...this.connection.streams.values()].flatMap(({ owner }) =>
+      owner instanceof ServerCall && !keptPaths.includes(owner.path) ? owner : [],
+    );
+    return (message) => {
+      for (const call of calls) if (!call.isFinished) call.refuse({ code: StatusCode.Unavailable, message });
+    };
+  }
+
   onHeaders(stream: Stream<Exchange>, list: HeaderList<Head>, isEnd: boolean, isTrailers: boolean): void {
     if (isTrailers) {
       if (this.#endRemote(stream)) stream.owner?.onTrailers(list.fields);
@@ -87,6 +103,7 @@ export class ServerConnection implements Role<Exchange, Head> {
       this.#options.onFields?.(list.fields);
       head = parseRequestHead(list, (path) => this.#options.router.find(path));
       list.parsed = head;
+      if (head.method !== undefined) this.#calledPaths.add(head.method.descriptor.path);
     }
     if (head.isMalformed) return this.connection.fault(stream, ErrorCode.ProtocolError);
     stream.expectedBytes = head.contentLength;

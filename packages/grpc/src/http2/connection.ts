@@ -13,6 +13,7 @@ import { type FrameEvents, FrameInput } from "./frame-input.ts";
 import { Guard } from "./guard.ts";
 import { Intake } from "./intake.ts";
 import { type Limits, newSharedUsage, type SharedUsage } from "./limits.ts";
+import { LinkMeter } from "./link-meter.ts";
 import type { BufferPool } from "./output.ts";
 import { type KeepaliveOptions, PingPolicy } from "./ping-policy.ts";
 import { Sender } from "./sender.ts";
@@ -67,6 +68,7 @@ const TABLE_BYTES = 4096;
 /** Pings of ours, told apart by their first byte. */
 const DRAIN_PING: Uint8Array = Uint8Array.from([1, 0, 0, 0, 0, 0, 0, 0]);
 const KEEPALIVE_PING: Uint8Array = Uint8Array.from([2, 0, 0, 0, 0, 0, 0, 0]);
+const METER_PING: Uint8Array = Uint8Array.from([3, 0, 0, 0, 0, 0, 0, 0]);
 
 export class Connection<C, H> implements FrameEvents {
   readonly streams: SerialMap<Stream<C>> = new SerialMap();
@@ -79,6 +81,7 @@ export class Connection<C, H> implements FrameEvents {
   readonly #decoder: HpackDecoder<H>;
   readonly #closed = new ClosedStreams();
   readonly #pings: PingPolicy;
+  readonly #meter: LinkMeter;
   readonly #startedAtMs: number;
   /** The highest stream that the peer opened, and the next of ours. */
   #lastPeerStream = 0;
@@ -100,6 +103,7 @@ export class Connection<C, H> implements FrameEvents {
     this.#decoder = new HpackDecoder({ tableBytes: TABLE_BYTES, maxListBytes: limits.maxHeaderListBytes });
     this.guard = new Guard(limits, deps.now);
     this.#pings = new PingPolicy(options.keepalive, this.#startedAtMs);
+    this.#meter = new LinkMeter(deps.now);
     this.sender = new Sender({
       pool: deps.pool,
       wake: deps.wake,
@@ -236,6 +240,7 @@ export class Connection<C, H> implements FrameEvents {
       return this.fail(ErrorCode.ProtocolError, "no SETTINGS in time");
     if (nowMs > (this.#input.blockStartedAtMs ?? nowMs) + headerBlockTimeoutMs)
       return this.fail(ErrorCode.EnhanceYourCalm, "header block not finished in time");
+    this.intake.tick();
     const due = this.#pings.tick(nowMs, this.streams.size > 0);
     if (due === "ping") this.sender.ping(KEEPALIVE_PING, 0, false);
     if (due === "dead") this.fail(ErrorCode.NoError, "keepalive ping not answered in time");
@@ -260,6 +265,7 @@ export class Connection<C, H> implements FrameEvents {
   /** @internal */
   onData(id: number, bytes: Uint8Array, start: number, end: number, flowBytes: number, isEnd: boolean): void {
     if (this.#reason !== undefined) return;
+    if (this.#meter.received(flowBytes)) this.sender.ping(METER_PING, 0, false);
     this.intake.received(flowBytes);
     this.guard.data(end - start, isEnd);
     const stream = this.streams.get(id);
@@ -372,6 +378,7 @@ export class Connection<C, H> implements FrameEvents {
 
   /** @internal */
   onSettingsAck(): void {
+    this.#meter.settingsAcknowledged();
     this.intake.acknowledged();
   }
 
@@ -398,6 +405,7 @@ export class Connection<C, H> implements FrameEvents {
   onPing(bytes: Uint8Array, start: number, isAck: boolean): void {
     if (this.#reason !== undefined) return;
     if (isAck) {
+      if (bytes[start] === METER_PING[0]) this.intake.fit(this.#meter.pingAcknowledged());
       if (bytes[start] === DRAIN_PING[0] && this.#goawaySent !== undefined && !this.#isDrained) {
         this.#isDrained = true;
         this.#goawaySent = this.#lastPeerStream;
@@ -423,6 +431,7 @@ export class Connection<C, H> implements FrameEvents {
   onWindowUpdate(id: number, increment: number): void {
     if (this.#reason !== undefined) return;
     this.guard.windowUpdate(this.#work);
+    this.intake.progress++;
     if (id === 0) {
       if (increment === 0) throw protocolError("WINDOW_UPDATE of 0");
       return this.sender.grow(increment);

@@ -5,6 +5,8 @@
  * oldest first: the sender waits, nothing fails, and some request can always finish.
  *
  *     wide --too much held: SETTINGS--> narrow --little held, nobody waits: SETTINGS--> wide
+ *
+ * In wide mode the windows grow with the link (link-meter.ts), as long as little is held and few streams are open.
  */
 import type { SerialMap } from "@quorate/base";
 import { ConnectionError } from "./connection-error.ts";
@@ -27,11 +29,22 @@ const NARROW_WINDOW_BYTES = 4 * 1024;
 const MIN_ADMITTED = 8;
 /** What a connection may hold however much others do. */
 const MIN_HELD_BYTES = 4 * 1024 * 1024;
+/** A window is returned in halves, so twice the bytes in flight keep a rate. Twice that lets the rate rise. */
+const WINDOW_PER_FLIGHT = 4;
+/** A tick returns this much credit, so that the sender on a slow link sees that its data arrives. */
+const MIN_TICK_CREDIT = 16 * 1024;
 
 export class Intake<C> {
   readonly #options: IntakeOptions;
   readonly #sender: Sender<C>;
-  readonly #streams: Pick<SerialMap<Stream<C>>, "values">;
+  readonly #streams: Pick<SerialMap<Stream<C>>, "values" | "size">;
+  /** Counts the frames that show data moving in either direction. */
+  progress = 0;
+  /** The sizes of the windows in wide mode. */
+  #streamBytes: number;
+  #connectionBytes: number;
+  /** After the streams' windows have shrunk, they wait for a tick, because a peer limits the rate of SETTINGS. */
+  #mayGrow = true;
   #window: number;
   #credit = 0;
   /** Our unacknowledged SETTINGS. Meanwhile the peer may use the previous, larger window on each stream. */
@@ -46,12 +59,14 @@ export class Intake<C> {
   readonly #admitted = new Set<Stream<C>>();
   readonly #waiting = new Set<Stream<C>>();
 
-  constructor(options: IntakeOptions, sender: Sender<C>, streams: Pick<SerialMap<Stream<C>>, "values">) {
+  constructor(options: IntakeOptions, sender: Sender<C>, streams: Pick<SerialMap<Stream<C>>, "values" | "size">) {
     const { connectionWindowBytes, streamWindowBytes } = options.limits;
     this.#options = options;
     this.#holdings = options.holdings;
     this.#sender = sender;
     this.#streams = streams;
+    this.#streamBytes = streamWindowBytes;
+    this.#connectionBytes = connectionWindowBytes;
     this.#window = Math.max(connectionWindowBytes, DEFAULT_WINDOW);
     this.#allowance = Math.max(0, DEFAULT_WINDOW - streamWindowBytes);
   }
@@ -63,7 +78,7 @@ export class Intake<C> {
 
   /** The window that a new stream has. */
   get initialWindow(): number {
-    return this.#isNarrow ? NARROW_WINDOW_BYTES : this.#options.limits.streamWindowBytes;
+    return this.#isNarrow ? NARROW_WINDOW_BYTES : this.#streamBytes;
   }
 
   /** DATA came, `count` bytes with its padding. @throws ConnectionError */
@@ -71,7 +86,33 @@ export class Intake<C> {
     this.#window -= count;
     if (this.#window < 0) throw new ConnectionError(ErrorCode.FlowControlError, "connection window exceeded");
     this.#credit += count;
+    this.progress++;
+    if (this.#unacknowledged === 0 && this.#areWindowsTooLarge(this.#streamBytes)) this.#shrink();
     this.#giveBack();
+  }
+
+  /** Lets the windows grow for a link that holds this many bytes in flight. */
+  fit(flightBytes: number): void {
+    const { limits, maxRequestBytes } = this.#options;
+    if (this.#isNarrow || this.#holdings.bytes * 2 > limits.maxHeldTogetherBytes) return;
+    const wanted = Math.min(2 ** Math.ceil(Math.log2(WINDOW_PER_FLIGHT * flightBytes)), limits.maxWindowBytes);
+    if (wanted > this.#connectionBytes) {
+      this.#credit += wanted - this.#connectionBytes;
+      this.#connectionBytes = wanted;
+      this.#giveBack(1);
+    }
+    let bytes = Math.min(wanted, maxRequestBytes);
+    while (this.#areWindowsTooLarge(bytes)) bytes >>= 1;
+    if (bytes <= this.#streamBytes || this.#unacknowledged > 0 || !this.#mayGrow) return;
+    const before = this.#streamBytes;
+    this.#streamBytes = bytes;
+    this.#resize(bytes - before);
+  }
+
+  /** Call it about once a second. */
+  tick(): void {
+    this.#mayGrow = true;
+    this.#giveBack(MIN_TICK_CREDIT);
   }
 
   /** Charges received DATA to its stream's window. Returns false if the peer has exceeded that window. */
@@ -87,7 +128,7 @@ export class Intake<C> {
   /** `count` bytes of the stream are used up: the peer may send as many again. */
   consume(stream: Stream<C>, count: number): void {
     stream.credit += count;
-    if (stream.credit * 2 < this.#options.limits.streamWindowBytes || stream.isRemoteClosed || stream.isClosed) return;
+    if (stream.credit * 2 < this.#streamBytes || stream.isRemoteClosed || stream.isClosed) return;
     if (!this.#isNarrow || !this.#waiting.has(stream)) this.#grow(stream, 0);
   }
 
@@ -148,9 +189,27 @@ export class Intake<C> {
     this.#giveBack();
   }
 
+  #areWindowsTooLarge(streamBytes: number): boolean {
+    const { streamWindowBytes, maxGrownWindowsBytes } = this.#options.limits;
+    return streamBytes > streamWindowBytes && streamBytes * this.#streams.size > maxGrownWindowsBytes;
+  }
+
+  /** Goes back to the initial size of the streams' windows, or to the narrow one. */
+  #shrink(): void {
+    const before = this.#streamBytes;
+    this.#streamBytes = this.#options.limits.streamWindowBytes;
+    this.#mayGrow = false;
+    this.#resize(this.initialWindow - before);
+    // The credit that a stream has collected may exceed its whole window now.
+    for (const stream of this.#streams.values()) this.consume(stream, 0);
+  }
+
   #narrow(): void {
+    const { connectionWindowBytes } = this.#options.limits;
     this.#isNarrow = true;
-    this.#resize(NARROW_WINDOW_BYTES - this.#options.limits.streamWindowBytes);
+    this.#credit -= this.#connectionBytes - connectionWindowBytes;
+    this.#connectionBytes = connectionWindowBytes;
+    this.#shrink();
     for (const stream of this.#streams.values()) {
       if (stream.isOpened && stream.isOneRequest && !stream.isRemoteClosed) this.#admitted.add(stream);
       else if (!stream.isRemoteClosed && needsWindow(stream)) this.#line(stream);
@@ -207,8 +266,8 @@ export class Intake<C> {
   }
 
   /** Replenishes the connection's window, unless too much is held and the narrow window is not acknowledged yet. */
-  #giveBack(): void {
-    if (this.#credit * 2 < this.#options.limits.connectionWindowBytes) return;
+  #giveBack(minCredit: number = this.#options.limits.connectionWindowBytes / 2): void {
+    if (this.#credit < minCredit) return;
     if (this.#unacknowledged > 0 && this.#heldBytes > this.#maxHeldBytes) return;
     this.#sender.windowUpdate(0, this.#credit);
     this.#window += this.#credit;

@@ -18,9 +18,13 @@ export type Limits = {
   readonly handshakeTimeoutMs: number;
   /** The time allowed for a plain HTTP request to arrive. Calls have only their own deadlines. */
   readonly httpRequestTimeoutMs: number;
-  /** The receive windows: per stream, and for the connection. */
+  /** The initial receive windows: per stream, and for the connection. */
   readonly streamWindowBytes: number;
   readonly connectionWindowBytes: number;
+  /** On a long link both grow up to this size. */
+  readonly maxWindowBytes: number;
+  /** Limits the sum of the streams' windows while they are larger than at first. */
+  readonly maxGrownWindowsBytes: number;
   /**
    * Request bytes held: incomplete, queued or being processed. Above it clients may send only a few requests at a time,
    * so the excess is at most 8 maximum-size requests plus the connection's window.
@@ -71,6 +75,8 @@ export const DEFAULT_LIMITS: Limits = {
   httpRequestTimeoutMs: 60_000,
   streamWindowBytes: 256 * 1024,
   connectionWindowBytes: 1024 * 1024,
+  maxWindowBytes: 8 * 1024 * 1024,
+  maxGrownWindowsBytes: 64 * 1024 * 1024,
   maxHeldBytes: 128 * 1024 * 1024,
   maxHeldTogetherBytes: 32 * 1024 * 1024,
   maxAnswerBytes: 64 * 1024 * 1024,
