@@ -2,18 +2,18 @@
  * Reads request bodies for the JSON gateway: one value for most methods, a sequence of values for client-streaming
  * ones. As in etcd, malformed JSON ends the stream of requests while the responses continue.
  */
+
 import { StatusCode } from "@quorate/api";
 import { type Cancel, EMPTY_BYTES, hasCode, type Timers } from "@quorate/base";
 import type { ResponseStream, StreamListener } from "@quorate/http";
 import { JsonError, JsonValues } from "@quorate/protojson";
+import { abortStalledBody } from "../calls/body-timeout.ts";
 import type { HttpCall } from "../calls/http-call.ts";
 
 /** Requests of a stream that are served in one turn. */
 const TURN_REQUESTS = 64;
 /** Reading pauses above this many buffered bytes. */
 const MAX_UNREAD_BYTES = 64 * 1024;
-/** The deadline for the body of a single request. Streams of requests have none. */
-export const REQUEST_TIMEOUT_MS = 60_000;
 
 export type BodyReaderDeps = {
   readonly stream: ResponseStream;
@@ -37,7 +37,7 @@ export class UnaryBodyReader implements BodyReader {
     this.#call = call;
     this.#stream = stream;
     this.#values = new JsonValues(maxJsonBytes);
-    this.#cancelTimeout = timers.after(REQUEST_TIMEOUT_MS, stream.abort);
+    this.#cancelTimeout = abortStalledBody(timers, () => this.#receivedBytes, stream.abort);
   }
 
   readonly data = (chunk: Uint8Array): void => {

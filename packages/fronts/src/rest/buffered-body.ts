@@ -1,7 +1,9 @@
 /** Buffers a request body that is needed whole, with limits on time and size. */
+
 import { type Cancel, EMPTY_BYTES, type Timers } from "@quorate/base";
 import type { ResponseStream } from "@quorate/http";
-import { type BodyReader, REQUEST_TIMEOUT_MS } from "../json/json-body.ts";
+import { abortStalledBody } from "../calls/body-timeout.ts";
+import type { BodyReader } from "../json/json-body.ts";
 
 /**
  * How much of an oversized body is read and discarded before it is rejected. Many clients, and nearly all HTTP/2
@@ -27,7 +29,7 @@ export class BufferedBody implements BodyReader {
 
   constructor(options: BufferedBodyOptions) {
     this.#options = options;
-    this.#cancelTimeout = options.timers.after(REQUEST_TIMEOUT_MS, options.stream.abort);
+    this.#cancelTimeout = abortStalledBody(options.timers, () => this.#size, options.stream.abort);
   }
 
   readonly data = (chunk: Uint8Array): void => {

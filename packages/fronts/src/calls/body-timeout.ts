@@ -1,0 +1,16 @@
+/** Aborts a single request whose body makes no progress. Streams of requests have no such limit. */
+import type { Cancel, Timers } from "@quorate/base";
+
+const PERIOD_MS = 60_000;
+/** A client that sends a byte now and then must not keep its memory for ever. */
+const MIN_BYTES_PER_PERIOD = 64 * 1024;
+
+export function abortStalledBody(timers: Timers, receivedBytes: () => number, abort: () => void): Cancel {
+  const wait = (before: number): Cancel =>
+    timers.after(PERIOD_MS, () => {
+      if (receivedBytes() - before < MIN_BYTES_PER_PERIOD) abort();
+      else cancel = wait(receivedBytes());
+    });
+  let cancel = wait(0);
+  return () => cancel();
+}
