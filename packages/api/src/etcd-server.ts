@@ -57,6 +57,8 @@ export interface HistoryView {
   readonly isPending: boolean;
   /** It began with a bootstrap. */
   readonly hasStartedEmpty?: boolean;
+  /** An upgrade drew the ID for data that was not restored. */
+  readonly isContinued?: boolean;
   /** The member has no leader, and another history has taken over from its own, so its keys are outdated. */
   readonly isSuperseded?: boolean;
   /** It began with a restore or a forced cluster. */
@@ -116,7 +118,7 @@ export interface EtcdServer {
   readonly raft: RaftView;
   readonly history?: HistoryView | undefined;
   /** A member without it always serves. */
-  readonly serving?: { readonly state: ServingState };
+  readonly serving?: { readonly state: ServingState; readonly forwardsRenewals?: boolean };
   /** The state machine: store, lessor, cluster and alarms. Installing a snapshot replaces it, so do not keep it. */
   readonly machine: Machine;
   /** The watches, which survive the installation of a snapshot. */

@@ -77,6 +77,8 @@ export type Needs<Req> = {
    * that are served only `whileWaiting`.
    */
   readonly withoutData?: "always" | "whileWaiting";
+  /** Which calls a member still serves after it has closed because it lags. A stream has no request yet. */
+  readonly whileBehind?: (request: Req | undefined) => boolean;
   /** The bytes that a request adds to the database, which must fit into the quota. */
   readonly growth?: (request: Req) => number;
   /** Which requests are refused while memory is low; without it none. */
@@ -183,6 +185,7 @@ export const METHODS: {
       permission: "user",
       describe: ({ ID }) => ({ kind: "read", details: { lease: leaseText(ID) }, isExempt: true }),
       isSmall: always,
+      whileBehind: always,
     },
     leaseTimeToLive: {
       permission: "user",
@@ -205,6 +208,8 @@ export const METHODS: {
       describe: healthCheck,
       isPublic: ({ history }) => history !== undefined,
       withoutData: "whileWaiting",
+      // A client would close the connection that its renewals need if its probe failed.
+      whileBehind: (request) => request?.history !== undefined,
     },
   },
   maintenance: {

@@ -2,7 +2,7 @@
  * The client's transport for browsers and edge runtimes: etcd's JSON gateway through `fetch`. The runtime owns the
  * connections, so it is never known whether a failed request was sent.
  */
-import { type Cancel, messageOf, StatusCode } from "@quorate/base";
+import { type Cancel, concatBytes, messageOf, StatusCode } from "@quorate/base";
 import { ClusterService } from "@quorate/proto";
 import { JsonValues } from "@quorate/protojson";
 import type { CallHeaders, Channel, RpcMethod, Status, Stream, StreamListener, UnaryEnd } from "./core/ports.ts";
@@ -35,6 +35,7 @@ const OK: Status = { code: StatusCode.OK, message: "" };
 const streamsByOrigin = new Map<string, number>();
 
 export class FetchChannel implements Channel {
+  progress = 0;
   readonly #options: FetchChannelOptions;
   readonly #origin: string;
   readonly #isCrossOrigin: boolean;
@@ -69,8 +70,10 @@ export class FetchChannel implements Channel {
       isStarted = true;
       this.#callsInFlight++;
       this.#run(exchange, async () => {
-        const body = await (await this.#send(exchange, method, request, headers)).arrayBuffer();
-        response = decoderOf(method)(new Uint8Array(body));
+        const chunks: Uint8Array[] = [];
+        for await (const chunk of this.#chunksOf(await this.#send(exchange, method, request, headers)))
+          chunks.push(chunk);
+        response = decoderOf(method)(concatBytes(chunks));
       });
     };
     const exchange = this.#begin((status) => {
@@ -105,7 +108,7 @@ export class FetchChannel implements Channel {
       if (count > MAX_PLAIN_STREAMS && this.#options.pageOrigin !== undefined && this.#origin.startsWith("http:"))
         throw tooManyStreams(this.#origin);
       const decode = decoderOf(method);
-      for await (const json of valuesIn(await this.#send(exchange, method, request, headers))) {
+      for await (const json of valuesIn(this.#chunksOf(await this.#send(exchange, method, request, headers)))) {
         while (valve.opened !== undefined) await valve.opened;
         if (exchange.signal.aborted) return;
         onMessage(decode(json));
@@ -179,6 +182,15 @@ export class FetchChannel implements Channel {
     throw error;
   }
 
+  async *#chunksOf({ body }: Response): AsyncGenerator<Uint8Array, void> {
+    // Safari cannot iterate over a stream.
+    const reader = body?.getReader();
+    for (let read = await reader?.read(); read?.value !== undefined; read = await reader?.read()) {
+      this.progress++;
+      yield read.value;
+    }
+  }
+
   #post(
     { path, body }: { readonly path: string; readonly body: Uint8Array },
     more: Readonly<Record<string, string>>,
@@ -250,12 +262,10 @@ class Valve {
 }
 
 /** The JSON values of a body. The next chunk is read only when all earlier values were taken. */
-async function* valuesIn({ body }: Response): AsyncGenerator<Uint8Array, void> {
-  // Safari cannot iterate over a stream.
-  const reader = body?.getReader();
+async function* valuesIn(chunks: AsyncGenerator<Uint8Array, void>): AsyncGenerator<Uint8Array, void> {
   const values = new JsonValues(MAX_MESSAGE_BYTES);
   for (let isLast = false; !isLast; ) {
-    const chunk: Uint8Array | undefined = (await reader?.read())?.value;
+    const chunk = (await chunks.next()).value;
     if (chunk === undefined) isLast = true;
     else values.push(chunk);
     for (let json = values.next(isLast); json !== undefined; json = values.next(isLast)) yield json;

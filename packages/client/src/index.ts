@@ -24,6 +24,7 @@ export type {
   Stream,
   StreamListener,
   UnaryEnd,
+  UnaryOptions,
 } from "./core/ports.ts";
 export type { Claim } from "./core/queue/claim.ts";
 export { CLOCK_LEASE_SECONDS } from "./core/queue/clock.ts";

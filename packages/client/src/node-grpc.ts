@@ -4,7 +4,16 @@ import type { Cancel } from "@quorate/base";
 import { type ConnectionGroup, connectGroup, type GrpcGroupOptions, type Lane, Metadata, Turn } from "@quorate/grpc";
 import type { TxnRequest } from "@quorate/proto";
 import { invalidArgument } from "./core/errors.ts";
-import type { CallHeaders, Channel, Dial, RpcMethod, Stream, StreamListener, UnaryEnd } from "./core/ports.ts";
+import type {
+  CallHeaders,
+  Channel,
+  Dial,
+  RpcMethod,
+  Stream,
+  StreamListener,
+  UnaryEnd,
+  UnaryOptions,
+} from "./core/ports.ts";
 import { parseEndpoint, splitPath } from "./core/urls.ts";
 
 export type GrpcDialOptions = Pick<
@@ -74,16 +83,20 @@ export class GrpcChannel implements Channel {
     return this.#hasConnected;
   }
 
+  get progress(): number {
+    return this.client.progress;
+  }
+
   unary<Req, Res>(
     method: RpcMethod<Req, Res>,
     request: Req,
-    { headers, timeoutMs }: { readonly headers: CallHeaders; readonly timeoutMs: number },
+    { headers, timeoutMs, overtakes }: UnaryOptions,
     done: (end: UnaryEnd<Res>) => void,
   ): Cancel {
     const metadata = metadataOf(headers);
     const options = Number.isFinite(timeoutMs) ? { metadata, timeoutMs } : { metadata };
     let call: { readonly isUnseen: boolean; cancel(): void } | undefined;
-    call = this.client.unary(method, request, options, ({ code, message }, response) => {
+    call = this.client[overtakes ? "overtake" : "unary"](method, request, options, ({ code, message }, response) => {
       if (response !== undefined) done({ kind: "ok", response });
       else
         done({ kind: "failed", status: { code, message: this.#explain(message) }, isUnsent: call?.isUnseen ?? true });

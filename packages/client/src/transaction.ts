@@ -1,14 +1,14 @@
 /** An optimistic read-modify-write transaction, as etcd's STM: the user's function runs again after each conflict. */
-import { KVService, type TxnRequest, type TxnResponse } from "@quorate/proto";
+import type { TxnRequest, TxnResponse } from "@quorate/proto";
 import { type Bytes, checkOptions, keyOf } from "./bytes.ts";
 import { AccessSet, type Isolation } from "./core/access-set.ts";
 import { ClientError, guardFailed, invalidArgument } from "./core/errors.ts";
-import { refreshHistory } from "./core/rpc.ts";
+import { readForWrite, refreshHistory } from "./core/rpc.ts";
 import { operationOf, pauseAfterConflicts, perform } from "./core/task.ts";
 import { type Entry, entryOf } from "./entry.ts";
 import { ackRequest, type JobOptions, type JobRef, pushRequest, type QueueRef } from "./job-op.ts";
 import { comparesOf, type GuardOption, op, type PutOptions, type TtlOption } from "./op.ts";
-import { CALL_OPTIONS, type CallOptions, promiseOf, type Scope } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
 
 /** `timeoutMs` is for each request. Conflicts are retried until `signal` fires. */
 export type TransactOptions = CallOptions &
@@ -143,7 +143,11 @@ export class Transaction {
   async #read(key: Uint8Array): Promise<void> {
     try {
       const request = this.#accesses.readRequest(key);
-      this.#accesses.addRead(key, await this.#scope.call(KVService.range, request, this.#options));
+      const { signal, timeoutMs } = this.#options;
+      this.#accesses.addRead(
+        key,
+        await promiseOf(readForWrite(this.#scope.rpc, request, checkTimeout(timeoutMs)), signal),
+      );
       const { host, history } = this.#scope.rpc;
       this.#begun ??= { atMs: host.now(), doubts: history.doubts };
     } catch (error) {

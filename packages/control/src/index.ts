@@ -67,6 +67,7 @@ export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from 
 export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory-tuner.ts";
 export { NoSpaceDisarmer } from "./nospace/disarmer.ts";
 export { SPACE_PATH, type SpaceReport } from "./nospace/space-report.ts";
+export { PeerDistances, type PeerLimits, QUICK_REQUEST } from "./peer-distances.ts";
 export {
   type ClusterPort,
   MEMORY_KINDS,

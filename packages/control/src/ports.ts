@@ -28,6 +28,7 @@ export type PeerGet = (
     readonly path: string;
     readonly headers?: Readonly<Record<string, string>>;
     readonly body?: Uint8Array;
+    /** Both limits are those for a nearby peer (peer-distances.ts). */
     readonly connectMs: number;
     readonly timeoutMs: number;
   },

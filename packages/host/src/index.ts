@@ -6,4 +6,4 @@ export { MemberHost } from "./member-host.ts";
 export type { Backends, HostEvents, HostLog, HostPorts, Image, Opened, Peers, Waiter } from "./ports.ts";
 export { encodePutProposal } from "./put-proposal.ts";
 export { ServedMember } from "./served-member.ts";
-export type { TransferGuard } from "./transfer-guard.ts";
+export { GUARD_POLL_MS, type TransferGuard } from "./transfer-guard.ts";

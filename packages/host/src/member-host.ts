@@ -25,7 +25,7 @@ import { Installs } from "./installs.ts";
 import { LeaderPosition } from "./leader-position.ts";
 import type { HostEvents, HostPorts, Opened, Waiter } from "./ports.ts";
 import { snapshotMessage } from "./snapshot-out.ts";
-import { newTransferGuard, type TransferGuard } from "./transfer-guard.ts";
+import { ReplicaTransfers } from "./transfer-guard.ts";
 
 /** No notifications are sent before the start. */
 const SILENT: HostEvents = {
@@ -48,7 +48,8 @@ export class MemberHost<B extends HostBackend, I> {
   readonly #ports: HostPorts<B, I>;
   #around: HostEvents = SILENT;
   readonly #maxLearners: number;
-  readonly #quotaBytes: number;
+  readonly #tickMs: number;
+  readonly #transfers: ReplicaTransfers;
   readonly #events: EventLine;
   readonly #appends: AppendLine;
   readonly #installs: Installs<B>;
@@ -65,7 +66,16 @@ export class MemberHost<B extends HostBackend, I> {
     this.id = options.id;
     this.#ports = ports;
     this.#maxLearners = start.machine.parts.cluster.maxLearners;
-    this.#quotaBytes = options.quotaBytes;
+    this.#tickMs = options.tickMs;
+    this.#transfers = new ReplicaTransfers({
+      now,
+      isConnected: (id) => peers.activeSince(id) !== undefined,
+      isReplica: (id) => this.machine.parts.cluster.isReplica(id),
+      sizeBytes: backends.sizeBytes,
+      sizeInUseBytes: backends.sizeInUseBytes,
+      revision: () => this.machine.parts.store.currentRev,
+      quotaBytes: options.quotaBytes,
+    });
     this.#state = { backend: start.backend, machine: start.machine };
     this.watchable = new WatchableStore(start.machine.parts.store);
     this.member = new Member(options, start, {
@@ -220,12 +230,15 @@ export class MemberHost<B extends HostBackend, I> {
     for (let i = 0; i < waiters.length; i++) waiters[i]!(settled[i]!);
   }
 
-  #follow({ change, member: { id, peerUrls } }: MembershipChange): void {
-    const { peers } = this.#ports;
+  #follow({ change, member: { id, peerUrls, isLearner } }: MembershipChange): void {
+    const { peers, timers } = this.#ports;
     if (id === this.id) return;
     if (change === "add") peers.addPeer(id, peerUrls);
     else if (change === "update") peers.updatePeer(id, peerUrls);
-    else if (change === "remove") peers.removePeer(id);
+    else if (change !== "remove") return;
+    else if (isLearner || this.member.confState.voters.length > 1) peers.removePeer(id);
+    // A leader that has handed over for its removal learns of the commit from this step, and its caller waits.
+    else timers.after(this.#tickMs, () => peers.removePeer(id));
   }
 
   #readLog({ lo, hi }: LogRange): void {
@@ -248,11 +261,12 @@ export class MemberHost<B extends HostBackend, I> {
   /** Sends a MsgSnap with the state of the last commit. */
   sendSnapshot(m: Message): void {
     const { backends, peers, logger } = this.#ports;
+    if (!this.#transfers.mayStart(m.to)) return void this.push({ kind: "snapshotSent", id: m.to, outcome: "failure" });
     backends.takeImage(
       (taken) => {
         const message = snapshotMessage(m, taken, this.#maxLearners);
         logger.info(`sending database snapshot at index ${taken.applied.index} to ${idToHex(m.to)}`);
-        peers.sendSnapshot(message, taken.image, this.#transferGuard(m.to));
+        peers.sendSnapshot(message, taken.image, this.#transfers.guard(m.to));
       },
       (error) => {
         logger.warn(`cannot send a snapshot to ${idToHex(m.to)}: ${messageOf(error)}`);
@@ -262,17 +276,10 @@ export class MemberHost<B extends HostBackend, I> {
     );
   }
 
-  #transferGuard(to: bigint): TransferGuard | undefined {
-    if (!this.machine.parts.cluster.isReplica(to)) return undefined;
-    const { now, backends } = this.#ports;
-    const isConnected = (): boolean => this.activeSince(to) !== undefined;
-    return newTransferGuard({ now, isConnected, sizeBytes: backends.sizeBytes, quotaBytes: this.#quotaBytes });
-  }
-
   /** The checkpoint comes before the image, because a receiver can add newer rows to an index but cannot remove any. */
   #prepareSnapshot(m: Message): void {
     const { backends } = this.#ports;
-    if (backends.prepareImage === undefined) return this.sendSnapshot(m);
+    if (backends.prepareImage === undefined || !this.#transfers.mayStart(m.to)) return this.sendSnapshot(m);
     backends.prepareImage(() => {
       // In a later term raft no longer waits for this snapshot, and the image could be newer than its message.
       if (!this.#isStopped && !this.#hasFailed && this.member.term === m.term) this.sendSnapshot(m);

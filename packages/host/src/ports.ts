@@ -54,6 +54,8 @@ export type Backends<B, I> = {
   readonly replaced: (old: B, snapshot: SnapshotMetadata) => void;
   /** Bytes as they count against the quota. */
   readonly sizeBytes: () => number;
+  /** The part of them that is not in free pages. */
+  readonly sizeInUseBytes: () => number;
 };
 
 /** Notifications about a member. */

@@ -1,34 +1,89 @@
 /**
- * Decides when to abort a snapshot for a read replica. While an image is being sent, the backend cannot reuse the pages
- * that it frees, and other replicas wait. So a stalled transfer could grow a voter's file up to its quota.
+ * Decides when a snapshot for a read replica may start, and when to abort it. While an image is being sent, the backend
+ * cannot reuse the pages that it frees, and other replicas wait. So a slow transfer could grow a voter's file up to its
+ * quota.
+ *
+ * A limit for each transfer would not be enough, because a retry starts with the file that the last attempt has grown.
+ * So all transfers share one ceiling, which follows the data and not the file. Above it, they can only use the pages
+ * that are free. Since growth is noticed only afterwards, each abort still adds a little, and retries end halfway
+ * between the ceiling and the quota. They resume when the file has been defragmented, or nothing is written.
  */
 
-/** A transfer ends once the replica has had no connection for this long. */
-const MAX_DISCONNECTED_MS = 15_000;
-/** During a transfer the file may grow to this share of the quota, or else by `HEADROOM_SHARE` of what is left. */
+/** How often to call a `TransferGuard`. */
+export const GUARD_POLL_MS = 100;
+/** A transfer ends once the replica has shown no sign of life for this long. */
+const MAX_SILENCE_MS = 15_000;
+/** The file may grow to this share of the quota, or else by `HEADROOM_SHARE` of what is left. */
 const QUOTA_SHARE = 0.8;
 const HEADROOM_SHARE = 0.25;
+/** The pause after an abort for growth doubles each time. */
+const FIRST_PAUSE_MS = 5_000;
+const MAX_PAUSE_MS = 600_000;
 
 export type TransferView = {
   readonly now: () => number;
-  readonly isConnected: () => boolean;
+  readonly isConnected: (id: bigint) => boolean;
+  readonly isReplica: (id: bigint) => boolean;
   readonly sizeBytes: () => number;
+  readonly sizeInUseBytes: () => number;
+  readonly revision: () => number;
   readonly quotaBytes: number;
 };
 
-/** Call it about once a second during the transfer. It returns the reason to abort, or undefined. */
-export type TransferGuard = () => string | undefined;
+/**
+ * Returns the reason to abort, or undefined. Call it no more after a reason.
+ * @param progress changes whenever the transfer has advanced, or the replica has responded to anything.
+ */
+export type TransferGuard = (progress: number) => string | undefined;
 
-export function newTransferGuard({ now, isConnected, sizeBytes, quotaBytes }: TransferView): TransferGuard {
-  const startBytes = sizeBytes();
-  const maxBytes = Math.max(
-    QUOTA_SHARE * quotaBytes,
-    startBytes + HEADROOM_SHARE * Math.max(0, quotaBytes - startBytes),
-  );
-  let connectedMs = now();
-  return () => {
-    if (isConnected()) connectedMs = now();
-    if (now() - connectedMs >= MAX_DISCONNECTED_MS) return "the replica does not respond";
-    return sizeBytes() > maxBytes ? "the database has grown close to its quota during the transfer" : undefined;
-  };
+type Pause = { readonly ms: number; readonly untilMs: number };
+
+export class ReplicaTransfers {
+  readonly #view: TransferView;
+  /** The size of the file before transfers have grown it. */
+  #baseBytes = 0;
+  /** The size that was seen last. A smaller file has been defragmented. */
+  #seenBytes = Number.POSITIVE_INFINITY;
+  /** The replicas whose last transfer was aborted for growth. */
+  readonly #pauses = new Map<bigint, Pause>();
+  /** The last revision that was seen, and since when. */
+  #written = { revision: 0, atMs: 0 };
+
+  constructor(view: TransferView) {
+    this.#view = view;
+  }
+
+  mayStart(to: bigint): boolean {
+    const { now, revision, sizeBytes, quotaBytes } = this.#view;
+    const pause = this.#pauses.get(to);
+    if (pause === undefined) return true;
+    if (revision() !== this.#written.revision) this.#written = { revision: revision(), atMs: now() };
+    if (now() - this.#written.atMs >= FIRST_PAUSE_MS) return true;
+    return now() >= pause.untilMs && sizeBytes() <= (this.#updateCeiling() + quotaBytes) / 2;
+  }
+
+  /** Call it when a transfer starts. Returns undefined for a member that is not a read replica. */
+  guard(to: bigint): TransferGuard | undefined {
+    const { now, isConnected, isReplica, sizeBytes } = this.#view;
+    if (!isReplica(to)) return undefined;
+    const maxBytes = Math.max(this.#updateCeiling(), sizeBytes());
+    const pauseMs = Math.min(2 * (this.#pauses.get(to)?.ms ?? FIRST_PAUSE_MS / 2), MAX_PAUSE_MS);
+    for (const id of this.#pauses.keys()) if (id === to || !isReplica(id)) this.#pauses.delete(id);
+    let alive = { progress: 0, atMs: now() };
+    return (progress) => {
+      if (progress !== alive.progress || isConnected(to)) alive = { progress, atMs: now() };
+      if (sizeBytes() <= maxBytes)
+        return now() - alive.atMs >= MAX_SILENCE_MS ? "the replica does not respond" : undefined;
+      this.#pauses.set(to, { ms: pauseMs, untilMs: now() + pauseMs });
+      return "the database has grown close to its quota during the transfer";
+    };
+  }
+
+  #updateCeiling(): number {
+    const { sizeBytes, sizeInUseBytes, quotaBytes } = this.#view;
+    if (sizeBytes() < this.#seenBytes) this.#baseBytes = sizeBytes();
+    this.#seenBytes = sizeBytes();
+    const bytes = Math.max(this.#baseBytes, sizeInUseBytes());
+    return Math.max(QUOTA_SHARE * quotaBytes, bytes + HEADROOM_SHARE * Math.max(0, quotaBytes - bytes));
+  }
 }

@@ -165,4 +165,18 @@ describe("member/duties", () => {
     for (let nowMs = 2_100; nowMs < 6_000; nowMs += 100) tick(nowMs, FOLLOWER);
     assert.equal(proposed.length, 2);
   });
+
+  for (const [own, peer, count] of [
+    ["3.5.30", "3.5.30", 0],
+    ["3.5.30", "3.4.45", 2],
+    ["3.4.45", "3.5.30", 2],
+  ])
+    it(`writes ${count} v2 requests as ${own} beside ${peer}, while a founder is missing`, () => {
+      const { duties, parts, cluster, proposed, v2, join, note, tick } = newDuties(own);
+      join();
+      note(duties.versions(parts, [own, peer, undefined]));
+      cluster.setVersion("3.0.0");
+      tick(0, FOLLOWER);
+      assert.deepEqual([v2.length, proposed.length], [count, 2 - count]);
+    });
 });

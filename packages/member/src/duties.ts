@@ -10,6 +10,7 @@ import {
   decideClusterVersion,
   isDowngraded,
   type MachineParts,
+  MIN_CLUSTER_VERSION,
   memberBehavior,
 } from "@quorate/machine";
 import { AlarmAction, AlarmType, encodeUtf8, type InternalRaftRequestBody, newAlarmRequest } from "@quorate/proto";
@@ -28,7 +29,7 @@ export type DutiesOptions = {
   readonly id: bigint;
   readonly name: string;
   readonly clientUrls: readonly string[];
-  /** The version of etcd that this member claims; undefined: one that may meet older members. */
+  /** The version of etcd that this member claims. */
   readonly version?: string;
   readonly autoCompaction: AutoCompactionOptions;
 };
@@ -54,6 +55,8 @@ export class Duties {
   #disarmMs = -REPEAT_MS;
   #isOverQuota = false;
   #isConfirming = false;
+  /** A member has reported a version before 3.5. */
+  #hasOldPeer = false;
 
   constructor(options: DutiesOptions) {
     this.#options = options;
@@ -102,6 +105,7 @@ export class Duties {
 
   /** All members have reported their versions. */
   versions({ cluster }: MachineParts, serverVersions: readonly (string | undefined)[]): Duty | undefined {
+    this.#hasOldPeer ||= serverVersions.some(needsV2);
     const state = { current: cluster.version, serverVersions, downgradeTo: cluster.downgradeTo };
     if (isDowngraded(state)) return propose({ kind: "downgradeInfoSet", value: { enabled: false, ver: "" } });
     const decided = decideClusterVersion(state);
@@ -139,13 +143,12 @@ export class Duties {
 
   /**
    * Whether to write the format of etcd 3.5 and later. An older member crashes permanently on such a request in its
-   * log, and 3.7 on an older request. Until the cluster has a version, this member's own decides which peers are
-   * possible.
+   * log, and 3.7 on an older request. So the older format is written only beside a member that is known to need it.
    */
   #speaksV3(clusterVersion: string): boolean {
-    return (
-      clusterBehavior(clusterVersion).hasV3Membership || memberBehavior(this.#options.version ?? "").neverProposesV2
-    );
+    const own = this.#options.version;
+    if (clusterBehavior(clusterVersion).hasV3Membership || memberBehavior(own ?? "").neverProposesV2) return true;
+    return !this.#hasOldPeer && !needsV2(own) && !needsV2(clusterVersion);
   }
 
   /** Divergence: etcd keeps them, and refuses writes for a removed member. It is proposed, so etcd members follow. */
@@ -173,6 +176,11 @@ export class Duties {
     const value = newAlarmRequest({ action: AlarmAction.ACTIVATE, memberID: id, alarm: AlarmType.NOSPACE });
     return propose({ kind: "alarm", value });
   }
+}
+
+/** The minimum version only says that the members have not agreed on one yet. */
+function needsV2(version: string | undefined): boolean {
+  return version !== undefined && version !== MIN_CLUSTER_VERSION && !clusterBehavior(version).hasV3Membership;
 }
 
 function propose(body: InternalRaftRequestBody): Duty {

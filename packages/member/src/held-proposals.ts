@@ -14,6 +14,7 @@ export class HeldProposals {
   #messages: Message[] = [];
   #bytes = 0;
   #ticks = 0;
+  #awaitedIndex = 0;
 
   /** @param maxTicks after this many ticks without a leader, the clients have timed out. */
   constructor(maxTicks: number) {
@@ -24,11 +25,18 @@ export class HeldProposals {
     return this.#messages.length === 0;
   }
 
-  add(message: Message): void {
+  /** Whether there are proposals that may go to a leader now. */
+  isDue(commitIndex: number): boolean {
+    return !this.isEmpty && commitIndex >= this.#awaitedIndex;
+  }
+
+  /** @param awaitedIndex must be committed first. A new leader ignores a membership change until it has committed. */
+  add(message: Message, awaitedIndex = 0): void {
     const bytes = message.entries.reduce((sum, { data }) => sum + OVERHEAD_BYTES + (data?.length ?? 0), OVERHEAD_BYTES);
     if (this.#bytes + bytes > MAX_HELD_BYTES) return;
     this.#messages.push(message);
     this.#bytes += bytes;
+    this.#awaitedIndex = Math.max(this.#awaitedIndex, awaitedIndex);
   }
 
   /** All held proposals, in order of arrival. */
@@ -37,6 +45,7 @@ export class HeldProposals {
     this.#messages = [];
     this.#bytes = 0;
     this.#ticks = 0;
+    this.#awaitedIndex = 0;
     return messages;
   }
 

@@ -37,6 +37,8 @@ describe("member/log-reads", () => {
     const trio = withLaggingFollower();
     assert.ok(trio.get(1n).member.logBytes <= 3 * VALUE);
     trio.tick();
+    // The probe has no entries, so it waits a moment for an append that has.
+    trio.pass(5);
     assert.equal(appliedAt(trio, 3n), appliedAt(trio, 1n));
     assert.equal(trio.reads.length, 12, "48 entries, each read once");
     assert.deepEqual(trio.snapshots, []);

@@ -10,6 +10,7 @@ import type { SnapshotPolicyOptions } from "./snapshots.ts";
 
 /** Entry bytes in one append, and handed out at once to be applied (etcd: maxSizePerMsg). */
 const MAX_SIZE_PER_MESSAGE = 1024 * 1024;
+const MAX_PROBE_BYTES = 16 * 1024;
 const MAX_INFLIGHT_MESSAGES = 512;
 /** Bounds what the transport queues for a follower that has stopped reading. */
 const MAX_INFLIGHT_BYTES = 64 * 1024 * 1024;
@@ -134,6 +135,8 @@ export function raftConfig(options: MemberOptions, storage: MemoryStorage, appli
     maxUncommittedEntriesSize: MAX_UNCOMMITTED_BYTES,
     checkQuorum: true,
     commitInVoteRequests: true,
+    protectsLastVoter: true,
+    maxProbeBytes: MAX_PROBE_BYTES,
     preVote: options.preVote,
     random: options.random,
     ...(options.logger === undefined ? {} : { logger: options.logger }),

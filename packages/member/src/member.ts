@@ -113,7 +113,7 @@ export class Member<W> {
 
   /** Whether the transport should tell this peer that it was removed, which makes it exit. */
   reportsRemovalOf(id: bigint): boolean {
-    return this.machine.parts.cluster.removed.has(id) && !this.#parts.confChanges.hidesRemovalOf(id);
+    return this.machine.parts.cluster.removed.has(id);
   }
 
   nextId(): bigint {
@@ -164,7 +164,6 @@ export class Member<W> {
     }
     if (isBackendBehind) effects.stepAgainMs = BACKEND_POLL_MS;
     raft.releaseMessages(nowMs, this.machine.parts.cluster, effects);
-    this.#parts.confChanges.withholdMessages(effects);
     raft.releaseSnapshots(this.machine.parts.cluster, effects);
     effects.readLog = raft.takeLogRead();
     return effects;
@@ -295,7 +294,6 @@ export class Member<W> {
   }
 
   #appended(append: Append, effects: Effects<W>): void {
-    this.#parts.confChanges.appended(append);
     const { raft, applier, maintenance } = this.#parts;
     const { snapshot } = append;
     if (snapshot !== undefined) {

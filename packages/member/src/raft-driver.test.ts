@@ -13,6 +13,7 @@ import {
 } from "@quorate/proto";
 import type { MemberEvent } from "./events.ts";
 import { type Answers, codesOf, LONE_ID, LoneMember, PEER, receive, TICK_MS } from "./testing/lone-member.ts";
+import { Trio } from "./testing/trio.ts";
 
 describe("member/raft-driver", () => {
   it("acknowledges entries to raft once, however many commit indexes are saved while they are under way", () => {
@@ -54,18 +55,57 @@ describe("member/raft-driver", () => {
     assert.deepEqual(synced(lone.step(append({ commit: 4 }))), [4]);
   });
 
-  it("tells the only other voter of its removal only once the commit index is durable", () => {
+  it("tells the only other voter of its removal only what is durable", () => {
     const lone = leaderOfTwo();
     const { member } = lone;
-    const ack = () => receive({ type: MessageType.MsgAppResp, term: member.term, index: member.logBounds.last });
-    const data = encodeConfChange(newConfChange({ type: ConfChangeType.ConfChangeRemoveNode, nodeId: PEER }));
-    const entries = [newEntry({ type: EntryType.EntryConfChange, data })];
-    lone.settle(ack());
-    lone.settle(receive({ type: MessageType.MsgProp, term: 0, entries }));
-    const { messages } = lone.step(ack());
-    assert.deepEqual([member.confState.voters, messages, member.reportsRemovalOf(PEER)], [[LONE_ID], [], false]);
+    lone.settle(ack(lone));
+    assert.deepEqual(lone.step(removalOf(PEER)).messages, []);
     lone.settle();
-    assert.equal(member.reportsRemovalOf(PEER), true);
+    const { messages, appends } = lone.step(ack(lone), { kind: "tick" });
+    assert.deepEqual([member.confState.voters.length, messages, member.reportsRemovalOf(PEER)], [2, [], false]);
+    assert.deepEqual([appends[0].mustSync, appends[0].hardState.commit], [true, member.logBounds.last]);
+    const synced = lone.step(...lone.pending.splice(0).map((append) => ({ kind: "appended", append })));
+    assert.equal(synced.messages.at(-1).commit, member.logBounds.last);
+    assert.deepEqual([member.confState.voters, member.reportsRemovalOf(PEER)], [[LONE_ID], true]);
+  });
+
+  it("hands over before it is removed as one of two voters, and proposes that once its successor has committed", () => {
+    const lone = leaderOfTwo();
+    const { member } = lone;
+    lone.settle(ack(lone));
+    const [index, logTerm, term] = [member.logBounds.last, member.term, member.term + 1];
+    const sends = (type, event) => lone.step(event).messages.some((m) => m.type === type);
+    assert.ok(sends(MessageType.MsgTimeoutNow, removalOf(LONE_ID)));
+    const append = { type: MessageType.MsgApp, term, index, logTerm, entries: [newEntry({ term, index: index + 1 })] };
+    assert.ok(!sends(MessageType.MsgProp, receive(append)));
+    assert.ok(sends(MessageType.MsgProp, receive({ ...append, commit: index + 1 })));
+  });
+
+  it("votes for the leaving one of two voters only if that has the longer log", () => {
+    for (const longerBy of [0, 1]) {
+      const lone = leaderOfTwo();
+      lone.settle(ack(lone));
+      lone.settle(removalOf(PEER));
+      const { term, logBounds } = lone.member;
+      const request = { term: term + 1, logTerm: term, index: logBounds.last + longerBy };
+      lone.step(receive({ type: MessageType.MsgVote, ...request, context: encodeUtf8("CampaignTransfer") }));
+      const vote = lone.pending.flatMap(({ responses }) => responses).find((m) => m.type === MessageType.MsgVoteResp);
+      assert.equal(vote.reject, longerBy === 0);
+    }
+  });
+
+  it("sends a large entry once, however many heartbeats a probe takes", () => {
+    const trio = new Trio({ maxRequestBytes: 200_000 });
+    trio.down.add(3n);
+    trio.run(1n, { kind: "unreachable", id: 3n });
+    trio.isRecording = true;
+    trio.put(100_000);
+    const { term } = trio.get(1n).member;
+    for (let i = 0; i < 10; i++) trio.run(1n, receive({ type: MessageType.MsgHeartbeatResp, from: 3n, to: 1n, term }));
+    trio.down.clear();
+    trio.tick(3);
+    assert.equal(trio.get(3n).member.appliedIndex, trio.get(1n).member.appliedIndex);
+    assert.equal(trio.sent.filter(({ to, entries }) => to === 3n && entries[0]?.data?.length > 100_000).length, 1);
   });
 
   it("falls silent and leads no more while its disk does nothing, and comes back with it", () => {
@@ -102,6 +142,17 @@ describe("member/raft-driver", () => {
 });
 
 const put = (key: string) => ({ kind: "put", value: newPutRequest({ key: encodeUtf8(key) }) }) as const;
+
+const ack = ({ member }) => receive({ type: MessageType.MsgAppResp, term: member.term, index: member.logBounds.last });
+
+function removalOf(nodeId) {
+  const data = encodeConfChange(newConfChange({ type: ConfChangeType.ConfChangeRemoveNode, nodeId }));
+  return receive({
+    type: MessageType.MsgProp,
+    term: 0,
+    entries: [newEntry({ type: EntryType.EntryConfChange, data })],
+  });
+}
 
 /** It leads, and what it writes from now on waits. */
 function leaderOfTwo(): LoneMember {

@@ -22,7 +22,6 @@ import {
   ProgressState,
   RaftError,
   RawNode,
-  type ReadState,
   type Ready,
   type SnapshotStatus,
   type SoftState,
@@ -39,11 +38,11 @@ import { type LeaderView, mayAppendWait, mayMessageWait, mayReplicaWait } from "
 import { type FollowerProgress, LogRetention } from "./log-retention.ts";
 import { logLimits, type MemberOptions, type MemberStart, raftConfig } from "./member-options.ts";
 import { PackedLog } from "./packed-log.ts";
+import { readContextOf, readStateOf } from "./read-context.ts";
 import { RepeatedAcks } from "./repeated-acks.ts";
 import { ReplicaFeed } from "./replica-feed.ts";
 import { SnapshotQueue } from "./snapshot-queue.ts";
 
-const REQUEST_ID_BYTES = 8;
 /** How long forwarded proposals are held, in election timeouts: enough for one split vote. */
 const MAX_HELD_ELECTIONS = 3;
 
@@ -208,13 +207,21 @@ export class RaftDriver {
 
   /** Takes the member's own proposals. Returns false if they are dropped. */
   propose(entries: Entry[]): boolean {
+    const message = newMessage({ type: MessageType.MsgProp, from: this.#id, entries });
     try {
-      this.#node.step(newMessage({ type: MessageType.MsgProp, from: this.#id, entries }));
+      this.#node.step(message);
       return true;
     } catch (error) {
       if (!(error instanceof RaftError) || error.code !== "ProposalDropped") throw error;
-      return false;
+      return this.#holdForSuccessor(message);
     }
+  }
+
+  /** Raft drops a proposal that removes the leader of two voters, and begins a transfer. Returns true in that case. */
+  #holdForSuccessor(proposal: Message): boolean {
+    if (this.#node.basicStatus().leadTransferee === NONE) return false;
+    this.#held.add(proposal, this.#lastIndex + 1);
+    return true;
   }
 
   transferLeader(target: bigint): void {
@@ -236,12 +243,11 @@ export class RaftDriver {
     return this.#node.applyConfChange(change);
   }
 
-  /** Makes the commit index durable, which raft itself never asks for. Returns false if it is durable already. */
-  syncCommitIndex(effects: RaftEffects): boolean {
+  /** Makes the commit index durable, which raft itself never asks for. */
+  syncCommitIndex(effects: RaftEffects): void {
     const hardState = this.#hardState;
-    if (hardState === undefined) return false;
+    if (hardState === undefined) return;
     this.#save({ hardState, entries: [], snapshot: undefined, mustSync: true, responses: [] }, effects);
-    return true;
   }
 
   /** Whether nothing can follow from this event before another one comes. */
@@ -273,7 +279,7 @@ export class RaftDriver {
     }
     // Unapplied entries cannot be compacted, so they wait on the leader, which sends them again.
     if (message.type === MessageType.MsgApp && message.entries.length > 0 && this.#isApplyFarBehind) return;
-    this.#stepPeer(message);
+    if (!this.#stepPeer(message) && message.type === MessageType.MsgProp) this.#holdForSuccessor(message);
   }
 
   get #isApplyFarBehind(): boolean {
@@ -284,23 +290,23 @@ export class RaftDriver {
     return after >= last ? 0 : this.#log.bytesAfter(after) - this.#log.bytesAfter(last);
   }
 
-  #stepPeer(message: Message): void {
+  #stepPeer(message: Message): boolean {
     try {
       this.#node.step(message);
+      return true;
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
       // The leader reports as committed entries that this member acknowledged and has lost: it must not vote again.
       assert(error.code !== "CommitOutOfRange", `entries that were acknowledged are gone: ${error.message}`);
       this.#logger.debug(`refused a message of ${message.from.toString(16)}: ${error.message}`);
+      return false;
     }
   }
 
   /** Asks for a read state with this id. */
   askReadIndex(id: bigint): void {
-    const context = new Uint8Array(REQUEST_ID_BYTES);
-    new DataView(context.buffer).setBigUint64(0, id);
     try {
-      this.#node.readIndex(context);
+      this.#node.readIndex(readContextOf(id));
     } catch (error) {
       // Too many are pending: this round is retried, or times out.
       if (!(error instanceof RaftError)) throw error;
@@ -317,7 +323,8 @@ export class RaftDriver {
    */
   next(effects: RaftEffects): RaftUpdate | undefined {
     if (this.#isLogBehind) return this.#hasNewSoftState ? this.#softUpdate() : undefined;
-    if (!this.#held.isEmpty && this.takesProposals) for (const m of this.#held.take()) this.#stepPeer(m);
+    if (this.#held.isDue(this.#commitIndex) && this.takesProposals)
+      for (const m of this.#held.take()) this.#stepPeer(m);
     return this.#node.hasReady() ? this.#take(this.#node.ready(), effects) : undefined;
   }
 
@@ -407,6 +414,8 @@ export class RaftDriver {
     const { append, apply, messages } = splitReady(ready);
     if (softState !== undefined) this.#snapshots.reset();
     for (const m of messages) {
+      // Raft tells a follower no commit index beyond its log, and the appends that do may wait on a slow link.
+      if (m.type === MessageType.MsgHeartbeat && m.commit < this.#commitIndex) m.index = this.#commitIndex;
       if (m.type === MessageType.MsgSnap) this.#snapshots.add(m);
       else this.#commits.post(m, effects.messages);
     }
@@ -476,12 +485,6 @@ export class RaftDriver {
 }
 
 const NO_READ_STATES: readonly never[] = [];
-
-/** The id of a read state's request; undefined if another program made it. */
-function readStateOf({ requestCtx: context, index }: ReadState): { readonly id: bigint; readonly index: number }[] {
-  if (context.length !== REQUEST_ID_BYTES) return [];
-  return [{ id: new DataView(context.buffer, context.byteOffset, REQUEST_ID_BYTES).getBigUint64(0), index }];
-}
 
 function isFromLeader({ type }: Message): boolean {
   return type === MessageType.MsgApp || type === MessageType.MsgHeartbeat || type === MessageType.MsgSnap;

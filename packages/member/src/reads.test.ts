@@ -58,7 +58,7 @@ describe("member/reads", () => {
     assert.deepEqual(confirmed, [1, 2, 3]);
   });
 
-  it("asks again under a new id, and takes no answer to the old one", () => {
+  it("asks again under a new id", () => {
     const lab = new Lab();
     const { reads, asked, confirmed } = lab;
     reads.add(1, 0);
@@ -68,7 +68,6 @@ describe("member/reads", () => {
     lab.tick(RETRY_READ_INDEX_MS);
     assert.deepEqual(asked, [1n, 2n]);
     assert.equal(reads.slowRounds, 1);
-    reads.answered(1n, 1);
     lab.applied(5);
     assert.deepEqual(confirmed, []);
     reads.askAgain();
@@ -137,5 +136,19 @@ describe("member/reads", () => {
         askedBefore.map((_, i) => i),
       );
     });
+  });
+
+  it("takes a late response to an earlier request of the round, but none to that of an earlier round", () => {
+    const lab = new Lab();
+    lab.reads.add(1, 0);
+    lab.startRound(0);
+    lab.tick(RETRY_READ_INDEX_MS);
+    lab.reads.add(2, RETRY_READ_INDEX_MS);
+    for (const id of [1n, 2n]) {
+      lab.reads.answered(id, 5);
+      lab.applied(5);
+      lab.startRound(RETRY_READ_INDEX_MS);
+      assert.deepEqual(lab.confirmed, [1]);
+    }
   });
 });

@@ -1,19 +1,21 @@
 /**
  * Linearizable reads (thesis section 6.4; etcd's linearizableReadLoop). All waiting reads share one ReadIndex round.
  * One that arrives during a round waits for the next, because the round may have read the commit index earlier. A round
- * without a response is retried under a new id, which no earlier run of this member has used.
+ * without a response is retried under a new id, which no earlier run of this member has used. The first response
+ * to any of its ids counts, because each was requested after its reads had arrived.
  */
 import type { RequestIds } from "./request-ids.ts";
 
 /** Reads that may wait at once. */
 export const MAX_PENDING_READS = 65_536;
-/** A round is retried after this long, because its request or response was lost (etcd: readIndexRetryTime). */
+/** A round is retried after this long, in case its request or response was lost (etcd: readIndexRetryTime). */
 export const RETRY_READ_INDEX_MS = 500;
 
 export type Read<W> = { readonly waiter: W; readonly startedMs: number };
 type Round<W> = {
-  /** Undefined until the request is sent to raft, and again if it must be retried. */
-  id: bigint | undefined;
+  /** The ids of its requests. There are few, because a round ends with the timeout of its reads. */
+  readonly ids: bigint[];
+  mustAsk: boolean;
   askedMs: number;
   index: number | undefined;
   reads: Read<W>[];
@@ -46,19 +48,21 @@ export class Reads<W> {
   startRound(nowMs: number): bigint | undefined {
     if (this.#round === undefined) {
       if (this.#waiting.length === 0) return undefined;
-      this.#round = { id: undefined, askedMs: nowMs, index: undefined, reads: this.#waiting };
+      this.#round = { ids: [], mustAsk: true, askedMs: nowMs, index: undefined, reads: this.#waiting };
       this.#waiting = [];
     }
     const round = this.#round;
-    if (round.id !== undefined) return undefined;
-    round.id = this.#ids.next();
+    if (!round.mustAsk || round.index !== undefined) return undefined;
+    const id = this.#ids.next();
+    round.ids.push(id);
+    round.mustAsk = false;
     round.askedMs = nowMs;
-    return round.id;
+    return id;
   }
 
-  /** Raft's response to the round `id`: its reads may see everything up to `index`. */
+  /** Raft's response to the request `id`: the reads of its round may see everything up to `index`. */
   answered(id: bigint, index: number): void {
-    if (this.#round?.id === id) this.#round.index = index;
+    if (this.#round?.ids.includes(id)) this.#round.index ??= index;
   }
 
   /** The local store holds everything up to `index`: returns the reads that may proceed. */
@@ -71,7 +75,7 @@ export class Reads<W> {
 
   /** The leader has changed, or has committed in its term: earlier requests or responses may have been dropped. */
   askAgain(): void {
-    if (this.#round !== undefined && this.#round.index === undefined) this.#round.id = undefined;
+    if (this.#round !== undefined) this.#round.mustAsk = true;
   }
 
   /** Returns the reads that have timed out, and marks a round without a response for a retry. */
@@ -87,7 +91,7 @@ export class Reads<W> {
       this.failedRounds++;
     } else if (round.index === undefined && nowMs - round.askedMs >= RETRY_READ_INDEX_MS) {
       this.slowRounds++;
-      round.id = undefined;
+      round.mustAsk = true;
     }
     return failed.length === 0 ? overdue : [...overdue, ...failed];
   }

@@ -118,9 +118,11 @@ export class Peer {
     this.#writers[kind].attach(response);
   }
 
-  /** Messages that arrived, on whatever channel. */
+  /** Takes the messages that a chunk of a stream has completed. There may be none. */
   receive(messages: readonly Message[]): void {
     if (this.#paused || this.#closed) return;
+    // A POST may have failed, but a peer that sends is active.
+    if (this.#status.activeSince === undefined) this.#activate();
     for (const m of messages) {
       this.stats.receivedMessages++;
       if (this.#deps.trace.active) this.#traceReceived("streamReader.decodeLoop", m);

@@ -11,6 +11,10 @@ import type { UrlPicker } from "./peer-state.ts";
 
 export const PIPELINE_PATH = "/raft";
 
+/** A socket accepts a larger body long before a slow link has carried it, and then looks silent. */
+const LARGE_BYTES = 64 * 1024;
+const MAX_PATIENCE = 64;
+
 export type PipelineDeps = {
   readonly identity: Identity;
   readonly limits: Limits;
@@ -26,6 +30,8 @@ export class Pipeline {
   readonly #queue: RingQueue<Message>;
   #active = 0;
   #closed = false;
+  /** The limit for a large body, in read timeouts. It doubles when it is reached, until a transfer is quick again. */
+  #patience = 1;
 
   constructor(deps: PipelineDeps) {
     this.#deps = deps;
@@ -68,6 +74,9 @@ export class Pipeline {
     const url = picker.pick();
     const headers = { ...requestHeaders(identity), "Content-Type": "application/protobuf" };
     const body = encodeMessage(m);
+    const isLarge = body.length > LARGE_BYTES;
+    const patience = isLarge ? this.#patience : 1;
+    const slowFromMs = performance.now() + limits.readTimeoutMs / 2;
     try {
       const answer = await exchange(dialer, {
         method: "POST",
@@ -75,10 +84,12 @@ export class Pipeline {
         path: PIPELINE_PATH,
         headers,
         body,
-        deadlineMs: limits.readTimeoutMs,
+        deadlineMs: patience * limits.readTimeoutMs,
       });
       checkPostAnswer(answer, url);
+      if (isLarge && performance.now() < slowFromMs) this.#patience = 1;
     } catch (error) {
+      if (isLarge && performance.now() > slowFromMs) this.#patience = Math.min(2 * patience, MAX_PATIENCE);
       stats.failures++;
       stats.sendFailures++;
       picker.unreachable(url);

@@ -1,4 +1,4 @@
-/** Asks a peer for its time every few seconds: round trip and clock drift, for logs and metrics only. */
+/** Asks a peer for its time every few seconds, which shows the round trip and the drift of its clock. */
 import { type Logger, messageOf } from "@quorate/base";
 import { type Dialer, exchange } from "./node-request.ts";
 import type { Limits, PeerStats } from "./options.ts";
@@ -44,7 +44,7 @@ export class Prober {
       url: picker.pick(),
       path: PROBING_PATH,
       headers: {},
-      deadlineMs: limits.probeMs,
+      deadlineMs: Math.max(limits.probeMs, 3 * limits.dialTimeoutMs),
     };
     exchange(dialer, request).then(
       ({ status, body }) => {

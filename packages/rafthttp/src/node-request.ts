@@ -11,6 +11,8 @@ import type { TlsOptions } from "./tls-options.ts";
 
 /** Bytes of an error body that are worth reading. */
 const MAX_ERROR_BODY_BYTES = 1024;
+/** A host that has accepted the connection is up. Its TLS handshake takes further round trips, so it gets longer. */
+const HANDSHAKE_DIAL_TIMEOUTS = 3;
 
 /** Opens requests to peers, over HTTP/1.1 only, on connections that are reused for short requests. */
 export type Dialer = {
@@ -33,7 +35,7 @@ export function secureContextOf(tls: Partial<TlsOptions>): ConnectionOptions & {
 }
 
 /**
- * @param dialTimeoutMs a connection that is not established by then is aborted.
+ * @param dialTimeoutMs a TCP connection that is not established by then is aborted.
  * @param onUnreachable called once for each reason why a peer does not respond.
  */
 export function createDialer(
@@ -53,7 +55,7 @@ export function createDialer(
         isSecure && secure !== undefined
           ? secure.open(url, options, own)
           : http.request({ ...placeOf(url), ...options, agent: own ? false : httpAgent });
-      limitDial(request, isSecure ? "secureConnect" : "connect", dialTimeoutMs);
+      limitDial(request, isSecure, dialTimeoutMs);
       causes.watch(request, url);
       return request;
     },
@@ -133,18 +135,24 @@ function dialOptionsOf(tls: Partial<TlsOptions>, renewals: number): ConnectionOp
 }
 
 /** Node's own timeout starts once a connection is up: this one covers a host that never responds. */
-function limitDial(request: http.ClientRequest, connected: "connect" | "secureConnect", dialTimeoutMs: number): void {
+function limitDial(request: http.ClientRequest, isSecure: boolean, dialTimeoutMs: number): void {
   request.on("socket", (socket) => {
     if (!socket.connecting) return;
-    const giveUp = setTimeout(() => request.destroy(new Error("no connection in time")), dialTimeoutMs).unref();
-    socket.once(connected, () => clearTimeout(giveUp));
+    const abortIn = (ms: number): NodeJS.Timeout =>
+      setTimeout(() => request.destroy(new Error("no connection in time")), ms).unref();
+    let giveUp = abortIn(dialTimeoutMs);
+    socket.once("connect", () => {
+      clearTimeout(giveUp);
+      if (isSecure) giveUp = abortIn(HANDSHAKE_DIAL_TIMEOUTS * dialTimeoutMs);
+    });
+    socket.once("secureConnect", () => clearTimeout(giveUp));
     socket.once("close", () => clearTimeout(giveUp));
   });
 }
 
 export type Answer = { readonly status: number; readonly body: string };
 
-/** One short request and its whole response, which must arrive in `deadlineMs`. @throws RafthttpError `Unreachable`. */
+/** One request and its whole response. It fails after `deadlineMs` of silence. @throws RafthttpError `Unreachable`. */
 export function exchange(
   dialer: Dialer,
   request: {

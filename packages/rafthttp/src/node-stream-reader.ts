@@ -64,7 +64,7 @@ export class StreamReader {
   }
 
   #dial(): void {
-    const { identity, peerId, path, limits, picker, dialer } = this.#deps;
+    const { identity, peerId, path, limits, picker, dialer, stats } = this.#deps;
     this.#lastDialAt = performance.now();
     const url = picker.pick();
     const options = {
@@ -89,7 +89,8 @@ export class StreamReader {
       this.#ended(url, error);
     };
     this.#drop = end;
-    request.setTimeout(limits.dialTimeoutMs);
+    // This covers the TLS handshake and the request. A read replica may be further away than the limit assumes.
+    request.setTimeout(limits.dialTimeoutMs + 3 * stats.roundTripMs);
     request.on("timeout", () => {
       const socket = this.#connection?.socket;
       if (socket === undefined) return end(new Error("no answer in time"));

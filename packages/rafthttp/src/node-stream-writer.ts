@@ -24,6 +24,9 @@ export type StreamWriterDeps = {
   readonly onDetached: () => void;
 };
 
+/** Beyond this length of the queue, an append without entries is dropped if it follows another. */
+const MAX_QUEUED_REPEATS = 256;
+
 export class StreamWriter {
   readonly #deps: StreamWriterDeps;
   readonly #queue: RingQueue<Message>;
@@ -32,8 +35,11 @@ export class StreamWriter {
   #encoder: StreamEncoder;
   #heartbeat: NodeJS.Timeout | undefined;
   #scheduled = false;
-  /** Since when the socket is blocked; undefined while it accepts data. */
+  /** Since when the socket is blocked and the peer silent; undefined while the socket accepts data. */
   #blockedAt: number | undefined;
+  /** The bytes that had come from the peer by the last heartbeat. */
+  #receivedBytes = 0;
+  #endsInEmptyAppend = false;
 
   constructor(deps: StreamWriterDeps) {
     this.#deps = deps;
@@ -63,7 +69,12 @@ export class StreamWriter {
 
   /** Queues a message; false if there is no connection or the queue is full. */
   send(m: Message): boolean {
+    // Raft sends a lagging peer one of these after each heartbeat. They would fill the queue of a slow link.
+    const isEmptyAppend = m.type === MessageType.MsgApp && m.entries.length === 0;
+    const isBacklogged = this.#blockedAt !== undefined && this.#queue.length > MAX_QUEUED_REPEATS;
+    if (isEmptyAppend && this.#endsInEmptyAppend && isBacklogged) return true;
     if (this.#response === undefined || !this.#queue.push(m)) return false;
+    this.#endsInEmptyAppend = isEmptyAppend;
     this.#wake();
     return true;
   }
@@ -123,9 +134,16 @@ export class StreamWriter {
     this.#wake();
   }
 
-  /** Sends a heartbeat; closes the connection if it has been blocked for too long. */
+  /**
+   * Sends a heartbeat, or closes a connection that has been blocked for too long. A socket does not show slow progress,
+   * so any bytes from the peer count. If only this connection is dead, the peer notices its silence and replaces it.
+   */
   #beat(): void {
+    const { receivedBytes } = this.#deps.stats;
+    const isPeerAlive = receivedBytes !== this.#receivedBytes;
+    this.#receivedBytes = receivedBytes;
     if (this.#blockedAt !== undefined) {
+      if (isPeerAlive) this.#blockedAt = performance.now();
       if (performance.now() - this.#blockedAt > this.#deps.limits.writeTimeoutMs) this.#detach();
       return;
     }

@@ -12,6 +12,7 @@ import { NodeSignedTokens } from "./auth/node-signed-tokens.ts";
 import type { Config } from "./config/config.ts";
 import type { MemberServerOptions } from "./member/node-member-parts.ts";
 import { processLimitBytes } from "./memory/node-memory.ts";
+import { peerDialTimeoutMs } from "./peers/node-peer-client.ts";
 
 const SEED_BYTES = 16;
 /** The largest share of its memory that a leader spends on entries for a lagging follower. */
@@ -107,6 +108,7 @@ export function servedOptions(
     version,
     peerUrls: textsOf(options.initialAdvertisePeerUrls),
     peerLimits: {
+      dialTimeoutMs: peerDialTimeoutMs(options.electionTimeoutMs),
       readTimeoutMs: options.raftReadTimeoutMs,
       writeTimeoutMs: options.raftWriteTimeoutMs,
       // As in etcd, three missed heartbeats distinguish a broken stream from an idle one.

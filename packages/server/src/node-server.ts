@@ -54,7 +54,7 @@ type ShutdownOptions = { readonly transfersLeadership: boolean; readonly graceMs
  * request timeout instead.
  */
 const DRAIN_MS = 2_000;
-/** A peer that does not accept a connection within this time counts as down. */
+/** A nearby peer that does not accept a connection within this time counts as down. */
 const PEER_CONNECT_MS = 500;
 const ABRUPT: ShutdownOptions = { transfersLeadership: false, graceMs: DRAIN_MS };
 /** A pause of the process counts against lease TTLs for at most this many heartbeats. */
@@ -71,7 +71,8 @@ export async function openServer(
   const recentLines = options.log.level === "debug" ? new RecentLogs(deps.logger, Date.now) : undefined;
   const { logger } = recentLines ?? deps;
   const peerTls = peerTlsOf(options, logger);
-  const peerClient = new PeerClient(peerTls, logger, deps.wrapDialer);
+  const { electionTimeoutMs } = options;
+  const peerClient = new PeerClient(peerTls, logger, { electionTimeoutMs, wrapDialer: deps.wrapDialer });
   const dir = dataDirOf(options);
   let lock: DataDirLock | undefined;
   try {

@@ -29,7 +29,8 @@ many runs
 both
   --hint JSON      what the drawn plans must have: {"favour":["crash"],"voters":3}
   --limits         every drawn plan has rate limits and a quota; default: a fifth of the plans
-  --replicas       every drawn plan has read replicas; default: none
+  --replicas       every drawn plan has read replicas; default: a quarter of those with slow links
+  --slow           every drawn plan has slow links; default: half of the plans without another option
   --out DIR        the folder for a failure's page and plan; default: data-sim
   --no-shrink      does not shrink a failing plan
 `;
@@ -94,6 +95,7 @@ export function parseCommand(argv: readonly string[]): Command {
     hint: {
       ...hintOf(values.hint),
       ...(values.limits === true && { limits: true }),
+      ...(values.slow === true && { slow: true }),
       ...(values.replicas === true && { replicas: true }),
     },
     isQuiet: values.quiet === true,
@@ -115,7 +117,7 @@ type Both = Pick<OneCommand, "hint" | "isQuiet" | "shrinks" | "out">;
 function parseOne(values: Values, both: Both): OneCommand {
   if (values.plan !== undefined && values.seed !== undefined)
     throw new UsageError("--seed and --plan name two different runs");
-  const drawing = (["hint", "limits", "replicas"] as const).find((name) => values[name] !== undefined);
+  const drawing = (["hint", "limits", "replicas", "slow"] as const).find((name) => values[name] !== undefined);
   if (values.plan !== undefined && drawing !== undefined)
     throw new UsageError(`--${drawing} is for drawn plans, not for --plan`);
   const source: OneCommand["source"] =
@@ -191,6 +193,7 @@ const FLAGS = [
   "ledger",
   "limits",
   "replicas",
+  "slow",
   "no-shrink",
   "regressions",
   "help",

@@ -12,3 +12,12 @@ export function mustAwaitHistory({ history }: Source, query: HistoryQuery | unde
 export function historyIdFor({ history }: Source, query: HistoryQuery | undefined): bigint {
   return query === undefined ? 0n : (history?.id ?? 0n);
 }
+
+/** Returns the fields by which a client notices a restore. */
+export function historyFieldsFor(
+  server: Source,
+  query: HistoryQuery | undefined,
+): { readonly historyId: bigint; readonly isHistoryContinued: boolean } {
+  const historyId = historyIdFor(server, query);
+  return { historyId, isHistoryContinued: historyId !== 0n && server.history?.isContinued === true };
+}

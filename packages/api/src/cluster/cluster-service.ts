@@ -17,7 +17,7 @@ import {
 } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
 import { newHeader } from "../call/header.ts";
-import { historyIdFor, mustAwaitHistory } from "../call/history.ts";
+import { historyFieldsFor, mustAwaitHistory } from "../call/history.ts";
 import { failCall } from "../call/statuses.ts";
 import type { Confirmed, EtcdServer } from "../etcd-server.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
@@ -100,12 +100,12 @@ export class ClusterService {
   #identify(query: HistoryQuery, call: Call<MemberListRequest, MemberListResponse>): void {
     const server = this.#server;
     if (mustAwaitHistory(server, query)) return failCall(call, "HistoryPending");
-    const history = { historyId: historyIdFor(server, query), isHistoryPending: server.history?.isPending === true };
+    const history = { ...historyFieldsFor(server, query), isHistoryPending: server.history?.isPending === true };
     const { cluster } = server.machine.parts;
     const isReplica = cluster.isReplica(server.memberId);
     const isCurrent = server.raft.lead !== 0n && (server.serving?.state ?? "serving") === "serving";
     // A removed replica has lost its mark, and must not pass for a healthy voter until it exits.
-    const isStale = isReplica ? !isCurrent : cluster.removed.has(server.memberId);
+    const isStale = isReplica ? !isCurrent : cluster.removed.has(server.memberId) || server.serving?.state === "behind";
     call.respond(newMemberListResponse({ header: newHeader(server, 0), ...history, isReplica, isStale }));
   }
 

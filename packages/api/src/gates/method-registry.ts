@@ -61,6 +61,8 @@ export class MethodRegistry {
   readonly #methods = new Map<string, ServedMethod>();
   /** The streams that clients may keep open indefinitely. */
   readonly #streams = new OpenStreams();
+  /** Those that continue while the member is behind are kept here instead. */
+  readonly #renewalStreams = new OpenStreams();
 
   constructor(server: EtcdServer, onRequested: OnRequested = () => {}, users: AccountUsers = {}) {
     this.#server = server;
@@ -92,7 +94,7 @@ export class MethodRegistry {
     const hold: RequestHandler<Req, Res> = (request, call) =>
       this.#servingGate.hold(call, withoutData, () => onRequest(request, call));
     const onRequest: RequestHandler<Req, Res> = (request, received) => {
-      if (!this.#servingGate.passes(withoutData)) return hold(request, received);
+      if (!this.#isServed(needs, request)) return hold(request, received);
       const account = gates.openAccount(request, received);
       const call = account === undefined ? received : new AccountedCall(received, account, deps);
       if (isPlainLearner(this.#server) && !(onLearner?.(request) ?? false))
@@ -111,7 +113,7 @@ export class MethodRegistry {
     const gates = new RequestGates(method, this.#gateDeps);
     const deps = this.#callDepsOf(definition);
     const open: CallHandler<Req, Res> = (call) => {
-      this.#streams.add(call);
+      (needs.whileBehind === undefined ? this.#streams : this.#renewalStreams).add(call);
       handle(new GatedStream(call, gates, deps));
     };
     const admit = (call: Call<Req, Res>, start: () => void): void => {
@@ -122,7 +124,7 @@ export class MethodRegistry {
       else start();
     };
     const onCall: CallHandler<Req, Res> = (call) => {
-      const passes = this.#servingGate.passes(needs.withoutData);
+      const passes = this.#isServed(needs, undefined);
       if (passes && !call.client.wantsLeader) return admit(call, () => open(call));
       // The requests of a call that may be held wait until the service is there to take them.
       call.pause();
@@ -140,25 +142,36 @@ export class MethodRegistry {
   pollLeader(): void {
     this.leaderGate.poll();
     this.#servingGate.update();
-    if (this.#server.history?.isSuperseded === true) this.#streams.endAll("NoLeader");
+    if (this.#server.history?.isSuperseded === true) this.#endStreams("NoLeader");
   }
 
-  /** Settles the calls that waited for the member. If it is behind, watches and keep-alives must move to another. */
+  /** Settles the calls that waited for the member. If it is behind, watches must move to another. */
   servingChanged(): void {
     this.#servingGate.update();
-    if (this.#server.serving?.state === "behind") this.#streams.endAll("CatchingUp");
+    if (this.#servingGate.forwardsRenewals) this.#streams.endAll("CatchingUp");
+    else if (this.#server.serving?.state === "behind") this.#endStreams("CatchingUp");
   }
 
   /** Ends the clients' streams at shutdown, since they would not end by themselves. */
   stop(): void {
     this.leaderGate.stop();
     this.#servingGate.stop();
-    this.#streams.endAll("Stopped");
+    this.#endStreams("Stopped");
     this.#gateDeps.limiter?.stop?.();
   }
 
   /** A hook for fronts, called for each registered method. @param index in `methods`. */
   protected added(_method: ServedMethod, _index: number): void {}
+
+  #isServed<Req>({ withoutData, whileBehind }: Needs<Req>, request: Req | undefined): boolean {
+    const gate = this.#servingGate;
+    return gate.passes(withoutData) || (gate.forwardsRenewals && whileBehind?.(request) === true);
+  }
+
+  #endStreams(code: "NoLeader" | "CatchingUp" | "Stopped"): void {
+    this.#streams.endAll(code);
+    this.#renewalStreams.endAll(code);
+  }
 
   #callDepsOf<Req, Res>({ encodeResponse }: MethodDefinition<Req, Res>): CallDeps<Res> {
     const { load, limiter, auditor } = this.#gateDeps;

@@ -51,6 +51,11 @@ export class ServingGate {
     return exemption === "always" || (exemption === "whileWaiting" && state === "waiting");
   }
 
+  /** Whether the member is closed, but serves the calls that keep leases alive. */
+  get forwardsRenewals(): boolean {
+    return this.#server.serving?.forwardsRenewals === true && !this.#isSuperseded && !this.#isStopped;
+  }
+
   /** Takes a call that does not pass. Calls `serve` once it does, or fails the call. */
   hold(call: GatedCall, exemption: Exemption, serve: () => void): void {
     const wait = (): void => {

@@ -5,7 +5,7 @@
 import type { WatchReply } from "@quorate/mvcc";
 import { encodeWatchResponse, type HistoryQuery, newWatchResponse, Writer } from "@quorate/proto";
 import { HeaderEncoder, newHeader } from "../call/header.ts";
-import { historyIdFor } from "../call/history.ts";
+import { historyFieldsFor } from "../call/history.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 
 /** Enough for a header, a watch ID and a flag. */
@@ -60,9 +60,9 @@ export class WatchEncoder {
   control(reply: WatchReply, query?: HistoryQuery): Uint8Array {
     const { watchId, created, canceled, compactRevision, cancelReason } = reply;
     const header = newHeader(this.#server, reply.revision);
-    const historyId = created ? historyIdFor(this.#server, query) : 0n;
+    const history = historyFieldsFor(this.#server, created ? query : undefined);
     return encodeWatchResponse(
-      newWatchResponse({ header, watchId, created, canceled, compactRevision, cancelReason, historyId }),
+      newWatchResponse({ header, watchId, created, canceled, compactRevision, cancelReason, ...history }),
     );
   }
 }

@@ -7,17 +7,18 @@ import { kindOf } from "@quorate/proto";
 import type { CallWindow } from "./call-window.ts";
 import { ClientError, outcomeUnknown } from "./errors.ts";
 import { classify } from "./failures.ts";
+import { LateAttempts } from "./late-attempts.ts";
 import type { RpcMethod, UnaryEnd } from "./ports.ts";
 import { Retries, type RetryDeps, type Route, timedOut } from "./retries.ts";
-import { ignore, type Operation, perform, type Task } from "./task.ts";
+import { ignore, type Operation, operationOf, perform, race, type Task } from "./task.ts";
 import type { WatchBarrier } from "./watch-barrier.ts";
 
 export type RequestOptions = {
   /** For all attempts together. Default: the client's. */
   readonly timeoutMs?: number | undefined;
   /**
-   * Gives up on a member after this long, and after twice as long the next time. Only for requests that may be
-   * repeated.
+   * Sends another attempt after this long, while the earlier ones continue. The time doubles with each, except for the
+   * renewal of a lease. Only for requests that may be repeated.
    */
   readonly attemptMs?: number | undefined;
   /** Applying this write twice is the same as applying it once, so it may be repeated like a read. */
@@ -26,6 +27,10 @@ export type RequestOptions = {
   readonly doubts?: number | undefined;
   /** Called if an attempt of this write may have been applied, even if a later one succeeds. */
   readonly onUnknown?: (() => void) | undefined;
+  /** Called before a success, with the time at which the attempt that succeeded was sent. */
+  readonly onAnswered?: ((sentMs: number) => void) | undefined;
+  /** A write depends on this read, so it goes to a voter even if the client prefers replicas. */
+  readonly isPartOfWrite?: boolean | undefined;
 };
 
 export type CallDeps = RetryDeps & {
@@ -35,29 +40,41 @@ export type CallDeps = RetryDeps & {
 };
 
 const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
+const RENEWAL = "/etcdserverpb.Lease/LeaseKeepAlive";
 
-export function* call<Req, Res>(
+export function call<Req, Res>(
   deps: CallDeps,
   method: RpcMethod<Req, Res>,
   request: Req,
-  {
-    timeoutMs = deps.timeoutMs,
-    attemptMs = Number.POSITIVE_INFINITY,
-    isIdempotent = false,
-    doubts,
-    onUnknown,
-  }: RequestOptions,
+  options: RequestOptions,
 ): Task<Res> {
+  return (options.attemptMs === undefined ? attempts : overlappingAttempts)(deps, method, request, options);
+}
+
+function* overlappingAttempts<Req, Res>(
+  deps: CallDeps,
+  method: RpcMethod<Req, Res>,
+  request: Req,
+  options: RequestOptions,
+): Task<Res> {
+  const late = new LateAttempts<Res>(deps.host, options.onAnswered);
+  return yield* perform(race(late.answered, operationOf(attempts(deps, method, request, options, late))));
+}
+
+function* attempts<Req, Res>(
+  deps: CallDeps,
+  method: RpcMethod<Req, Res>,
+  request: Req,
+  options: RequestOptions,
+  late?: LateAttempts<Res>,
+): Task<Res> {
+  const { timeoutMs = deps.timeoutMs, attemptMs = Number.POSITIVE_INFINITY, isIdempotent = false, doubts } = options;
   const { path } = method;
   const kind = kindOf(path, request);
   const isRepeatable = kind !== "write" || isIdempotent;
-  const isRead = kind !== "write" && path.startsWith("/etcdserverpb.KV/");
-  const retries = new Retries(deps, {
-    isLocal: kind === "local",
-    isRead,
-    isAnonymous: path === AUTHENTICATE,
-    timeoutMs,
-  });
+  const isRead = kind !== "write" && !options.isPartOfWrite && path.startsWith("/etcdserverpb.KV/");
+  const isAnonymous = path === AUTHENTICATE;
+  const retries = new Retries(deps, { isLocal: kind === "local", isRead, isAnonymous, timeoutMs });
   // Renewals and the steps of a lock must not wait behind a burst, and the calls of a burst may wait for the login.
   const isUrgent = Number.isFinite(attemptMs) || path === AUTHENTICATE;
   let isInWindow = false;
@@ -78,22 +95,26 @@ export function* call<Req, Res>(
         throw new ClientError("ClusterChanged", "the cluster may have been restored or replaced");
       // A request that is sent at its deadline could only end with an unknown outcome.
       if (retries.remainingMs === 0) throw timedOut(timeoutMs);
-      const options = { timeoutMs: Math.min(limitMs, retries.remainingMs), isRepeatable, onStuck: leaveWindow };
+      const { channel } = route;
+      const overtakes = path === RENEWAL && late?.isWaitingOn(channel) === true;
+      const sending = { timeoutMs: retries.remainingMs, isRepeatable, overtakes, onStuck: leaveWindow };
+      const attempt = send(route, method, request, sending);
       const sentMs = deps.pool.slow.sending(path, kind === "write", route.headers);
-      const end = yield* perform(send(route, method, request, options));
+      const end = yield* perform(late && limitMs < sending.timeoutMs ? late.limit(attempt, channel, limitMs) : attempt);
       deps.pool.slow.ended(path, kind === "write", sentMs, end);
       if (end.kind === "ok") {
         // If a rejection, the login and the retry each took a turn, every retry could go to the same hanging member.
         if (path === AUTHENTICATE) deps.pool.turnTo(route.endpoint);
+        options.onAnswered?.(sentMs);
         return end.response;
       }
       const failure = classify(path, end.status);
       const isTimeout = end.status.code === StatusCode.DeadlineExceeded;
       const error = isTimeout ? timedOut(timeoutMs) : retries.errorOf(failure, end.status.message, end.status);
       mayHaveApplied ||= kind === "write" && failure.mayHaveApplied && !end.isUnsent;
-      if (mayHaveApplied) onUnknown?.();
+      if (mayHaveApplied) options.onUnknown?.();
       if (!retries.learn(route, failure) || (mayHaveApplied && !isRepeatable)) throw error;
-      if (isTimeout) limitMs *= 2;
+      if (isTimeout && path !== RENEWAL) limitMs *= 2;
       yield* retries.backOff(error);
     }
   } catch (error) {
@@ -105,6 +126,7 @@ export function* call<Req, Res>(
 
 type SendOptions = {
   readonly timeoutMs: number;
+  readonly overtakes: boolean;
   /** The attempt does not wait for a member that has stopped responding. */
   readonly isRepeatable: boolean;
   /** Called if it does wait for one, while others could serve further calls. */
@@ -116,7 +138,7 @@ function send<Req, Res>(
   { endpoint, channel, headers }: Route,
   method: RpcMethod<Req, Res>,
   request: Req,
-  { timeoutMs, isRepeatable, onStuck }: SendOptions,
+  { timeoutMs, isRepeatable, overtakes, onStuck }: SendOptions,
 ): Operation<UnaryEnd<Res>> {
   return (done) => {
     let isOver = false;
@@ -130,7 +152,7 @@ function send<Req, Res>(
       stay();
       return true;
     };
-    cancelCall = channel.unary(method, request, { headers, timeoutMs }, (end) => {
+    cancelCall = channel.unary(method, request, { headers, timeoutMs, overtakes }, (end) => {
       if (!finish()) return;
       if (end.kind === "ok") endpoint.responded();
       done({ value: end });

@@ -36,6 +36,8 @@ export type Caller = Pick<ClientCore, "call" | "watch">;
 
 /** How long `connected` waits for other members that have accepted their connections. */
 const IDENTIFY_MS = 200;
+/** How long it waits for the member list and a preferred replica, besides their round trips. */
+const REPLICAS_MS = 1_000;
 const NO_OPTIONS: RequestOptions = {};
 
 export class ClientCore<C extends Channel = Channel> implements Rpc {
@@ -48,6 +50,9 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
   readonly #deps: CallDeps;
   readonly #sync: SyncOptions | undefined;
   readonly #idle = new Waiters();
+  readonly #synced = new Waiters();
+  /** The member list has not been read yet. */
+  #isFirstSync = false;
   #stopSync: Cancel = ignore;
   #pendingCalls = 0;
 
@@ -77,17 +82,22 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
     this.#stopSync();
     this.pool.use(endpoints);
     if (this.#sync === undefined || this.pool.isClosed) return;
-    this.#stopSync = operationOf(syncEndpoints(this, this.pool, endpoints, this.#sync))(ignore);
+    this.#isFirstSync = true;
+    const onSynced: SyncOptions["onSynced"] = (error) => {
+      this.#isFirstSync = false;
+      this.#synced.wake(DONE);
+      this.#sync?.onSynced?.(error);
+    };
+    this.#stopSync = operationOf(syncEndpoints(this, this.pool, endpoints, { ...this.#sync, onSynced }))(ignore);
   }
 
   /** Waits until an endpoint is ready and the client is logged in. Never waits for an endpoint that is down. */
   *connected(timeoutMs: number): Task<void> {
     yield* new Retries(this.#deps, { isLocal: true, isAnonymous: true, timeoutMs }).route();
-    const { host, pool } = this;
-    const untilMs = host.now() + IDENTIFY_MS;
-    while (pool.isIdentifying && host.now() < untilMs)
-      yield* attempt(race(pool.changed, pool.lost, delay(host, untilMs - host.now())));
+    const { pool } = this;
+    yield* this.#waitWhile(() => pool.isIdentifying, IDENTIFY_MS);
     yield* new Retries(this.#deps, { isLocal: true, isAnonymous: false, timeoutMs: this.#deps.timeoutMs }).route();
+    if (pool.preferReplicas) yield* this.#waitWhile(() => this.#mayFindReplica, REPLICAS_MS + 3 * pool.roundTripMs);
   }
 
   call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: RequestOptions = NO_OPTIONS): Operation<Res> {
@@ -120,6 +130,19 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
     } finally {
       this.pool.close();
     }
+  }
+
+  get #mayFindReplica(): boolean {
+    const { statuses } = this.pool;
+    if (statuses.some(({ isReplica }) => isReplica)) return false;
+    return this.#isFirstSync || statuses.some(({ state }) => state === "connecting");
+  }
+
+  *#waitWhile(isWaiting: () => boolean, maxMs: number): Task<void> {
+    const { host, pool } = this;
+    const untilMs = host.now() + maxMs;
+    while (isWaiting() && host.now() < untilMs)
+      yield* attempt(race(pool.changed, pool.lost, this.#synced.next, delay(host, untilMs - host.now())));
   }
 
   /** First among the waiters, so that the others' requests get a new token. */

@@ -7,17 +7,15 @@ import {
   CompareTarget,
   decodeUtf8,
   encodeUtf8,
-  KVService,
   newCompare,
   newPutRequest,
-  newRangeRequest,
   type TxnRequest,
 } from "@quorate/proto";
 import type { Batch, BatchedCall, Step } from "./batches.ts";
 import { ClientError, invalidArgument } from "./errors.ts";
 import { type Background, type ExpiringPut, sendTxn } from "./expiring-puts.ts";
 import { createdAt, firstKey, rangeOp } from "./requests.ts";
-import type { Rpc } from "./rpc.ts";
+import { type Rpc, readForWrite } from "./rpc.ts";
 import { pauseAfterConflicts, perform, type Task } from "./task.ts";
 
 /** `ttl` starts the key's time again, and `initialTtl` starts it only if the key is created. Both are in seconds. */
@@ -54,7 +52,7 @@ export function incrementStep(rpc: Rpc, key: Uint8Array, background: Background)
   let conflicts = 0;
   return function* (batch) {
     if (seen === undefined) {
-      const read = rpc.call(KVService.range, newRangeRequest({ key }), { timeoutMs: batch.timeoutMs });
+      const read = readForWrite(rpc, { key }, batch.timeoutMs);
       if (batch.calls().length > 0) seen = { value: (yield* perform(read)).kvs[0]?.value };
       return;
     }

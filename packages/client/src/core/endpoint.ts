@@ -6,7 +6,8 @@
  *         `----backoff----'
  *
  * A probe shows that the member is alive, which role it has, and which cluster it belongs to. HTTP/2 pings cannot
- * even do the first: etcd drops clients that ping every second.
+ * even do the first: etcd drops clients that ping every second. On a slow link a probe waits behind other data, so that
+ * data counts as a sign of life too, and the time until a probe is overdue follows the round trip.
  */
 import { type Cancel, messageOf } from "@quorate/base";
 import { ClusterService } from "@quorate/proto";
@@ -54,8 +55,11 @@ const BUSY_PROBE_TICKS = 1;
 const IDLE_PROBE_TICKS = 10;
 /** Ticks between the probes of a busy endpoint, whose identity can change behind a proxy. */
 const IDENTIFY_TICKS = 20;
-/** Silent ticks after a probe until the endpoint is unresponsive. */
+/** Silent ticks after a probe until a nearby endpoint is unresponsive. A distant one gets some round trips more. */
 const OVERDUE_TICKS = 2;
+const OVERDUE_ROUND_TRIPS = 1.5;
+/** The limit of a dial doubles with each timeout. After this many it starts over, since the host may be down. */
+const DIAL_STEPS = 3;
 const DIAL_TIMEOUT_MS = 5_000;
 const PROBE_TIMEOUT_MS = 10_000;
 const MAX_REDIAL_MS = 2_000;
@@ -66,6 +70,13 @@ const NOT_A_MEMBER: readonly string[] = ["Unavailable", "Timeout", "Internal", "
 
 export class Endpoint<C extends Channel = Channel> {
   readonly url: string;
+  /** The time of the last probe on this connection; 0 before the first. */
+  lastRoundTripMs = 0;
+  /** The shortest time of a probe on this connection. It shows the distance, also once the member has become slow. */
+  #bestRoundTripMs = 0;
+  #progress: number | undefined;
+  #dialTimeouts = 0;
+  #replaceFromMs = 0;
   readonly #deps: EndpointDeps<C>;
   readonly #history: HistoryLink;
   #identity: Identity = UNKNOWN;
@@ -121,6 +132,10 @@ export class Endpoint<C extends Channel = Channel> {
     return this.#state === "connecting" && this.#channel?.isEstablished === true;
   }
 
+  get isConnected(): boolean {
+    return this.#state === "ready" || this.#state === "unresponsive";
+  }
+
   get hasConnections(): boolean {
     return this.#channels.size > 0;
   }
@@ -134,13 +149,12 @@ export class Endpoint<C extends Channel = Channel> {
 
   connect(): void {
     try {
-      const channel = this.#deps.dial(this.url, (why) => {
-        this.#channels.delete(channel);
-        if (channel === this.#channel) this.#lose(why);
-      });
-      this.#channel = channel;
-      this.#channels.add(channel);
-      this.#probe(channel, this.#deps.dialTimeoutMs ?? DIAL_TIMEOUT_MS);
+      this.#channel = this.#dial();
+      this.#bestRoundTripMs = Number.POSITIVE_INFINITY;
+      this.#probe(
+        this.#channel,
+        (this.#deps.dialTimeoutMs ?? DIAL_TIMEOUT_MS) * 2 ** (this.#dialTimeouts % DIAL_STEPS),
+      );
     } catch (error) {
       this.#lose(messageOf(error));
     }
@@ -177,8 +191,8 @@ export class Endpoint<C extends Channel = Channel> {
 
   avoid(): void {
     this.#avoidUntilMs = this.#deps.host.now() + AVOID_MS;
-    // A replica that is cut off says so in each probe, and so stays avoided without failing further requests.
-    if (this.#isReplica) this.#ticksUntilIdentify = 0;
+    // A member that is stale says so in each probe, and so stays avoided without failing further requests.
+    this.#ticksUntilIdentify = 0;
   }
 
   isAvoided(nowMs: number): boolean {
@@ -190,16 +204,22 @@ export class Endpoint<C extends Channel = Channel> {
     this.#deps.onChange(this.status);
   }
 
-  /** `canMove`: another endpoint is ready. */
-  tick(canMove: boolean): void {
+  /**
+   * @param canMove another endpoint is ready.
+   * @param commonRoundTripMs no endpoint is quicker at present, so the client's own network is that slow.
+   */
+  tick(canMove: boolean, commonRoundTripMs: number): void {
     const channel = this.#channel;
-    if (channel === undefined || this.#state === "connecting" || this.#state === "down") return;
+    if (channel === undefined || !this.isConnected) return;
+    if (channel.progress !== this.#progress) this.responded();
+    this.#progress = channel.progress;
     this.#silentTicks++;
+    const roundTripMs = Math.max(this.#bestRoundTripMs, commonRoundTripMs);
     if (!this.#isProbing) {
       const isDue = --this.#ticksUntilIdentify <= 0 || this.#isLearner || this.#history.isDisputed();
       if (isDue || this.#silentTicks >= (this.#calls > 0 ? BUSY_PROBE_TICKS : IDLE_PROBE_TICKS))
         this.#probe(channel, PROBE_TIMEOUT_MS);
-    } else if (this.#silentTicks >= OVERDUE_TICKS) {
+    } else if (this.#silentTicks >= OVERDUE_TICKS + Math.floor((OVERDUE_ROUND_TRIPS * roundTripMs) / TICK_MS)) {
       if (this.#state === "ready") this.#change("unresponsive", "it does not respond");
       if (canMove) this.#moveAll();
     }
@@ -216,6 +236,33 @@ export class Endpoint<C extends Channel = Channel> {
     for (const channel of [...this.#channels]) channel.close();
   }
 
+  #dial(): C {
+    const channel = this.#deps.dial(this.url, (why) => {
+      this.#channels.delete(channel);
+      if (channel === this.#channel) this.#lose(why);
+    });
+    this.#channels.add(channel);
+    return channel;
+  }
+
+  /** A member that lags keeps the connection for its renewals. Behind a load balancer, a new one may avoid it. */
+  #tryToReplace(stale: C): void {
+    const nowMs = this.#deps.host.now();
+    if (nowMs < this.#replaceFromMs) return;
+    this.#replaceFromMs = nowMs + MAX_REDIAL_MS;
+    try {
+      const channel = this.#dial();
+      probe(channel, { knownId: 0n, timeoutMs: PROBE_TIMEOUT_MS, needsIdentity: false }, (end) => {
+        if (end.kind !== "ok" || end.response.isStale || stale !== this.#channel) return channel.close();
+        this.#channel = channel;
+        stale.drain();
+        this.#probed(channel, end, nowMs, PROBE_TIMEOUT_MS);
+      });
+    } catch {
+      // The connection that exists still works.
+    }
+  }
+
   #probe(channel: C, timeoutMs: number): void {
     this.#isProbing = true;
     this.#silentTicks = 0;
@@ -223,34 +270,45 @@ export class Endpoint<C extends Channel = Channel> {
     const sentMs = this.#deps.host.now();
     const needsIdentity = this.#identity === UNKNOWN || this.#history.isDisputed();
     probe(channel, { knownId: this.#history.knownId(), timeoutMs, needsIdentity }, (end) => {
-      if (channel !== this.#channel) return;
-      this.#isProbing = false;
-      if (end.kind === "ok") this.#identified(end.response, sentMs);
-      this.#probed(channel, end, timeoutMs);
+      if (channel === this.#channel) this.#probed(channel, end, sentMs, timeoutMs);
     });
   }
 
-  #identified(response: Identified, sentMs: number): void {
+  #identified(channel: C, response: Identified, sentMs: number): void {
     this.#identity = identityOf(response);
     this.#identifiedAtMs = sentMs;
     this.#isReplica = response.isReplica === true;
-    if (response.isStale === true) this.avoid();
-    if (response.isHistoryPending === true) this.#ticksUntilIdentify = 0;
+    if (response.isHistoryPending) this.#ticksUntilIdentify = 0;
+    if (!response.isStale) return;
+    this.avoid();
+    this.#tryToReplace(channel);
   }
 
-  #probed(channel: C, end: UnaryEnd<unknown>, timeoutMs: number): void {
+  #measured(roundTripMs: number): void {
+    // The time may include a handshake or a pause, which must not delay the detection of a failure for long.
+    if (roundTripMs > this.lastRoundTripMs + TICK_MS / 2) this.#ticksUntilIdentify = 0;
+    this.lastRoundTripMs = roundTripMs;
+    this.#bestRoundTripMs = Math.min(this.#bestRoundTripMs, roundTripMs);
+  }
+
+  #probed(channel: C, end: UnaryEnd<Identified>, sentMs: number, timeoutMs: number): void {
+    this.#isProbing = false;
+    if (end.kind === "ok") this.#identified(channel, end.response, sentMs);
     const failure = end.kind === "ok" ? undefined : classify(ClusterService.memberList.path, end.status);
     const isLearner = failure?.remedy === "voter";
     if (end.kind === "ok" || isLearner || !NOT_A_MEMBER.includes(failure?.code ?? "")) {
       const isNews = this.#state !== "ready" || isLearner !== this.#isLearner;
       this.#isLearner = isLearner;
+      this.#measured(this.#deps.host.now() - sentMs);
       this.#failures = 0;
+      this.#dialTimeouts = 0;
       this.#silentTicks = -1;
       if (isNews) this.#change("ready", "");
       else this.#history.update();
     } else if (failure?.code !== "Timeout") this.#lose(end.status.message);
     // A member that is still answering other calls is only slow.
     else if (this.#state !== "ready") {
+      if (this.#state !== "unresponsive") this.#dialTimeouts++;
       this.#lose(`no response within ${timeoutMs / 1000} s`);
       // Pending calls keep their own deadlines: closing would make the outcome of a merely slow write unknown.
       if (this.#calls === 0) channel.close();
@@ -269,6 +327,7 @@ export class Endpoint<C extends Channel = Channel> {
     const channel = this.#channel;
     this.#channel = undefined;
     this.#state = "down";
+    this.lastRoundTripMs = 0;
     this.#identity = UNKNOWN;
     this.#cancelRedial();
     return channel;

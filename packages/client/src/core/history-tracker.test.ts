@@ -88,6 +88,25 @@ describe("client/history: a watch", () => {
     members.last.respond(newWatchResponse({ created: true, canceled: true, cancelReason }));
     assert.deepEqual([members.received.length, errors], [2, []]);
   });
+
+  for (const [what, ids, header, expected] of [
+    ["continues at", [7n], { revision: 50, raftTerm: 5 }, []],
+    ["notices a lower revision at", [7n], { revision: 40, raftTerm: 5 }, ["ClusterChanged"]],
+    ["notices a lower term at", [7n], { revision: 60, raftTerm: 2 }, ["ClusterChanged"]],
+    ["notices the return to", [8n, 7n], { revision: 50, raftTerm: 5 }, ["ClusterChanged"]],
+  ])
+    it(`${what} an ID that an upgrade has drawn`, () => {
+      const members = membersOf({ a: 0n });
+      for (const historyId of ids) members.core.history.learn({ clusterId: 1n, historyId });
+      const { errors } = watching(members);
+      const create = (fields, more) =>
+        members.last.respond(newWatchResponse({ header: { clusterId: 1n, ...fields }, created: true, ...more }));
+      create({ revision: 50, raftTerm: 5 }, { historyId: 7n });
+      members.last.fail(14, "connection lost");
+      create(header, { historyId: 8n, isHistoryContinued: true });
+      if (members.last.method === "Range") members.last.respond({ header });
+      assert.deepEqual(errors, expected);
+    });
 });
 
 describe("client/history: endpoints", () => {

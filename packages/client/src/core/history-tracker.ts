@@ -8,14 +8,18 @@
  */
 import type { Endpoint } from "./endpoint.ts";
 import { ClientError } from "./errors.ts";
-import { describeIdentity, differ, type Identity, UNKNOWN } from "./identity.ts";
+import { describeIdentity, differ, type Identity, type ReportedIdentity, UNKNOWN } from "./identity.ts";
 import type { Host } from "./ports.ts";
 import { DONE, type Operation, Waiters } from "./task.ts";
 
-/** There is one object for each history. It gets an ID that is learned later. */
+/** There is one object for each history. It gets an ID that is learned later, or that an upgrade draws. */
 export type History = Identity;
 
 export class HistoryTracker {
+  /** An upgrade drew the current history ID. Only revisions and terms show whether the data before it was the same. */
+  isContinued = false;
+  /** The ID of the history before the current one. A return to it is a restore, whoever drew it. */
+  #leftId = 0n;
   readonly #host: Host;
   readonly #endpoints: () => readonly Endpoint[];
   readonly #onChange: () => void;
@@ -65,7 +69,7 @@ export class HistoryTracker {
   }
 
   /** Takes the identity in a response to a request that is not a probe, and returns its history. */
-  learn(identity: Identity, sentMs: number = Number.NEGATIVE_INFINITY): History {
+  learn(identity: ReportedIdentity, sentMs: number = Number.NEGATIVE_INFINITY): History {
     const isChanged = this.#adopt(identity, sentMs);
     const history = this.#current;
     if (!isChanged) return history;
@@ -90,8 +94,7 @@ export class HistoryTracker {
   /** Returns true for the first connection after all were lost. */
   #noteConnection(): boolean {
     const before = this.#connection;
-    if (this.#endpoints().some(({ status: { state } }) => state === "ready" || state === "unresponsive"))
-      this.#connection = "open";
+    if (this.#endpoints().some(({ isConnected }) => isConnected)) this.#connection = "open";
     else if (before === "open") this.#connection = "lost";
     return before === "lost" && this.#connection === "open";
   }
@@ -111,10 +114,17 @@ export class HistoryTracker {
     this.#onChange();
   }
 
-  /** Returns true if it is another history. */
-  #adopt(identity: Identity, sentMs: number): boolean {
-    const isChanged = differ(this.#current, identity);
-    if (isChanged) this.#current = { ...UNKNOWN };
+  /** Returns true if it has other IDs. */
+  #adopt(identity: ReportedIdentity, sentMs: number): boolean {
+    const current = this.#current;
+    const isChanged = differ(current, identity);
+    if (identity.historyId !== 0n)
+      this.isContinued = identity.isContinued === true && identity.historyId !== this.#leftId;
+    if (isChanged && this.isContinued && identity.clusterId === current.clusterId) current.historyId = 0n;
+    else if (isChanged) {
+      this.#leftId = current.historyId;
+      this.#current = { ...UNKNOWN };
+    }
     this.#current.clusterId ||= identity.clusterId;
     this.#current.historyId ||= identity.historyId;
     if (identity.historyId !== 0n) this.#confirmedAtMs = Math.max(this.#confirmedAtMs, sentMs);

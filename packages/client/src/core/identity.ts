@@ -7,11 +7,15 @@ import type { CallHeaders, Channel, UnaryEnd } from "./ports.ts";
 /** 0n is unknown: etcd has no history ID, and its gRPC proxy leaves the cluster ID out of some responses. */
 export type Identity = { readonly clusterId: bigint; readonly historyId: bigint };
 
+/** `isContinued` says that an upgrade drew the history ID, so that a change of the ID proves no restore. */
+export type ReportedIdentity = Identity & { readonly isContinued?: true };
+
 /** The response to a probe. */
 export type Identified = {
   readonly header: ResponseHeader | undefined;
   readonly historyId?: bigint;
   readonly isHistoryPending?: boolean;
+  readonly isHistoryContinued?: boolean;
   readonly isReplica?: boolean;
   readonly isStale?: boolean;
 };
@@ -28,8 +32,8 @@ export const UNKNOWN: Identity = { clusterId: 0n, historyId: 0n };
 const ANONYMOUS: CallHeaders = { token: undefined, requiresLeader: false };
 const EMPTY_TXN = { compare: [], success: [], failure: [] };
 
-export function identityOf({ header, historyId = 0n }: Identified): Identity {
-  return { clusterId: header?.clusterId ?? 0n, historyId };
+export function identityOf({ header, historyId = 0n, isHistoryContinued }: Identified): ReportedIdentity {
+  return { clusterId: header?.clusterId ?? 0n, historyId, ...(isHistoryContinued && { isContinued: true }) };
 }
 
 /** An ID that appears or disappears, as in a rolling upgrade or a rollback, is no difference. */

@@ -24,7 +24,7 @@ import {
 import { ClientError, underlying } from "./errors.ts";
 import { nextChange } from "./next-change.ts";
 import { createdAt, firstKey, putOp, rangeOp, rowsAt, together } from "./requests.ts";
-import { IDEMPOTENT, persist, persistentCall, type Rpc } from "./rpc.ts";
+import { IDEMPOTENT, persist, persistentCall, type Rpc, readForWrite } from "./rpc.ts";
 import { type LeaseSession, openSession, resumeSession } from "./session.ts";
 import { attempt, ignore, type Operation, operationOf, perform, race, type Task } from "./task.ts";
 
@@ -77,7 +77,7 @@ export function tryLock(rpc: Rpc, request: LockRequest): Task<Hold | undefined> 
 export function* resumeLock(rpc: Rpc, name: Uint8Array, lease: bigint, timeoutMs?: number): Task<Hold | undefined> {
   const key = keyOf(name, lease);
   // Read first, so that a lease which holds nothing is not extended. An oldest key stays the oldest.
-  const [holder] = (yield* perform(rpc.call(KVService.range, holderRequest(name), { timeoutMs }))).kvs;
+  const [holder] = (yield* perform(readForWrite(rpc, holderRequest(name), timeoutMs))).kvs;
   if (holder === undefined || !equalBytes(holder.key, key)) return undefined;
   const session = yield* attempt(operationOf(resumeSession(rpc, lease, timeoutMs)));
   if (session.error?.code === "LeaseNotFound") return undefined;

@@ -99,7 +99,7 @@ export class Mirror {
     this.#onStatus = onStatus;
     for (let needsList = false, failures = 0; ; ) {
       try {
-        if (needsList) yield* this.#reload();
+        if (needsList) yield* this.#reload(failures);
         needsList = false;
         yield* perform(this.#watch(() => (failures = 0)));
       } catch (error) {
@@ -124,8 +124,9 @@ export class Mirror {
     }
   }
 
-  *#reload(): Task<void> {
-    const changes = yield* this.load();
+  /** No caller has set a deadline, and on a slow link a page may need longer than the client's default. */
+  *#reload(failures: number): Task<void> {
+    const changes = yield* this.load(this.#rpc.timeoutMs * (failures + 1));
     this.#advance(changes, this.#revision);
     this.#report(undefined);
   }

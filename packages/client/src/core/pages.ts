@@ -20,9 +20,15 @@ const FIRST_PAGE_KEYS = 100;
 const MAX_PAGE_KEYS = 20_000;
 const MAX_GROWTH = 8;
 const PAGE_BYTES = 4 * 1024 * 1024;
+/** On a slow link, pages stop growing when they take this part of their timeout. */
+const MAX_TIME_SHARE = 1 / 3;
 const ZERO = new Uint8Array(1);
 
-export type PageOptions = { readonly pageSize?: number | undefined; readonly timeoutMs?: number | undefined };
+export type PageOptions = {
+  readonly pageSize?: number | undefined;
+  readonly timeoutMs?: number | undefined;
+  readonly isPartOfWrite?: boolean;
+};
 
 export class Pages {
   readonly #rpc: Rpc;
@@ -63,6 +69,9 @@ export class Pages {
     if (rest === undefined) return [];
     const isLast = this.#pageKeys >= (rest.limit || Number.POSITIVE_INFINITY);
     const request = { ...rest, revision: this.#revision, limit: isLast ? rest.limit : this.#pageKeys };
+    const { host } = this.#rpc;
+    const { timeoutMs = this.#rpc.timeoutMs } = this.#options;
+    const sentMs = host.now();
     const { kvs, more, header } = yield* this.#history === undefined ? this.#first(request) : this.#later(request);
     this.#revision ||= header?.revision ?? 0;
     const last = kvs.at(-1);
@@ -70,16 +79,16 @@ export class Pages {
     // A later page needs a member that has reached the revision, which a serializable read does not ensure.
     else
       this.#rest = { ...rest, key: after(last.key), limit: rest.limit && rest.limit - kvs.length, serializable: false };
-    this.#pageKeys = this.#options.pageSize ?? nextPageKeys(kvs);
+    this.#pageKeys = this.#options.pageSize ?? nextPageKeys(kvs, (host.now() - sentMs) / timeoutMs);
     return kvs;
   }
 
   /** Reads again if the client has learned only afterwards that the history is a new one. */
   *#first(request: RangeRequest): Task<RangeResponse> {
     const rpc = this.#rpc;
-    const { timeoutMs } = this.#options;
+    const { timeoutMs, isPartOfWrite } = this.#options;
     for (;;) {
-      const response = yield* perform(rpc.call(KVService.range, request, { timeoutMs }));
+      const response = yield* perform(rpc.call(KVService.range, request, { timeoutMs, isPartOfWrite }));
       const history = rpc.history.current;
       if (response.more) yield* refreshHistory(rpc, timeoutMs);
       if (history !== rpc.history.current) continue;
@@ -90,8 +99,8 @@ export class Pages {
 
   *#later(request: RangeRequest): Task<RangeResponse> {
     const rpc = this.#rpc;
-    const { timeoutMs } = this.#options;
-    const result = yield* attempt(rpc.call(KVService.range, request, { timeoutMs }));
+    const { timeoutMs, isPartOfWrite } = this.#options;
+    const result = yield* attempt(rpc.call(KVService.range, request, { timeoutMs, isPartOfWrite }));
     const { error } = result;
     // The read is linearizable, so no member is merely behind.
     if (error?.code === "FutureRevision") throw clusterChanged(`it no longer has revision ${request.revision}`);
@@ -132,7 +141,9 @@ function after(key: Uint8Array): Uint8Array {
   return concatBytes([key, ZERO]);
 }
 
-function nextPageKeys(kvs: readonly KeyValue[]): number {
+/** @param timeShare the part of its timeout that the last page took. */
+function nextPageKeys(kvs: readonly KeyValue[], timeShare: number): number {
   const bytes = kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 1);
-  return Math.max(1, Math.min(MAX_PAGE_KEYS, Math.floor(kvs.length * Math.min(MAX_GROWTH, PAGE_BYTES / bytes))));
+  const growth = Math.min(MAX_GROWTH, PAGE_BYTES / bytes, Math.max(1, MAX_TIME_SHARE / timeShare));
+  return Math.max(1, Math.min(MAX_PAGE_KEYS, Math.floor(kvs.length * growth)));
 }

@@ -77,6 +77,12 @@ export class EndpointPool<C extends Channel = Channel> {
     return this.#endpoints.some(({ isAboutToRespond }) => isAboutToRespond);
   }
 
+  /** The shortest of the last round trips to the connected endpoints; 0 without one. */
+  get roundTripMs(): number {
+    const connected = this.#endpoints.filter(({ isConnected }) => isConnected);
+    return connected.length === 0 ? 0 : Math.min(...connected.map((one) => one.lastRoundTripMs));
+  }
+
   /** Replaces the endpoints. */
   use(urls: readonly string[]): void {
     assert(urls.length > 0, "there is an endpoint");
@@ -165,8 +171,10 @@ export class EndpointPool<C extends Channel = Channel> {
     this.#cancelTick = this.#deps.host.after(TICK_MS, () => {
       this.#scheduleTick();
       this.#retired = this.#retired.filter(({ hasConnections }) => hasConnections);
-      for (const endpoint of this.#endpoints)
-        endpoint.tick(this.#endpoints.some((other) => other !== endpoint && !other.isLearner && other.channel()));
+      for (const endpoint of this.#endpoints) {
+        const canMove = this.#endpoints.some((other) => other !== endpoint && !other.isLearner && other.channel());
+        endpoint.tick(canMove, this.roundTripMs);
+      }
     });
   }
 }

@@ -16,6 +16,13 @@ export type CallHeaders = {
   readonly requiresLeader: boolean;
 };
 
+export type UnaryOptions = {
+  readonly headers: CallHeaders;
+  readonly timeoutMs: number;
+  /** The call must not wait behind the data of other calls, so a transport gives it another connection. */
+  readonly overtakes?: boolean;
+};
+
 export type UnaryEnd<Res> =
   | { readonly kind: "ok"; readonly response: Res }
   /** `isUnsent`: the member has not seen the request and never will. */
@@ -43,6 +50,8 @@ export interface Channel {
   readonly isClosing: boolean;
   /** The other end has completed the transport's handshake. Absent if the transport cannot tell. */
   readonly isEstablished?: boolean;
+  /** Changes whenever a part of a response arrives, or the member takes a part of a large request. */
+  readonly progress?: number;
   /**
    * Sends one request and expects one response, also for the streaming method LeaseKeepAlive. Ends with
    * DeadlineExceeded after `timeoutMs`, which may be infinite.
@@ -50,7 +59,7 @@ export interface Channel {
   unary<Req, Res>(
     method: RpcMethod<Req, Res>,
     request: Req,
-    options: { readonly headers: CallHeaders; readonly timeoutMs: number },
+    options: UnaryOptions,
     done: (end: UnaryEnd<Res>) => void,
   ): Cancel;
   stream<Req, Res>(

@@ -15,7 +15,8 @@ import {
   type WatchRequest,
 } from "@quorate/proto";
 import { ScriptedMembers } from "../testing/scripted-members.ts";
-import { ignore, type Operation } from "./task.ts";
+import { JobQueue } from "./queue/job-queue.ts";
+import { ignore, type Operation, operationOf } from "./task.ts";
 
 const key = encodeUtf8("k");
 const REPLICA = { header: undefined, isReplica: true };
@@ -116,4 +117,28 @@ describe("client/replicas", () => {
       }
     });
   }
+
+  it("reads the position of a push where it writes", () => {
+    const members = voterAndReplica(true);
+    members.start(operationOf(new JobQueue(members.core, "q").newNames(1)));
+    assert.deepEqual([members.last.method, members.last.url], ["Range", "voter"]);
+  });
+
+  for (const [condition, waitMs, reader] of [
+    ["up", 1, "http://replica:1"],
+    ["down", 1, "http://voter:1"],
+    ["frozen", 1_000, "http://voter:1"],
+  ])
+    it(`has connected ${waitMs} ms after it learns of a replica that is ${condition}`, () => {
+      const sync = { intervalMs: 30_000, mode: "extend" };
+      const members = new ScriptedMembers({ "http://voter:1": "up" }, { preferReplicas: true, sync });
+      members.conditions.set("http://replica:1", condition);
+      members.identities.set("http://replica:1", REPLICA);
+      const connected = members.start(operationOf(members.core.connected(5_000)));
+      const replica = newMember({ name: "r", clientURLs: ["http://replica:1"], isLearner: true, isReplica: true });
+      members.last.respond({ members: [newMember({ name: "v", clientURLs: ["http://voter:1"] }), replica] });
+      assert.equal(connected.length, 0);
+      members.advance(waitMs);
+      assert.deepEqual([connected.length, readers(members)], [1, reader]);
+    });
 });

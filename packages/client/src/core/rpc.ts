@@ -1,5 +1,12 @@
 /** What leases, locks, lists and views are built on: calls and watches, of a whole cluster or of a namespace. */
-import { ClusterService, type WatchCreateRequest } from "@quorate/proto";
+import {
+  ClusterService,
+  KVService,
+  newRangeRequest,
+  type RangeRequest,
+  type RangeResponse,
+  type WatchCreateRequest,
+} from "@quorate/proto";
 import type { RequestOptions } from "./call.ts";
 import { ClientError, isRecoverable } from "./errors.ts";
 import type { HistoryTracker } from "./history-tracker.ts";
@@ -25,8 +32,8 @@ export interface Rpc {
  */
 export type OnStatus = (interruption: ClientError | undefined) => void;
 
-/** For small writes that may be repeated. etcd waits 7 s for a proposal that was lost with its leader. */
-export const IDEMPOTENT: RequestOptions = { isIdempotent: true, attemptMs: 2_000 };
+/** For writes that may be repeated, and their reads. etcd waits 7 s for a proposal that was lost with its leader. */
+export const IDEMPOTENT: RequestOptions = { isIdempotent: true, isPartOfWrite: true, attemptMs: 2_000 };
 
 /** No cluster is stopped, restored and started again in less time. */
 const MIN_RESTORE_MS = 250;
@@ -44,6 +51,11 @@ export function* refreshHistory(rpc: Rpc, timeoutMs?: number, sinceMs: number = 
   const request = { linearizable: true, history: { knownId: historyId } };
   const response = yield* perform(rpc.call(ClusterService.memberList, request, { timeoutMs }));
   history.learn(identityOf(response), sentMs);
+}
+
+/** Reads what a write depends on. A replica that is cut off must not delay the write, so it goes to a voter. */
+export function readForWrite(rpc: Rpc, request: Partial<RangeRequest>, timeoutMs?: number): Operation<RangeResponse> {
+  return rpc.call(KVService.range, newRangeRequest(request), { timeoutMs, isPartOfWrite: true });
 }
 
 /** Repeats a task while its errors may pass: by default, while the cluster is unavailable or a login may help. */

@@ -31,7 +31,7 @@ const MS = 1_000;
 /** The part of the TTL that a session relies on. The rest allows for late timers and for clocks of different speed. */
 const TRUSTED_PART = 0.9;
 const RENEW_PART = 1 / 3;
-/** A renewal tries another member after this part of the TTL. */
+/** After this part of the TTL, a renewal is also sent to another member, or on another connection. */
 const ATTEMPT_PART = 1 / 8;
 /** A lease that took longer than this part of its TTL to confirm is renewed before a session relies on it. */
 const FRESH_PART = 1 / 2;
@@ -71,8 +71,11 @@ export function* renewLease(
   id: bigint,
   options: { readonly timeoutMs?: number | undefined; readonly attemptMs?: number },
 ): Task<LeaseTerm> {
-  const sentMs = rpc.host.now();
-  const { TTL } = yield* perform(rpc.call(LeaseService.leaseKeepAlive, { ID: id }, options));
+  let sentMs = rpc.host.now();
+  const onAnswered = (ms: number): void => {
+    sentMs = ms;
+  };
+  const { TTL } = yield* perform(rpc.call(LeaseService.leaseKeepAlive, { ID: id }, { ...options, onAnswered }));
   if (TTL <= 0) throw new ClientError("LeaseNotFound", `lease ${id.toString(16)} has expired or was revoked`);
   return { id, ttl: TTL, sentMs };
 }
@@ -169,7 +172,7 @@ export class LeaseSession {
       if (doubts === history.doubts)
         yield* perform(race(delay(host, Math.max(0, dueMs - host.now())), history.doubted));
       doubts = history.doubts;
-      const options = { timeoutMs: ttlMs * RENEW_PART, attemptMs: ttlMs * ATTEMPT_PART };
+      const options = { timeoutMs: ttlMs, attemptMs: ttlMs * ATTEMPT_PART };
       const result = yield* attempt(operationOf(renewLease(this.#rpc, this.id, options)));
       const { error } = result;
       if (error === undefined) {

@@ -3,8 +3,8 @@
  * stream: a slow consumer then stalls only itself, and a new token or member needs no bookkeeping of watch ids. The
  * stream requires a leader, so a member that is cut off from the cluster ends it.
  *
- * It never continues in another history: it compares the IDs, and where those are absent or were copied with the data,
- * it notices a revision or a term that went back.
+ * It never continues in another history: it compares the IDs, and where those are absent, were copied with the data
+ * or were drawn by an upgrade, it notices a revision or a term that went back.
  */
 import { type Cancel, StatusCode } from "@quorate/base";
 import {
@@ -88,7 +88,7 @@ export class ResumingWatch implements WatchControl {
   #history: History | undefined;
   /** The highest revision that this history is known to have had. A start revision may be in the future. */
   #seenRevision: number;
-  /** A term that a quorum of this history has reached. Known only without a history ID. */
+  /** A term that a quorum of this history has reached. */
   #seenTerm = 0;
   #createLimitMs = FIRST_CREATE_LIMIT_MS;
   #cancelCreateLimit: Cancel = ignore;
@@ -254,7 +254,7 @@ export class ResumingWatch implements WatchControl {
     if (this.#regressionIn({ revision, raftTerm }) !== undefined) return BEHIND;
     this.#seenRevision = revision;
     // The member had a leader when the stream began, but may just have started an election that it cannot win.
-    if (identity.historyId === 0n) this.#seenTerm = Math.max(this.#seenTerm, raftTerm - 1);
+    this.#seenTerm = Math.max(this.#seenTerm, raftTerm - 1);
     return undefined;
   }
 

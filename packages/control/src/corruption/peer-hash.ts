@@ -1,10 +1,9 @@
 /** Requests the hash of a peer's data at a revision from /members/hashkv, which etcd serves too. */
 import { idToHex } from "@quorate/base";
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
+import { QUICK_REQUEST } from "../peer-distances.ts";
 import type { PeerGet } from "../ports.ts";
 
-/** A host that has not accepted a connection by then is taken to be down. */
-export const CONNECT_MS = 500;
 /** The peer has to read all its data. This is etcd's timeout for any request. */
 export const HASH_TIMEOUT_MS = 7_000;
 /** No member needs longer to hash a database of the largest size. */
@@ -37,7 +36,7 @@ export function requestPeerHash(request: HashRequest, urls: readonly string[], d
   };
   const next = ([url, ...rest]: readonly string[], last: PeerHash): void => {
     if (url === undefined || last.kind !== "unknown") return done(last);
-    get({ url, path: "/members/hashkv", headers, body, connectMs: CONNECT_MS, timeoutMs }, (response) => {
+    get({ url, path: "/members/hashkv", headers, body, ...QUICK_REQUEST, timeoutMs }, (response) => {
       const isForeign = response?.status === 200 && response.headers["x-etcd-cluster-id"] !== clusterId;
       if (response === undefined || isForeign) next(rest, last);
       else next(rest, parsePeerHash(response.status, decodeUtf8(response.body) ?? ""));

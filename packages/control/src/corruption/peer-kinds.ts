@@ -8,9 +8,9 @@ import { idToHex, latin1FromBytes } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
 import { gather } from "../gather.ts";
 import { PROGRESS_REPORT_PATH, parseProgressReport } from "../lost-disk/peer-acks.ts";
+import { QUICK_REQUEST } from "../peer-distances.ts";
 import { type CheckerDeps, comparedMembers } from "./comparison.ts";
 import { requestDigests } from "./digest-report.ts";
-import { CONNECT_MS } from "./peer-hash.ts";
 
 type MemberKind = "quorate" | "etcd";
 type Known = {
@@ -19,8 +19,6 @@ type Known = {
   readonly hasDigests: boolean;
   readonly activeSince: number;
 };
-
-const TIMEOUT_MS = 2_000;
 
 export class PeerKinds {
   readonly #deps: CheckerDeps;
@@ -80,7 +78,7 @@ export class PeerKinds {
     const path = `${PROGRESS_REPORT_PATH}${idToHex(server.memberId)}`;
     const next = ([url, ...rest]: readonly string[]): void => {
       if (url === undefined) return done(before);
-      get({ url, path, connectMs: CONNECT_MS, timeoutMs: TIMEOUT_MS }, (response) => {
+      get({ url, path, ...QUICK_REQUEST }, (response) => {
         if (response === undefined) return next(rest);
         const isQuorate = response.status === 200 && parseProgressReport(latin1FromBytes(response.body)) !== undefined;
         if (!isQuorate) return done({ id, kind: "etcd", hasDigests: false, activeSince });

@@ -18,7 +18,7 @@ describe("control/history/record", () => {
   const record = known(0xffff_ffff_ffff_fffen, { origin: "restore", revision: 7, savedMs: 8, holders: [2n, 3n] });
 
   it("reads what it wrote, in a file and in a label", () => {
-    for (const history of [record, restored(5), LEARNING]) {
+    for (const history of [record, known(1n, { origin: "upgrade", isContinued: true }), restored(5), LEARNING]) {
       assert.deepEqual(parseHistoryFile(formatHistoryFile(history)), history);
       assert.deepEqual(parseLabel(formatLabel(label(1n, history))), label(1n, history));
     }
@@ -53,6 +53,16 @@ describe("control/history/label", () => {
       assert.deepEqual([conflicts(a, b), conflicts(b, a), mayCopyFrom(a, b)], [isConflict, isConflict, mayCopy]);
     });
   }
+
+  it("copies from a peer without an ID only if that still waits for this member's", () => {
+    const copies = (own, peer, hasServed) => mayCopyFrom(label(1n, own), label(2n, peer), hasServed);
+    const fresh = { kind: "new", ...begun };
+    assert.ok(copies(known(1n), fresh, true));
+    assert.ok(copies(known(1n, { origin: "upgrade" }), UNMARKED, true));
+    assert.ok(!copies(known(1n), fresh, false));
+    assert.ok(!copies(known(1n, { holders: [3n] }), fresh, true));
+    for (const peer of [fresh, UNMARKED]) assert.ok(!copies(known(1n, { origin: "force-new-cluster" }), peer, true));
+  });
 
   it("copies from an earlier release only without an ID", () => {
     assert.equal(mayCopyFrom(label(1n, UNMARKED), undefined), true);
@@ -115,7 +125,7 @@ describe("control/history/keeper", () => {
         now: () => world.nowMs,
         activeSince: () => {},
       },
-      log: { lastIndex: () => 5, term: () => 2 },
+      log: { firstIndex: () => 1, lastIndex: () => 5, term: () => 2 },
       logger: silentLogger,
       save: (_record, done) => done(true),
       timers: {
@@ -139,6 +149,27 @@ describe("control/history/keeper", () => {
     };
     return { world, keeper, advance, machine };
   }
+
+  for (const [what, snapshotTerm, isContinued] of [
+    ["a log that etcd has compacted", 2, true],
+    ["a log that etcdutl has restored", 1, false],
+  ])
+    it(`${isContinued ? "marks" : "does not mark"} an ID as continued that it draws on ${what}`, () => {
+      const members = new Map([[1n, newMember({ id: 1n, name: "m", clientUrls: ["1"] })]]);
+      const server = { clusterId: 9n, memberId: 1n, machine: { parts: { cluster: { members } } }, raft: { lead: 1n } };
+      const keeper = new HistoryKeeper(UNMARKED, {
+        server: { ...server, now: () => 0, activeSince: () => {}, confirmRead: (done) => done() },
+        log: { firstIndex: () => 4, lastIndex: () => 9, term: (index) => (index === 3 ? snapshotTerm : 2) },
+        logger: silentLogger,
+        save: (_record, done) => done(true),
+        newId: () => 7n,
+        date: () => since,
+        timers: { every: () => () => {} },
+      });
+      keeper.start();
+      keeper.afterStep();
+      assert.deepEqual([keeper.id, keeper.isContinued], [7n, isContinued]);
+    });
 
   it("sees no other history in a member that was removed while it drew the first ID after an upgrade", () => {
     const treatment = (ownOrigin, memberId, fields) => {
@@ -184,6 +215,17 @@ describe("control/history/keeper", () => {
     knock();
     advance(1_000);
     assert.deepEqual(world.refusals, ["OtherHistory"]);
+  });
+
+  it("serves beside a restored stray while a peer of its own history has a leader, also as a replica", () => {
+    for (const isReplica of [false, true]) {
+      const { world, keeper, advance, machine } = running();
+      Object.assign(machine.parts.cluster.members.get(1n), { isReplica, isLearner: isReplica });
+      world.extras = { hasLeader: true };
+      world.peers.set(2n, known(2n, { origin: "restore" })).set(3n, known(1n));
+      advance(10_000);
+      assert.deepEqual([world.refusals, keeper.isSuperseded], [[], false]);
+    }
   });
 
   const successor = { ids: { clusterId: 8n }, hasLeader: true, peerUrls: ["1", "2", "3"] };

@@ -10,7 +10,7 @@ import type { EtcdServer, HistoryView } from "@quorate/api";
 import { type Cancel, idToHex, type StartError, type Timers } from "@quorate/base";
 import { type ClusterMember, isStarted } from "@quorate/machine";
 import { isBlankLog } from "../lost-disk/guard.ts";
-import type { LogBounds } from "../lost-disk/peer-acks.ts";
+import { type LogBounds, startsInTermOne } from "../lost-disk/peer-acks.ts";
 import type { Log, PeerGet } from "../ports.ts";
 import type { RepairHttpRequest, RepairHttpResponse } from "../repair/protocol.ts";
 import { conflicts, formatLabel, type HistoryLabel, parseLabel } from "./label.ts";
@@ -23,6 +23,7 @@ import {
   type HistoryReply,
   type HistoryRequest,
   hasServed,
+  isLed,
   parseHistoryRequest,
   refusalOf,
   type Surveyor,
@@ -65,6 +66,8 @@ type Round = { isClaiming: boolean; readonly isPoll: boolean };
 
 export class HistoryKeeper implements HistoryView {
   readonly #deps: HistoryKeeperDeps;
+  /** A restore by etcd's tools leaves no record, and shows only in the log. */
+  readonly #hasRestoredLog: boolean;
   #label: HistoryLabel;
   #header: string;
   /** The record as it is on disk. */
@@ -90,6 +93,7 @@ export class HistoryKeeper implements HistoryView {
   constructor(record: HistoryRecord, deps: HistoryKeeperDeps) {
     const { clusterId, memberId } = deps.server;
     this.#deps = deps;
+    this.#hasRestoredLog = startsInTermOne(deps.log);
     this.#label = { clusterId, memberId, history: record };
     this.#header = formatLabel(this.#label);
     this.#stored = record;
@@ -123,6 +127,11 @@ export class HistoryKeeper implements HistoryView {
   get hasStartedEmpty(): boolean {
     const { history } = this.#label;
     return history.kind === "known" && history.origin === "bootstrap";
+  }
+
+  get isContinued(): boolean {
+    const { history } = this.#label;
+    return history.kind === "known" && history.isContinued === true;
   }
 
   get isSuperseded(): boolean {
@@ -298,6 +307,7 @@ export class HistoryKeeper implements HistoryView {
       return this.#deps.onRefused(refusal);
     }
     this.#logConflict(foreign);
+    if (isLed(this.#surveyor, replies)) this.#isSuperseded = false;
     this.#noteSuperseding(supersedingPeers(this.#surveyor, replies));
     this.#informedMs = this.#deps.server.now();
     const own = replies.map((reply) => (foreign.some(({ peer }) => peer === reply.peer) ? silenced(reply) : reply));
@@ -322,15 +332,17 @@ export class HistoryKeeper implements HistoryView {
       this.#hasGivenUp = replies.some(({ peer, report }) => typeof report !== "object" && isStarted(peer));
       if (this.#hasGivenUp) return;
     }
-    const { id, origin, since, revision, savedMs, source } = taken ?? this.#draw();
-    this.#set({ kind: "known", id, origin, since, revision, savedMs, ...(source && { source }), holders: [] });
+    const { id, origin, since, revision, savedMs, source, isContinued } = taken ?? this.#draw();
+    const optional = { ...(source && { source }), ...(isContinued && { isContinued }) };
+    this.#set({ kind: "known", id, origin, since, revision, savedMs, ...optional, holders: [] });
     logger.info(`this member holds ${describeHistory(this.#label.history)}`, { "history-id": idToHex(id) });
   }
 
   #draw(): Omit<KnownHistory, "kind" | "holders"> {
     const { history } = this.#label;
-    const begun = history.kind === "new" ? history : ({ origin: "upgrade", since: this.#deps.date() } as const);
-    return { ...begun, id: this.#deps.newId() };
+    const { date, newId } = this.#deps;
+    if (history.kind === "new") return { ...history, id: newId() };
+    return { origin: "upgrade", since: date(), id: newId(), ...(!this.#hasRestoredLog && { isContinued: true }) };
   }
 
   /** Returns true if there is nothing more to learn from these peers until one of them reconnects. */

@@ -4,7 +4,7 @@
  */
 import { idFromHex, idToHex } from "@quorate/base";
 import { fieldsOf } from "../repair/json-fields.ts";
-import { type HistoryRecord, historyFromJson, historyToJson } from "./record.ts";
+import { type HistoryRecord, historyFromJson, historyToJson, type KnownHistory } from "./record.ts";
 
 /** etcd and earlier releases neither send nor read it. */
 export const HISTORY_HEADER = "x-quorate-history";
@@ -42,6 +42,12 @@ function beganDifferently(a: HistoryRecord, b: HistoryRecord): boolean {
   return first !== undefined && second !== undefined && first !== second;
 }
 
+/** A member can fail just after it drew the ID. Its peers then draw none until it is back. */
+function waitsForId(peer: HistoryRecord | undefined, { origin, holders }: KnownHistory): boolean {
+  if (holders.length > 0) return false;
+  return peer?.kind === "new" ? peer.origin === origin : peer?.kind === "unmarked" && origin === "upgrade";
+}
+
 /** 0 for an empty store. */
 function firstRevision(record: HistoryRecord): number | undefined {
   if (record.kind === "learning" || record.kind === "unmarked") return undefined;
@@ -51,11 +57,13 @@ function firstRevision(record: HistoryRecord): number | undefined {
 /**
  * Whether a repair may replace the data of `own` with that of `source`. It discards data, so the absence of a conflict
  * is not enough. `source` is undefined for an earlier release.
+ * @param hasServedThere the source's data shows that the member of `own` has served in its cluster.
  */
-export function mayCopyFrom(own: HistoryLabel, source: HistoryLabel | undefined): boolean {
+export function mayCopyFrom(own: HistoryLabel, source: HistoryLabel | undefined, hasServedThere = false): boolean {
   if (source !== undefined && conflicts(own, source)) return false;
   const theirs = source?.history;
-  if (own.history.kind === "known") return theirs?.kind === "known";
+  if (own.history.kind === "known")
+    return theirs?.kind === "known" || (hasServedThere && waitsForId(theirs, own.history));
   // A directory from before IDs may be the real volume of a cluster that has since started again without it.
   if (own.history.kind !== "unmarked" || theirs?.kind !== "known") return true;
   return theirs.origin === "upgrade";

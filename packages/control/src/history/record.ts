@@ -19,6 +19,8 @@ export type Beginning = {
   readonly savedMs?: number | undefined;
   /** Says which backup a restore came from, and how far that had come. */
   readonly source?: Sighting | undefined;
+  /** An upgrade drew the ID, on a log that showed no restore. The same data may have had another ID before. */
+  readonly isContinued?: true | undefined;
 };
 
 export type KnownHistory = Beginning & {
@@ -47,8 +49,8 @@ export function forcedHistory(id: bigint, since: string): KnownHistory {
 
 export function historyToJson(record: HistoryRecord): Readonly<Record<string, unknown>> {
   if (record.kind === "learning" || record.kind === "unmarked") return { kind: record.kind };
-  const { kind, origin, since, revision, savedMs, source } = record;
-  const begun = { origin, since, revision, savedMs, source };
+  const { kind, origin, since, revision, savedMs, source, isContinued } = record;
+  const begun = { origin, since, revision, savedMs, source, isContinued };
   if (kind === "new") return { kind, ...begun };
   return { kind, id: idToHex(record.id), ...begun, holders: record.holders.map(idToHex) };
 }
@@ -68,6 +70,7 @@ export function historyFromJson(json: unknown): HistoryRecord | undefined {
     revision: wholeOf(fields["revision"]) || undefined,
     ...(savedMs > 0 && { savedMs }),
     ...(source && { source }),
+    ...(fields["isContinued"] === true && { isContinued: true as const }),
   };
   if (kind === "new") return { kind, ...begun };
   const id = idFromHex(String(fields["id"]));

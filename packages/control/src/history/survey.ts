@@ -105,12 +105,22 @@ export function foreignPeers(own: HistoryLabel, replies: readonly HistoryReply[]
   });
 }
 
+/** Whether the member, or a peer that has the same history ID, is in contact with a leader. */
+export function isLed({ label: { history }, hasLeader }: Surveyor, replies: readonly HistoryReply[]): boolean {
+  const isOwn = (other: HistoryRecord): boolean =>
+    other.kind === "known" && history.kind === "known" && other.id === history.id;
+  return (
+    hasLeader === true ||
+    replies.some(({ report }) => typeof report === "object" && report.hasLeader && isOwn(report.label.history))
+  );
+}
+
 /**
  * Returns the members of another history that have taken over from this member's: they have a leader while it has none,
  * and respond at the URLs of its peers. An unrelated cluster that has only been given such an address does not count.
  */
 export function supersedingPeers(own: Surveyor, replies: readonly HistoryReply[]): ForeignPeer[] {
-  if (own.hasLeader === true) return [];
+  if (isLed(own, replies)) return [];
   return [...foreignPeers(own.label, replies), ...occupantsIn(replies)].filter(
     ({ report }) => report.hasLeader && (isRecovered(report.label.history) || listsUrlOf(own, report)),
   );
@@ -138,7 +148,7 @@ function listsUrlOf({ label, members }: Surveyor, { peerUrls }: HistoryReport): 
  */
 export function refusalOf(own: Surveyor, replies: readonly HistoryReply[]): StartError | undefined {
   // A leader proves a quorum, whoever responds at the peers' URLs. Without an ID it may be another history's leader.
-  if (own.hasLeader === true && own.label.history.kind === "known") return undefined;
+  if (isLed(own, replies) && own.label.history.kind === "known") return undefined;
   const superseding = supersedingPeers(own, replies);
   if (isReplica(own) && superseding.length > 0) return otherHistory(own, superseding);
   // A restore from a backup changes the cluster ID. Such a cluster counts only if it expects a member at this URL.

@@ -106,7 +106,7 @@ export class PeerAckTracker {
 }
 
 /** Members take no snapshot in term 1, which has no leader, so a snapshot of that term comes from a restore. */
-function startsInTermOne(log: LogBounds): boolean {
+export function startsInTermOne(log: LogBounds): boolean {
   const snapshotIndex = log.firstIndex() - 1;
   return snapshotIndex > 0 && log.term(snapshotIndex) === 1;
 }

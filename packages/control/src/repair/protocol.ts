@@ -9,17 +9,16 @@
  */
 import { idFromHex, idToHex } from "@quorate/base";
 import { decodeUtf8, encodeUtf8, type Message, MessageType, newMessage } from "@quorate/proto";
-import { CONNECT_MS } from "../corruption/peer-hash.ts";
 import { type HistoryLabel, mayCopyFrom } from "../history/label.ts";
 import { type HistoryRecord, historyFromJson, historyToJson } from "../history/record.ts";
 import type { PeerAddress } from "../lost-disk/guard.ts";
+import { QUICK_REQUEST } from "../peer-distances.ts";
 import type { PeerGet, PeerResponse } from "../ports.ts";
 import { fieldsOf, textsOf, wholeOf } from "./json-fields.ts";
 
 export const REPAIR_PATH = "/quorate/repair";
 export const CHECK_PATH = "/quorate/repair/check";
 export const SNAPSHOT_REQUEST_PATH = "/quorate/repair/snapshot";
-const TIMEOUT_MS = 2_000;
 /** No leader has this term, so raft ignores such a snapshot if it arrives after the repair. */
 const REPAIR_TERM = 1;
 
@@ -86,7 +85,8 @@ export function requestState(asker: Asker, urls: readonly string[], done: (reply
 
 function asSourceFor(own: HistoryLabel, state: RepairState): StateReply {
   const { clusterId, id: memberId, history } = state;
-  if (mayCopyFrom(own, history && { clusterId, memberId, history })) return state;
+  const hasServedThere = state.members.some(({ id }) => id === own.memberId);
+  if (mayCopyFrom(own, history && { clusterId, memberId, history }, hasServedThere)) return state;
   return history === undefined ? "unsupported" : { ...state, health: "foreign" };
 }
 
@@ -118,7 +118,7 @@ export function request(
   done: (response: PeerResponse | undefined) => void,
 ): void {
   if (url === undefined) return done(undefined);
-  asker.get({ ...what, url, connectMs: CONNECT_MS, timeoutMs: TIMEOUT_MS }, (response) =>
+  asker.get({ ...what, url, ...QUICK_REQUEST }, (response) =>
     response === undefined ? request(asker, rest, what, done) : done(response),
   );
 }

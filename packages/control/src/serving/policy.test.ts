@@ -144,4 +144,26 @@ describe("control/serving/policy", () => {
     members[2].isStuck = false;
     assert.equal(run(1), "serving serving serving");
   });
+
+  it("opens although each read takes long, if it applies what it learns of at once", () => {
+    const { members, run } = clusterOf(3, { lead: 0n });
+    const [, distant] = members;
+    const reads = [];
+    distant.confirmRead = (done) => reads.push(done);
+    distant.raft.lead = 1n;
+    run(2);
+    reads[0](undefined);
+    run(0.1);
+    assert.equal(distant.policy.state, "serving");
+  });
+
+  it("forwards renewals while it is behind only if it has served, and so knows the users", () => {
+    for (const lead of [1n, 0n]) {
+      const { members, run } = clusterOf(3, { lead });
+      members[1].isStuck = true;
+      members[1].raft.lead = 1n;
+      run(6);
+      assert.deepEqual([members[1].policy.state, members[1].policy.forwardsRenewals], ["behind", lead === 1n]);
+    }
+  });
 });

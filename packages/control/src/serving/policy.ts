@@ -60,6 +60,8 @@ export class ServingPolicy {
   #ticksWithLeader = 0;
   /** The start is over: the member has applied a read index and published itself. */
   #hasStarted = false;
+  /** The member was current at some time since its start, so it knows the users and their permissions. */
+  #hasServed = false;
   #hasAppliedRead = false;
   #readAskedAt = -1;
   #isReading = false;
@@ -91,6 +93,11 @@ export class ServingPolicy {
   /** Whether the member serves no keys because it lacks data, and not because its disk is full. */
   get isCatchingUp(): boolean {
     return !this.isOpen && !this.#deps.isAway();
+  }
+
+  /** A member that has closed because it lags still keeps its clients' leases alive. */
+  get forwardsRenewals(): boolean {
+    return this.#state === "behind" && this.#hasServed && !this.#deps.isAway();
   }
 
   /** A member is unavailable while it asks whether it may close, so two members never count on each other. */
@@ -193,7 +200,8 @@ export class ServingPolicy {
 
   /** Asks for a read index, at most once in a tick, and notes whether it is applied promptly. */
   #read(): void {
-    const isLate = (): boolean => this.#now - this.#readAskedAt > this.#limits.nearTicks;
+    // The round trips of a distant member are no lag.
+    const isLate = (): boolean => this.#now - this.#readAskedAt > this.#limits.nearTicks && this.#meter.lag !== "none";
     if (isLate()) this.#promptSince = undefined;
     if (this.#isReading || this.#readAskedAt === this.#now || !this.#hasLeader) return;
     this.#isReading = true;
@@ -223,6 +231,7 @@ export class ServingPolicy {
     if (state === this.#state) return;
     const { logger, member, onChange } = this.#deps;
     this.#state = state;
+    this.#hasServed ||= state === "serving";
     this.#enteredAt = this.#now;
     this.#misses = 0;
     logger[state === "serving" ? "info" : "warn"](why, { "applied-index": member.raft.appliedIndex });

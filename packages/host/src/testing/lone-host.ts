@@ -69,6 +69,7 @@ export class LoneHost {
         open: ({ index }, opened) => void this.opening.push({ index, opened }),
         replaced: (_old, { index }) => void this.noted.push(`replaced by ${index}`),
         sizeBytes: () => 0,
+        sizeInUseBytes: () => 0,
       },
       now: () => this.nowMs,
       timers: { after: () => () => undefined },

@@ -672,8 +672,10 @@ export type MemberListResponse = {
   isHistoryPending: boolean;
   /** Ours, like `history_id`: the responding member is a read replica. */
   isReplica: boolean;
-  /** Ours: the member was removed, or is a read replica that has no leader or is catching up. */
+  /** Ours: the member was removed, is catching up, or is a read replica that has no leader. */
   isStale: boolean;
+  /** Ours: an upgrade drew `history_id` for data that was not restored, so a change of the ID proves no restore. */
+  isHistoryContinued: boolean;
 };
 
 /** A MemberListResponse with defaults for what `init` leaves out. */
@@ -685,6 +687,7 @@ export function newMemberListResponse(init: Partial<MemberListResponse> = {}): M
     isHistoryPending: init.isHistoryPending ?? false,
     isReplica: init.isReplica ?? false,
     isStale: init.isStale ?? false,
+    isHistoryContinued: init.isHistoryContinued ?? false,
   };
 }
 
@@ -703,6 +706,7 @@ export function sizeMemberListResponse(x: MemberListResponse): number {
   if (x.isHistoryPending) size += 3;
   if (x.isReplica) size += 3;
   if (x.isStale) size += 3;
+  if (x.isHistoryContinued) size += 3;
   return size;
 }
 
@@ -734,9 +738,13 @@ export function writeMemberListResponse(w: Writer, x: MemberListResponse): void 
     w.number(8024);
     w.bool(x.isStale);
   }
+  if (x.isHistoryContinued) {
+    w.number(8032);
+    w.bool(x.isHistoryContinued);
+  }
 }
 
-const memberListResponseNumbers: readonly number[] = [1, 2, 1000, 1001, 1002, 1003];
+const memberListResponseNumbers: readonly number[] = [1, 2, 1000, 1001, 1002, 1003, 1004];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readMemberListResponse(r: Reader): MemberListResponse {
@@ -746,6 +754,7 @@ export function readMemberListResponse(r: Reader): MemberListResponse {
   let isHistoryPending = false;
   let isReplica = false;
   let isStale = false;
+  let isHistoryContinued = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10: {
@@ -772,6 +781,9 @@ export function readMemberListResponse(r: Reader): MemberListResponse {
       case 8024:
         isStale = r.bool();
         break;
+      case 8032:
+        isHistoryContinued = r.bool();
+        break;
       default:
         r.skip(tag, memberListResponseNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
@@ -783,6 +795,7 @@ export function readMemberListResponse(r: Reader): MemberListResponse {
     isHistoryPending,
     isReplica,
     isStale,
+    isHistoryContinued,
   };
 }
 

@@ -145,7 +145,7 @@ export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
   MemberUpdateRequest: "uint64 ID, string* peerURLs",
   MemberUpdateResponse: "ResponseHeader header, Member* members",
   MemberListRequest: "bool linearizable, 1000 HistoryQuery history",
-  MemberListResponse: "ResponseHeader header, Member* members, 1000 uint64 history_id, 1001 bool is_history_pending, 1002 bool isReplica, 1003 bool isStale",
+  MemberListResponse: "ResponseHeader header, Member* members, 1000 uint64 history_id, 1001 bool is_history_pending, 1002 bool isReplica, 1003 bool isStale, 1004 bool is_history_continued",
   MemberPromoteRequest: "uint64 ID",
   MemberPromoteResponse: "ResponseHeader header, Member* members",
   ReportRequest: "LoadHistoryRequest history",
@@ -250,7 +250,7 @@ export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
   WatchCreateRequest: "bytes key, bytes range_end, int64 start_revision clampedInt, bool progress_notify, FilterType* filters, bool prev_kv, int64 watch_id clampedInt, bool fragment, 1000 HistoryQuery history",
   WatchCancelRequest: "int64 watch_id clampedInt",
   WatchProgressRequest: "",
-  WatchResponse: "ResponseHeader header, int64 watch_id int, bool created, bool canceled, int64 compact_revision int, string cancel_reason, bool fragment, 11 Event* events, 1000 uint64 history_id",
+  WatchResponse: "ResponseHeader header, int64 watch_id int, bool created, bool canceled, int64 compact_revision int, string cancel_reason, bool fragment, 11 Event* events, 1000 uint64 history_id, 1001 bool is_history_continued",
 };
 
 /** The names of each enum's values, in the order of their numbers from 0. */

@@ -424,6 +424,8 @@ export type WatchResponse = {
   events: Event[];
   /** Ours: in `created` responses, once a request of the stream has had `history`. */
   historyId: bigint;
+  /** Ours: as in MemberListResponse. */
+  isHistoryContinued: boolean;
 };
 
 /** A WatchResponse with defaults for what `init` leaves out. */
@@ -438,6 +440,7 @@ export function newWatchResponse(init: Partial<WatchResponse> = {}): WatchRespon
     fragment: init.fragment ?? false,
     events: init.events ?? [],
     historyId: init.historyId ?? 0n,
+    isHistoryContinued: init.isHistoryContinued ?? false,
   };
 }
 
@@ -459,6 +462,7 @@ export function sizeWatchResponse(x: WatchResponse): number {
     size += 1 + sizeNumber(length) + length;
   }
   if (x.historyId !== 0n) size += 2 + sizeId(x.historyId);
+  if (x.isHistoryContinued) size += 3;
   return size;
 }
 
@@ -502,9 +506,13 @@ export function writeWatchResponse(w: Writer, x: WatchResponse): void {
     w.number(8000);
     w.id(x.historyId);
   }
+  if (x.isHistoryContinued) {
+    w.number(8008);
+    w.bool(x.isHistoryContinued);
+  }
 }
 
-const watchResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 11, 1000];
+const watchResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 11, 1000, 1001];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readWatchResponse(r: Reader): WatchResponse {
@@ -517,6 +525,7 @@ export function readWatchResponse(r: Reader): WatchResponse {
   let fragment = false;
   const events: Event[] = [];
   let historyId = 0n;
+  let isHistoryContinued = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10: {
@@ -552,6 +561,9 @@ export function readWatchResponse(r: Reader): WatchResponse {
       case 8000:
         historyId = r.id();
         break;
+      case 8008:
+        isHistoryContinued = r.bool();
+        break;
       default:
         r.skip(tag, watchResponseNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
@@ -566,6 +578,7 @@ export function readWatchResponse(r: Reader): WatchResponse {
     fragment,
     events,
     historyId,
+    isHistoryContinued,
   };
 }
 

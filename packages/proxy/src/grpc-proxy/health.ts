@@ -2,32 +2,34 @@
  * /health and /proxy/health: whether requests through the proxy succeed. The proxy has no credentials, so with auth
  * enabled its checks are refused. That counts as healthy, because a member without a leader fails them before auth.
  */
+
 import {
   attempt,
+  type ClientCore,
   type ClientError,
   delay,
   type Operation,
   operationOf,
   perform,
-  type Rpc,
   race,
   type Task,
 } from "@quorate/client";
 import { healthResponse } from "@quorate/fronts";
 import { getOnly, type Handler } from "@quorate/http";
 import { KVService, newRangeRequest, newWatchCreateRequest } from "@quorate/proto";
+import { withRoundTrips } from "./distance.ts";
 
 /** One member that is frozen or cut off must leave time for another. */
 const READ = { timeoutMs: 2_000, attemptMs: 600 };
 const WATCH_MS = 3_000;
 
 /** Checks a read of `key`, which can be any key in the clients' namespace. */
-export function readHealth(client: Rpc, key: Uint8Array): Handler {
+export function readHealth(client: ClientCore, key: Uint8Array): Handler {
   return healthHandler(() => readError(client, key));
 }
 
 /** Checks a read and a watch. */
-export function fullHealth(client: Rpc, key: Uint8Array): Handler {
+export function fullHealth(client: ClientCore, key: Uint8Array): Handler {
   return healthHandler(function* () {
     return (yield* readError(client, key)) || (yield* watchError(client, key));
   });
@@ -42,12 +44,13 @@ function healthHandler(check: () => Task<string>): Handler {
 }
 
 /** Returns the error, or "" if healthy. So does `watchError`. */
-function* readError(client: Rpc, key: Uint8Array): Task<string> {
-  const { error } = yield* attempt(client.call(KVService.range, newRangeRequest({ key }), READ));
+function* readError(client: ClientCore, key: Uint8Array): Task<string> {
+  const options = { ...READ, timeoutMs: withRoundTrips(READ.timeoutMs, client.pool) };
+  const { error } = yield* attempt(client.call(KVService.range, newRangeRequest({ key }), options));
   return error === undefined || isAuthError(error) ? "" : `GET ERROR:${error.message}`;
 }
 
-function* watchError(client: Rpc, key: Uint8Array): Task<string> {
+function* watchError(client: ClientCore, key: Uint8Array): Task<string> {
   const created: Operation<boolean | undefined> = (done) => {
     const watch = client.watch(newWatchCreateRequest({ key }), {
       onConnected: () => {
@@ -59,7 +62,8 @@ function* watchError(client: Rpc, key: Uint8Array): Task<string> {
     });
     return () => watch.close();
   };
-  return (yield* perform(race(created, delay(client.host, WATCH_MS)))) === true ? "" : "WATCH TIMEOUT";
+  const timeout = delay(client.host, withRoundTrips(WATCH_MS, client.pool));
+  return (yield* perform(race(created, timeout))) === true ? "" : "WATCH TIMEOUT";
 }
 
 function isAuthError({ code }: ClientError): boolean {

@@ -21,6 +21,7 @@ import {
   newResponseHeader,
 } from "@quorate/proto";
 import { credentialsOf, statusOf } from "./caller.ts";
+import { withRoundTrips } from "./distance.ts";
 import type { LocalHandler } from "./router.ts";
 
 export type MemberListDeps = {
@@ -58,7 +59,8 @@ function identityQueryIn(bytes: Uint8Array): MemberListRequest | undefined {
 function identify(deps: MemberListDeps, query: MemberListRequest, call: Parameters<LocalHandler>[1]): void {
   const { memberList } = ClusterService;
   if (!query.linearizable) return call.respond(memberList.encodeResponse(knownIdentity(deps)));
-  const ask = deps.client.actAs(credentialsOf(call.metadata)).call(memberList, query, { timeoutMs: TIMEOUT_MS });
+  const timeoutMs = withRoundTrips(TIMEOUT_MS, deps.client.pool);
+  const ask = deps.client.actAs(credentialsOf(call.metadata)).call(memberList, query, { timeoutMs });
   call.onCancel = ask((result) => {
     if (result.error === undefined) return call.respond(memberList.encodeResponse({ ...result.value, members: [] }));
     const { code, message } = statusOf(result.error);
@@ -71,7 +73,11 @@ function knownIdentity({ client: { history, pool } }: MemberListDeps): MemberLis
   const isKnown = !history.isDisputed && pool.statuses.some(({ state }) => state === "ready");
   if (!isKnown) return newMemberListResponse({ isHistoryPending: true });
   const { clusterId, historyId } = history.current;
-  return newMemberListResponse({ header: newResponseHeader({ clusterId }), historyId });
+  return newMemberListResponse({
+    header: newResponseHeader({ clusterId }),
+    historyId,
+    isHistoryContinued: history.isContinued,
+  });
 }
 
 /** Empty if the read fails. Uses the caller's token, because the proxy has no credentials. */
@@ -81,7 +87,8 @@ async function registeredProxies({ prefix, client }: MemberListDeps, metadata: M
   const request = newRangeRequest({ key, rangeEnd: prefixEnd(key), serializable: true });
   try {
     const caller = client.actAs(credentialsOf(metadata));
-    const { kvs } = await promiseOf(caller.call(KVService.range, request, { timeoutMs: TIMEOUT_MS }));
+    const timeoutMs = withRoundTrips(TIMEOUT_MS, client.pool);
+    const { kvs } = await promiseOf(caller.call(KVService.range, request, { timeoutMs }));
     return kvs.flatMap(({ value }) => decodeRegistration(value) ?? []);
   } catch {
     return [];

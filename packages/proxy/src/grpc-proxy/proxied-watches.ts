@@ -3,8 +3,9 @@
  * another member without a gap or a duplicate. This file does what a member does for the stream as a whole: watch ids,
  * the order of `created` responses, cancellation, progress requests and backpressure.
  */
+
 import { type Cancel, unreachable } from "@quorate/base";
-import type { Caller, ClientError, Host, WatchControl } from "@quorate/client";
+import type { Caller, ClientCore, ClientError, Host, WatchControl } from "@quorate/client";
 import { type ServerCall, type Status, StatusCode } from "@quorate/grpc";
 import {
   newResponseHeader,
@@ -15,6 +16,7 @@ import {
   type WatchResponse,
 } from "@quorate/proto";
 import { NOT_SENT } from "./caller.ts";
+import { withRoundTrips } from "./distance.ts";
 
 type WatchCall = ServerCall<WatchRequest, WatchResponse>;
 
@@ -45,6 +47,7 @@ export class ProxiedWatches {
   readonly #call: WatchCall;
   readonly #caller: Caller;
   readonly #host: Host;
+  readonly #pool: ClientCore["pool"];
   readonly #watches = new Map<number, Watch>();
   /** The watches that wait for the client to read. */
   readonly #paused = new Set<Watch>();
@@ -56,10 +59,11 @@ export class ProxiedWatches {
   #nextId = 0;
   #isBlocked = false;
 
-  constructor(call: WatchCall, caller: Caller, host: Host) {
+  constructor(call: WatchCall, caller: Caller, { host, pool }: Pick<ClientCore, "host" | "pool">) {
     this.#call = call;
     this.#caller = caller;
     this.#host = host;
+    this.#pool = pool;
   }
 
   begin(): void {
@@ -166,7 +170,7 @@ export class ProxiedWatches {
   #requestProgress(): void {
     if (this.#progress !== undefined) this.#progress.isAskedAgain = true;
     if (this.#progress !== undefined || this.#watches.size === 0) return;
-    const cancel = this.#host.after(PROGRESS_WAIT_MS, () => this.#answerProgress());
+    const cancel = this.#host.after(withRoundTrips(PROGRESS_WAIT_MS, this.#pool), () => this.#answerProgress());
     this.#progress = { awaited: new Set(this.#watches.values()), cancel, isAskedAgain: false };
     for (const { control } of this.#watches.values()) control?.requestProgress();
   }
@@ -196,7 +200,7 @@ export class ProxiedWatches {
   #onOutage(watch: Watch, error: ClientError | undefined): void {
     if (this.#call.metadata.get("hasleader") !== "true") return;
     const expire = (): void => this.#fail(watch.outage?.status ?? NOT_SENT);
-    watch.outage ??= { status: NOT_SENT, cancel: this.#host.after(LEADER_WAIT_MS, expire) };
+    watch.outage ??= { status: NOT_SENT, cancel: this.#host.after(withRoundTrips(LEADER_WAIT_MS, this.#pool), expire) };
     if (error?.message === NO_LEADER.message) watch.outage.status = NO_LEADER;
   }
 

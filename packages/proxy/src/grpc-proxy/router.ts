@@ -20,7 +20,7 @@ import { ProxiedWatches } from "./proxied-watches.ts";
 export type LocalHandler = (request: Uint8Array, call: ServerCall<Uint8Array, Uint8Array>) => void;
 
 export type RouterDeps = ProxiedCallDeps & {
-  readonly client: Pick<ClientCore, "actAs" | "host">;
+  readonly client: Pick<ClientCore, "actAs" | "host" | "pool">;
   readonly metrics: GrpcMetrics;
   /** Both maps are keyed by method path. */
   readonly translations: ReadonlyMap<string, Translation>;
@@ -67,7 +67,7 @@ function addStreams(router: Router, { client, metrics, translations }: RouterDep
   };
   router.handleStream(
     translated ?? watch,
-    (call) => new ProxiedWatches(call, callerOf(call), client.host).begin(),
+    (call) => new ProxiedWatches(call, callerOf(call), client).begin(),
     observerOf(watch.path, metrics),
   );
   router.handleStream(

@@ -9,6 +9,7 @@ import {
   type HistoryLabel,
   isBlankLog,
   type LostDiskDeps,
+  QUICK_REQUEST,
 } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
@@ -16,11 +17,6 @@ import type { DataDir } from "@quorate/storage";
 import type { PeerClient, PeerReply } from "../peers/node-peer-client.ts";
 import { hasSnapshots } from "./node-data-checks.ts";
 import { removeHistoryRecord } from "./node-history-file.ts";
-
-/** A host that has not accepted the connection by then counts as down. */
-const CONNECT_MS = 500;
-/** A peer that is up may be busy. etcd allows one second in total. */
-const RESPONSE_MS = 2_000;
 
 export type KnownPeers = {
   readonly client: PeerClient;
@@ -58,7 +54,7 @@ export async function verifyRestart(
 export function lostDiskDeps({ client, id, others }: KnownPeers): LostDiskDeps {
   const getFromAny = async (urls: readonly string[], path: string): Promise<PeerReply | undefined> => {
     for (const url of urls) {
-      const reply = await client.ask({ method: "GET", url, path, connectMs: CONNECT_MS, timeoutMs: RESPONSE_MS });
+      const reply = await client.ask({ method: "GET", url, path, ...QUICK_REQUEST });
       if (reply?.status === 200) return reply;
     }
     return undefined;

@@ -3,7 +3,7 @@ import type { FlagValues, Parsed } from "@quorate/flags";
 import type { Config } from "./config.ts";
 import { accessOf } from "./remote-cluster.ts";
 
-const TIMEOUTS = { dialTimeoutMs: 2_000, requestTimeoutMs: 10_000, keepaliveTimeMs: 10_000, keepaliveTimeoutMs: 6_000 };
+const TIMEOUTS = { dialTimeoutMs: 5_000, requestTimeoutMs: 10_000, keepaliveTimeMs: 10_000, keepaliveTimeoutMs: 6_000 };
 /** Several renewals of a learner's lease. */
 const MIN_LEARNER_TIMEOUT_MS = 5_000;
 

@@ -25,8 +25,10 @@ import { openRemoteClient } from "../discovery/node-remote-client.ts";
 import type { PeerClient } from "../peers/node-peer-client.ts";
 import { readJoinRecord, removeJoinRecord } from "./node-join-record.ts";
 
-/** A member that takes longer to respond counts as down. */
+/** A nearby member that takes longer to respond counts as down. */
 const PROBE_MS = 3_000;
+
+type ClientRuntime = JoinRuntime & { readonly roundTripMs: () => number };
 
 export type JoiningDeps = {
   readonly client: PeerClient;
@@ -56,7 +58,7 @@ export function seekAdmission(
 export async function withJoinRuntime<T>(
   remote: JoinConfig,
   logger: StructuredLogger,
-  use: (runtime: JoinRuntime) => Promise<T>,
+  use: (runtime: ClientRuntime) => Promise<T>,
 ): Promise<T> {
   const core = await openRemoteClient(remote);
   try {
@@ -69,7 +71,7 @@ export async function withJoinRuntime<T>(
 /** @throws StartError */
 export async function joinWith(
   options: Config & { readonly join: JoinConfig },
-  runtime: JoinRuntime,
+  runtime: ClientRuntime,
   deps: JoiningDeps,
 ): Promise<Admission> {
   const { name, advertiseVersion, initialAdvertisePeerUrls } = options;
@@ -82,9 +84,16 @@ export async function joinWith(
     maxLearners: options.maxLearners,
     learnerTimeoutMs: options.join.learnerTimeoutMs,
   };
-  const probe: JoinDeps["askVersion"] = ({ peerUrls }, done) =>
-    void askVersion(deps.client, peerUrls, PROBE_MS).then(done, () => done(undefined));
-  return await new Promise((done, failed) => join(own, { ...runtime, askVersion: probe }, done, failed));
+  const assumeDistance = (): void => deps.client.distances.assume(runtime.roundTripMs());
+  const probe: JoinDeps["askVersion"] = ({ peerUrls }, done) => {
+    assumeDistance();
+    askVersion(deps.client, peerUrls, PROBE_MS).then(done, () => done(undefined));
+  };
+  const admission = await new Promise<Admission>((done, failed) =>
+    join(own, { ...runtime, askVersion: probe }, done, failed),
+  );
+  assumeDistance();
+  return admission;
 }
 
 function decideFounding(
@@ -157,10 +166,11 @@ export function finishOwnJoin(
   finished.catch((error: unknown) => logger.error("cannot finish joining the cluster", { error: messageOf(error) }));
 }
 
-function runtimeOf(core: ClientCore, logger: StructuredLogger): JoinRuntime {
+function runtimeOf(core: ClientCore, logger: StructuredLogger): ClientRuntime {
   const { host } = core;
   return {
     logger,
+    roundTripMs: () => core.pool.roundTripMs,
     now: () => host.now(),
     timers: { after: (ms, wake) => host.after(ms, wake) },
     call: (method, request, done) => void core.call(method, request)(done),

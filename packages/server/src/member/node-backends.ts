@@ -39,6 +39,7 @@ export class NodeBackends implements Backends<LmdbBackend, PeerImage> {
   }
 
   readonly sizeBytes = (): number => this.maintenance.backend.stats.sizeBytes;
+  readonly sizeInUseBytes = (): number => this.maintenance.backend.stats.sizeInUseBytes;
 
   /** Adds the file in use, and the remedy, to a report of damage that lacks them. */
   locate(error: unknown): unknown {

@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { LEASE_BATCH_PATH } from "@quorate/api";
 import { EMPTY_BYTES } from "@quorate/base";
-import { HISTORY_HEADER, type PeerGet } from "@quorate/control";
+import { HISTORY_HEADER, PeerDistances, type PeerGet } from "@quorate/control";
 import { streamPathOf } from "@quorate/http";
 import { createDialer, DEFAULT_LIMITS, type Dialer, type TlsOptions } from "@quorate/rafthttp";
 import type { StructuredLogger } from "@quorate/telemetry";
@@ -34,6 +34,7 @@ export type PeerRequest = {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
+  /** For a nearby peer. It starts again with each part of the response's body. */
   readonly timeoutMs: number;
   /** A shorter timeout for establishing a connection. */
   readonly connectMs?: number;
@@ -45,9 +46,20 @@ export type PeerReply = {
   readonly body: Uint8Array;
 };
 
+export type PeerClientOptions = {
+  readonly electionTimeoutMs?: number;
+  readonly wrapDialer?: ((dialer: Dialer) => Dialer) | undefined;
+};
+
+/** As in etcd, a dial may take a second longer than the election timeout. */
+export function peerDialTimeoutMs(electionTimeoutMs: number): number {
+  return Math.max(DEFAULT_LIMITS.dialTimeoutMs, 1_000 + electionTimeoutMs);
+}
+
 export class PeerClient {
   /** Shared by all outgoing peer connections, so that each cause of failure is logged once. */
   readonly dialer: Dialer;
+  readonly distances: PeerDistances;
   /** Returns the label for every request. There is none until the data directory has been read. */
   historyHeader: (() => string) | undefined;
   readonly #limit = new ConcurrencyLimit(
@@ -57,11 +69,20 @@ export class PeerClient {
   readonly #periods = new Map<string, BatchPeriod>();
   #isClosed = false;
 
-  constructor(tls: TlsOptions | undefined, logger?: StructuredLogger, wrap?: (dialer: Dialer) => Dialer) {
-    const dialer = createDialer(tls, DEFAULT_LIMITS.dialTimeoutMs, (url, why) =>
+  constructor(tls: TlsOptions | undefined, logger?: StructuredLogger, options: PeerClientOptions = {}) {
+    const { electionTimeoutMs = 0, wrapDialer } = options;
+    this.distances = new PeerDistances(electionTimeoutMs, {
+      now: () => performance.now(),
+      ping: (url, limits, done) =>
+        void this.#send({ method: "GET", url, path: "/version", ...limits }).then(
+          (reply) => done(reply !== undefined),
+          () => done(false),
+        ),
+    });
+    const dialer = createDialer(tls, peerDialTimeoutMs(electionTimeoutMs), (url, why) =>
       logger?.warn("cannot reach peer", { "peer-url": url, error: why }),
     );
-    const inner = wrap?.(dialer) ?? dialer;
+    const inner = wrapDialer?.(dialer) ?? dialer;
     this.dialer = {
       open: (url, options, own) => {
         const label = this.historyHeader && { [HISTORY_HEADER]: this.historyHeader() };
@@ -72,7 +93,9 @@ export class PeerClient {
   }
 
   /** Resolves to undefined if the request fails or times out. */
-  ask(request: PeerRequest): Promise<PeerReply | undefined> {
+  ask(nearby: PeerRequest): Promise<PeerReply | undefined> {
+    const { url, timeoutMs, connectMs = timeoutMs } = nearby;
+    const request = { ...nearby, ...this.distances.limitsOf(url, { connectMs, timeoutMs }) };
     return request.path === LEASE_BATCH_PATH ? this.#askBatch(request) : this.#askSingly(request);
   }
 
@@ -120,18 +143,23 @@ export class PeerClient {
   #askSingly(request: PeerRequest): Promise<PeerReply | undefined> {
     const { url, path, timeoutMs } = request;
     const deadlineMs = performance.now() + timeoutMs;
-    return this.#limit.run(`${url}${path}`, timeoutMs, async () => {
-      if (this.#isClosed) return undefined;
-      return this.#send({ ...request, timeoutMs: Math.max(1, deadlineMs - performance.now()) });
-    });
+    return this.#limit.run(`${url}${path}`, timeoutMs, () =>
+      this.#send({ ...request, timeoutMs: Math.max(1, deadlineMs - performance.now()) }),
+    );
   }
 
   #send(request: PeerRequest): Promise<PeerReply | undefined> {
     return new Promise((resolve) => {
+      if (this.#isClosed) return resolve(undefined);
       const { method, url, path, headers = {}, body, timeoutMs, connectMs = timeoutMs } = request;
       const outgoing = this.dialer.open(url, { method, path, headers }, false);
-      const timer = setTimeout(() => outgoing.destroy(), timeoutMs);
-      const connecting = setTimeout(() => outgoing.destroy(), connectMs);
+      const sentMs = performance.now();
+      const giveUp = (): void => {
+        outgoing.destroy();
+        this.distances.timedOut(url);
+      };
+      const timer = setTimeout(giveUp, timeoutMs);
+      const connecting = setTimeout(giveUp, connectMs);
       outgoing.on("socket", (socket) => {
         if (socket.connecting) socket.once("connect", () => clearTimeout(connecting));
         else clearTimeout(connecting);
@@ -143,7 +171,11 @@ export class PeerClient {
       };
       outgoing.on("error", () => end(undefined));
       outgoing.on("close", () => end(undefined));
-      outgoing.on("response", (incoming) => collect(incoming, end));
+      outgoing.on("response", (incoming) => {
+        this.distances.responded(url, performance.now() - sentMs);
+        collect(incoming, end);
+        incoming.on("data", () => timer.refresh());
+      });
       outgoing.end(body);
     });
   }

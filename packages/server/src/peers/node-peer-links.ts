@@ -2,7 +2,7 @@
 import type { FileHandle } from "node:fs/promises";
 import { freeBytes, hasCode, idToHex, messageOf } from "@quorate/base";
 import { type BlankLogGate, PeerAckTracker } from "@quorate/control";
-import type { MemberHost, Peers, TransferGuard } from "@quorate/host";
+import { GUARD_POLL_MS, type MemberHost, type Peers, type TransferGuard } from "@quorate/host";
 import { type Message, MessageType } from "@quorate/proto";
 import { type Limits, type SnapshotStore, type TlsOptions, Transport } from "@quorate/rafthttp";
 import {
@@ -19,8 +19,6 @@ import type { Metrics, StructuredLogger } from "@quorate/telemetry";
 import type { OpenedMember } from "../member/node-open-member.ts";
 import { peerObserver, timedStore } from "../metrics/observers.ts";
 import type { PeerClient } from "./node-peer-client.ts";
-
-const GUARD_POLL_MS = 1_000;
 
 /** The backend image that is sent with a snapshot, and an index checkpoint that is not newer. `close` closes both. */
 export type PeerImage = PinnedImage & { readonly checkpoint: FileHandle | undefined };
@@ -91,7 +89,13 @@ export class PeerLinks implements Peers<PeerImage> {
 
   sendSnapshot(message: Message, image: PeerImage, guard?: TransferGuard): void {
     const abort = new AbortController();
-    const poll = guard && setInterval(() => this.#abortIf(guard(), message.to, abort), GUARD_POLL_MS).unref();
+    let sentChunks = 0;
+    // A member under repair has no streams, and sockets hide slow progress. But each probe has another round trip.
+    const progress = (): number => sentChunks + (this.transport.stats(message.to)?.roundTripMs ?? 0);
+    const check = (): void => {
+      if (!abort.signal.aborted) this.#abortIf(guard?.(progress()), message.to, abort);
+    };
+    const poll = guard && setInterval(check, GUARD_POLL_MS).unref();
     const checkpoint = this.#offersNative ? image.checkpoint : undefined;
     this.transport.sendSnapshot(message, {
       preferred: checkpoint && {
@@ -101,7 +105,10 @@ export class PeerLinks implements Peers<PeerImage> {
       format: this.#offersNative ? image.nativeFormat : undefined,
       open: (isAccepted) => this.#encode(image, isAccepted ? "native" : "bbolt"),
       // Each chunk has a buffer of its own, although it may not fill it.
-      release: ({ buffer }) => freeBytes(new Uint8Array(buffer)),
+      release: ({ buffer }) => {
+        sentChunks++;
+        freeBytes(new Uint8Array(buffer));
+      },
       signal: abort.signal,
       close: () => {
         clearInterval(poll);
@@ -131,7 +138,7 @@ export class PeerLinks implements Peers<PeerImage> {
   }
 
   #abortIf(reason: string | undefined, to: bigint, abort: AbortController): void {
-    if (reason === undefined || abort.signal.aborted) return;
+    if (reason === undefined) return;
     this.#deps.logger.warn("aborting the snapshot for a read replica", { "remote-peer-id": idToHex(to), reason });
     abort.abort();
   }

@@ -84,6 +84,8 @@ type HttpEndpoints = { readonly handler: Handler; readonly streams: StreamedPath
 
 /** Bytes of a gRPC message beyond the largest request (etcd: grpcOverheadBytes). */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
+/** A member that lags still forwards renewals, so a client with leases keeps its connection. */
+const LEASE_PATHS = ["/etcdserverpb.Lease/LeaseGrant", "/etcdserverpb.Lease/LeaseKeepAlive"];
 
 export class Ports {
   readonly #options: Config;
@@ -162,7 +164,8 @@ export class Ports {
   /** Redirects clients to other members: refuses new calls and gives open ones `graceMs`. HTTP is still served. */
   async suspend(why: Suspension, graceMs: number): Promise<void> {
     this.#suspensions.add(why);
-    await Promise.all(this.#grpcServers.map((server) => server.suspend(graceMs)));
+    const keptPaths = why === "behind" ? LEASE_PATHS : [];
+    await Promise.all(this.#grpcServers.map((server) => server.suspend(graceMs, keptPaths)));
   }
 
   resume(why: Suspension): void {

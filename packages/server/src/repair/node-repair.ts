@@ -153,7 +153,7 @@ class RepairRun {
     const config = this.#config;
     const { logger, journal, wrapDialer } = this.#deps;
     const peerTls = peerTlsOf(config, logger);
-    const client = new PeerClient(peerTls, logger, wrapDialer);
+    const client = new PeerClient(peerTls, logger, { electionTimeoutMs: config.electionTimeoutMs, wrapDialer });
     client.historyHeader = () => formatLabel({ clusterId, memberId: id, history });
     this.#closers.push(() => client.close());
     const version = claimVersion(config.advertiseVersion, undefined);

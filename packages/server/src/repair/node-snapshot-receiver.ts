@@ -47,8 +47,9 @@ export class SnapshotReceiver {
     const { url = "", headers } = request;
     if (url === REPAIR_PATH) return false;
     const transfer = this.#transfer;
-    if (transfer && SNAPSHOT_PATH.test(url) && headers[Header.ServerFrom.toLowerCase()] === transfer.from)
-      return transfer.transport.handle(request, response);
+    const isSnapshot = SNAPSHOT_PATH.test(url) && headers[Header.ServerFrom.toLowerCase()] === transfer?.from;
+    // The probes tell the source that a slow transfer has not been abandoned.
+    if (transfer && (isSnapshot || url === "/raft/probing")) return transfer.transport.handle(request, response);
     response.destroy();
     return true;
   }

@@ -44,7 +44,7 @@ export async function restoreOrJoin(
       if (outcome !== "join") return outcome;
       const admission = await new Promise<Admission | undefined>((done, failed) => {
         const guarded = untilClusterIsGone(runtime, () => done(undefined));
-        joinWith({ ...options, join: remote }, guarded, deps).then(done, failed);
+        joinWith({ ...options, join: remote }, { ...runtime, ...guarded }, deps).then(done, failed);
       });
       if (admission !== undefined) return admission;
     }

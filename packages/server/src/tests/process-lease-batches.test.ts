@@ -33,15 +33,14 @@ async function assertRenews(member: LabMember, metadata?): Promise<void> {
 }
 
 describe("server/process-lease-batches", () => {
-  for (const { name, program, claim, skip } of OTHERS) {
+  for (const { name, program, skip } of OTHERS) {
     it(`renews in order beside a member of ${name}, whoever leads`, { skip }, async (t) => {
       const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 3, flags: ["--bcrypt-cost=4"] });
       const { members } = cluster;
       members[0] = new LabMember(members[0].place, "spawned", program);
       const [other, next, follower] = members;
-      // A leader that claims 3.5 writes v2 requests while a founder is missing, and etcd 3.7 panics on them.
-      const flags = claim ? [`--advertise-version=${claim}`] : [];
-      await Promise.all([cluster.boot(next, flags), cluster.boot(follower, flags)]);
+      // While a founder is missing, the others must write nothing on which etcd 3.7 panics.
+      await Promise.all([cluster.boot(next), cluster.boot(follower)]);
       await follower.logged("published local member");
       await cluster.boot(other);
       await cluster.leader();

@@ -160,6 +160,18 @@ describe("server/process-membership", () => {
     await assertSameHash(cluster);
     await second.logged("applied snapshot at index");
   });
+
+  it("removes the leader of two voters at its own request, after the other has taken over", async (t) => {
+    const two = await LabCluster.startFor(t, { mode: "spawned", size: 2, flags: ["--strict-reconfig-check=false"] });
+    const [leaving, [remaining]] = [await two.leader(), await two.followers()];
+    const { members } = await leaving.client.ok(ClusterService.memberRemove, { ID: (await leaving.ready()).leader });
+    assert.deepEqual(
+      members.map(({ ID }) => ID),
+      [(await remaining.ready()).leader],
+    );
+    await leaving.ended();
+    await remaining.client.ok(KVService.put, put("k", "v"));
+  });
 });
 
 async function startCluster(t: TestContext, size: number, flags: readonly string[]): Promise<LabCluster> {

@@ -1,6 +1,6 @@
 /** The client core's `Channel` on a connection of the world. It records every attempt. */
 import type { Cancel } from "@quorate/base";
-import type { CallHeaders, Channel, RpcMethod, Stream, StreamListener, UnaryEnd } from "@quorate/client";
+import type { CallHeaders, Channel, RpcMethod, Stream, StreamListener, UnaryEnd, UnaryOptions } from "@quorate/client";
 import { StatusCode } from "@quorate/grpc";
 import { ClusterService } from "@quorate/proto";
 import type { AttemptLog, Outcomes } from "./attempts.ts";
@@ -27,6 +27,8 @@ const CANCELLED: UnaryEnd<never> = {
 export class RecordingChannel implements Channel {
   readonly #deps: ChannelDeps;
   readonly #connection: Connection;
+  /** The connection of the calls that must not wait behind others. */
+  #overtaking: Connection | undefined;
   readonly #onClosed: (why: string) => void;
   #state: "open" | "draining" | "closed" = "open";
   /** One token for each open call or stream. */
@@ -42,10 +44,14 @@ export class RecordingChannel implements Channel {
     return this.#state !== "open";
   }
 
+  get progress(): number {
+    return this.#connection.progress ?? 0;
+  }
+
   unary<Req, Res>(
     method: RpcMethod<Req, Res>,
     request: Req,
-    { headers, timeoutMs }: { readonly headers: CallHeaders; readonly timeoutMs: number },
+    { headers, timeoutMs, overtakes }: UnaryOptions,
     done: (end: UnaryEnd<Res>) => void,
   ): Cancel {
     const isOmitted = this.#deps.omitsLeaderHeader && method.path.startsWith(KV_SERVICE);
@@ -56,7 +62,13 @@ export class RecordingChannel implements Channel {
       done(hidesRole && end.kind === "ok" ? { ...end, response: { ...end.response, isReplica: false } } : end);
     };
     const sent = isOmitted ? { ...headers, requiresLeader: false } : headers;
-    const call = this.#connection.unary(method, request, timeoutMs, onEnd, sent);
+    const call = (overtakes === true ? this.#otherConnection() : this.#connection).unary(
+      method,
+      request,
+      timeoutMs,
+      onEnd,
+      sent,
+    );
     const record = this.#begin(method.path, request as object, headers, call.proposals);
     this.#open.add(call);
     return () => {
@@ -121,6 +133,11 @@ export class RecordingChannel implements Channel {
     this.#close("the connection was closed");
   }
 
+  #otherConnection(): Connection {
+    this.#overtaking ??= this.#deps.world.connect(this.#connection.member, { link: this.#deps.link });
+    return this.#overtaking;
+  }
+
   #begin(path: string, request: object, { token }: CallHeaders, proposals: readonly bigint[]): Outcomes | undefined {
     return this.#deps.attempts.begin({ member: this.#connection.member, path, request, token, proposals });
   }
@@ -133,6 +150,7 @@ export class RecordingChannel implements Channel {
     if (this.#state === "closed") return;
     this.#state = "closed";
     this.#connection.close();
+    this.#overtaking?.close();
     this.#deps.world.after(0, () => this.#onClosed(why));
   }
 }

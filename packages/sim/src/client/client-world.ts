@@ -2,12 +2,14 @@
  * The clients' view of the world: time, connections to members, and the history recorder. Clients never access a member
  * directly.
  */
+
 import type { Cancel, Prng } from "@quorate/base";
 import type { CallHeaders, RpcMethod, UnaryEnd } from "@quorate/client";
 import type { Listing, LockHold, Moment, Operation, UserCall, WatchRecord } from "../history/history.ts";
 import type { RecipeCall } from "../history/recipe-call.ts";
 import type { ServiceCall } from "../history/service-call.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
+import type { Bandwidth } from "../world/bandwidth.ts";
 import type { Timeline } from "../world/event-queue.ts";
 
 /** A call in progress. The world fills `proposals` with the request ids under which the member proposed it. */
@@ -30,6 +32,8 @@ export type StreamHandlers<Res> = {
  */
 export interface Connection {
   readonly member: bigint;
+  /** Counts the parts of large messages that have crossed a slow link. */
+  readonly progress?: number;
   /**
    * `done` is called once unless the call is cancelled, and never synchronously; after the timeout with
    * DeadlineExceeded. A streaming method ends with its first response.
@@ -51,6 +55,8 @@ export type ClientLink = {
   lagMs: number;
   /** Messages that are sent before this time do not arrive before it. */
   stalledUntilMs: number;
+  /** The one-way delay of a distant client, and the rate that its connections share in each direction. */
+  distant?: { readonly delayMs: number; readonly up: Bandwidth; readonly down: Bandwidth };
 };
 
 export type ConnectOptions = {

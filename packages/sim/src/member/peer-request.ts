@@ -1,7 +1,7 @@
 /** HTTP requests to the peer port of another simulated member. */
 import type { PeerResponse } from "@quorate/api";
 import { EMPTY_BYTES, idToHex } from "@quorate/base";
-import { DIGESTS_PATH, type PeerGet, PROGRESS_REPORT_PATH } from "@quorate/control";
+import { DIGESTS_PATH, type PeerGet, type PeerLimits, PROGRESS_REPORT_PATH } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 
 export type PeerRequest = {
@@ -9,6 +9,8 @@ export type PeerRequest = {
   readonly path: string;
   readonly contentType: string;
   readonly body: Uint8Array;
+  /** The caller's limits for a nearby peer. They apply on slow links. */
+  readonly limits?: PeerLimits | undefined;
 };
 
 export type PeerClient = {
@@ -18,8 +20,8 @@ export type PeerClient = {
   readonly isEtcd: (id: bigint) => boolean;
 };
 
-export function getRequest(path: string): PeerRequest {
-  return { method: "GET", path, contentType: "", body: EMPTY_BYTES };
+export function getRequest(path: string, limits?: PeerLimits): PeerRequest {
+  return { method: "GET", path, contentType: "", body: EMPTY_BYTES, limits };
 }
 
 /** Adapts a peer client to control's port. @param members map peer URLs to ids. */
@@ -29,10 +31,11 @@ export function peerGetOf(
   { requestPeer, isEtcd }: PeerClient,
 ): PeerGet {
   const headers = { "x-etcd-cluster-id": idToHex(clusterId) };
-  return ({ method, url, path, body = EMPTY_BYTES }, done) => {
+  return ({ method, url, path, body = EMPTY_BYTES, connectMs, timeoutMs }, done) => {
     const peer = members().find(({ peerUrls }) => peerUrls.includes(url));
     if (peer === undefined) return done(undefined);
-    requestPeer(peer.id, { method: method ?? "GET", path, contentType: "", body }, (response) => {
+    const limits = { connectMs, timeoutMs };
+    requestPeer(peer.id, { method: method ?? "GET", path, contentType: "", body, limits }, (response) => {
       const isMissing = (path === DIGESTS_PATH || path.startsWith(PROGRESS_REPORT_PATH)) && isEtcd(peer.id);
       done(response && { headers, body: response.body, status: isMissing ? 404 : response.status });
     });

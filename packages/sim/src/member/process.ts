@@ -2,6 +2,7 @@
  * One process of a member: the server's own `MemberHost` over a simulated clock, disk, network and backend, each with
  * its own latency.
  */
+
 import type { EtcdServer } from "@quorate/api";
 import { type Prng, silentLogger } from "@quorate/base";
 import {
@@ -12,6 +13,7 @@ import {
   type Opened,
   type Peers,
   type ServedMember,
+  type TransferGuard,
   type Waiter,
 } from "@quorate/host";
 import type { Effects, MemberOptions, MemberStart } from "@quorate/member";
@@ -20,6 +22,7 @@ import type { Append } from "@quorate/raft";
 import type { MemberSettings } from "../run/plan.ts";
 import type { MemberClock } from "../world/member-clock.ts";
 import { drawExponential } from "../world/network-path.ts";
+import type { Transfer } from "../world/pipeline.ts";
 import type { SimLog } from "../world/sim-log.ts";
 import type { Slowness } from "../world/slowness.ts";
 import { IndexCheckpoints } from "./index-checkpoints.ts";
@@ -29,7 +32,7 @@ import { SimBackend } from "./sim-backend.ts";
 /** The environment of a process: the network, the disk, and callbacks for its events. */
 export interface World {
   send(from: bigint, messages: readonly Message[]): void;
-  sendSnapshot(from: bigint, message: Message, image: SimBackend): void;
+  sendSnapshot(from: bigint, message: Message, image: SimBackend, transfer: Transfer): void;
   /** Whether packets currently reach a peer. */
   isConnected(from: bigint, to: bigint): boolean;
   /** The versions of all members that `host` knows; undefined for those that do not respond. */
@@ -182,8 +185,12 @@ class SimPeers implements Peers<SimBackend> {
     this.#world.send(this.#id, messages);
   }
 
-  sendSnapshot(message: Message, image: SimBackend): void {
-    this.#world.sendSnapshot(this.#id, message, image);
+  sendSnapshot(message: Message, image: SimBackend, guard?: TransferGuard): void {
+    let segments = 0;
+    this.#world.sendSnapshot(this.#id, message, image, {
+      bytes: image.liveBytes,
+      onSegment: () => guard?.(++segments),
+    });
   }
 
   addPeer(): void {}
@@ -229,6 +236,7 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
   }
 
   readonly sizeBytes = (): number => this.#host().backend.fileBytes;
+  readonly sizeInUseBytes = (): number => this.#host().backend.liveBytes;
 
   get isDefragmenting(): boolean {
     return this.#parts.clock.now() < this.#commitsFrom;

@@ -42,6 +42,8 @@ export type RepairProcessDeps = {
   readonly random: Prng;
   readonly get: PeerGet;
   readonly backoffMs: number;
+  /** The time that slow links may add before a transfer begins. */
+  readonly slackMs: number;
   /** The log is about to record this snapshot. */
   readonly saving: (snapshot: Snapshot) => void;
   /** The owner must call `halt`. */
@@ -55,6 +57,7 @@ export class RepairProcess {
   readonly #member: StoppedMember;
   readonly #deps: RepairProcessDeps;
   #log: SimLog | undefined;
+  #segments = 0;
   #expected: { readonly from: bigint; readonly done: (snapshot: Snapshot | undefined) => void } | undefined;
 
   constructor(member: StoppedMember, deps: RepairProcessDeps) {
@@ -101,6 +104,10 @@ export class RepairProcess {
     respond(path === REPAIR_PATH ? { status, body: encodeUtf8(body) } : undefined);
   }
 
+  noteProgress(): void {
+    this.#segments++;
+  }
+
   /** Returns false if the snapshot is refused. */
   receive({ from, snapshot }: Message, image: SimBackend): boolean {
     const expected = this.#expected;
@@ -121,11 +128,14 @@ export class RepairProcess {
           this.#expected = undefined;
         };
         this.#expected = expected;
-        this.clock.after(STALL_MS, () => {
-          if (this.#expected !== expected) return;
-          cancel();
-          done(undefined);
-        });
+        const checkLater = (segments: number): unknown =>
+          this.clock.after(STALL_MS + this.#deps.slackMs, () => {
+            if (this.#expected !== expected) return;
+            if (this.#segments > segments) return void checkLater(this.#segments);
+            cancel();
+            done(undefined);
+          });
+        checkLater(this.#segments);
         return cancel;
       },
       setAside: (done) => {

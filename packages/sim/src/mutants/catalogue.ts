@@ -18,6 +18,7 @@ import { REPLICA_MUTANTS } from "./catalogue/replicas.ts";
 import { RESTORE_FROM_MUTANTS } from "./catalogue/restore-from.ts";
 import { SERVICE_MUTANTS } from "./catalogue/services.ts";
 import { SERVING_MUTANTS } from "./catalogue/serving.ts";
+import { SLOW_LINK_MUTANTS } from "./catalogue/slow-links.ts";
 import { START_MUTANTS } from "./catalogue/start.ts";
 import { WATCH_MUTANTS } from "./catalogue/watches.ts";
 import type { Mutant } from "./mutant.ts";
@@ -36,6 +37,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...SERVICE_MUTANTS,
   ...LIMIT_MUTANTS,
   ...REPLICA_MUTANTS,
+  ...SLOW_LINK_MUTANTS,
   ...CLIENT_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
   ...START_MUTANTS,

@@ -2,6 +2,7 @@
  * The `ClientWorld` of a simulated cluster: members, connections, time and the history. It passes calls to the member's
  * current process. While that is paused, they wait as they would in its sockets.
  */
+
 import type { Cancel, Prng } from "@quorate/base";
 import type { ClientWorld, Connection, ConnectOptions, HistoryRecorder } from "../client/client-world.ts";
 import type { SimCall } from "../member/sim-call.ts";
@@ -11,6 +12,7 @@ import { ClientNetwork } from "../world/client-network.ts";
 import type { CallHost } from "../world/client-session.ts";
 import type { EventQueue } from "../world/event-queue.ts";
 import type { Cluster } from "./cluster.ts";
+import type { SlowLinks } from "./plan.ts";
 
 export type ClientSideDeps = {
   readonly queue: EventQueue;
@@ -18,6 +20,7 @@ export type ClientSideDeps = {
   readonly trace: TraceSink;
   readonly cluster: Cluster;
   readonly recorder: HistoryRecorder;
+  readonly slow?: SlowLinks | undefined;
 };
 
 /** One-way delays between a client and a member. */
@@ -37,7 +40,8 @@ export class ClientSide implements ClientWorld {
     this.#deps = deps;
     this.history = deps.recorder;
     this.trace = trace;
-    this.#network = new ClientNetwork(queue, random.fork("network"), DELAYS, (id) => this.#processOf(id));
+    const delays = { ...DELAYS, minDelayMs: deps.slow?.clientDelayMs ?? DELAYS.minDelayMs };
+    this.#network = new ClientNetwork(queue, random.fork("network"), delays, (id) => this.#processOf(id));
   }
 
   get nowMs(): number {

@@ -20,6 +20,8 @@ export type Configuration = {
 
 export interface ClusterOps {
   readonly queue: EventQueue;
+  /** The time that slow links may add to a call. */
+  readonly slackMs: number;
   readonly roster: Roster;
   readonly network: SimNetwork<SimBackend>;
   readonly atlas: FaultAtlas;

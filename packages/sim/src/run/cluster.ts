@@ -7,7 +7,7 @@
 import { fail, idToHex, messageOf, type Prng } from "@quorate/base";
 import { isRepairSnapshot, STATUS_PATH } from "@quorate/control";
 import type { Waiter } from "@quorate/host";
-import { type Effects, isDamage, requestTimeoutMs } from "@quorate/member";
+import { type Effects, isDamage } from "@quorate/member";
 import { type Entry, EntryType } from "@quorate/proto";
 import type { TraceLogger } from "@quorate/raft";
 import { getRequest } from "../member/peer-request.ts";
@@ -29,7 +29,7 @@ import { limitsWorldOf } from "./limits-check.ts";
 import type { MemberObserver } from "./member-observer.ts";
 import { networkHostOf } from "./network-host.ts";
 import { PeerRequests } from "./peer-requests.ts";
-import type { Loss, Plan, Slot } from "./plan.ts";
+import { type Loss, type Plan, type Slot, slackMs } from "./plan.ts";
 import { Repairs } from "./repairs.ts";
 import { ReplicaCheck } from "./replica-check.ts";
 import { Roster } from "./roster.ts";
@@ -54,6 +54,7 @@ const EPOCH_SECONDS = 1_700_000_000;
 export class Cluster implements ClusterOps {
   readonly queue: EventQueue;
   readonly roster: Roster;
+  readonly slackMs: number;
   readonly network: SimNetwork<SimBackend>;
   readonly atlas: FaultAtlas = new FaultAtlas();
   readonly lostDisks: LostDisks;
@@ -98,16 +99,16 @@ export class Cluster implements ClusterOps {
     this.#plan = plan;
     this.#deps = deps;
     this.queue = deps.queue;
+    this.slackMs = slackMs(plan.options);
     this.#random = deps.random.fork("cluster");
     const { voters, spares, replicas, network } = plan.options;
     this.roster = new Roster(voters, spares, replicas);
     const host = networkHostOf(this, (member) => this.#removed(member));
     this.network = new SimNetwork(this.queue, deps.random.fork("network"), network, host, deps.trace);
-    const timeoutMs = requestTimeoutMs(plan.options.member);
-    this.#peerRequests = new PeerRequests(this, timeoutMs, this.#random.fork("peer requests"));
-    this.#policyRequests = new PeerRequests(this, timeoutMs, this.#random.fork("policy requests"));
+    this.#peerRequests = new PeerRequests(this, plan.options, this.#random.fork("peer requests"));
+    this.#policyRequests = new PeerRequests(this, plan.options, this.#random.fork("policy requests"));
     this.lostDisks = new LostDisks(this, plan.options.member.protectsLostDisks === true, this.#peerRequests);
-    this.histories = new Histories(this, plan.options.member.keepsHistory === true);
+    this.histories = new Histories(this, plan.options.member.keepsHistory === true, this.#peerRequests);
     this.corruption = new CorruptionCheck(this, plan.options.member);
     this.repairs = new Repairs(this, plan.options.member, { requests: this.#peerRequests, observer: deps.observer });
     this.fullDisk = new FullDiskCheck(this, plan.options.member);
@@ -395,11 +396,11 @@ export class Cluster implements ClusterOps {
         this.replicaCheck.leaving(member, messages);
         this.network.send(from, messages);
       },
-      sendSnapshot: (from, message, image) => {
-        if (isRepairSnapshot(message)) return this.repairs.deliverSnapshot(member, message, image);
+      sendSnapshot: (from, message, image, transfer) => {
+        if (isRepairSnapshot(message)) return this.repairs.deliverSnapshot(member, message, image, transfer);
         observer.leaving(member, [message]);
         this.replicaCheck.sendingSnapshot(member, message);
-        this.network.sendSnapshot(from, message, image);
+        this.network.sendSnapshot(from, message, image, transfer);
       },
       isConnected: (from, to) => this.#isConnected(from, to),
       versions: (host) => this.#versions(host),

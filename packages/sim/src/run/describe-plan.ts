@@ -22,6 +22,7 @@ export function describeOptions({ seed, options, faults }: Plan): string[] {
       `delay ${network.minDelayMs} ms + ${network.meanDelayMs} ms on average, loss ${percent(network.loss)}, ` +
         `duplicates ${percent(network.duplicate)}, replays ${percent(network.replay)}, as ${network.level}`,
     ),
+    ...describeSlowLinks(options),
     row(
       "disk",
       `sync ${disk.meanSyncMs} ms on average, ${disk.maxSyncMs} ms at most, segments of ${kib(disk.segmentBytes)}`,
@@ -70,6 +71,12 @@ function describeMember({ member }: SimOptions): string[] {
     row("clocks", drift === "" ? "exact" : drift),
     row("versions", describeVersions(member.versions)),
   ];
+}
+
+function describeSlowLinks({ network: { slow } }: SimOptions): string[] {
+  if (slow === undefined) return [];
+  const distant = `one ${slow.distantDelayMs} ms away at ${slow.distantBytesPerSecond} B/s, with values of ${slow.valueBytes} B`;
+  return [row("slow links", `peers ${slow.peerBytesPerSecond} B/s, clients ${slow.clientDelayMs} ms away, ${distant}`)];
 }
 
 function describeServices({ workload, member }: SimOptions): string[] {

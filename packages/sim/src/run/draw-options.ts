@@ -65,7 +65,7 @@ function fitted<T>(list: readonly T[], length: number, none: T): T[] {
   return Array.from({ length }, (_, i) => list[i] ?? list.at(-1) ?? none);
 }
 
-/** Delays stay well below the heartbeat interval. Anything slower is drawn as a fault. */
+/** Delays stay well below the heartbeat interval. Anything slower is a fault, or comes from draw-slow.ts. */
 function drawNetwork(prng: Prng, tickMs: number): NetworkOptions {
   return {
     minDelayMs: logBetween(prng, 0.05, tickMs / 10, 2),

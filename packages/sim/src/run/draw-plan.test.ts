@@ -9,7 +9,7 @@ import { SCENARIOS } from "./plan-hint.ts";
 import { formatPlan, parsePlan } from "./plan-json.ts";
 
 const SEEDS = 2_000;
-const plans: readonly Plan[] = Array.from({ length: SEEDS }, (_, seed) => drawPlan(seed));
+const plans: readonly Plan[] = Array.from({ length: SEEDS }, (_, seed) => drawPlan(seed, { slow: false }));
 const faults = plans.flatMap((plan) => plan.faults);
 
 function check(plan: Plan, holds: boolean, what: string): void {
@@ -123,11 +123,21 @@ describe("sim/draw-plan", () => {
 
   it("does not move the other faults when one kind is enabled", () => {
     for (let seed = 0; seed < 50; seed++) {
-      const plain = drawPlan(seed);
+      const plain = drawPlan(seed, { slow: false });
       if (hasLasting(plain)) continue;
       const more = drawPlan(seed, { favour: ["resetClients"] });
       const others = ({ faults: all }: Plan): Fault[] => all.filter(({ kind }) => kind !== "resetClients");
       assert.deepEqual(others(more), others(plain));
+    }
+  });
+
+  it("gives half of the seeds slow links, with an election timeout of at least four round trips", () => {
+    const slow = Array.from({ length: 200 }, (_, seed) => drawPlan(seed)).filter(({ options }) => options.network.slow);
+    assert.equal(slow.length, 100);
+    for (const plan of slow) {
+      check(plan, electionMs(plan.options) >= 8 * plan.options.network.minDelayMs, "election timeout");
+      assert.equal(formatPlan(parsePlan(formatPlan(plan))), formatPlan(plan));
+      for (const fault of plan.faults) checkFault(plan, fault);
     }
   });
 

@@ -2,6 +2,7 @@
  * Draws a plan from a seed, by swarm testing: each seed has its own sizes, timings, limits and kinds of faults, so a
  * thousand seeds test a thousand different clusters. Each group of draws has its own random stream.
  */
+
 import { Prng } from "@quorate/base";
 import { drawFaults } from "./draw-faults.ts";
 import { drawLasting, drawLastingFaults } from "./draw-lasting.ts";
@@ -9,6 +10,7 @@ import { drawLimits } from "./draw-limits.ts";
 import { drawMix } from "./draw-mix.ts";
 import { drawOptions } from "./draw-options.ts";
 import { withReplicas } from "./draw-replicas.ts";
+import { drawSlow, isSlowSeed } from "./draw-slow.ts";
 import { type Plan, slotsOf } from "./plan.ts";
 import type { PlanHint } from "./plan-hint.ts";
 
@@ -21,7 +23,12 @@ const PRIORITIES = { plain: 0.2, lasting: 0.55 };
  * The plan of a seed. Within one version, the same seed and hint always give the same plan. A hint aims at one bug, so
  * its plans have lasting faults only if it names them, and otherwise no drawn priorities or limits.
  */
-export function drawPlan(seed: number, { limits, replicas, ...hint }: PlanHint = {}): Plan {
+export function drawPlan(seed: number, { slow, ...hint }: PlanHint = {}): Plan {
+  const isSlow = slow ?? (Object.keys(hint).length === 0 && isSlowSeed(seed));
+  return drawOnLinks(seed, isSlow ? drawSlow(new Prng(seed).fork("slow links"), hint) : hint);
+}
+
+function drawOnLinks(seed: number, { limits, replicas, ...hint }: PlanHint): Plan {
   const isFree = Object.keys(hint).length === 0;
   const drawn = drawUnlimited(seed, hint, isFree);
   const plan = replicas === true ? withReplicas(drawn, new Prng(seed).fork("replicas"), hint) : drawn;

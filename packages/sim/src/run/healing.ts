@@ -154,7 +154,8 @@ export class Healing {
       });
       const { history } = this.#deps;
       const called = history.now();
-      const call = this.#deps.connect(id).unary(KVService.put, request, PUT_TIMEOUT_MS, (end) => {
+      const timeoutMs = PUT_TIMEOUT_MS + this.#deps.cluster.slackMs;
+      const call = this.#deps.connect(id).unary(KVService.put, request, timeoutMs, (end) => {
         operation.returned = history.now();
         operation.answer = answerOf(end);
         if (end.kind === "ok") this.#written.add(id);

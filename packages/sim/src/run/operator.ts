@@ -27,6 +27,7 @@ export class Operator {
   readonly #connect: (member: bigint) => Connection;
   /** The first one is running. */
   readonly #tasks: Task[] = [];
+  readonly #timeoutMs: number;
   #sinceMs = 0;
   #isStopped = false;
   /** A member is joining by itself, and tasks wait for it. */
@@ -37,6 +38,7 @@ export class Operator {
   constructor(cluster: Cluster, connect: (member: bigint) => Connection) {
     this.#cluster = cluster;
     this.#connect = connect;
+    this.#timeoutMs = CALL_TIMEOUT_MS + cluster.slackMs;
     cluster.onLost = (member) => this.replace(member);
     cluster.isOperatorBusy = () => this.#isStandingBy || this.#tasks.length > 0;
   }
@@ -147,7 +149,7 @@ export class Operator {
   #poll(task: Task): void {
     const via = this.connection();
     if (via === undefined) return this.#retry(task);
-    via.unary(ClusterService.memberList, newMemberListRequest({ linearizable: true }), CALL_TIMEOUT_MS, (end) => {
+    via.unary(ClusterService.memberList, newMemberListRequest({ linearizable: true }), this.#timeoutMs, (end) => {
       if (end.kind === "failed") return this.#retry(task);
       if (this.#isReached(task, end.response.members)) return this.#end(task, true);
       // The response is ignored: the next member list shows the result.
@@ -176,11 +178,11 @@ export class Operator {
   #act(task: Task, done: () => void): void {
     const via = this.connection();
     if (via === undefined) return done();
-    if (task.kind === "promote") via.unary(ClusterService.memberPromote, { ID: task.id }, CALL_TIMEOUT_MS, done);
-    else if (task.kind === "remove") via.unary(ClusterService.memberRemove, { ID: task.id }, CALL_TIMEOUT_MS, done);
+    if (task.kind === "promote") via.unary(ClusterService.memberPromote, { ID: task.id }, this.#timeoutMs, done);
+    else if (task.kind === "remove") via.unary(ClusterService.memberRemove, { ID: task.id }, this.#timeoutMs, done);
     else {
       const request = newMemberAddRequest({ peerURLs: [task.peerUrl], isLearner: task.isLearner });
-      via.unary(ClusterService.memberAdd, request, CALL_TIMEOUT_MS, (end) => {
+      via.unary(ClusterService.memberAdd, request, this.#timeoutMs, (end) => {
         const id = end.kind === "ok" ? end.response.member?.ID : undefined;
         if (id !== undefined) this.#added(task.slot, id);
         done();

@@ -5,10 +5,13 @@
 
 import { LEASE_BATCH_PATH, type PeerResponse } from "@quorate/api";
 import { EMPTY_BYTES, type Prng } from "@quorate/base";
-import { isOpenToOtherHistories } from "@quorate/control";
-import type { PeerRequest } from "../member/peer-request.ts";
+import { isOpenToOtherHistories, PeerDistances, type PeerLimits } from "@quorate/control";
+import { requestTimeoutMs } from "@quorate/member";
+import { getRequest, type PeerRequest } from "../member/peer-request.ts";
 import type { Timeline } from "../world/event-queue.ts";
-import { OLD_VERSION } from "./plan.ts";
+import type { MemberClock } from "../world/member-clock.ts";
+import type { SimNetwork } from "../world/network.ts";
+import { electionMs, OLD_VERSION, type SimOptions } from "./plan.ts";
 import type { Roster } from "./roster.ts";
 
 export type RoutedRequest = { readonly from: bigint; readonly to: bigint; readonly request: PeerRequest };
@@ -16,23 +19,31 @@ export type RoutedRequest = { readonly from: bigint; readonly to: bigint; readon
 type RequestHost = {
   readonly queue: Timeline;
   readonly roster: Pick<Roster, "byId">;
-  readonly network: { readonly isOpen: (from: bigint, to: bigint) => boolean };
+  readonly network: Pick<SimNetwork<unknown>, "isOpen" | "slowPath">;
   readonly histories: { readonly admits: (to: bigint, from: bigint) => boolean };
   /** Runs a member's code. An exception ends its process. */
   readonly guard: (id: bigint, run: () => void) => void;
 };
 
-/** The maximum one-way delay. */
+/** The maximum one-way delay on fast links. */
 const MAX_DELAY_MS = 5;
+/** The limits of the server's forwarded requests and of those for a status. */
+const USUAL_LIMITS: PeerLimits = { connectMs: 5_000, timeoutMs: 5_000 };
+
+type Done = (response: PeerResponse | undefined) => void;
+type Caller = { readonly clock: MemberClock };
+/** What a process knows about slow links: the distances, and how many idle connections it has to each peer. */
+type Dials = { readonly distances: PeerDistances; readonly idle: Map<bigint, number> };
 
 export class PeerRequests {
   readonly #cluster: RequestHost;
-  readonly #timeoutMs: number;
+  readonly #options: SimOptions;
   readonly #random: Prng;
+  readonly #dials = new WeakMap<Caller, Dials>();
 
-  constructor(cluster: RequestHost, timeoutMs: number, random: Prng) {
+  constructor(cluster: RequestHost, options: SimOptions, random: Prng) {
     this.#cluster = cluster;
-    this.#timeoutMs = timeoutMs;
+    this.#options = options;
     this.#random = random;
   }
 
@@ -40,25 +51,71 @@ export class PeerRequests {
    * Calls back with the response, or with undefined on failure or timeout. There is no callback if the calling process
    * has exited.
    */
-  ask({ from, to, request }: RoutedRequest, answer: (answer: PeerResponse | undefined) => void): void {
-    const { queue, roster, network, histories } = this.#cluster;
+  ask(routed: RoutedRequest, answer: Done): void {
+    const { from, to, request } = routed;
+    const { queue, roster } = this.#cluster;
     const caller = roster.byId(from)?.running ?? roster.byId(from)?.repairing;
-    let isAnswered = false;
-    const once = (result: PeerResponse | undefined): void => {
-      if (isAnswered) return;
-      isAnswered = true;
-      caller?.clock.after(0, () => answer(result));
-    };
-    queue.after(this.#timeoutMs, () => once(undefined));
-    queue.after(this.#delayMs(), () => {
+    const done = once((result) => void caller?.clock.after(0, () => answer(result)));
+    if (this.#options.network.slow === undefined || caller === undefined) {
+      queue.after(requestTimeoutMs(this.#options.member), () => done(undefined));
+      return this.#exchange(routed, done);
+    }
+    const dials = this.#dials.get(caller) ?? this.#newDials(from);
+    this.#dials.set(caller, dials);
+    this.#askSlowly(dials, routed, dials.distances.limitsOf(String(to), request.limits ?? USUAL_LIMITS), done);
+  }
+
+  /** A start takes no simulated time. Returns whether a request of it would get its response within its limits. */
+  fitsAtStart(from: bigint, to: bigint, limits: PeerLimits = USUAL_LIMITS): boolean {
+    const path = this.#cluster.network.slowPath(from, to);
+    if (path === undefined) return true;
+    const { connectMs, timeoutMs } = this.#newDials(from).distances.limitsOf(String(to), limits);
+    const handshakeMs = path.drawHandshake();
+    return handshakeMs / 2 <= connectMs && handshakeMs + 2 * path.drawDelay() <= timeoutMs;
+  }
+
+  #newDials(from: bigint): Dials {
+    const request = getRequest("/version");
+    const distances = new PeerDistances(electionMs(this.#options), {
+      now: () => this.#cluster.queue.nowMs,
+      ping: (url, limits, done) =>
+        this.#askSlowly(dials, { from, to: BigInt(url), request }, limits, (response) => done(response !== undefined)),
+    });
+    const dials: Dials = { distances, idle: new Map() };
+    return dials;
+  }
+
+  #askSlowly({ distances, idle }: Dials, routed: RoutedRequest, limits: PeerLimits, answer: Done): void {
+    const { queue, network } = this.#cluster;
+    const { from, to } = routed;
+    const sentMs = queue.nowMs;
+    const connections = idle.get(to) ?? 0;
+    idle.set(to, Math.max(0, connections - 1));
+    const handshakeMs = connections > 0 ? 0 : (network.slowPath(from, to)?.drawHandshake() ?? 0);
+    const connects = handshakeMs / 2 <= limits.connectMs;
+    const done = once((response) => {
+      cancelTimer();
+      idle.set(to, response === undefined ? 0 : (idle.get(to) ?? 0) + 1);
+      if (response !== undefined) distances.responded(String(to), queue.nowMs - sentMs);
+      answer(response);
+    });
+    const cancelTimer = queue.after(connects ? limits.timeoutMs : limits.connectMs, () => {
+      distances.timedOut(String(to));
+      done(undefined);
+    });
+    if (connects) queue.after(handshakeMs, () => this.#exchange(routed, done));
+  }
+
+  #exchange({ from, to, request }: RoutedRequest, done: Done): void {
+    const { roster, network, histories } = this.#cluster;
+    this.#carry(from, to, request.body.length, () => {
       const { running, repairing, version } = roster.byId(to) ?? {};
       const [server, clock] = running === undefined ? [repairing, repairing?.clock] : [running.server, running.clock];
-      if (server === undefined || !network.isOpen(from, to)) return once(undefined);
-      const respond = (result: PeerResponse | undefined): void => {
-        queue.after(this.#delayMs(), () => {
-          if (network.isOpen(to, from)) once(result);
+      if (server === undefined || !network.isOpen(from, to)) return done(undefined);
+      const respond: Done = (result) =>
+        this.#carry(to, from, result?.body.length ?? 0, () => {
+          if (network.isOpen(to, from)) done(result);
         });
-      };
       const serve = (): void => {
         if (request.path === LEASE_BATCH_PATH && version === OLD_VERSION) respond({ status: 404, body: EMPTY_BYTES });
         else if (isOpenToOtherHistories(request.path) || histories.admits(to, from)) server.servePeer(request, respond);
@@ -68,7 +125,19 @@ export class PeerRequests {
     });
   }
 
-  #delayMs(): number {
-    return this.#random.below(MAX_DELAY_MS * 1_000) / 1_000;
+  #carry(from: bigint, to: bigint, bytes: number, arrive: () => void): void {
+    const { queue, network } = this.#cluster;
+    const path = network.slowPath(from, to);
+    if (path === undefined) queue.after(this.#random.below(MAX_DELAY_MS * 1_000) / 1_000, arrive);
+    else path.transmit(bytes, () => void queue.after(path.drawDelay(), arrive));
   }
+}
+
+function once(done: Done): Done {
+  let isCalled = false;
+  return (response) => {
+    if (isCalled) return;
+    isCalled = true;
+    done(response);
+  };
 }

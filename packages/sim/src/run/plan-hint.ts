@@ -13,6 +13,8 @@ export type PlanHint = {
   readonly limits?: boolean;
   /** Every plan has read replicas, and further faults that hit them. It changes no other draw. */
   readonly replicas?: boolean;
+  /** Whether the plan has slow links. Without any hint, half of the seeds do. */
+  readonly slow?: boolean;
   readonly voters?: number;
   readonly spares?: number;
   readonly durationMs?: number;

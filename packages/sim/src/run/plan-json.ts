@@ -27,6 +27,13 @@ export class PlanError extends CodedError<{ readonly code: "PLAN" }> {
   }
 }
 
+const SLOW_LINKS = {
+  peerBytesPerSecond: whole,
+  clientDelayMs: number,
+  distantDelayMs: number,
+  distantBytesPerSecond: whole,
+  valueBytes: whole,
+};
 const NETWORK = {
   minDelayMs: number,
   meanDelayMs: number,
@@ -34,6 +41,7 @@ const NETWORK = {
   duplicate: number,
   replay: number,
   level: oneOf(["messages", "bytes"]),
+  slow: optional(record(SLOW_LINKS)),
 };
 const DISK = { meanSyncMs: number, maxSyncMs: number, segmentBytes: whole };
 const LIMITS = {
@@ -106,6 +114,7 @@ const hint = partial({
   scenarios: list(oneOf(SCENARIOS)),
   limits: flag,
   replicas: flag,
+  slow: flag,
   voters: whole,
   spares: whole,
   durationMs: number,

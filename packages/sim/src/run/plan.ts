@@ -134,6 +134,19 @@ export type NetworkOptions = {
    * Peer traffic is sent as individual messages, or as the byte streams of rafthttp's codecs, split at random offsets.
    */
   readonly level: "messages" | "bytes";
+  /** Without it, links have no limit on their rate, and handshakes and requests between peers take next to no time. */
+  readonly slow?: SlowLinks | undefined;
+};
+
+export type SlowLinks = {
+  /** The rate of each direction between two members. It applies at level "bytes". */
+  readonly peerBytesPerSecond: number;
+  /** The one-way delay of the workload's clients. */
+  readonly clientDelayMs: number;
+  /** One further client has a link with this delay and rate, and writes values of up to this size. */
+  readonly distantDelayMs: number;
+  readonly distantBytesPerSecond: number;
+  readonly valueBytes: number;
 };
 
 export type DiskOptions = {
@@ -271,6 +284,11 @@ export function slotsOf({ voters, spares }: SimOptions): number {
 
 export function electionMs({ member }: SimOptions): number {
   return member.tickMs * member.electionTicks;
+}
+
+/** The time that slow links may add to a call. The simulated operator and the checks allow for it. */
+export function slackMs(options: SimOptions): number {
+  return options.network.slow === undefined ? 0 : 2 * electionMs(options);
 }
 
 /** What finds a damaged backend. A member that has found it in a scan can continue. */

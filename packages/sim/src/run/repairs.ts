@@ -3,6 +3,7 @@
  * has diverged while a voter has the right data, and it is repaired if the rest of the cluster is healthy. The raft
  * checker verifies that a repair loses no vote and no entry.
  */
+
 import { idToHex, messageOf } from "@quorate/base";
 import {
   backoffMs,
@@ -24,6 +25,7 @@ import { restartGracefully } from "../start/graceful-restart.ts";
 import type { Histories } from "../start/histories.ts";
 import type { LostDisks } from "../start/lost-disks.ts";
 import { MemberClock } from "../world/member-clock.ts";
+import type { Transfer } from "../world/pipeline.ts";
 import type { ClusterOps } from "./cluster-ops.ts";
 import type { MemberObserver } from "./member-observer.ts";
 import type { PeerRequests } from "./peer-requests.ts";
@@ -107,14 +109,24 @@ export class Repairs {
   }
 
   /** Delivers the snapshot for a repair. If the repair is already over, raft gets it. */
-  deliverSnapshot(from: SimMember, message: Message, image: SimBackend): void {
+  deliverSnapshot(from: SimMember, message: Message, image: SimBackend, { bytes, onSegment }: Transfer): void {
     const cluster = this.#cluster;
-    cluster.queue.after(cluster.randomOf("repair transfer").below(MAX_TRANSFER_MS), () => {
-      const to = cluster.roster.byId(message.to);
+    const to = cluster.roster.byId(message.to);
+    const arrive = (): void => {
       if (to === undefined || !cluster.network.isOpen(from.id, to.id)) return;
       if (to.isUp) cluster.lostDisks.receive(to.id, message);
       else if (to.repairing?.receive(message, image) === true) this.#checkSource(to, to.repairing, from);
-    });
+    };
+    const path = cluster.network.slowPath(from.id, message.to);
+    if (path === undefined)
+      return void cluster.queue.after(cluster.randomOf("repair transfer").below(MAX_TRANSFER_MS), arrive);
+    const continues = (): boolean => {
+      to?.repairing?.noteProgress();
+      return path.isOpen && from.isUp && onSegment() === undefined;
+    };
+    cluster.queue.after(path.drawHandshake(), () =>
+      path.transmit(bytes, () => path.carry(path.drawDelay(), arrive), continues),
+    );
   }
 
   /** Call repeatedly after the faults, until it returns true. Then no member needs a repair. */
@@ -189,6 +201,7 @@ export class Repairs {
         requestPeer: (to, sent, done) => this.#deps.requests.ask({ from: member.id, to, request: sent }, done),
         isEtcd: () => false,
       }),
+      slackMs: cluster.slackMs,
       backoffMs: backoffMs(record, queue.nowMs, this.#electionMs),
       saving: (snapshot) => this.#deps.observer.repairing?.(member, snapshot),
       crashed,

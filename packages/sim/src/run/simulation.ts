@@ -2,6 +2,7 @@
  * Runs one plan: builds the world, starts the members and clients, injects the faults, heals a quorum, and checks the
  * history. It owns only the order of these phases. The same plan always gives the same sequence of events.
  */
+
 import { Prng } from "@quorate/base";
 import type { TraceEvent as RaftTraceEvent } from "@quorate/raft";
 import { RuleBroken } from "../check/raft-rule-broken.ts";
@@ -24,6 +25,7 @@ import { Recorder } from "./recorder.ts";
 import { countReplicas } from "./replica-counts.ts";
 import type { RunOptions } from "./run-plan.ts";
 import type { RunResult } from "./run-result.ts";
+import { SlowLinkCheck } from "./slow-link-check.ts";
 
 /** The initial members start within this time. */
 const START_WITHIN_MS = 100;
@@ -48,6 +50,7 @@ class Simulation {
   readonly #nemesis: Nemesis;
   /** They run while the faults of a steady plan last. */
   readonly #steadyChecks: readonly (ProgressCheck | LeadershipCheck)[];
+  readonly #slowLinks: SlowLinkCheck | undefined;
   readonly #workload: ReturnType<typeof createWorkload>;
 
   constructor(plan: Plan, options: RunOptions) {
@@ -70,13 +73,16 @@ class Simulation {
       onProcessEnded: (id) => this.#clients.processEnded(id),
       onClientsReset: (id) => this.#clients.reset(id),
     });
+    const { slow } = plan.options.network;
     this.#clients = new ClientSide({
       queue: this.#queue,
       random: random.fork("clients"),
       trace,
       cluster: this.#cluster,
       recorder: this.#recorder,
+      slow,
     });
+    this.#slowLinks = slow && new SlowLinkCheck(this.#cluster, this.#clients, plan, slow);
     this.#operator = new Operator(this.#cluster, (id) => this.#clients.connection(id));
     this.#nemesis = new Nemesis(this.#cluster, this.#operator);
     this.#steadyChecks = plan.options.isSteady === true ? this.#newSteadyChecks() : [];
@@ -126,6 +132,7 @@ class Simulation {
     for (const slot of this.#cluster.roster.replicaSlots) superviseReplica(this.#cluster, this.#operator, slot);
     this.#nemesis.plan(this.#plan.faults);
     this.#workload.start();
+    this.#slowLinks?.start();
     for (const check of this.#steadyChecks) check.start();
   }
 
@@ -163,6 +170,7 @@ class Simulation {
   /** Gives bad data time to be found and repaired, and full disks time to recover. Each check bounds its own wait. */
   #settle(): void {
     const { fullDisk, corruption, repairs } = this.#cluster;
+    while (this.#slowLinks?.settle() === false) this.#queue.runFor(SETTLE_STEP_MS);
     while (!(fullDisk.settle() && repairs.settle() && corruption.settle())) {
       this.#queue.runFor(SETTLE_STEP_MS);
     }

@@ -2,6 +2,7 @@
  * Runs control's history checks at the members' starts and peer ports, and checks rule C26: members of one history
  * never refuse each other, and members of two never exchange a message or a copy.
  */
+
 import { EMPTY_BYTES, idToHex, type StartError } from "@quorate/base";
 import { checkHistory, formatLabel, type HistoryLabel, isBlankLog, type PeerResponse } from "@quorate/control";
 import { type ClusterMember, decodeContext } from "@quorate/machine";
@@ -10,6 +11,7 @@ import { peerGetOf } from "../member/peer-request.ts";
 import type { HistoryWorld } from "../member/process-history.ts";
 import type { SimMember } from "../member/sim-member.ts";
 import type { ClusterOps } from "../run/cluster-ops.ts";
+import type { PeerRequests } from "../run/peer-requests.ts";
 import { OLD_VERSION } from "../run/plan.ts";
 import { responder, violate } from "./checks.ts";
 
@@ -18,10 +20,12 @@ export class Histories {
   readonly returned: Set<SimMember> = new Set();
   readonly #cluster: ClusterOps;
   readonly #isOn: boolean;
+  readonly #requests: PeerRequests;
   /** For each receiver and sender, the last labels that were accepted, so that not every message is parsed. */
   readonly #admitted = new Map<SimMember, Map<bigint, readonly [string, string | undefined]>>();
 
-  constructor(cluster: ClusterOps, isOn: boolean) {
+  constructor(cluster: ClusterOps, isOn: boolean, requests: PeerRequests) {
+    this.#requests = requests;
     this.#cluster = cluster;
     this.#isOn = isOn;
   }
@@ -46,6 +50,7 @@ export class Histories {
     const get = peerGetOf(cluster.roster.clusterId, () => members, {
       isEtcd: () => false,
       requestPeer: (to, request, done) => {
+        if (!this.#requests.fitsAtStart(member.id, to, request.limits)) return done(undefined);
         let response: PeerResponse | undefined;
         responder(cluster, member, to)?.server.servePeer(request, (result) => {
           response = result;

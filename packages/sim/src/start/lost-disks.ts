@@ -15,6 +15,7 @@ import {
   type LostDiskDeps,
   PeerAckTracker,
   type PeerResponse,
+  QUICK_REQUEST,
 } from "@quorate/control";
 import { parseMembers } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
@@ -145,7 +146,7 @@ export class LostDisks {
   #queryPeersAtStart(member: SimMember, start: MemberStart, isFirst: boolean, peers: readonly bigint[]): void {
     const deps = depsOf(member, peers, ({ id }, path, done) => {
       const running = this.#responder(member, id, isFirst);
-      if (running === undefined) done(undefined);
+      if (running === undefined || !this.#requests.fitsAtStart(member.id, id, QUICK_REQUEST)) done(undefined);
       else running.server.servePeer(getRequest(path), done);
     });
     const refusals: (StartError | undefined)[] = [];
@@ -177,7 +178,7 @@ export class LostDisks {
 
   #gateOf(member: SimMember, { log }: MemberStart, barred: Set<bigint>): BlankLogGate | undefined {
     const deps = depsOf(member, [...barred], ({ id }, path, done) =>
-      this.#requests.ask({ from: member.id, to: id, request: getRequest(path) }, (response) => {
+      this.#requests.ask({ from: member.id, to: id, request: getRequest(path, QUICK_REQUEST) }, (response) => {
         if (path === "/members" && !listsAsPublished(response, member.id)) barred.delete(id);
         done(response);
       }),

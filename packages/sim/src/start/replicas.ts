@@ -46,7 +46,8 @@ function joinDepsOf(cluster: Cluster, operator: Operator): JoinDeps {
     now: () => cluster.queue.nowMs,
     timers: { after },
     logger: silentLogger,
-    call: (method, request, done) => callThrough(operator.connection(), { after })(method, request, done),
+    call: (method, request, done) =>
+      callThrough(operator.connection(), { after }, cluster.slackMs)(method, request, done),
     askVersion: ({ id }, done) =>
       void after(PEER_REQUEST_MS, () => {
         const peer = cluster.roster.byId(id)?.running;

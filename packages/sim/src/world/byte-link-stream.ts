@@ -86,8 +86,9 @@ export class ByteStream<Image> {
   #write(connection: Connection): void {
     const { path } = this.#ends;
     const wasOpen = path.isOpen;
+    const isDropped = (): boolean => !connection.isRead;
     for (const piece of splitRandomly(path.random, this.#out.bytes, this.#out.length))
-      connection.bytes.carry(() => this.#arrive(connection, piece, wasOpen));
+      connection.bytes.carry(() => this.#arrive(connection, piece, wasOpen), { bytes: piece.length, isDropped });
   }
 
   /** The receiver dials, unless it has a connection or is already dialling. */
@@ -97,7 +98,7 @@ export class ByteStream<Image> {
     const { path, back } = this.#ends;
     const { timeline } = this.#wire;
     const waitMs = Math.max(0, this.#dialsFromMs - timeline.nowMs) + back.drawDelay() + path.drawDelay();
-    timeline.after(waitMs, () => {
+    timeline.after(waitMs + path.drawHandshake(), () => {
       this.#isDialling = false;
       this.#dialsFromMs = timeline.nowMs + REDIAL_MS;
       if (this.#connection?.isRead !== true && this.#isDialAccepted()) this.#connect();

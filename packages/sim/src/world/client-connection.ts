@@ -42,6 +42,10 @@ export class ClientConnection implements Connection {
     this.#deps = deps;
   }
 
+  get progress(): number {
+    return this.#session?.progress ?? 0;
+  }
+
   unary<Req, Res>(
     method: RpcMethod<Req, Res>,
     request: Req,
@@ -120,12 +124,13 @@ export class ClientConnection implements Connection {
     this.#session?.cancel(call);
   }
 
-  /** Takes one and a half round trips: one for the handshake, and half of one for the first data. */
+  /** Takes one and a half round trips for the SETTINGS and the first data, after the handshakes of a slow link. */
   #dial(): void {
     if (this.#isDialling) return;
     this.#isDialling = true;
     const { timeline, route, onLost } = this.#deps;
-    timeline.after(route.up.drawDelay() + route.down.drawDelay() + route.up.drawDelay(), () => {
+    const dialMs = route.up.drawDelay() + route.down.drawDelay() + route.up.drawDelay();
+    timeline.after(dialMs + route.up.drawHandshake(), () => {
       this.#isDialling = false;
       const waiting = this.#waiting.splice(0);
       const process = this.#isClosed ? undefined : this.#deps.process();

@@ -41,7 +41,8 @@ export class ClientNetwork {
     assert(connections.open.size < MAX_CONNECTIONS, "clients close their connections");
     const random = this.#random.fork(`${idToHex(member)}#${connections.made++}`);
     const timeline = this.#timeline;
-    const path = (way: Way): Path => new Path(timeline, random.fork(way), this.#delaysOf(link, way));
+    const path = (way: Way): Path =>
+      new Path(timeline, random.fork(way), this.#delaysOf(link, way), link?.distant?.[way]);
     const connection: ClientConnection = new ClientConnection(member, {
       timeline,
       route: { up: path("up"), down: path("down") },
@@ -69,7 +70,8 @@ export class ClientNetwork {
 
   #delaysOf(link: ClientLink | undefined, way: Way): PathDelays {
     if (link === undefined) return this.#delays;
-    const { minDelayMs, meanDelayMs } = this.#delays;
+    const { meanDelayMs } = this.#delays;
+    const minDelayMs = link.distant?.delayMs ?? this.#delays.minDelayMs;
     const timeline = this.#timeline;
     return {
       meanDelayMs,

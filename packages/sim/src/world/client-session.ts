@@ -8,7 +8,7 @@ import type { CallSink } from "@quorate/api";
 import type { CallHeaders } from "@quorate/client";
 import { StatusCode } from "@quorate/grpc";
 import type { Timeline } from "./event-queue.ts";
-import { OrderedPath, type Path } from "./network-path.ts";
+import { type Load, OrderedPath, type Path } from "./network-path.ts";
 
 /** The server's side of a call. */
 export interface ServedCall {
@@ -53,6 +53,8 @@ const LOSE_RESPONSES_CHANCE = 0.5;
 type Served = { call: ServedCall | undefined; queuedBytes: number; hasEnded: boolean };
 
 export class Session {
+  /** Counts the parts of large messages that the client has received, or knows to have arrived. */
+  progress = 0;
   readonly #process: CallHost;
   readonly #timeline: Timeline;
   readonly #route: Route;
@@ -83,10 +85,13 @@ export class Session {
     const served: Served = { call: undefined, queuedBytes: 0, hasEnded: false };
     call.isSent = true;
     this.#calls.set(call, served);
-    this.#toProcess(() => {
+    const arrive = (): void => {
       served.call = this.#process.open(call.path, this.#sinkOf(call, served), call.proposals, call.headers);
       for (const bytes of first) served.call.receive(bytes);
-    });
+    };
+    // The member's window updates show the client that its request advances.
+    const onPart = (): void => this.#toClient(this.#advance);
+    this.#toProcess(arrive, { bytes: first[0]?.length ?? 0, isDropped: () => this.#isLost, onPart });
   }
 
   send(call: ClientCall, bytes: Uint8Array): void {
@@ -136,11 +141,13 @@ export class Session {
       if (served.hasEnded) return;
       served.queuedBytes += response.length;
       if (served.queuedBytes > MAX_QUEUED_BYTES) return end(StatusCode.ResourceExhausted, "the client does not read");
-      this.#toClient(() => {
+      const arrive = (): void => {
         served.queuedBytes -= response.length;
         if (!call.isOver) call.onMessage(response);
         if (served.queuedBytes === 0 && !served.hasEnded && this.#hasProcess) served.call?.drained();
-      });
+      };
+      const isDropped = (): boolean => this.#isLost || call.isOver;
+      this.#toClient(arrive, { bytes: response.length, isDropped, onPart: this.#advance });
     };
     return { message, end, queuedBytes: () => served.queuedBytes };
   }
@@ -152,18 +159,20 @@ export class Session {
     call.onEnd(code, message);
   }
 
-  #toProcess(arrive: () => void): void {
+  readonly #advance = (): void => void this.progress++;
+
+  #toProcess(arrive: () => void, load?: Load): void {
     this.#up.carry(() => {
       if (this.#hasProcess && !this.#isLost) arrive();
-    });
+    }, load);
   }
 
   /** Delivers in order, unless the connection is lost first. */
-  #toClient(arrive: () => void): void {
+  #toClient(arrive: () => void, load?: Load): void {
     if (this.#isLost || !this.#hasProcess) return;
     this.#down.carry(() => {
       if (!this.#isLost && !this.#isMuted) arrive();
-    });
+    }, load);
   }
 }
 

@@ -2,7 +2,9 @@
  * One direction of a network path: its delay, whether it is cut, and what is held while it is blocked. It carries
  * callbacks, not messages. The sender owns the data in flight, and bounds it.
  */
+
 import { assert, type Prng, RingQueue } from "@quorate/base";
+import type { Bandwidth } from "./bandwidth.ts";
 import type { Timeline } from "./event-queue.ts";
 
 /** Undoes a fault. A second call has no effect. */
@@ -18,6 +20,8 @@ const TWO_32 = 2 ** 32;
 export class Path {
   /** Each direction has its own random stream, so that other traffic does not affect it. */
   readonly random: Prng;
+  /** Undefined on a fast link. */
+  readonly bandwidth: Bandwidth | undefined;
   readonly #timeline: Timeline;
   readonly #delays: PathDelays;
   /** The active cuts. */
@@ -29,7 +33,8 @@ export class Path {
   /** The last block has ended, and the release of the held arrivals is scheduled. */
   #isReleasing = false;
 
-  constructor(timeline: Timeline, random: Prng, delays: PathDelays) {
+  constructor(timeline: Timeline, random: Prng, delays: PathDelays, bandwidth?: Bandwidth) {
+    this.bandwidth = bandwidth;
     this.#timeline = timeline;
     this.random = random;
     this.#delays = delays;
@@ -75,6 +80,21 @@ export class Path {
     return minDelayMs + drawExponential(this.random, meanDelayMs);
   }
 
+  /** On a slow link, a new connection takes a round trip for TCP and one for TLS. */
+  drawHandshake(): number {
+    return this.bandwidth === undefined ? 0 : 4 * this.drawDelay();
+  }
+
+  /** Calls `sent` when a message on a connection of its own has left, and `onSegment` for each part of it. */
+  transmit(bytes: number, sent: () => void, onSegment: () => boolean = () => true): void {
+    if (this.bandwidth === undefined) return sent();
+    this.bandwidth.send(bytes, (isLast) => {
+      const continues = onSegment();
+      if (continues && isLast) sent();
+      return continues;
+    });
+  }
+
   /** Calls `arrive` after `ms`, or when the path is unblocked if it is blocked by then. */
   carry(ms: number, arrive: () => void): void {
     this.#timeline.after(ms, () => {
@@ -100,12 +120,25 @@ export class Path {
   }
 }
 
+/** What a message takes of a slow link. */
+export type Load = {
+  readonly bytes: number;
+  /** Whether the rest of it need not be sent, because its receiver will ignore it. */
+  readonly isDropped?: () => boolean;
+  /** Called when a part of it arrives that is not the last. */
+  readonly onPart?: () => void;
+};
+
+const NO_LOAD: Load = { bytes: 0 };
+
 /** A path that delivers in FIFO order, like a TCP connection. */
 export class OrderedPath {
   readonly path: Path;
   readonly #timeline: Timeline;
   /** Oldest first. The queue keeps the order even if rounding swaps two arrival times. */
   readonly #inFlight: RingQueue<() => void> = new RingQueue(MAX_IN_FLIGHT);
+  /** The messages that wait for the link's bandwidth. The first one is being sent. */
+  readonly #unsent: RingQueue<{ readonly arrive: () => void; readonly load: Load }> = new RingQueue(MAX_IN_FLIGHT);
   #lastMs = 0;
 
   constructor(timeline: Timeline, path: Path) {
@@ -113,7 +146,29 @@ export class OrderedPath {
     this.path = path;
   }
 
-  carry(arrive: () => void): void {
+  carry(arrive: () => void, load: Load = NO_LOAD): void {
+    if (this.path.bandwidth === undefined) return this.#depart(arrive);
+    assert(this.#unsent.push({ arrive, load }), "a path stays below MAX_IN_FLIGHT");
+    if (this.#unsent.length === 1) this.#sendNext(this.path.bandwidth);
+  }
+
+  #sendNext(bandwidth: Bandwidth): void {
+    const next = this.#unsent.peek();
+    if (next === undefined) return;
+    const { bytes, isDropped, onPart } = next.load;
+    bandwidth.send(isDropped?.() === true ? 0 : bytes, (isLast) => {
+      if (!isLast && isDropped?.() !== true) {
+        if (onPart !== undefined) this.#depart(onPart);
+        return true;
+      }
+      this.#unsent.shift();
+      this.#depart(next.arrive);
+      this.#sendNext(bandwidth);
+      return false;
+    });
+  }
+
+  #depart(arrive: () => void): void {
     const now = this.#timeline.nowMs;
     this.#lastMs = Math.max(this.#lastMs, now + this.path.drawDelay());
     assert(this.#inFlight.push(arrive), "a path stays below MAX_IN_FLIGHT");

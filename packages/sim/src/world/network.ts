@@ -2,16 +2,18 @@
  * The peer network of a simulated cluster. It owns each direction between two members, with its messages in flight and
  * its faults. It does not interpret messages, and members never share an object.
  */
+
 import { assert, idToHex, type Prng } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
 import type { NetworkOptions } from "../run/plan.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
+import { Bandwidth } from "./bandwidth.ts";
 import { ByteLink } from "./byte-link.ts";
 import type { Timeline } from "./event-queue.ts";
 import { type Link, MessageLink } from "./link.ts";
 import { Path, type Undo } from "./network-path.ts";
 import { type Ends, type NetworkCounts, type NetworkHost, Wire } from "./network-wire.ts";
-import { Pipeline, SNAPSHOTS } from "./pipeline.ts";
+import { Pipeline, SNAPSHOTS, type Transfer } from "./pipeline.ts";
 
 export type { Undo } from "./network-path.ts";
 export type { NetworkCounts, NetworkHost } from "./network-wire.ts";
@@ -60,10 +62,10 @@ export class SimNetwork<Image> {
   }
 
   /** Sends a MsgSnap with its image, which is not copied. The outcome is reported through `snapshotSent`. */
-  sendSnapshot(from: bigint, message: Message, image: Image): void {
+  sendSnapshot(from: bigint, message: Message, image: Image, transfer?: Transfer): void {
     assert(this.#wire.host.isUp(from), "only a running process sends");
     const { ends, snapshots } = this.#direction(from, message.to);
-    snapshots.send(this.#wire.sent(ends, message), message, image);
+    snapshots.send(this.#wire.sent(ends, message), message, image, transfer);
   }
 
   /**
@@ -107,6 +109,11 @@ export class SimNetwork<Image> {
     const { link, snapshots } = this.#direction(from, to);
     link.reset("reset");
     snapshots.reset("reset");
+  }
+
+  /** Returns the path of a direction for traffic other than raft's, if the links are slow. */
+  slowPath(from: bigint, to: bigint): Path | undefined {
+    return this.#wire.options.slow && this.#way(from, to).path;
   }
 
   /** Whether this direction is not cut. */
@@ -161,11 +168,10 @@ export class SimNetwork<Image> {
     const known = this.#ways.get(from)?.get(to);
     if (known !== undefined) return known;
     // Each direction has its own random stream, independent of the order of first use.
-    const path = new Path(
-      this.#wire.timeline,
-      this.#random.fork(`${idToHex(from)}>${idToHex(to)}`),
-      this.#wire.options,
-    );
+    const random = this.#random.fork(`${idToHex(from)}>${idToHex(to)}`);
+    const { timeline, options } = this.#wire;
+    const bandwidth = options.slow && new Bandwidth(timeline, options.slow.peerBytesPerSecond);
+    const path = new Path(timeline, random, options, bandwidth);
     const way = { from, to, path };
     put(this.#ways, from, to, way);
     this.#isolate(way);

@@ -27,11 +27,19 @@ export const MESSAGES: PipelineLimits = {
 /** Raft sends one at a time. */
 export const SNAPSHOTS: PipelineLimits = { waiting: 4, active: 4, pieces: 4, meanPieceMs: 25 };
 
+/** A snapshot's image on a slow link. */
+export type Transfer = {
+  readonly bytes: number;
+  /** Called after each segment. Returns the reason for which the sender aborts the transfer, if any. */
+  readonly onSegment: () => string | undefined;
+};
+
 type Post<Image> = {
   readonly envelope: Envelope;
   readonly bytes: Uint8Array;
   /** Set for a snapshot. */
   readonly image: Image | undefined;
+  readonly transfer: Transfer | undefined;
   readonly receiver: number;
   wasOpen: boolean;
   missing: number;
@@ -53,11 +61,12 @@ export class Pipeline<Image> {
     this.#waiting = new RingQueue(limits.waiting);
   }
 
-  send(envelope: Envelope, m: Message, image?: Image): void {
+  send(envelope: Envelope, m: Message, image?: Image, transfer?: Transfer): void {
     const post: Post<Image> = {
       envelope,
       bytes: encodeMessage(m),
       image,
+      transfer,
       receiver: this.#wire.incarnation(this.#ends.to),
       wasOpen: true,
       missing: this.#limits.pieces,
@@ -96,8 +105,15 @@ export class Pipeline<Image> {
 
   #sendPiece(post: Post<Image>): void {
     const { path } = this.#ends;
-    path.carry(path.drawDelay() + drawExponential(path.random, this.#limits.meanPieceMs), () => {
-      if (!post.isSettled) this.#arrive(post);
+    const { pieces, meanPieceMs } = this.#limits;
+    const depart = (): void =>
+      path.carry(path.drawDelay() + drawExponential(path.random, meanPieceMs), () => {
+        if (!post.isSettled) this.#arrive(post);
+      });
+    path.transmit((post.bytes.length + (post.transfer?.bytes ?? 0)) / pieces, depart, () => {
+      const abort = this.#active.has(post) && !post.isSettled ? post.transfer?.onSegment() : undefined;
+      if (abort !== undefined) this.#lose(post, abort, 0);
+      return !post.isSettled;
     });
   }
 

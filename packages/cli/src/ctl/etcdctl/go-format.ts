@@ -6,7 +6,7 @@ import { base64Of, utf8Of } from "../text.ts";
 const SNAKE_CASE = /^(clusterId|memberId|(create|mod|compact)Revision|prevKvs?|rangeEnd|response[A-Z]\w+)$/;
 /** Fields of Quorate and of later releases, which etcdctl 3.5 does not know. */
 const UNKNOWN =
-  /^(historyId|historyCopy|isHistoryPending|hasStartedEmpty|storageVersion|dbSizeQuota|downgradeInfo|hashRevision)$/;
+  /^(historyId|historyCopy|isHistory\w+|hasStartedEmpty|storageVersion|dbSizeQuota|downgradeInfo|hashRevision)$/;
 /** One well-formed character of UTF-8, or else one byte. */
 const CHARACTER = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ !#-[\]-~]/g;
 const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u;

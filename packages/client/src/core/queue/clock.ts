@@ -5,10 +5,10 @@
  * An election or a restore resets the age. So readers save the time now and then, and the first one that finds another
  * term or history starts a new lease from the saved time. A reader that knows a much later time makes up for the lag.
  */
-import { type Compare, type KeyValue, KVService, LeaseService, newRangeRequest, type RequestOp } from "@quorate/proto";
+import { type Compare, type KeyValue, KVService, LeaseService, type RequestOp } from "@quorate/proto";
 import { underlying } from "../errors.ts";
 import { createdAt, deleteOp, firstKey, modifiedAt, putOp, rangeOp, together } from "../requests.ts";
-import { IDEMPOTENT, persist, type Rpc, refreshHistory } from "../rpc.ts";
+import { IDEMPOTENT, persist, type Rpc, readForWrite, refreshHistory } from "../rpc.ts";
 import { grantLease, randomId, revokeLease } from "../session.ts";
 import { attempt, ignore, operationOf, perform, type Task } from "../task.ts";
 import { advanceTimers, type Lag } from "./lag.ts";
@@ -147,7 +147,7 @@ export class QueueClock {
   /** There are timers without a clock only if the key was deleted, or was left out of a copy. */
   *#timeOfFirstTimer(): Task<number> {
     const read = together([rangeOp({ ...this.#layout.range("timers"), limit: 1 })]);
-    return noteIn(firstKey(yield* perform(this.#rpc.call(KVService.txn, read)), 0)).since;
+    return noteIn(firstKey(yield* perform(this.#rpc.call(KVService.txn, read, IDEMPOTENT)), 0)).since;
   }
 
   /** Writes if the key is as it was read. Returns the lease that it names afterwards. */
@@ -164,7 +164,7 @@ export class QueueClock {
 
   *#stored(): Task<Stored> {
     const rpc = this.#rpc;
-    const { kvs, header } = yield* perform(rpc.call(KVService.range, newRangeRequest({ key: this.#layout.clock })));
+    const { kvs, header } = yield* perform(readForWrite(rpc, { key: this.#layout.clock }));
     const { raftTerm: term = 0, revision = 0 } = header ?? {};
     return { row: kvs[0], saved: savedIn(kvs[0]), term, revision, doubts: rpc.history.doubts };
   }

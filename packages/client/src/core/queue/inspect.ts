@@ -1,9 +1,11 @@
 /** What an operator does with a queue: counts, lists and cancels its jobs, and retries or removes the failed ones. */
+
 import { latin1FromBytes } from "@quorate/base";
 import { type KeyValue, KVService, newRangeRequest } from "@quorate/proto";
 import { getMany } from "../get-many.ts";
 import { Pages } from "../pages.ts";
 import { createdAt, deleteOp, firstKey, modifiedAt, rangeAt, rangeOp, together } from "../requests.ts";
+import { readForWrite } from "../rpc.ts";
 import { perform, type Task } from "../task.ts";
 import type { JobQueue } from "./job-queue.ts";
 import { type Folder, type Note, noteIn, triesIn } from "./layout.ts";
@@ -114,7 +116,7 @@ export function* cancelJob(queue: JobQueue, id: string, timeoutMs?: number): Tas
     rangeOp({ key, keysOnly: true }),
   );
   for (;;) {
-    const read = yield* perform(rpc.call(KVService.txn, together(reads), { timeoutMs }));
+    const read = yield* perform(rpc.call(KVService.txn, together(reads), { timeoutMs, isPartOfWrite: true }));
     const delayed = firstKey(read, 2);
     const job = delayed ?? firstKey(read, 1);
     if (job === undefined || firstKey(read, 0) !== undefined) return false;
@@ -133,7 +135,7 @@ export function* cancelJob(queue: JobQueue, id: string, timeoutMs?: number): Tas
 /** Timers are ordered by their time, so this may read the keys of all of them. */
 function* findTimer({ rpc, layout }: JobQueue, name: string, timeoutMs?: number): Task<KeyValue | undefined> {
   const request = newRangeRequest({ ...layout.range("timers"), keysOnly: true });
-  for (const pages = new Pages(rpc, request, { pageSize: undefined, timeoutMs }); !pages.isDone; ) {
+  for (const pages = new Pages(rpc, request, { timeoutMs, isPartOfWrite: true }); !pages.isDone; ) {
     const timer = (yield* pages.next()).find((row) => layout.timerOf(row).name === name);
     if (timer !== undefined) return timer;
   }
@@ -146,5 +148,5 @@ function* nameOf(queue: JobQueue, id: string, timeoutMs?: number): Task<string> 
 }
 
 function* get({ rpc }: JobQueue, key: Uint8Array, timeoutMs?: number): Task<KeyValue | undefined> {
-  return (yield* perform(rpc.call(KVService.range, newRangeRequest({ key }), { timeoutMs }))).kvs[0];
+  return (yield* perform(readForWrite(rpc, { key }, timeoutMs))).kvs[0];
 }

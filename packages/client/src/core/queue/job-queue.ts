@@ -6,7 +6,7 @@
  */
 import { KVService, newRangeRequest, SortOrder, type TxnRequest } from "@quorate/proto";
 import type { Batch, BatchedCall, Step } from "../batches.ts";
-import { IDEMPOTENT, type Rpc } from "../rpc.ts";
+import { IDEMPOTENT, type Rpc, readForWrite } from "../rpc.ts";
 import { randomId } from "../session.ts";
 import { perform, type Task } from "../task.ts";
 import { QueueClock } from "./clock.ts";
@@ -58,7 +58,7 @@ export class JobQueue {
     for (;;) {
       const key = layout.key("jobs", sortable(from));
       const read = newRangeRequest({ key, rangeEnd, keysOnly: true, limit: 1, sortOrder: SortOrder.DESCEND });
-      const { kvs, header } = yield* perform(rpc.call(KVService.range, read, { timeoutMs }));
+      const { kvs, header } = yield* perform(readForWrite(rpc, read, timeoutMs));
       const [last, revision] = [kvs[0], header?.revision ?? 0];
       if (last !== undefined || from <= revision) {
         const position = Math.max(revision, last === undefined ? 0 : numberAtStart(layout.nameIn("jobs", last)) + 1);

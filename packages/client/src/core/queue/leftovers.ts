@@ -3,10 +3,10 @@
  * its ID, and a tool that copies keys without their leases makes claims that would never end.
  */
 import { latin1FromBytes } from "@quorate/base";
-import { type Compare, type KeyValue, KVService, newRangeRequest } from "@quorate/proto";
+import { type Compare, type KeyValue, KVService } from "@quorate/proto";
 import { underlying } from "../errors.ts";
 import { createdAt, deleteOp, modifiedAt, rangeOp } from "../requests.ts";
-import { IDEMPOTENT } from "../rpc.ts";
+import { IDEMPOTENT, readForWrite } from "../rpc.ts";
 import { attempt, perform, type Task } from "../task.ts";
 import type { JobQueue } from "./job-queue.ts";
 import { givenIdOf } from "./layout.ts";
@@ -14,7 +14,7 @@ import { givenIdOf } from "./layout.ts";
 export function* freeIdIfDone(queue: JobQueue, id: string): Task<void> {
   const { rpc, layout } = queue;
   const key = layout.key("ids", id);
-  const [row] = (yield* perform(rpc.call(KVService.range, newRangeRequest({ key })))).kvs;
+  const [row] = (yield* perform(readForWrite(rpc, { key }))).kvs;
   if (row === undefined) return;
   const compare = layout.areMissing(latin1FromBytes(row.value));
   // The range makes the transaction linearizable.

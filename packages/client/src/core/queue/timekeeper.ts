@@ -7,7 +7,7 @@ import { type ClientError, underlying } from "../errors.ts";
 import { deleteOp, firstKey, modifiedAt, rangeOp, rowsAt, together } from "../requests.ts";
 import { IDEMPOTENT } from "../rpc.ts";
 import { allSettled, attempt, delay, operationOf, pauseAfter, perform, race, type Task } from "../task.ts";
-import { needsWrite } from "./clock.ts";
+import { needsWrite, type Reading } from "./clock.ts";
 import { Flag } from "./flag.ts";
 import type { JobQueue } from "./job-queue.ts";
 import { noteIn } from "./layout.ts";
@@ -19,8 +19,9 @@ type Plan = Write | { readonly kind: "wait"; readonly ms: number };
 const MAX_TIMERS = 32;
 const MIN_POLL_MS = 200;
 const MAX_POLL_MS = 5_000;
-/** A producer that has started the clock gets this long to store its job. */
+/** A producer that has started the clock gets this long to store its job, and the time of its calls. */
 const NEW_CLOCK_MS = 2_000;
+const NEW_CLOCK_CALLS = 6;
 /** These errors keep delayed jobs from running until somebody acts, so they are reported. */
 const REFUSALS: readonly string[] = ["NoSpace", "Corrupt", "RequestTooLarge", "PermissionDenied", "FailedPrecondition"];
 
@@ -84,23 +85,31 @@ export class Timekeeper {
   *#plan(): Task<Plan> {
     const { rpc, layout, clock } = this.#queue;
     const reads = [rangeOp({ ...layout.range("timers"), limit: MAX_TIMERS }), rangeOp({ key: layout.clock })];
+    const sentMs = rpc.host.now();
     const response = yield* perform(rpc.call(KVService.txn, together(reads), IDEMPOTENT));
     const [timers, row] = [rowsAt(response, 0), firstKey(response, 1)];
     const [first] = timers;
     if (first === undefined) {
       if (row === undefined) return { kind: "wait", ms: Number.POSITIVE_INFINITY };
-      return { kind: "write", id: `remove ${row.modRevision}`, task: clock.remove(), graceMs: NEW_CLOCK_MS };
+      const graceMs = NEW_CLOCK_MS + NEW_CLOCK_CALLS * (rpc.host.now() - sentMs);
+      return { kind: "write", id: `remove ${row.modRevision}`, task: clock.remove(), graceMs };
     }
     const reading = yield* clock.read();
     if (reading.row?.createRevision !== row?.createRevision) return { kind: "wait", ms: 0 };
     const { now } = reading;
+    const due = timers.filter((timer) => now !== undefined && layout.timerOf(timer).due <= now);
     if (now === undefined || needsWrite(reading))
-      return { kind: "write", id: `save ${reading.row?.modRevision}`, task: clock.maintain(reading) };
-    const due = timers.filter((timer) => layout.timerOf(timer).due <= now);
+      return { kind: "write", id: `save ${reading.row?.modRevision}`, task: this.#save(reading, due) };
     if (due.length > 0) return { kind: "write", id: layout.nameIn("timers", first), task: this.#endDelays(due) };
     if (clock.lags(reading)) return { kind: "write", id: `lag ${reading.saved.lease}`, task: clock.makeUp(reading) };
     this.#nextDue = layout.timerOf(first).due;
     return { kind: "wait", ms: Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, (this.#nextDue - now - 1) * 1_000)) };
+  }
+
+  /** At a distance, every reading may find that the time must be saved again. Due jobs must not wait for that. */
+  *#save(reading: Reading, due: readonly KeyValue[]): Task<void> {
+    yield* this.#queue.clock.maintain(reading);
+    if (due.length > 0) yield* this.#endDelays(due);
   }
 
   /** The first job goes alone. If another consumer was faster with it, the rest is left to that one too. */
@@ -116,7 +125,9 @@ export class Timekeeper {
     const { rpc, layout } = this.#queue;
     const { name } = layout.timerOf(timer);
     const key = layout.key("delayed", name);
-    const read = yield* perform(rpc.call(KVService.txn, together([rangeOp({ key }), rangeOp({ key: timer.key })])));
+    const read = yield* perform(
+      rpc.call(KVService.txn, together([rangeOp({ key }), rangeOp({ key: timer.key })]), IDEMPOTENT),
+    );
     if (firstKey(read, 1)?.modRevision !== timer.modRevision) return false;
     const job = firstKey(read, 0);
     const puts = job === undefined ? [] : layout.putWaiting(name, job.value, noteIn(timer).attempts);

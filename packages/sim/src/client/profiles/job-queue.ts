@@ -67,16 +67,19 @@ function* consume(ctx: ClientContext, random: Prng, busy: Busy): Script {
     isOver = true;
   }
   let consumers: { readonly rpc: Rpc; readonly all: Consumers; readonly ttl: number } | undefined;
+  // A call that follows an abandoned one at once continues its wait, and gets the claim that is already on its way.
+  let waitingSince: Moment | undefined;
   busy.consumers++;
   while (!isOver) {
     seekToken(ctx, random);
     const queue = new JobQueue(ctx.client.core, QUEUE_NAME);
-    const called = ctx.world.history.now();
+    const called: Moment = waitingSince ?? ctx.world.history.now();
     const ends = [randomDeadline(ctx, random, ctx.isStopping() ? 0 : 0.15), operationOf(drained())];
     if (consumers?.rpc !== queue.rpc)
       consumers = { rpc: queue.rpc, all: new Consumers(() => ignore), ttl: randomTtl(random) };
     const take = consumers.all.take(queue, consumers.ttl, random.chance(0.2));
     const { value: claim, hasFailed } = yield* outlast(ctx, perform(take), ...ends);
+    waitingSince = claim === undefined ? called : undefined;
     if (claim !== undefined) yield* work(ctx, random, claim, called);
     isOver ||= hasFailed;
   }

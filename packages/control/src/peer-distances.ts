@@ -1,0 +1,82 @@
+/**
+ * Fits the time limits of requests to the distance of each peer. Callers give the limits for a nearby peer, so that a
+ * dead one costs them little. A distant one gets several round trips more, for its handshakes and the request.
+ *
+ * The round trip is assumed to follow the election timeout. A read replica may be further away than that, so a request
+ * that times out also starts a measurement, which the caller's next attempt benefits from. A dead peer never
+ * completes one, and so its limits stay short.
+ */
+
+export type PeerLimits = {
+  /** For the TCP connection. */
+  readonly connectMs: number;
+  /** For the connection, its handshakes and the response together. */
+  readonly timeoutMs: number;
+};
+
+/** The limits of a request that a nearby peer answers at once. It may be busy; etcd allows one second in total. */
+export const QUICK_REQUEST: PeerLimits = { connectMs: 500, timeoutMs: 2_000 };
+
+const DEFAULT_ELECTION_MS = 1_000;
+const MEASUREMENT: PeerLimits = { connectMs: 5_000, timeoutMs: 15_000 };
+/** TCP and TLS take up to three round trips and the request one. One is to spare. */
+const ROUND_TRIPS = { connect: 2, total: 5 };
+const MAX_MEASURED_MS = 2_000;
+const MAX_URLS = 256;
+
+export type PeerDistancesDeps = {
+  readonly now: () => number;
+  /** Sends any cheap request with exactly these limits. Calls back with true if there is a response. */
+  readonly ping: (url: string, limits: PeerLimits, done: (hasResponded: boolean) => void) => void;
+};
+
+export class PeerDistances {
+  readonly #deps: PeerDistancesDeps;
+  readonly #leastMs: number;
+  #assumedMs = 0;
+  readonly #measuredMs = new Map<string, number>();
+  readonly #measuring = new Set<string>();
+
+  constructor(electionMs: number, deps: PeerDistancesDeps) {
+    this.#deps = deps;
+    this.#leastMs = Math.max(0, electionMs - DEFAULT_ELECTION_MS) / 2;
+  }
+
+  /** Assumes this round trip for peers that have not shown a shorter one. A joining member knows it. */
+  assume(roundTripMs: number): void {
+    this.#assumedMs = Math.min(roundTripMs, MAX_MEASURED_MS);
+  }
+
+  limitsOf(url: string, { connectMs, timeoutMs }: PeerLimits): PeerLimits {
+    const roundTripMs = Math.max(this.#leastMs, this.#measuredMs.get(url) ?? this.#assumedMs);
+    return {
+      connectMs: connectMs + ROUND_TRIPS.connect * roundTripMs,
+      timeoutMs: timeoutMs + ROUND_TRIPS.total * roundTripMs,
+    };
+  }
+
+  /** A request had its response after `ms`, so the round trip is no longer than that. */
+  responded(url: string, ms: number): void {
+    if (ms < (this.#measuredMs.get(url) ?? this.#assumedMs)) this.#set(url, ms);
+  }
+
+  timedOut(url: string): void {
+    const { now, ping } = this.#deps;
+    if (this.#measuring.has(url)) return;
+    this.#measuring.add(url);
+    // The first response waits for the handshakes, or for the end of a pause. Only the second shows the round trip.
+    ping(url, MEASUREMENT, (isUp) => {
+      if (!isUp) return void this.#measuring.delete(url);
+      const sentMs = now();
+      ping(url, MEASUREMENT, (hasResponded) => {
+        this.#measuring.delete(url);
+        if (hasResponded) this.#set(url, Math.min(now() - sentMs, MAX_MEASURED_MS));
+      });
+    });
+  }
+
+  #set(url: string, ms: number): void {
+    if (this.#measuredMs.size >= MAX_URLS) this.#measuredMs.clear();
+    this.#measuredMs.set(url, ms);
+  }
+}

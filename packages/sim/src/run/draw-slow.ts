@@ -1,0 +1,69 @@
+/**
+ * Plans with distant members and thin links. The timeouts fit the distance as the manual advises, and the links suffice
+ * for the load. Some plans have no fault at all, so that nothing excuses a failed call (rule C37).
+ */
+import type { Prng } from "@quorate/base";
+import { between, logBetween, weighted } from "./draw.ts";
+import type { FaultKind } from "./plan.ts";
+import type { PlanHint } from "./plan-hint.ts";
+
+const CALM_SHARE = 0.35;
+const KIND_SHARE = 0.2;
+const REPLICAS_SHARE = 0.25;
+/** The checks of the other kinds have time limits of their own, or run on another timeline. */
+const KINDS: readonly FaultKind[] = [
+  ...(["crash", "pause", "clockJump", "diskStall", "restart", "transfer"] as const),
+  ...(["partition", "isolate", "refuse", "clog", "reset", "resetClients"] as const),
+  ...(["addMember", "promote", "removeMember", "wipe", "oldCopy", "damageBackend", "diverge"] as const),
+];
+const VOTERS = [
+  [2, 5],
+  [3, 75],
+  [5, 20],
+] as const;
+const MS = 1_000;
+
+/** Seeds 10 to 19 have slow links, 30 to 39, and so on. So both halves include seeds that run twice. */
+export function isSlowSeed(seed: number): boolean {
+  return Math.floor(seed / 10) % 2 === 1;
+}
+
+/** Returns the hint that determines such a plan. Whatever `hint` sets is kept. */
+export function drawSlow(prng: Prng, hint: PlanHint): PlanHint {
+  const delayMs = hint.network?.minDelayMs ?? logBetween(prng, 40, 600);
+  const tickMs = Math.max(100, Math.round(delayMs / prng.pick([1, 2, 4])));
+  const electionTicks = Math.max(10, Math.ceil((2 * delayMs * between(prng, 4, 7)) / tickMs));
+  const electionMs = tickMs * electionTicks;
+  const valueBytes = prng.chance(0.1) ? 1_000_000 : logBetween(prng, 10_000, 1_000_000);
+  // A follower forwards a value on the stream that also carries its responses to heartbeats.
+  const rateFor = (transferMs: number): number => Math.max(100_000, Math.round((valueBytes * MS) / transferMs));
+  const slow = {
+    peerBytesPerSecond: rateFor(electionMs / between(prng, 4, 12)),
+    clientDelayMs: logBetween(prng, 1, delayMs / 2),
+    distantDelayMs: logBetween(prng, 20, 800),
+    distantBytesPerSecond: rateFor(between(prng, 500, 5_000)),
+    valueBytes,
+  };
+  const only = prng.chance(CALM_SHARE) ? [] : KINDS.filter(() => prng.chance(KIND_SHARE));
+  const timeoutMs = electionMs * prng.pick([1, 2, 5]);
+  const unlimited = { quotaBytes: undefined, memoryBytes: undefined, sliceUnits: undefined };
+  const network = { minDelayMs: delayMs, meanDelayMs: logBetween(prng, 0.1, delayMs / 20, 2), loss: 0, slow };
+  return {
+    only,
+    voters: weighted(prng, VOTERS),
+    replicas: prng.chance(REPLICAS_SHARE),
+    durationMs: 20_000 + 8 * electionMs,
+    ...hint,
+    network: { ...network, level: "bytes", ...hint.network },
+    disk: { maxSyncMs: 40, meanSyncMs: between(prng, 1, 10), ...hint.disk },
+    member: { tickMs, electionTicks, preVote: true, ...unlimited, ...hint.member },
+    workload: {
+      rate: between(prng, 2, 6),
+      clients: between(prng, 2, 4),
+      watchers: prng.below(2),
+      users: 0,
+      timeoutMs,
+      ...hint.workload,
+    },
+  };
+}
