@@ -10,7 +10,7 @@ import { bundleBackupLibraries } from "./package/backup-libraries.ts";
 import { withLazyBuiltins } from "./package/builtins.ts";
 import { clientFields } from "./package/client-fields.ts";
 import { bundleCommands } from "./package/commands-bundle.ts";
-import { withConstants } from "./package/constants.ts";
+import { withConstants, withInlinedNumbers } from "./package/constants.ts";
 import { bundleDashboard } from "./package/dashboard-bundle.ts";
 import { entryDeclarations, standaloneDeclarations } from "./package/declarations.ts";
 import { withPlainFields } from "./package/fields.ts";
@@ -74,6 +74,7 @@ const tableCodec: Plugin = {
         ? null
         : { path: fileOf("protojson/table-proto/index", "js") },
     );
+    bundler.onResolve({ filter: /\/utf8\.js$/ }, () => ({ path: fileOf("protojson/web-utf8/index", "js") }));
     bundler.onLoad({ filter: /[\\/]gen[\\/]fields\.js$/ }, () => ({ contents: clientFields(PACKAGES), loader: "ts" }));
   },
 };
@@ -146,6 +147,7 @@ function bundleModules(
 function tuned(name: string, bundle: string): string {
   const isOfMember = name === "server-main" || threads.some(([thread]) => thread === name);
   const text = withLazyBuiltins(withConstants(isOfMember ? withPlainFields(bundle) : bundle, sources));
+  if (name === "client-fetch") return withInlinedNumbers(text);
   if (name in libraries) return withLibraryGuard(text);
   if (name === "quorate" || name === "raftexample") return PROGRAM_GUARD + text;
   // commander is CommonJS, and requires Node's modules.

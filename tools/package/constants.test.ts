@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withConstants } from "./constants.ts";
+import { withConstants, withInlinedNumbers } from "./constants.ts";
 
 test("constants and classes of a bundle become constants again, and variables stay under any number", () => {
   const sources = ["const MAX = 1;\nexport class A {}\nlet count = 0;", "export let count = 1;\nlet later;"];
@@ -9,4 +9,9 @@ test("constants and classes of a bundle become constants again, and variables st
     withConstants(`var MAX = 1;\nvar A = class {};\n${variables}`, sources),
     `const MAX = 1;\nconst A = class {};\n${variables}`,
   );
+});
+
+test("a named number is inlined, except where its name means something else", () => {
+  const inlined = withInlinedNumbers('const MAX = 2e3;\nf(MAX, "MAX", x.MAX, (MAX) => MAX);');
+  assert.match(inlined, /^f\(2e3, "MAX", x\.MAX, \((\w+)\) => \1\);\n$/);
 });

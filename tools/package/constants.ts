@@ -2,6 +2,7 @@
  * Gives a bundle its constants back. esbuild declares every constant and class at the top of a module with `var`; V8 then looks each up at every
  * use instead of compiling it in, which costs a member a tenth of its speed.
  */
+import { transformSync } from "esbuild";
 
 /** @param sources the modules that went into the bundle: what any of them declares as a variable stays one. */
 export function withConstants(bundle: string, sources: readonly string[]): string {
@@ -10,6 +11,16 @@ export function withConstants(bundle: string, sources: readonly string[]): strin
   return bundle.replaceAll(/^var (\w+) = /gm, (line, name: string) =>
     variables.has(stemOf(name)) ? line : `const ${name} = `,
   );
+}
+
+/** Replaces named numbers with their values. Minifiers keep most of the names, which compress badly. */
+export function withInlinedNumbers(bundle: string): string {
+  const define: Record<string, string> = { "Number.POSITIVE_INFINITY": "Infinity" };
+  const rest = bundle.replaceAll(/^const (\w+) = (\d[\d.e]*);\n/gm, (_, name: string, value: string) => {
+    define[name] = value;
+    return "";
+  });
+  return transformSync(rest, { define }).code;
 }
 
 /** Equal names of several modules get numbers. */
