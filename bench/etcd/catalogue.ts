@@ -2,6 +2,7 @@
 
 import { endurance, repeatedCompaction } from "./compaction.ts";
 import { deployed } from "./deployed.ts";
+import { distantVoters } from "./distant-voters.ts";
 import { everyday, everydayWithSlowSyncs } from "./everyday.ts";
 import { fresh, silentLeader } from "./fresh.ts";
 import { kubernetes, steady, steadyRate } from "./kubernetes.ts";
@@ -45,6 +46,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: "mutual TLS", rows: rowsNamed("deployed"), kind: "prepared", run: deployed },
   { name: "a heavy neighbour", rows: rowsNamed("fair"), kind: "each round", run: neighbours },
   { name: "long values", rows: ["put10k", "put1m"], kind: "each round", run: longValues },
+  { name: "distant voters", rows: ["far", "far1m"], kind: "each round", run: distantVoters },
   { name: "event loop", rows: ["loop"], kind: "once", run: loop },
   { name: "memory", rows: ["rss100k", "rss", "keys3"], kind: "once", run: memory },
   { name: "a fourth member", rows: ["join"], kind: "prepared", run: newMember },

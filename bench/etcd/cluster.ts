@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { LabClient, LabCluster, type LabMember, tlsFlags } from "@quorate/harness";
 import { ClusterService, KVService, newMemberAddRequest, newRangeRequest, type StatusResponse } from "@quorate/proto";
-import { type CertificateAuthority, freePort, removeFolder } from "@quorate/testkit";
+import { type CertificateAuthority, freePort, removeFolder, type SlowLink } from "@quorate/testkit";
 import { keyOf } from "./keys.ts";
 import { cpuSeconds, type Memory, memoryOf } from "./process-figures.ts";
 import { BRIEF, revisionOf, statusOf } from "./queries.ts";
@@ -39,12 +39,16 @@ export type ClusterOptions = {
    * use TLS too, and both kinds of port require a certificate from that CA.
    */
   readonly tls?: "auto" | CertificateAuthority;
+  /** The members reach each other through this link. It cannot be combined with a CA. */
+  readonly peerLink?: SlowLink;
 };
 
 export class Cluster {
   readonly #lab: LabCluster;
   readonly #members: LabMember[];
   readonly #securePorts: number[] = [];
+  /** For each member behind a link, the flag that moves its peer port. */
+  readonly #linkFlags: string[][] = [];
   readonly #tls: ClusterOptions["tls"];
   /** This is the index of the member that led at the start, or at the last call of `followLeader`. */
   leader = 0;
@@ -65,6 +69,10 @@ export class Cluster {
     const cluster = new Cluster(options);
     await cluster.#lab.placeAll();
     for (let i = 0; options.tls !== undefined && i < options.members; i++) cluster.#securePorts.push(await freePort());
+    for (const { place } of cluster.#members) {
+      const port = await options.peerLink?.intercept(place.peerPort);
+      cluster.#linkFlags.push(port === undefined ? [] : [`--listen-peer-urls=http://127.0.0.1:${port}`]);
+    }
     try {
       await cluster.#startAll();
       for (const member of cluster.#members) await member.healthy();
@@ -214,7 +222,8 @@ export class Cluster {
   }
 
   async #startAll(): Promise<void> {
-    for (const [i, member] of this.#members.entries()) await this.#lab.boot(member, this.#tlsFlags(member, i));
+    for (const [i, member] of this.#members.entries())
+      await this.#lab.boot(member, [...this.#tlsFlags(member, i), ...this.#linkFlags[i]!]);
   }
 
   #tlsFlags(member: LabMember, index: number): string[] {

@@ -40,6 +40,8 @@ export type RowName =
   | "sget3"
   | "p99"
   | "put1m"
+  | "far"
+  | "far1m"
   | "tput"
   | "uput"
   | "uget"
@@ -190,6 +192,8 @@ const OTHER: readonly Row[] = [
   { name: "sget3", work: "serializable get, 100 x 10", ...RATE, must: 2, aim: 5 },
   { name: "p99", work: "put at half of etcd's peak rate: p99", ...MICROS, must: 1, aim: 0.5 },
   { name: "put1m", work: "put of 1 MB, 8 at a time", ...RATE, must: 1 },
+  { name: "far", work: "put, voters 150 ms apart, 100 at a time", ...RATE, must: 0.9 },
+  { name: "far1m", work: "put of 1 MB, voters 150 ms apart, 8 at a time", ...RATE, must: 0.9 },
   { name: "tput", work: "put over TLS, 100 x 10", ...RATE, must: 1 },
   { name: "uput", work: "put by a user over TLS, of the rate without both", ...SHARE, must: 1 },
   { name: "uget", work: "the same for linearizable gets", ...SHARE, must: 1 },
@@ -215,6 +219,7 @@ const DETAILS: Partial<Record<RowName, string>> = {
   sget3: "the load of get3",
   p99: "the peak of etcd 3.7; 100,000 keys, 100 connections; from when a put was due; a rejected one counts as 10 s",
   put1m: "one on each connection",
+  far: "a relay adds that round trip between the peers; the client is beside the leader; an election timeout of 1.5 s",
   uput: "the load of put3, with a token",
   loop: "the leader, sampled every 2 ms; once",
   watch: "10 streams, 1,000 puts, 16 at a time; first put to last event, after an unmeasured pass",
