@@ -80,9 +80,11 @@ describe("server/process-thin-links", { concurrency: true }, () => {
     link.shape = { bytesPerSecond: 50_000 };
     await start();
     await voter.logged("sending database snapshot");
-    // Together these are twice what is left of the quota. A refused one fails the test.
-    let writes = 0;
-    await voter.wait("all overwrites", () => overwrite(writes++).then(() => writes > 250 || undefined));
+    // Each round writes as much as is left of the quota. A refused write fails the test.
+    for (let writes = 0, round = 1; round <= 6; round++)
+      await voter.wait("a round of overwrites", () =>
+        overwrite(writes++).then(() => writes > 125 * round || undefined),
+      );
     assert.match(voter.log, /grown close to its quota/);
     link.shape = {};
     await replica.loggedReady();

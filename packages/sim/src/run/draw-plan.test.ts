@@ -26,7 +26,7 @@ function share(of: (plan: Plan) => boolean): number {
 
 describe("sim/draw-plan", () => {
   it("draws the same plan for the same seed, and others for other seeds", () => {
-    for (const plan of plans.slice(0, 100)) assert.deepEqual(drawPlan(plan.seed), plan);
+    for (const plan of plans.slice(0, 100)) assert.deepEqual(drawPlan(plan.seed, { slow: false }), plan);
     assert.equal(new Set(plans.map((plan) => formatPlan({ ...plan, seed: 0 }))).size, SEEDS);
   });
 
