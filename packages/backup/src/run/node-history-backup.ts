@@ -17,7 +17,7 @@ import { downloadSnapshot } from "./node-download.ts";
 import type { FolderWriter } from "./node-folder-writer.ts";
 import { follow } from "./node-follower.ts";
 import { now } from "./now.ts";
-import type { Probe } from "./probe.ts";
+import { type Probe, patiently } from "./probe.ts";
 import { coversRetention, expiryOf } from "./retention.ts";
 import { isRestorable } from "./schedule.ts";
 import { type Due, type SavedSnapshot, SnapshotSchedule, timeForName } from "./snapshot-schedule.ts";
@@ -223,7 +223,8 @@ export class HistoryBackup {
   async #pollAuth(): Promise<void> {
     const { signal } = this.#stop;
     const sentMs = now().monotonicMs;
-    const auth = await this.#options.client.auth.status({ signal });
+    const { client } = this.#options;
+    const auth = await patiently(client, signal, (options) => client.auth.status(options));
     this.#hasSeenAuthDisabled ||= !auth.enabled;
     this.#schedule.observeAuth(auth, sentMs);
     this.#tasks.auth.worked();

@@ -1,6 +1,6 @@
 /** The reads with which a backup observes its cluster, and the checks that the cluster is still the same one. */
 import { hasCode, idToHex } from "@quorate/base";
-import type { Client } from "@quorate/client";
+import type { CallOptions, Client } from "@quorate/client";
 import type { ObservedCluster } from "@quorate/control";
 import { ClusterService, KVService, LeaseService, MaintenanceService, newRangeRequest } from "@quorate/proto";
 import { BackupError } from "../errors.ts";
@@ -13,9 +13,30 @@ export type Probe = Mark & { readonly clusterId: bigint; readonly monotonicMs: n
 /** Only the header of the response matters. */
 const ANY_KEY = Uint8Array.of(0);
 
+/** This lets a watch's whole window pass at 10 kB/s. */
+const PATIENT_MS = 120_000;
+
+/**
+ * On a thin link a response waits behind the data of the watch. So a read that times out is repeated with more time,
+ * unless the members have stopped responding.
+ */
+export async function patiently<T>(
+  client: Client,
+  signal: AbortSignal | undefined,
+  read: (options: CallOptions) => Promise<T>,
+): Promise<T> {
+  try {
+    return await read({ signal });
+  } catch (error) {
+    if (!hasCode(error, "Timeout") || client.endpoints.every(({ state }) => state !== "ready")) throw error;
+    return read({ signal, timeoutMs: PATIENT_MS });
+  }
+}
+
 export async function probe(client: Client, signal: AbortSignal): Promise<Probe> {
   const { wallMs: sentMs, monotonicMs } = now();
-  const { header } = await client.call(KVService.range, newRangeRequest({ key: ANY_KEY, countOnly: true }), { signal });
+  const request = newRangeRequest({ key: ANY_KEY, countOnly: true });
+  const { header } = await patiently(client, signal, (options) => client.call(KVService.range, request, options));
   const times = { sentMs, monotonicMs, receivedMs: now().wallMs };
   return { revision: header?.revision ?? 0, clusterId: header?.clusterId ?? 0n, ...times };
 }
@@ -23,7 +44,7 @@ export async function probe(client: Client, signal: AbortSignal): Promise<Probe>
 /** Whether the cluster has been compacted to a later revision than this one. */
 export async function isCompacted(client: Client, revision: number, signal: AbortSignal): Promise<boolean> {
   try {
-    await client.count({ key: ANY_KEY, revision, signal });
+    await patiently(client, signal, (options) => client.count({ key: ANY_KEY, revision, ...options }));
     return false;
   } catch (error) {
     if (hasCode(error, "Compacted")) return true;
@@ -33,7 +54,9 @@ export async function isCompacted(client: Client, revision: number, signal: Abor
 
 /** Undefined if the lease has ended. `leases.get` also says so of one that has expired and still has keys. */
 export async function grantedTtl(client: Client, lease: bigint): Promise<number | undefined> {
-  const { grantedTTL } = await client.call(LeaseService.leaseTimeToLive, { ID: lease, keys: false });
+  const { grantedTTL } = await patiently(client, undefined, (options) =>
+    client.call(LeaseService.leaseTimeToLive, { ID: lease, keys: false }, options),
+  );
   return grantedTTL > 0 ? grantedTTL : undefined;
 }
 
@@ -75,7 +98,9 @@ export async function checkHistoryId(
   { dir, historyId: saved }: { readonly dir: string; readonly historyId: bigint | undefined },
   signal: AbortSignal,
 ): Promise<bigint | undefined> {
-  const { historyId } = await client.call(MaintenanceService.status, { history: { knownId: saved ?? 0n } }, { signal });
+  const { historyId } = await patiently(client, signal, (options) =>
+    client.call(MaintenanceService.status, { history: { knownId: saved ?? 0n } }, options),
+  );
   if (saved !== undefined && historyId && historyId !== saved)
     throw otherHistory(dir, `the cluster's history ID is ${idToHex(historyId)}, not ${idToHex(saved)}`);
   return historyId || undefined;
