@@ -1,11 +1,13 @@
 /** The client: a keyspace, the calls for operators, and the connections that they share. */
 /// <reference lib="esnext.disposable" preserve="true" />
+
 import { KVService } from "@quorate/proto";
 import { Auth } from "./auth.ts";
 import { type Bytes, bytesOf, checkOptions, checkWhole } from "./bytes.ts";
 import { Cluster } from "./cluster.ts";
 import { ClientCore, type CoreOptions } from "./core/client-core.ts";
 import type { EndpointStatus } from "./core/endpoint.ts";
+import { dialTimeoutAt } from "./core/endpoint.ts";
 import { clientClosed, invalidArgument } from "./core/errors.ts";
 import type { Identity } from "./core/identity.ts";
 import type { Dial, RpcMethod } from "./core/ports.ts";
@@ -97,6 +99,7 @@ export class Client extends Keyspace {
       ...this.#setup.core,
       endpoints: [endpointUrl(endpoint, this.#isTls)],
       credentials: this.#core.login.credentials,
+      dialTimeoutMs: this.#setup.core.dialTimeoutMs ?? dialTimeoutAt(this.#core.pool.roundTripMs),
       sync: undefined,
       onEndpointChange: deferred(options.onEndpointChange, "onEndpointChange"),
     };

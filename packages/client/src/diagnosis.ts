@@ -172,7 +172,9 @@ function checkLeader(cluster: Observations): Problem[] {
   if (hasLeader(cluster)) return [];
   if (members.every(({ state }) => state === undefined)) {
     if (authError !== undefined) return [];
-    const advice = [{ text: "Check that the members are running, and that the endpoints and TLS settings are right" }];
+    const advice = [
+      { text: "Check that the members are running, and that the endpoints, TLS settings and dial timeout are right" },
+    ];
     return [{ code: "Unreachable", severity: "error", summary: "No member responds", advice }];
   }
   const voters = members.filter(({ isLearner }) => !isLearner);

@@ -69,7 +69,7 @@ function adviceOn(problems: string, { endpoints }: ConnectOptions): string {
   if (problems.includes("need https")) return `${forTls} \`quorate status\` shows whether a member is catching up.`;
   return endpoints === DEFAULT_ENDPOINTS
     ? "Start a cluster with `quorate dev`, or name one with --endpoints or ETCDCTL_ENDPOINTS."
-    : "Check --endpoints or ETCDCTL_ENDPOINTS. To wait for a member that is starting, give --dial-timeout.";
+    : "Check --endpoints or ETCDCTL_ENDPOINTS. To wait for a member that is starting or far away, give --dial-timeout.";
 }
 
 export function tlsOf({

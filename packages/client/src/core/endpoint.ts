@@ -68,6 +68,11 @@ const AVOID_MS = 2_000;
 /** Answers to a probe that do not come from a working member. */
 const NOT_A_MEMBER: readonly string[] = ["Unavailable", "Timeout", "Internal", "Unimplemented"];
 
+/** The limit of a first dial, if the distance is known. With TLS it takes four round trips. */
+export function dialTimeoutAt(roundTripMs: number): number {
+  return DIAL_TIMEOUT_MS * (1 + Math.floor(roundTripMs / 1_000));
+}
+
 export class Endpoint<C extends Channel = Channel> {
   readonly url: string;
   /** The time of the last probe on this connection; 0 before the first. */

@@ -5,7 +5,7 @@ import { before, describe, it } from "node:test";
 import { suiteCluster, urlOf } from "@quorate/harness";
 import { SlowLink, tempFolder } from "@quorate/testkit";
 import { connect as connectByFetch } from "../fetch-connect.ts";
-import { connect } from "../node-connect.ts";
+import { connect, createClient } from "../node-connect.ts";
 import { saveSnapshot } from "../node-save-snapshot.ts";
 
 const THIN = { bytesPerSecond: 250_000 };
@@ -46,6 +46,18 @@ describe("client/process-slow-links", () => {
         for (let i = 0; i < 4; i++) assert.equal(await db.get("missing", { timeoutMs: 6_000 }), undefined);
       });
     }
+
+    it("passes the distance that it has measured on to the client of one endpoint", async (t) => {
+      const endpoint = urlOf(await new SlowLink({ roundTripMs: 2_000 }, t).open(cluster.members[0].place.clientPort));
+      const db = createClient({ endpoints: [endpoint], timeoutMs: PATIENT.timeoutMs, sync: false });
+      t.after(() => db.close({ force: true }));
+      await db.get("missing");
+      const states = [];
+      const one = db.at(endpoint, { onEndpointChange: ({ state }) => states.push(state) });
+      t.after(() => one.close({ force: true }));
+      await one.get("missing");
+      assert.deepEqual(states, ["ready"]);
+    });
 
     it("holds a lock with a TTL of 3 s at a round trip of 700 ms", async (t) => {
       const { db } = await behind(t, { roundTripMs: 700 }, 3);

@@ -56,7 +56,8 @@ type Survey = {
 const DEFAULT_TIMEOUT_MS = 5_000;
 
 export async function observe(options: ConnectOptions): Promise<Observed> {
-  const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+  // Each request includes its dial.
+  const { timeoutMs = Math.max(DEFAULT_TIMEOUT_MS, options.connectTimeoutMs ?? 0) } = options;
   const first = await listMembers({ ...options, timeoutMs });
   // A password login needs a leader. Members may still respond without one.
   const retriesAnonymously = first.members === undefined && options.user !== undefined && isConnected(first.db);

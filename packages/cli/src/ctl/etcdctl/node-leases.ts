@@ -124,7 +124,7 @@ const keepAlive: Runner<{ once: Flag<boolean> }> = async ({ connect, out }, [id 
 /** Waits until the next renewal is due, and tries it for as long as the lease may be alive. */
 async function renewInTime(db: Client, { ID, TTL }: LeaseKeepAliveResponse): Promise<LeaseKeepAliveResponse> {
   const endMs = performance.now() + TTL * 1000;
-  const timeoutMs = Math.min(MAX_DELAY_MS, TTL * 1000 * RENEW_PART);
+  let timeoutMs = Math.min(MAX_DELAY_MS, TTL * 1000 * RENEW_PART);
   for (let waitMs = timeoutMs; ; waitMs = RETRY_MS) {
     await new Promise((resolve) => setTimeout(resolve, waitMs));
     try {
@@ -132,6 +132,7 @@ async function renewInTime(db: Client, { ID, TTL }: LeaseKeepAliveResponse): Pro
     } catch (error) {
       const isTransient = hasCode(error, "Timeout") || hasCode(error, "Unavailable") || hasCode(error, "Overloaded");
       if (!isTransient || performance.now() > endMs) throw error;
+      if (hasCode(error, "Timeout")) timeoutMs = Math.min(MAX_DELAY_MS, 2 * timeoutMs);
     }
   }
 }
