@@ -28,7 +28,7 @@ export const SLOW_LINK_MUTANTS: readonly Mutant[] = [
   {
     name: "client-ignores-progress",
     bug: "A probe waited behind a large response, so the client moved that call from member to member.",
-    expects: "C37 slow links: watch",
+    expects: "C37 slow links: read",
     hint: THIN,
     module: "client/dist/core/endpoint.js",
     find: "channel.progress !== this.#progress",
