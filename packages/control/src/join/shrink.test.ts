@@ -27,6 +27,11 @@ describe("control/join/shrink", () => {
     }
   });
 
+  it("refuses if the quorum was lost after the list was read", () => {
+    const view = { members: FIVE.slice(0, 3), healthy: new Set([0n]), leader: 0n };
+    assert.equal(nextShrinkStep({ name: "db", size: 1 }, view).kind, "refuse");
+  });
+
   it("refuses if a member that stays is missing or a learner", () => {
     const healthy = new Set(FIVE.map(({ id }) => id));
     for (const members of [FIVE.slice(1), FIVE.with(0, { ...FIVE[0]!, isLearner: true })])

@@ -64,6 +64,10 @@ export function nextShrinkStep<M extends Listed>(set: MemberSet, view: ShrinkVie
   const [first] = staying;
   if (first === undefined) return { kind: "refuse", reason: "at least one member must stay" };
   if (surplus.some(({ id }) => id === leader)) return { kind: "transfer", to: first };
+  // Members may have failed since the list was read.
+  const voters = members.filter((one) => one !== member && !one.isLearner);
+  if (2 * voters.filter(({ id }) => healthy.has(id)).length <= voters.length)
+    return { kind: "refuse", reason: "too few of the other voters are healthy for a quorum" };
   return { kind: "remove", member, through: first };
 }
 
