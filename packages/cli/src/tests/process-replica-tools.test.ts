@@ -59,7 +59,10 @@ describe("cli/process-replica-tools", () => {
     assert.match(status, /\treplica, unreachable\t-\t3\t[\s\S]*Warning: The read replica m2 cannot be reached/);
     assert.match(list, /\treplica\t.*\t-$/m);
     await replica.kill();
-    assert.match(await succeed(ctl, "defrag", "--cluster"), /Defragmented m1.*\nSkipped the read replica m2/);
+    const { code, out, err } = await ctl.run("defrag", "--cluster");
+    assert.equal(code, 0, err);
+    assert.match(out, /^Defragmented m1.*\n$/);
+    assert.match(err, /^Skipped the read replica m2/m);
   });
 
   it("serves clients and a proxy, and a watch leaves a frozen replica and returns", async (t) => {
