@@ -1,4 +1,4 @@
-/** Stands in for proto's wire/utf8.ts in the browser bundle. The runtime's codec needs far less code. */
+/** Replaces proto's wire/utf8.ts in the browser bundle. The runtime's codec needs far less code. */
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
