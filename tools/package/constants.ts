@@ -1,6 +1,7 @@
 /**
- * Gives a bundle its constants back. esbuild declares every constant and class at the top of a module with `var`; V8 then looks each up at every
- * use instead of compiling it in, which costs a member a tenth of its speed.
+ * Rewrites the constants of a bundle, for speed in Node and for size in a browser. esbuild declares every constant and
+ * class at the top of a module with `var`; V8 then looks each up at every use instead of compiling it in, which costs a
+ * member a tenth of its speed.
  */
 import { transformSync } from "esbuild";
 
