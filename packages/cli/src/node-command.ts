@@ -10,10 +10,17 @@ export async function runCommand(
 ): Promise<void> {
   const { stdout, stderr } = process;
   const progress = new Progress({ isTerminal: stderr.isTTY, write: (text) => void stderr.write(text) });
-  const result = await run(process.argv.slice(3), progress).catch((error: unknown) => refuse(messageOf(error)));
+  const result = await run(process.argv.slice(3), progress).catch((error: unknown) => refuse(describe(error)));
   if (result?.kind === "print") stdout.write(result.text);
   if (result?.kind === "refuse") {
     stderr.write(errorText(result.problem));
     process.exitCode = result.exitCode ?? failureCode;
   }
+}
+
+function describe(error: unknown): string {
+  const message = messageOf(error);
+  return message.includes("uv_cwd")
+    ? "the working directory has been deleted: leave it, or give absolute paths"
+    : message;
 }

@@ -7,6 +7,7 @@ import { runCached } from "./node-cached-program.ts";
 import { findChangedInput } from "./node-exact-input.ts";
 import { nameProcess } from "./node-process-name.ts";
 import { relaunchWith } from "./node-relaunch.ts";
+import { exitOnUnhandledSignals } from "./node-termination.ts";
 
 /** These do not connect. */
 const LOCAL = /^(--help|-h|help|version|completion|dev)$/;
@@ -32,6 +33,7 @@ export function launch(nodeFlags?: () => readonly string[]): void {
     nameProcess();
     process.argv.splice(2, process.argv.length, ...words);
   }
+  if (process.pid === 1) exitOnUnhandledSignals();
   if (existsSync(`${main}.script.js`)) runCached(`${main}.script.js`, !words.some((word) => LOCAL.test(word)));
   else void import(pathToFileURL(`${main}.js`).href).catch(reportUnloadableAddon);
 }

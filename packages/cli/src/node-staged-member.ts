@@ -2,9 +2,11 @@
  * Creates a member's data directory under a temporary name, and renames it to `member` once everything is on disk. An
  * interrupted run is therefore never mistaken for a member, and the next run starts over.
  */
-import { existsSync, readdirSync, rmdirSync, rmSync, statSync } from "node:fs";
+import { existsSync, readdirSync, rmdirSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { createNodeDisk, type DataDir, dataDir, LOCK_NAME, lockDataDir } from "@quorate/storage";
+import { removeTree } from "./node-temp-file.ts";
+import { withCleanUpOnExit } from "./node-termination.ts";
 
 export type MemberDirs = {
   readonly root: string;
@@ -21,17 +23,23 @@ export function isUnusedDir(root: string, unfinished: string): boolean {
   return statSync(root).isDirectory() && readdirSync(root).every((name) => nothing.includes(name));
 }
 
-/** `fill` durably writes everything under `member`. If it throws, nothing is left behind. */
+/** `fill` durably writes everything under `member`. If it throws or a signal ends it, nothing is left behind. */
 export async function createMemberDir<T>(
   { root, unfinished, walDir }: MemberDirs,
   fill: (dir: DataDir) => Promise<T>,
 ): Promise<T> {
-  const undo = [root, ...(walDir === undefined ? [] : [walDir])].map(prepareUndo);
+  const removals = [root, ...(walDir === undefined ? [] : [walDir])].map(prepareUndo);
   const lock = await lockDataDir(root);
   const staging = dataDir(`${root}/${unfinished}`);
+  const undo = (): void => {
+    removeTree(staging.root);
+    for (const remove of removals) remove();
+  };
   try {
-    rmSync(staging.root, { recursive: true, force: true });
-    const made = await fill(walDir === undefined ? staging : { ...staging, wal: walDir });
+    removeTree(staging.root);
+    const made = await withCleanUpOnExit(undo, () =>
+      fill(walDir === undefined ? staging : { ...staging, wal: walDir }),
+    );
     const disk = createNodeDisk();
     disk.syncDir(`${staging.root}/member`);
     disk.rename(`${staging.root}/member`, `${root}/member`);
@@ -40,9 +48,9 @@ export async function createMemberDir<T>(
     await lock.release();
     return made;
   } catch (error) {
-    rmSync(staging.root, { recursive: true, force: true });
+    removeTree(staging.root);
     await lock.release();
-    for (const remove of undo) remove();
+    for (const remove of removals) remove();
     throw error;
   }
 }
@@ -53,7 +61,7 @@ function prepareUndo(path: string): () => void {
   for (let at = resolve(path); !existsSync(at) && at !== dirname(at); at = dirname(at)) missing.push(at);
   return () => {
     const [own, ...parents] = missing;
-    if (own !== undefined) rmSync(own, { recursive: true, force: true });
+    if (own !== undefined) removeTree(own);
     // Another process may have put something there meanwhile.
     for (const parent of parents) if (existsSync(parent) && readdirSync(parent).length === 0) rmdirSync(parent);
   };

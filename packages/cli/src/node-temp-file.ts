@@ -1,15 +1,29 @@
 /** Temporary files and folders, also where the system's temporary directory is read-only, as in many containers. */
-import { mkdtempSync, openSync, unlinkSync } from "node:fs";
+import { mkdtempSync, openSync, rmSync, unlinkSync } from "node:fs";
 import { resolve } from "node:path";
+import { withCleanUpOnExit } from "./node-termination.ts";
 
 /** The directories to try, in order. A container's working directory is usually its volume. */
 export function tempDirs(): string[] {
   return [process.getBuiltinModule("node:os").tmpdir(), "."];
 }
 
-/** Creates a folder in the first of `tempDirs` that allows it, or in `lastResort`. @throws the error of the first */
-export function makeTempFolder(lastResort: string): string {
-  return inFirst([...tempDirs(), lastResort], (prefix) => mkdtempSync(prefix));
+/**
+ * Gives `use` a folder in the first of `tempDirs` that allows it, or in `lastResort`, and removes it afterwards.
+ * @throws the error of the first
+ */
+export async function inTempFolder<T>(lastResort: string, use: (folder: string) => Promise<T>): Promise<T> {
+  let folder: string | undefined;
+  const remove = (): void => void (folder && removeTree(folder));
+  return withCleanUpOnExit(remove, () => {
+    folder = inFirst([...tempDirs(), lastResort], (prefix) => mkdtempSync(prefix));
+    return use(folder).finally(remove);
+  });
+}
+
+/** A thread may still be creating files in it. */
+export function removeTree(path: string): void {
+  rmSync(path, { recursive: true, force: true, maxRetries: 3 });
 }
 
 /**

@@ -20,14 +20,14 @@ async function main(args: readonly string[]): Promise<number> {
     return EXIT_USAGE;
   }
   const logger = createStderrLogger(`member ${options.id}`);
-  let member: Member;
+  let member: Member | undefined;
+  stopOnSignals(() => member);
   try {
     member = await startMember(options, { logger, trace: createTracePoints() });
   } catch (error) {
     process.stderr.write(`raftexample: ${messageOf(error)}\n`);
     return EXIT_FAILED;
   }
-  stopOnSignals(member);
   const end = await member.ended;
   if (end.kind === "failed") {
     process.stderr.write(`raftexample: ${messageOf(end.error)}\n`);
@@ -41,12 +41,13 @@ async function main(args: readonly string[]): Promise<number> {
   return 0;
 }
 
-/** The first signal stops gracefully, the second at once. */
-function stopOnSignals(member: Member): void {
+/** The first signal stops gracefully, the second at once. So does one during the start. */
+function stopOnSignals(started: () => Member | undefined): void {
   let isStopping = false;
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.on(signal, () => {
-      if (isStopping) process.exit(EXIT_FAILED);
+      const member = started();
+      if (isStopping || member === undefined) process.exit(EXIT_FAILED);
       isStopping = true;
       member.stop();
     });

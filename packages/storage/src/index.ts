@@ -62,6 +62,7 @@ export { createNodeDisk } from "./node-disk.ts";
 export { checkRoomFor, freeBytes, freeBytesNow } from "./node-disk-room.ts";
 export { nearestExisting, renameDurably, syncPath } from "./node-files.ts";
 export { type DataDirLock, lockDataDir } from "./node-lock.ts";
+export { startThread } from "./node-start-thread.ts";
 export { type StorageThreadOptions, startStorageThread } from "./node-storage-thread.ts";
 export { type LogSource, openLogSource, readStoredLog, type StoredLog } from "./node-stored-log.ts";
 export { threadArgv } from "./node-thread-argv.ts";

@@ -1,6 +1,6 @@
 /** The owner's side of the storage thread: starts it, passes on requests and replies, and settles promises. */
 
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import type { Cancel, Logger } from "@quorate/base";
 import { AppendSlot } from "./append-slot.ts";
 import type { DataDir } from "./data-dir.ts";
@@ -9,7 +9,7 @@ import { StorageError, type StorageErrorCode } from "./errors.ts";
 import { LogRequests } from "./log-requests.ts";
 import type { Restored } from "./member-storage.ts";
 import { useNativeCrc32c } from "./node-crc32c.ts";
-import { threadArgv } from "./node-thread-argv.ts";
+import { startThread } from "./node-start-thread.ts";
 import type { LogObserver } from "./observer.ts";
 import type { DoneReply, StorageReply, StorageRequest, StorageThreadInit } from "./storage-protocol.ts";
 import { SEGMENT_SIZE_BYTES } from "./wal/segment.ts";
@@ -44,9 +44,8 @@ export function startStorageThread(options: StorageThreadOptions): Promise<Durab
     signal,
     slot: new AppendSlot().memory,
   };
-  const worker = new Worker(new URL("./node-storage-worker-main.js", import.meta.url), {
+  const worker = startThread(new URL("./node-storage-worker-main.js", import.meta.url), {
     workerData: init,
-    ...threadArgv(),
   });
   return new StorageThread(worker, init, options).opened();
 }

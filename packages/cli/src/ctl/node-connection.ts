@@ -52,8 +52,10 @@ export async function connectOrExplain(options: Options): Promise<Client> {
     if (problems.size === new Set(options.endpoints).size && options.connectTimeoutMs === undefined) allDown.abort();
   };
   try {
-    return await connect({ ...options, onEndpointChange, signal: allDown.signal });
+    const signal = AbortSignal.any([allDown.signal, ...(options.signal ? [options.signal] : [])]);
+    return await connect({ ...options, onEndpointChange, signal });
   } catch (error) {
+    options.signal?.throwIfAborted();
     if (hasCode(error, "InvalidArgument"))
       throw usageError(error.message.replaceAll(/tls\.(ca|cert|key)\b/g, (_, name: string) => TLS_FLAGS[name]!));
     if (!hasCode(error, "Aborted") && !(hasCode(error, "Unavailable") && problems.size > 0)) throw error;

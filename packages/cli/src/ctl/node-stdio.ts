@@ -1,10 +1,8 @@
 /** The process's standard streams, its terminal and its signals, as a client command uses them. */
 import { messageOf } from "@quorate/base";
+import { SIGNAL_NUMBERS, type Signal } from "../node-termination.ts";
 import { Failure } from "./failure.ts";
 import type { Sink } from "./output.ts";
-
-const SIGNAL_NUMBERS = { SIGHUP: 1, SIGINT: 2, SIGTERM: 15 } as const;
-type Signal = keyof typeof SIGNAL_NUMBERS;
 
 /** A signal has ended the command, which exits as a shell would report it. */
 export class Interruption extends Failure {

@@ -2,7 +2,7 @@
  * `etcdutl defrag`: replaces a stopped member's database with a copy that has no free pages. The file keeps its format
  * and its owner, and the replacement is one rename, so an interrupted run loses nothing.
  */
-import { existsSync, lchownSync, readdirSync, statSync } from "node:fs";
+import { existsSync, lchownSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { formatBytes } from "@quorate/base";
@@ -22,7 +22,11 @@ import {
   openFileSource,
   openLmdbBackend,
 } from "@quorate/storage";
+import { withCleanUpOnExit } from "../node-termination.ts";
 import { checkCopy } from "../snapshot/node-saved-file.ts";
+
+/** The names under which the new LMDB file and the new bbolt file are written. */
+const UNFINISHED = /\.tmp-defragment|^tmp\d+-\d+-db$/;
 
 /** Returns a line that says what was done. @throws if a member uses the directory, or if it has no database. */
 export async function defragmentDirectory(root: string): Promise<string> {
@@ -46,12 +50,14 @@ export async function defragmentDirectory(root: string): Promise<string> {
 /** Root gives the new files to the owner of the old one, or the member could not open them. */
 async function replaceFile(file: string, rewrite: () => Promise<void>): Promise<string> {
   const { size, uid, gid } = statSync(file);
-  try {
-    await rewrite();
-  } finally {
-    if (process.geteuid?.() === 0 && uid !== 0)
-      for (const name of readdirSync(dirname(file))) lchownSync(join(dirname(file), name), uid, gid);
-  }
+  const folder = dirname(file);
+  const cleanUp = (): void => {
+    for (const name of readdirSync(folder)) {
+      if (UNFINISHED.test(name)) rmSync(join(folder, name), { force: true });
+      else if (process.geteuid?.() === 0 && uid !== 0) lchownSync(join(folder, name), uid, gid);
+    }
+  };
+  await withCleanUpOnExit(cleanUp, rewrite).finally(cleanUp);
   return `defragmented ${file} from ${formatBytes(size)} to ${formatBytes(statSync(file).size)}`;
 }
 

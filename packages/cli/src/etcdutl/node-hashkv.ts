@@ -1,11 +1,11 @@
 /** `etcdutl hashkv`: computes what a member on the same data would return for HashKV. It works on a temporary copy. */
-import { rmSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { unreachable } from "@quorate/base";
 import { type HashResult, openStore } from "@quorate/mvcc";
 import { dataDir } from "@quorate/storage";
 import { boxTable } from "../box-table.ts";
-import { makeTempFolder } from "../node-temp-file.ts";
+import { inTempFolder } from "../node-temp-file.ts";
 import { findMemberSource, readMember } from "../snapshot/node-member-source.ts";
 import { NO_POSITION, withReplayed } from "../snapshot/node-replay.ts";
 import { checkCopy, type Reporter, withFile } from "../snapshot/node-saved-file.ts";
@@ -15,15 +15,13 @@ export async function hashStoredKeys(path: string, revision: number, progress: R
   const file = statSync(path, { throwIfNoEntry: false })?.isDirectory() ? join(dataDir(path).snap, "db") : path;
   const member = findMemberSource(file);
   if (member === undefined) withFile(file, (source) => checkCopy(file, source, progress));
-  const dir = dataDir(makeTempFolder(member?.dir.root ?? dirname(file)));
-  try {
+  return inTempFolder(member?.dir.root ?? dirname(file), async (folder) => {
+    const dir = dataDir(folder);
     const source = member === undefined ? { image: file, replay: undefined } : await readMember(member, dir, progress);
     return await withReplayed(source, { dir, position: NO_POSITION }, progress, async (backend) =>
       openStore(backend).hashKv(revision).finish(),
     );
-  } finally {
-    rmSync(dir.root, { recursive: true, force: true });
-  }
+  });
 }
 
 export function hashLines({ hash, revision, compactRevision }: HashResult, format: StatusFormat): readonly string[] {

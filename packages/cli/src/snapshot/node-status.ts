@@ -1,8 +1,8 @@
 /** Finds the figures of `snapshot status`: those of the file, or of the member that the file is only a copy of. */
-import { existsSync, rmSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { BboltImage, type DataDir, dataDir } from "@quorate/storage";
 import { saveImage } from "../node-member-image.ts";
-import { makeTempFolder } from "../node-temp-file.ts";
+import { inTempFolder } from "../node-temp-file.ts";
 import { findMemberSource, type MemberSource, readMember } from "./node-member-source.ts";
 import { commit, NO_POSITION, type Source, withReplayed } from "./node-replay.ts";
 import { checkCopy, type Reporter, withFile } from "./node-saved-file.ts";
@@ -22,12 +22,10 @@ async function statusOfMember(member: MemberSource, progress: Reporter): Promise
   const hasCopy = existsSync(file);
   progress.say(hasCopy ? `Warning: ${data}` : `Warning: ${file} does not exist: ${data}`);
   if (hasCopy) withFile(file, (source) => checkCopy(file, source, progress));
-  const staging = dataDir(makeTempFolder(member.dir.root));
-  try {
+  return inTempFolder(member.dir.root, async (folder) => {
+    const staging = dataDir(folder);
     return statusOfFile(await imageOf(await readMember(member, staging, progress), staging, progress));
-  } finally {
-    rmSync(staging.root, { recursive: true, force: true });
-  }
+  });
 }
 
 /** Returns a bbolt file that includes the replayed changes. */

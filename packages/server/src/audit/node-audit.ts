@@ -2,11 +2,11 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import { AuditLog, type AuditRule, type AuditSink } from "@quorate/api";
 import { type Logger, messageOf, StartError } from "@quorate/base";
 import { nodeTimers } from "@quorate/http";
-import { threadArgv } from "@quorate/storage";
+import { startThread } from "@quorate/storage";
 import { readRuleFile } from "../config/file/node-rule-file.ts";
 import type { AuditConfig } from "./audit-config.ts";
 import type { AuditThreadData, AuditThreadReport, AuditThreadRequest } from "./node-audit-worker-main.ts";
@@ -22,7 +22,7 @@ export type OpenedAudit = { readonly log: AuditLog; readonly close: (revision?: 
 export async function openAudit(config: AuditConfig, member: string, logger: Logger): Promise<OpenedAudit> {
   const { path, rotation, isStrict } = config;
   const rules = loadPolicy(config);
-  const worker = await startThread({ path, rotation, syncs: isStrict });
+  const worker = await startWriter({ path, rotation, syncs: isStrict });
   const log = new AuditLog(
     { member, runId: randomBytes(RUN_ID_BYTES).toString("hex"), rules, isStrict },
     {
@@ -55,10 +55,10 @@ function loadPolicy({ policy }: AuditConfig): readonly AuditRule[] {
   return policy.loaded.rules;
 }
 
-async function startThread(workerData: AuditThreadData): Promise<Worker> {
+async function startWriter(workerData: AuditThreadData): Promise<Worker> {
   // Node makes a socket non-blocking when it creates the stream for it.
   if (workerData.path === "-") void process.stdout;
-  const worker = new Worker(new URL("./node-audit-worker-main.js", import.meta.url), { workerData, ...threadArgv() });
+  const worker = startThread(new URL("./node-audit-worker-main.js", import.meta.url), { workerData });
   try {
     await once(worker, "message");
     return worker;

@@ -12,11 +12,10 @@
  */
 
 import { dirname } from "node:path";
-import { Worker } from "node:worker_threads";
 import { unreachable } from "@quorate/base";
 import { StorageError } from "../errors.ts";
 import { renameDurably } from "../node-files.ts";
-import { threadArgv } from "../node-thread-argv.ts";
+import { startThread } from "../node-start-thread.ts";
 import type { Imported, ImportOptions, ImportProgress, ImportReply } from "./import-protocol.ts";
 import { type LmdbBackend, type LmdbBackendOptions, openLmdbBackend } from "./node-lmdb-backend.ts";
 import { inspectLmdbFile, lmdbFailure } from "./node-lmdb-file.ts";
@@ -34,9 +33,8 @@ export function importImage(
   options: ImportOptions,
   onProgress: (progress: ImportProgress) => void = () => {},
 ): Promise<Imported> {
-  const worker = new Worker(new URL("./node-import-worker-main.js", import.meta.url), {
+  const worker = startThread(new URL("./node-import-worker-main.js", import.meta.url), {
     workerData: options,
-    ...threadArgv(),
   });
   return new Promise((resolve, reject) => {
     let settle = (): void =>

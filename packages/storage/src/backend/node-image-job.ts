@@ -3,10 +3,10 @@
  * however slow the consumer is.
  */
 
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import { assert, RingQueue, unreachable } from "@quorate/base";
 import { StorageError } from "../errors.ts";
-import { threadArgv } from "../node-thread-argv.ts";
+import { startThread } from "../node-start-thread.ts";
 import type { ImageExport, ImageFormat, ImageJobInit, ImageReply, ImageRequest } from "./image-protocol.ts";
 import { lmdbFailure } from "./node-lmdb-file.ts";
 
@@ -45,9 +45,8 @@ export class ImageJob {
   constructor(init: ImageJobInit, maxIdleMs: number = MAX_IDLE_MS) {
     this.#file = init.file;
     this.#maxIdleMs = maxIdleMs;
-    this.#worker = new Worker(new URL("./node-image-worker-main.js", import.meta.url), {
+    this.#worker = startThread(new URL("./node-image-worker-main.js", import.meta.url), {
       workerData: init,
-      ...threadArgv(),
     });
     this.#worker.on("message", (reply: ImageReply) => this.#take(reply));
     this.#worker.on("error", (error) => this.#fail(lmdbFailure(init.file, "reading", error)));

@@ -1,9 +1,9 @@
 /** The owner's side of a writer thread. It fails at most once, and then it has ended. */
 
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import { unreachable } from "@quorate/base";
 import { StorageError } from "../errors.ts";
-import { threadArgv } from "../node-thread-argv.ts";
+import { startThread } from "../node-start-thread.ts";
 import type { BackendReply, BackendRequest, BackendStats, BackendWriterInit } from "./backend-protocol.ts";
 import type { Chunk } from "./change-log.ts";
 import { lmdbFailure } from "./node-lmdb-file.ts";
@@ -41,9 +41,8 @@ export class WriterThread {
     this.whenOpen = new Promise((resolve, reject) => {
       this.#settleOpen = { resolve, reject };
     });
-    this.#worker = new Worker(new URL("./node-backend-worker-main.js", import.meta.url), {
+    this.#worker = startThread(new URL("./node-backend-worker-main.js", import.meta.url), {
       workerData: init,
-      ...threadArgv(),
     });
     this.#worker.on("message", (reply: BackendReply) => this.#take(reply));
     this.#worker.on("error", (error) => this.#fail(lmdbFailure(init.file, "writing to", error)));
