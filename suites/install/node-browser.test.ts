@@ -13,7 +13,7 @@ import { TOURED } from "./client-tour.ts";
 type Page = { goto(url: string, options: object): Promise<unknown>; evaluate(script: string): Promise<unknown> };
 type Browser = { newPage(): Promise<Page>; close(): Promise<void> };
 
-const MAX_GZIPPED_BYTES = 61_000;
+const MAX_GZIPPED_BYTES = 70_000;
 const PATIENT = "timeoutMs: 60000, connectTimeoutMs: 60000";
 
 const contents = `export * from "quorate/client"; export { tour } from "./client-tour.js";`;

@@ -12,7 +12,7 @@
 import { type Cancel, messageOf } from "@quorate/base";
 import { ClusterService } from "@quorate/proto";
 import { classify } from "./failures.ts";
-import { type Identified, type Identity, identityOf, probe, UNKNOWN } from "./identity.ts";
+import { differ, type Identified, type Identity, identityOf, probe, UNKNOWN } from "./identity.ts";
 import type { Channel, Dial, Host, UnaryEnd } from "./ports.ts";
 import { backoffMs, ignore } from "./task.ts";
 
@@ -250,15 +250,15 @@ export class Endpoint<C extends Channel = Channel> {
     return channel;
   }
 
-  /** A member that lags keeps the connection for its renewals. Behind a load balancer, a new one may avoid it. */
-  #tryToReplace(stale: C): void {
+  /** Opens another connection, and moves to it if the member there is better. */
+  #tryToReplace(stale: C, isBetter: (response: Identified) => boolean): void {
     const nowMs = this.#deps.host.now();
     if (nowMs < this.#replaceFromMs) return;
     this.#replaceFromMs = nowMs + MAX_REDIAL_MS;
     try {
       const channel = this.#dial();
-      probe(channel, { knownId: 0n, timeoutMs: PROBE_TIMEOUT_MS, needsIdentity: false }, (end) => {
-        if (end.kind !== "ok" || end.response.isStale || stale !== this.#channel) return channel.close();
+      probe(channel, { knownId: 0n, timeoutMs: PROBE_TIMEOUT_MS, needsIdentity: this.#history.isDisputed() }, (end) => {
+        if (end.kind !== "ok" || !isBetter(end.response) || stale !== this.#channel) return channel.close();
         this.#channel = channel;
         stale.drain();
         this.#probed(channel, end, nowMs, PROBE_TIMEOUT_MS);
@@ -284,9 +284,14 @@ export class Endpoint<C extends Channel = Channel> {
     this.#identifiedAtMs = sentMs;
     this.#isReplica = response.isReplica === true;
     if (response.isHistoryPending) this.#ticksUntilIdentify = 0;
-    if (!response.isStale) return;
-    this.avoid();
-    this.#tryToReplace(channel);
+    if (response.isStale) {
+      this.avoid();
+      // A member that lags keeps the connection for its renewals. Behind a load balancer, a new one may avoid it.
+      this.#tryToReplace(channel, ({ isStale }) => !isStale);
+    } else if (this.#history.isDisputed()) {
+      // DNS may have had an old address, which belongs to a member of another cluster by now.
+      this.#tryToReplace(channel, (other) => differ(this.#identity, identityOf(other)));
+    }
   }
 
   #measured(roundTripMs: number): void {
