@@ -37,7 +37,8 @@ export function handlePeerRequest(deps: HandlerDeps, request: IncomingMessage, r
   response.on("error", () => response.destroy());
   request.on("error", () => request.destroy());
   if (path === PROBING_PATH) {
-    refuse(response, 200, probingBody(new Date()));
+    if (isForOther(deps, request)) refuse(response, 412, "to field mismatch\n");
+    else refuse(response, 200, probingBody(new Date()));
   } else if (path === PIPELINE_PATH) {
     if (admit(deps, "POST", request, response)) handlePipeline(deps, request, response).catch(failed(deps, response));
   } else if (path === SNAPSHOT_PATH) {
@@ -50,6 +51,11 @@ export function handlePeerRequest(deps: HandlerDeps, request: IncomingMessage, r
     return false;
   }
   return true;
+}
+
+/** etcd's probes name no addressee. */
+function isForOther({ identity }: HandlerDeps, { headers }: IncomingMessage): boolean {
+  return (idFromHex(one(headers, Header.RaftTo) ?? "") ?? identity.id) !== identity.id;
 }
 
 /** A GET asks whether the format is accepted, a POST sends a snapshot in it. An unknown format is an unknown path. */
@@ -181,6 +187,8 @@ async function handleSnapshot(deps: HandlerDeps, request: IncomingMessage, respo
         if (bytes.length === 0) continue;
         if (deps.snapshots === undefined)
           throw new RafthttpError("Refused", "this member takes no backend with a snapshot");
+        // Raft would refuse it too, but only after the whole backend has been stored.
+        if (body.message?.to !== deps.identity.id) throw new RafthttpError("Refused", "it is for another member");
         sink ??= await deps.snapshots.openSink(body.message?.snapshot?.metadata.index ?? 0);
         await sink.write(bytes);
       }

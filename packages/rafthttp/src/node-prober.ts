@@ -1,5 +1,6 @@
 /** Asks a peer for its time every few seconds, which shows the round trip and the drift of its clock. */
 import { type Logger, messageOf } from "@quorate/base";
+import { Header } from "./headers.ts";
 import { type Dialer, exchange } from "./node-request.ts";
 import type { Limits, PeerStats } from "./options.ts";
 import type { UrlPicker } from "./peer-state.ts";
@@ -13,6 +14,7 @@ const TELL_MS = 30_000;
 const MS = 1_000;
 
 export type ProberDeps = {
+  /** The peer's ID in hex. */
   readonly peerName: string;
   readonly picker: UrlPicker;
   readonly dialer: Dialer;
@@ -37,13 +39,13 @@ export class Prober {
   }
 
   #probe(): void {
-    const { picker, dialer, limits } = this.#deps;
+    const { picker, dialer, limits, peerName } = this.#deps;
     const startedAt = performance.now();
     const request = {
       method: "GET" as const,
       url: picker.pick(),
       path: PROBING_PATH,
-      headers: {},
+      headers: { [Header.RaftTo]: peerName },
       deadlineMs: Math.max(limits.probeMs, 3 * limits.dialTimeoutMs),
     };
     exchange(dialer, request).then(

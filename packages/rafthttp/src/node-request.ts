@@ -57,6 +57,7 @@ export function createDialer(
           : http.request({ ...placeOf(url), ...options, agent: own ? false : httpAgent });
       limitDial(request, isSecure, dialTimeoutMs);
       causes.watch(request, url);
+      closeIfRefused(request);
       return request;
     },
     close: () => {
@@ -64,6 +65,16 @@ export function createDialer(
       secure?.close();
     },
   };
+}
+
+/**
+ * After a 412 or a 503, the host may have been another than the intended one, because DNS had an old address. The next
+ * request must resolve the name again, which it would never do while retries keep this connection in use.
+ */
+function closeIfRefused(request: http.ClientRequest): void {
+  request.prependListener("response", ({ statusCode }) => {
+    if (statusCode === 412 || statusCode === 503) request.shouldKeepAlive = false;
+  });
 }
 
 /** A peer's address: the path of a Unix socket, or a host. */
