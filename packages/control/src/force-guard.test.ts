@@ -15,7 +15,14 @@ function membersOf(letters: string): ClusterMember[] {
   });
 }
 
-type Given = { lists?: string; status?: number; cluster?: string; forcedIndex?: number; otherUrls?: string[] };
+type Given = {
+  responder?: string;
+  lists?: string;
+  status?: number;
+  cluster?: string;
+  forcedIndex?: number;
+  otherUrls?: string[];
+};
 
 /** Returns the members that the refusal names, "left" or "proceeds". */
 function verdict(inLog: string, up: string, given: Given = {}): string {
@@ -28,7 +35,11 @@ function verdict(inLog: string, up: string, given: Given = {}): string {
   });
   const body = encodeUtf8(`[${membersOf(lists).map((member) => formatMember(member))}]`);
   const get: PeerGet = ({ url }, done) =>
-    done(up.includes(url) ? { status, body, headers: { "x-etcd-cluster-id": cluster } } : undefined);
+    done(
+      up.includes(url)
+        ? { status, body, headers: { "x-etcd-cluster-id": cluster, "x-quorate-responder": given.responder } }
+        : undefined,
+    );
   const label = { clusterId: 0xc1n, memberId: 97n, history: UNMARKED };
   let result = "";
   checkForcedStart(
@@ -47,6 +58,8 @@ describe("control/force-guard", () => {
     ["nobody responds", ["abc", ""], "proceeds"],
     ["this member and one of three respond", ["abc", "c"], "c"],
     ["two of five are no quorum", ["abcde", "b"], "proceeds"],
+    ["one member responds at two URLs", ["abcde", "bc", { responder: "62" }], "proceeds"],
+    ["a member responds at the URL of another", ["abc", "c", { responder: "62" }], "b"],
     ["half of the voters are no quorum", ["abcd", "b"], "proceeds"],
     ["a learner does not count", ["abcD", "d"], "proceeds"],
     ["this member does not count as a learner", ["Abcd", "b"], "proceeds"],

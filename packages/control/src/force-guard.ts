@@ -8,6 +8,7 @@ import { decodeUtf8 } from "@quorate/proto";
 import { gather } from "./gather.ts";
 import { formatLabel, HISTORY_HEADER, type HistoryLabel } from "./history/label.ts";
 import { membershipAfter, votersInLog } from "./log-membership.ts";
+import { responderOf } from "./peer-request.ts";
 import type { PeerGet } from "./ports.ts";
 import { type StoredLog, urlsInLog } from "./repair/stored-log.ts";
 
@@ -27,8 +28,10 @@ export type ForcedStart = {
 };
 
 type MemberList = readonly ClusterMember[];
-/** For each peer URL that was asked, the list of the member there, if it belongs to this cluster and history. */
-type Responses = ReadonlyMap<string, MemberList | undefined>;
+/** `responder` is undefined if the member does not name itself. */
+type Listing = { readonly responder: bigint | undefined; readonly list: MemberList };
+/** For each peer URL that was asked, the response of the member there, if it belongs to this cluster and history. */
+type Responses = ReadonlyMap<string, Listing | undefined>;
 
 /** Calls back with the reason to exit, or with undefined if the member may continue alone. */
 export function checkForcedStart(
@@ -69,27 +72,35 @@ function askNew(
   done: (all: Responses) => void,
 ): void {
   const headers = { [HISTORY_HEADER]: formatLabel(label) };
-  gather<string, readonly [string, MemberList | undefined]>(
+  gather<string, readonly [string, Listing | undefined]>(
     [...new Set(urls)].filter((url) => !before.has(url)),
     (url, replied) =>
       get({ url, path: "/members", headers, connectMs: CONNECT_MS, timeoutMs: TIMEOUT_MS }, (response) => {
         const isOurs =
           response?.status === 200 && idFromHex(String(response.headers["x-etcd-cluster-id"])) === label.clusterId;
-        replied([url, isOurs ? parseMembers(decodeUtf8(response.body) ?? "") : undefined]);
+        const list = isOurs ? parseMembers(decodeUtf8(response.body) ?? "") : undefined;
+        replied([url, response && list && { responder: responderOf(response), list }]);
       }),
     (replies) => done(new Map([...before, ...replies])),
   );
 }
 
 function listsIn(responses: Responses): MemberList[] {
-  return [...responses.values()].filter((list) => list !== undefined);
+  return [...responses.values()].flatMap((listing) => (listing === undefined ? [] : [listing.list]));
 }
 
 /** Returns the other members that respond, if they and this one include a majority of the voters; otherwise none. */
 function othersInQuorum(ownId: bigint, list: MemberList, responses: Responses): MemberList {
-  const up = list.filter(({ id, peerUrls }) => id === ownId || peerUrls.some((url) => responses.get(url)));
+  const up = list.filter((member) => member.id === ownId || hasResponded(member, responses));
   const voters = (members: MemberList): number => members.filter(({ isLearner }) => !isLearner).length;
   return 2 * voters(up) > voters(list) ? up.filter(({ id }) => id !== ownId) : [];
+}
+
+function hasResponded({ id, peerUrls }: ClusterMember, responses: Responses): boolean {
+  return [...responses].some(([url, listing]) => {
+    if (listing === undefined) return false;
+    return listing.responder === undefined ? peerUrls.includes(url) : listing.responder === id;
+  });
 }
 
 /** Covers a reboot of all machines, in which nobody responds yet. */

@@ -11,8 +11,8 @@ import { IGNORE_QUORUM_FLAG } from "./force-guard.ts";
 import { gather } from "./gather.ts";
 import type { HistoryLabel } from "./history/label.ts";
 import { type HistoryReply, survey } from "./history/survey.ts";
+import { requestPeer } from "./peer-request.ts";
 import type { PeerGet } from "./ports.ts";
-import { request } from "./repair/protocol.ts";
 
 /** A peer's port is closed for a moment between its claim and its service, so it is asked again after this time. */
 const REPEAT_MS = 500;
@@ -49,7 +49,7 @@ function findClaim({ label, members, get }: RivalSearch, done: Verdict): void {
   gather<ClusterMember, boolean>(
     members,
     ({ id, peerUrls }, replied) =>
-      request({ get }, peerUrls, { path: forceClaimPath(label.clusterId, id) }, (reply) =>
+      requestPeer(get, { id, peerUrls }, { path: forceClaimPath(label.clusterId, id) }, (reply) =>
         replied(reply?.status === 200),
       ),
     (claims) => {

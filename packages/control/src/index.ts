@@ -41,6 +41,7 @@ export { checkHistory, HISTORY_PATH, isOpenToOtherHistories } from "./history/su
 export { Founding, type FoundingVerdict } from "./join/founding.ts";
 export { type Admission, finishJoin, type JoinDeps, type JoinedMember, join } from "./join/join.ts";
 export { LEARNER_LEASE_SECONDS } from "./join/learner-lease.ts";
+export { describeNeighbour, withoutNeighbours } from "./join/neighbours.ts";
 export type { JoinRuntime } from "./join/ports.ts";
 export { confirmRemoval, type RemovedMember } from "./join/removal.ts";
 export { type MemberSet, nextShrinkStep, type ShrinkView, shrinkViewOf, surplusOf } from "./join/shrink.ts";
@@ -68,12 +69,15 @@ export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory-tuner.ts";
 export { NoSpaceDisarmer } from "./nospace/disarmer.ts";
 export { SPACE_PATH, type SpaceReport } from "./nospace/space-report.ts";
 export { PeerDistances, type PeerLimits, QUICK_REQUEST } from "./peer-distances.ts";
+export { MISDIRECTED, receptionOf } from "./peer-reception.ts";
+export { type AddressedRequest, type Addressee, type PeerAddress, requestPeer } from "./peer-request.ts";
 export {
   type ClusterPort,
   MEMORY_KINDS,
   type MemoryPort,
   type MemorySample,
   type PeerGet,
+  type PeerReply,
   type PeerResponse,
 } from "./ports.ts";
 export { divergenceReason, RepairMonitor } from "./repair/monitor.ts";
@@ -110,4 +114,9 @@ export { type BackupPoint, type RestorePlan, type Staged, startRevisionOf } from
 export { requireBackup } from "./restore/require-backup.ts";
 export { ServingPolicy } from "./serving/policy.ts";
 export { chooseSuccessor } from "./successor.ts";
-export { type ClusterVersion, claimVersion, runningClusterVersion, type VersionResponse } from "./version-claim.ts";
+export {
+  type ClusterVersion,
+  claimVersion,
+  runningClusterVersion,
+  type VersionResponse,
+} from "./version-claim.ts";

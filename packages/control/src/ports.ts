@@ -19,11 +19,14 @@ export type Peer = { readonly id: bigint; readonly isLearner: boolean };
 
 export type PeerResponse = { readonly status: number; readonly body: Uint8Array };
 
+/** The names of the headers are in lower case. */
+export type PeerReply = PeerResponse & { readonly headers: Readonly<Record<string, unknown>> };
+
 /** Sends a request to a peer URL. Calls back exactly once, with undefined if there is no response in time. */
 export type PeerGet = (
   request: {
     /** Default: GET. */
-    readonly method?: "POST";
+    readonly method?: "GET" | "POST";
     readonly url: string;
     readonly path: string;
     readonly headers?: Readonly<Record<string, string>>;
@@ -32,7 +35,7 @@ export type PeerGet = (
     readonly connectMs: number;
     readonly timeoutMs: number;
   },
-  done: (response: (PeerResponse & { readonly headers: Readonly<Record<string, unknown>> }) | undefined) => void,
+  done: (reply: PeerReply | undefined) => void,
 ) => void;
 
 export type ClusterPort = {

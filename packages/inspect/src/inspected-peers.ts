@@ -1,9 +1,9 @@
 /** Sends the requests of peer-endpoints.ts, and says why one has failed. */
 import { idToHex, latin1FromBytes, messageOf } from "@quorate/base";
-import { PROGRESS_REPORT_PATH, requestRepairState } from "@quorate/control";
+import { type AddressedRequest, type PeerReply, PROGRESS_REPORT_PATH, requestRepairState } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 import { Contact } from "@quorate/proto";
-import type { InspectedMember, PeerReply, PeerRequest, PeerRequests } from "./ports.ts";
+import type { InspectedMember, PeerRequests } from "./ports.ts";
 
 /** So that a member's other peer URLs get their turn. */
 const CONNECT_MS = 1_000;
@@ -13,14 +13,15 @@ const MAX_QUOTED_CHARACTERS = 200;
 export type NoResult = { readonly contact: Contact; readonly version: string; readonly error: string };
 export type PeerResult<T> = { readonly value: T } | NoResult;
 
-export type Inquiry<T> = Pick<PeerRequest, "path" | "headers" | "body" | "timeoutMs"> & {
+export type Inquiry<T> = Pick<AddressedRequest, "path" | "headers" | "body"> & {
+  readonly timeoutMs: number;
   /** May throw. */
   readonly decode: (reply: PeerReply) => T;
 };
 
 export type PeersDeps = {
   readonly peerClient: PeerRequests;
-  readonly askVersion: (urls: readonly string[], timeoutMs: number) => Promise<{ readonly server: string } | undefined>;
+  readonly askVersion: (peer: ClusterMember, timeoutMs: number) => Promise<{ readonly server: string } | undefined>;
 };
 
 export class InspectedPeers {
@@ -72,10 +73,14 @@ export class InspectedPeers {
     this.#repairs.set(id, known);
     if (known.isAsking) return known.isRepairing;
     known.isAsking = true;
-    requestRepairState({ get: this.#deps.peerClient.get, clusterId: this.#server.clusterId }, peerUrls, (reply) => {
-      known.isAsking = false;
-      known.isRepairing = typeof reply === "object" && reply.health === "repairing";
-    });
+    requestRepairState(
+      { get: this.#deps.peerClient.get, clusterId: this.#server.clusterId },
+      { id, peerUrls },
+      (reply) => {
+        known.isAsking = false;
+        known.isRepairing = typeof reply === "object" && reply.health === "repairing";
+      },
+    );
     return known.isRepairing;
   }
 
@@ -84,7 +89,7 @@ export class InspectedPeers {
     // Every release of Quorate has this endpoint, and etcd does not.
     const path = `${PROGRESS_REPORT_PATH}${idToHex(this.#server.memberId)}`;
     const [versions, reply] = await Promise.all([
-      this.#deps.askVersion(peer.peerUrls, timeoutMs),
+      this.#deps.askVersion(peer, timeoutMs),
       this.#send(peer, { method: "GET", path, timeoutMs }),
     ]);
     if (versions === undefined || reply === undefined) return unreachable("its peer port did not respond in time");
@@ -97,15 +102,8 @@ export class InspectedPeers {
     return result;
   }
 
-  async #send(
-    { peerUrls }: ClusterMember,
-    request: Omit<PeerRequest, "url" | "connectMs">,
-  ): Promise<PeerReply | undefined> {
-    for (const url of peerUrls) {
-      const reply = await this.#deps.peerClient.ask({ ...request, url, connectMs: CONNECT_MS });
-      if (reply !== undefined) return reply;
-    }
-    return undefined;
+  #send(peer: ClusterMember, request: AddressedRequest): Promise<PeerReply | undefined> {
+    return this.#deps.peerClient.askPeer(peer, { ...request, connectMs: CONNECT_MS });
   }
 }
 

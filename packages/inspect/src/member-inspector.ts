@@ -1,6 +1,7 @@
 /** The work of the Dashboard service, and this member's side of it on the peer port. */
 import { type AskLoad, type Inspector, type MemberCall, newHeader, type Outcome, type Status } from "@quorate/api";
 import { idToHex, messageOf, StatusCode } from "@quorate/base";
+import type { PeerReply } from "@quorate/control";
 import { INSPECT_PATH } from "@quorate/fronts";
 import type { Caller } from "@quorate/host";
 import type { Handler } from "@quorate/http";
@@ -26,7 +27,7 @@ import {
 } from "./peer-endpoints.ts";
 import { loadAsker } from "./peer-load.ts";
 import { anyPeerAcceptsWrites } from "./peer-writes.ts";
-import type { InspectedMember, PeerReply } from "./ports.ts";
+import type { InspectedMember } from "./ports.ts";
 import { TraceRecorder } from "./trace-recorder.ts";
 import { traceWrite } from "./write-tracer.ts";
 

@@ -1,11 +1,12 @@
 /** Asks other members for their load, on behalf of a caller whose token they check again. */
 import type { AskLoad } from "@quorate/api";
 import { messageOf, StatusCode } from "@quorate/base";
+import type { PeerReply } from "@quorate/control";
 import { INSPECT_PATH } from "@quorate/fronts";
 import { decodeUtf8, LoadService, type MemberLoad } from "@quorate/proto";
 import { InspectedPeers, type PeersDeps } from "./inspected-peers.ts";
 import { STATUS_HEADER } from "./peer-endpoints.ts";
-import type { InspectedMember, PeerReply } from "./ports.ts";
+import type { InspectedMember } from "./ports.ts";
 
 const TIMEOUT_MS = 2_000;
 const { report } = LoadService;

@@ -1,7 +1,16 @@
 /** What an inspector needs of its member, and of the connections to the other members. */
-import type { EtcdServer, PeerResponse } from "@quorate/api";
+import type { EtcdServer } from "@quorate/api";
 import type { Timers } from "@quorate/base";
-import type { Controller, LeaderPolicy, PeerGet, RepairStatus, ServingPolicy } from "@quorate/control";
+import type {
+  AddressedRequest,
+  Controller,
+  LeaderPolicy,
+  PeerAddress,
+  PeerGet,
+  PeerReply,
+  RepairStatus,
+  ServingPolicy,
+} from "@quorate/control";
 import type { Waiter } from "@quorate/host";
 import type { Member } from "@quorate/member";
 
@@ -15,11 +24,8 @@ export type InspectedMember = EtcdServer & {
   readonly housekeeping: Pick<Timers, "every">;
 };
 
-export type PeerRequest = Omit<Parameters<PeerGet>[0], "method"> & { readonly method: "GET" | "POST" };
-export type PeerReply = PeerResponse & { readonly headers: Readonly<Record<string, unknown>> };
-
 export type PeerRequests = {
   /** Resolves to undefined if the request fails or times out. */
-  ask(request: PeerRequest): Promise<PeerReply | undefined>;
+  askPeer(peer: PeerAddress, request: AddressedRequest): Promise<PeerReply | undefined>;
   readonly get: PeerGet;
 };

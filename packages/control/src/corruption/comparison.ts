@@ -5,6 +5,7 @@ import { type ClusterMember, withoutOtherReplicas } from "@quorate/machine";
 import type { HashResult } from "@quorate/mvcc";
 import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
 import { gather } from "../gather.ts";
+import type { PeerAddress } from "../peer-request.ts";
 import type { Log, LogFields, PeerGet } from "../ports.ts";
 import {
   LONGEST_HASH_MS,
@@ -59,7 +60,7 @@ export function compareHashes(
     if (peer === undefined) return done({ revision, hashes, ...coverageOf(server, hashes), slowestMs });
     if (peer.id === server.memberId || server.activeSince(peer.id) === undefined) return next(rest, slowestMs);
     const startedMs = server.now();
-    requestMatchingHash({ get, clusterId: server.clusterId, timeoutMs }, own, peer.peerUrls, (hash) => {
+    requestMatchingHash({ get, clusterId: server.clusterId, timeoutMs }, own, peer, (hash) => {
       if (hash !== undefined) hashes.set(peer.id, hash);
       next(rest, Math.max(slowestMs, server.now() - startedMs));
     });
@@ -97,7 +98,7 @@ export function hashTogether(
   hashKv(server, asked, (own) => finish({ own }), failed);
   gather<ClusterMember, PeerHash>(
     peers,
-    ({ peerUrls }, hashed) => awaitPeerHash(deps, asked, peerUrls, hashed),
+    (peer, hashed) => awaitPeerHash(deps, asked, peer, hashed),
     (theirs) => finish({ theirs }),
   );
 }
@@ -105,11 +106,11 @@ export function hashTogether(
 function awaitPeerHash(
   { server, get }: CheckerDeps,
   revision: number,
-  urls: readonly string[],
+  peer: PeerAddress,
   done: (hash: PeerHash) => void,
 ): void {
   const ask = (attempt: number): void =>
-    requestPeerHash({ get, clusterId: server.clusterId, revision, timeoutMs: LONGEST_HASH_MS }, urls, (hash) => {
+    requestPeerHash({ get, clusterId: server.clusterId, revision, timeoutMs: LONGEST_HASH_MS }, peer, (hash) => {
       if (hash.kind !== "behind" || attempt === BEHIND.attempts) done(hash);
       else server.timers.after(BEHIND.pauseMs, () => ask(attempt + 1));
     });

@@ -46,7 +46,7 @@ export class DigestCheck {
     gather(
       connectedPeers(server),
       ({ id, peerUrls }, found: (match: Match | undefined) => void) =>
-        requestDigests(this.#deps, peerUrls, (reply) =>
+        requestDigests(this.#deps, { id, peerUrls }, (reply) =>
           found(typeof reply === "object" ? matchOf(id, own, reply) : undefined),
         ),
       (results) => {

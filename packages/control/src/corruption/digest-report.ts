@@ -3,8 +3,8 @@ import type { EtcdServer } from "@quorate/api";
 import { idToHex } from "@quorate/base";
 import type { CompactionDigest } from "@quorate/mvcc";
 import { decodeUtf8 } from "@quorate/proto";
+import { type PeerAddress, requestPeer } from "../peer-request.ts";
 import { fieldsOf, wholeOf } from "../repair/json-fields.ts";
-import { request } from "../repair/protocol.ts";
 import type { CheckerDeps } from "./comparison.ts";
 
 export const DIGESTS_PATH = "/quorate/digests";
@@ -25,10 +25,10 @@ export function digestReportOf({ clusterId, machine }: Pick<EtcdServer, "cluster
 /** Asks a peer for its report. A member of another cluster counts as silent. */
 export function requestDigests(
   deps: CheckerDeps,
-  urls: readonly string[],
+  peer: PeerAddress,
   done: (reply: DigestReport | "unsupported" | "silent") => void,
 ): void {
-  request(deps, urls, { path: DIGESTS_PATH }, (response) => {
+  requestPeer(deps.get, peer, { path: DIGESTS_PATH }, (response) => {
     if (response?.status === 404) return done("unsupported");
     const { clusterId, revision, compactions } = fieldsOf(response?.status === 200 && decodeUtf8(response.body));
     if (clusterId !== idToHex(deps.server.clusterId) || !Array.isArray(compactions)) return done("silent");

@@ -59,7 +59,7 @@ export function initialCheck(
     const ask = ({ id, peerUrls }: ClusterMember, differs: (result: boolean) => void): void => {
       const fields = { ...local, ...ownFields(own), "remote-peer-id": idToHex(id), "remote-peer-endpoints": peerUrls };
       const request = { get, clusterId, revision, timeoutMs };
-      requestPeerHash(request, peerUrls, (theirs) => {
+      requestPeerHash(request, { id, peerUrls }, (theirs) => {
         if (theirs.kind === "hashed" && theirs.compactRevision === own.compactRevision) hashes.set(id, theirs.hash);
         differs(isMismatch(own, theirs, logger, fields));
       });

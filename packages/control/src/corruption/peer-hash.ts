@@ -1,7 +1,7 @@
 /** Requests the hash of a peer's data at a revision from /members/hashkv, which etcd serves too. */
 import { idToHex } from "@quorate/base";
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
-import { QUICK_REQUEST } from "../peer-distances.ts";
+import { type PeerAddress, requestPeer } from "../peer-request.ts";
 import type { PeerGet } from "../ports.ts";
 
 /** The peer has to read all its data. This is etcd's timeout for any request. */
@@ -24,7 +24,7 @@ export type PeerHash =
   | { readonly kind: "unknown"; readonly why: string };
 
 /** Tries the peer's URLs in order, until one gives a definite response. */
-export function requestPeerHash(request: HashRequest, urls: readonly string[], done: (hash: PeerHash) => void): void {
+export function requestPeerHash(request: HashRequest, peer: PeerAddress, done: (hash: PeerHash) => void): void {
   const { get, revision, timeoutMs } = request;
   const clusterId = idToHex(request.clusterId);
   const body = encodeUtf8(JSON.stringify({ revision }));
@@ -36,13 +36,18 @@ export function requestPeerHash(request: HashRequest, urls: readonly string[], d
   };
   const next = ([url, ...rest]: readonly string[], last: PeerHash): void => {
     if (url === undefined || last.kind !== "unknown") return done(last);
-    get({ url, path: "/members/hashkv", headers, body, ...QUICK_REQUEST, timeoutMs }, (response) => {
-      const isForeign = response?.status === 200 && response.headers["x-etcd-cluster-id"] !== clusterId;
-      if (response === undefined || isForeign) next(rest, last);
-      else next(rest, parsePeerHash(response.status, decodeUtf8(response.body) ?? ""));
-    });
+    requestPeer(
+      get,
+      { id: peer.id, peerUrls: [url] },
+      { path: "/members/hashkv", headers, body, timeoutMs },
+      (response) => {
+        const isForeign = response?.status === 200 && response.headers["x-etcd-cluster-id"] !== clusterId;
+        if (response === undefined || isForeign) next(rest, last);
+        else next(rest, parsePeerHash(response.status, decodeUtf8(response.body) ?? ""));
+      },
+    );
   };
-  next(urls, { kind: "unknown", why: "no answer" });
+  next(peer.peerUrls, { kind: "unknown", why: "no answer" });
 }
 
 /** The rows that a hash covers. */
@@ -57,11 +62,11 @@ export function revisionToAsk({ revision, compactRevision }: HashScope): number 
 export function requestMatchingHash(
   request: Omit<HashRequest, "revision">,
   scope: HashScope,
-  urls: readonly string[],
+  peer: PeerAddress,
   done: (hash: number | undefined) => void,
 ): void {
   const revision = revisionToAsk(scope);
-  requestPeerHash({ ...request, revision }, urls, (theirs) => done(matchingHash(scope, revision, theirs)));
+  requestPeerHash({ ...request, revision }, peer, (theirs) => done(matchingHash(scope, revision, theirs)));
 }
 
 /** Returns a peer's hash if it covers the same rows. @param revision The one that the peer was asked for. */

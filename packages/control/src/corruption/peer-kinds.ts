@@ -8,7 +8,7 @@ import { idToHex, latin1FromBytes } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
 import { gather } from "../gather.ts";
 import { PROGRESS_REPORT_PATH, parseProgressReport } from "../lost-disk/peer-acks.ts";
-import { QUICK_REQUEST } from "../peer-distances.ts";
+import { requestPeer } from "../peer-request.ts";
 import { type CheckerDeps, comparedMembers } from "./comparison.ts";
 import { requestDigests } from "./digest-report.ts";
 
@@ -76,17 +76,13 @@ export class PeerKinds {
     if (activeSince === undefined || activeSince === before?.activeSince) return done(before);
     // etcd has no such endpoint.
     const path = `${PROGRESS_REPORT_PATH}${idToHex(server.memberId)}`;
-    const next = ([url, ...rest]: readonly string[]): void => {
-      if (url === undefined) return done(before);
-      get({ url, path, ...QUICK_REQUEST }, (response) => {
-        if (response === undefined) return next(rest);
-        const isQuorate = response.status === 200 && parseProgressReport(latin1FromBytes(response.body)) !== undefined;
-        if (!isQuorate) return done({ id, kind: "etcd", hasDigests: false, activeSince });
-        requestDigests(this.#deps, [url], (reply) =>
-          done(reply === "silent" ? before : { id, kind: "quorate", hasDigests: reply !== "unsupported", activeSince }),
-        );
-      });
-    };
-    next(peerUrls);
+    requestPeer(get, { id, peerUrls }, { path }, (response) => {
+      if (response === undefined) return done(before);
+      const isQuorate = response.status === 200 && parseProgressReport(latin1FromBytes(response.body)) !== undefined;
+      if (!isQuorate) return done({ id, kind: "etcd", hasDigests: false, activeSince });
+      requestDigests(this.#deps, { id, peerUrls }, (reply) =>
+        done(reply === "silent" ? before : { id, kind: "quorate", hasDigests: reply !== "unsupported", activeSince }),
+      );
+    });
   }
 }

@@ -72,11 +72,17 @@ describe("control/history/label", () => {
 
 describe("control/history/survey", () => {
   /** The message for member 1 of history 1, or undefined. A peer without a record is down. */
-  function check(peers, dataDir = "/theirs") {
+  function check(peers, dataDir = "/theirs", responder = undefined) {
     const members = [UNMARKED, ...peers].map((_, i) => newMember({ id: BigInt(i + 1), peerUrls: [`${i + 1}`] }));
     const get = ({ url }, done) => {
       const history = peers[Number(url) - 2];
-      done(history && { status: 200, body: encodeUtf8(formatReport({ label: label(BigInt(url), history), dataDir })) });
+      done(
+        history && {
+          status: 200,
+          headers: {},
+          body: encodeUtf8(formatReport({ label: label(responder ?? BigInt(url), history), dataDir })),
+        },
+      );
     };
     const verdicts = [];
     const own = { label: label(1n, known(1n, { holders: [2n, 3n] })), dataDir: "/own", members, isBlank: false };
@@ -90,6 +96,10 @@ describe("control/history/survey", () => {
     assert.equal(check([known(2n), known(2n), undefined, undefined]), undefined);
     assert.match(check([known(2n), known(2n)]), /^\/own holds history 1 .* but \/theirs .* holds history 2 /);
     assert.match(check([known(2n)]), /holds history 2/);
+  });
+
+  it("counts a member of another history once, at however many URLs it responds", () => {
+    assert.equal(check([known(2n), known(2n)], "/theirs", 2n), undefined);
   });
 
   it("stays beside peers that have lost their disks", () => {
@@ -139,7 +149,7 @@ describe("control/history/keeper", () => {
         const history = world.peers.get(BigInt(url));
         const { ids, ...extras } = world.extras;
         const report = { label: { ...label(BigInt(url), history), ...ids }, isStored: true, ...extras };
-        done(history && { status: 200, body: encodeUtf8(formatReport(report)) });
+        done(history && { status: 200, headers: {}, body: encodeUtf8(formatReport(report)) });
       },
       onRefused: ({ code }) => world.refusals.push(code),
     });

@@ -8,9 +8,10 @@ import { type ClusterMember, isStarted } from "@quorate/machine";
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
 import { gather } from "../gather.ts";
 import { alreadyBootstrapped, othersWereRestored } from "../lost-disk/guard.ts";
+import { requestPeer } from "../peer-request.ts";
 import type { PeerGet } from "../ports.ts";
 import { fieldsOf, textsOf } from "../repair/json-fields.ts";
-import { REPAIR_PATH, request } from "../repair/protocol.ts";
+import { REPAIR_PATH } from "../repair/protocol.ts";
 import { conflicts, formatLabel, type HistoryLabel, lacksStoredId, parseLabel } from "./label.ts";
 import { describeHistory, type HistoryRecord } from "./record.ts";
 
@@ -80,7 +81,7 @@ export function survey(own: Surveyor, get: PeerGet, isClaiming: boolean, done: (
   const { label, members } = own;
   const body = encodeUtf8(JSON.stringify({ label: formatLabel(label), hasServed: hasServed(own), isClaiming }));
   const ask = (peer: ClusterMember, replied: (reply: HistoryReply) => void): void =>
-    request({ get }, peer.peerUrls, { method: "POST", path: HISTORY_PATH, body }, (response) => {
+    requestPeer(get, peer, { method: "POST", path: HISTORY_PATH, body, acceptsOthers: true }, (response) => {
       if (response?.status === 404) return replied({ peer, report: "unsupported" });
       const report = response?.status === 200 ? parseReport(decodeUtf8(response.body)) : undefined;
       const occupant = report?.label.clusterId === label.clusterId ? undefined : report;
@@ -171,10 +172,19 @@ function refusalBeside(own: Surveyor, foreign: readonly ForeignPeer[]): StartErr
     history.kind === "known" ? theirs.history.kind === "known" : !isEmptyStart(theirs.history),
   );
   const voters = members.filter(({ isLearner }) => !isLearner).length;
-  const lost = staying.filter(({ peer }) => !peer.isLearner).length;
+  const lost = countVoters(members, staying);
   const lacksQuorum = (lost > 0 && 2 * (voters - lost) <= voters) || staying.some(({ report }) => report.isStranger);
   if (isBlank ? staying.length === 0 : !lacksQuorum) return undefined;
   return otherHistory(own, foreign);
+}
+
+/** A member may respond at the URLs of others too. It counts once, and in its own role if it is listed. */
+function countVoters(members: readonly ClusterMember[], foreign: readonly ForeignPeer[]): number {
+  const ids = foreign.flatMap(({ peer, report: { label } }) => {
+    const { isLearner } = members.find(({ id }) => id === label.memberId) ?? peer;
+    return isLearner ? [] : label.memberId;
+  });
+  return new Set(ids).size;
 }
 
 function otherHistory(own: Surveyor, foreign: readonly ForeignPeer[]): StartError {

@@ -6,7 +6,7 @@ import { formatProgressReport, type PeerProgressReport, PROGRESS_REPORT_PATH } f
 import { Founding, type FoundingVerdict } from "./founding.ts";
 import type { CallResult } from "./ports.ts";
 
-const MEMBERS = [1n, 2n, 3n].map((id) => ({ id, peerUrls: [] }));
+const MEMBERS = [1n, 2n, 3n].map((id) => ({ id, peerUrls: [String(id)] }));
 const BOOTSTRAPPED: PeerProgressReport = {
   ...{ voteTerm: 0, vote: 0n, acknowledgedTerm: 0, acknowledgedIndex: 0, ledCommit: 0 },
   ...{ lastIndex: 3, isRestored: false },
@@ -21,11 +21,12 @@ class World {
     const founding = new Founding({
       ...{ id, clusterId, members: MEMBERS, now: () => 0, logger: silentLogger, timers: { after: () => () => {} } },
       call: (_method, _request, done) => done(this.list as CallResult<never>),
-      get: (to, path, done) => {
-        const peer = this.peers.get(to.id);
-        if (peer instanceof Founding) return done({ status: peer.serve(path) ? 200 : 503, body: encodeUtf8("") });
+      get: ({ url, path }, done) => {
+        const peer = this.peers.get(BigInt(url));
+        if (peer instanceof Founding)
+          return done({ status: peer.serve(path) ? 200 : 503, headers: {}, body: encodeUtf8("") });
         const isReport = path.startsWith(PROGRESS_REPORT_PATH);
-        done(peer && { status: isReport ? 200 : 404, body: encodeUtf8(formatProgressReport(peer)) });
+        done(peer && { status: isReport ? 200 : 404, headers: {}, body: encodeUtf8(formatProgressReport(peer)) });
       },
     });
     this.peers.set(id, founding);

@@ -10,8 +10,9 @@
 import { idToHex } from "@quorate/base";
 import { ClusterService, decodeUtf8 } from "@quorate/proto";
 import { gather } from "../gather.ts";
-import type { LostDiskDeps, PeerAddress } from "../lost-disk/guard.ts";
+import type { LostDiskDeps } from "../lost-disk/guard.ts";
 import { PROGRESS_REPORT_PATH, parseProgressReport } from "../lost-disk/peer-acks.ts";
+import { type PeerAddress, requestPeer } from "../peer-request.ts";
 import type { PeerResponse } from "../ports.ts";
 import { isDenied, type JoinRuntime } from "./ports.ts";
 import { retrier } from "./retry.ts";
@@ -66,10 +67,11 @@ export class Founding {
       if (isBlank) this.#unconfirmed.delete(peer);
       done();
     };
-    get(peer, this.#pathFrom(id), (waiting) => {
+    requestPeer(get, peer, { path: this.#pathFrom(id) }, (waiting) => {
       if (waiting?.status === 200) return finish(true);
       // It may have bootstrapped before this process started.
-      get(peer, `${PROGRESS_REPORT_PATH}${idToHex(id)}`, (response) => finish(showsBlankLog(response, members.length)));
+      const path = `${PROGRESS_REPORT_PATH}${idToHex(id)}`;
+      requestPeer(get, peer, { path }, (response) => finish(showsBlankLog(response, members.length)));
     });
   }
 

@@ -48,8 +48,9 @@ function restart(last: Entry): string | undefined {
   tracker.note(newMessage({ type: MessageType.MsgApp, from: SELF, term: TERM, commit: 12 }));
   const deps: LostDiskDeps = {
     id: SELF,
-    members: [{ id: A, peerUrls: [] }],
-    get: (_peer, _path, done) => done({ status: 200, body: encodeUtf8(formatProgressReport(tracker.reportOn(SELF))) }),
+    members: [{ id: A, peerUrls: ["a"] }],
+    get: (_request, done) =>
+      done({ status: 200, headers: {}, body: encodeUtf8(formatProgressReport(tracker.reportOn(SELF))) }),
   };
   const verdicts: (string | undefined)[] = [];
   checkRestart(deps, memberStart(log, { backend, machine }, undefined), "/data", (refusal) =>

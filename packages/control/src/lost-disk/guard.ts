@@ -3,12 +3,13 @@
  * if its disk has less. If no peer responds, as in a new cluster or after all members were down, the member starts.
  */
 import { idToHex, REPLACE_MEMBER, StartError } from "@quorate/base";
-import { type ClusterMember, parseMembers } from "@quorate/machine";
+import { parseMembers } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
 import { decodeUtf8 } from "@quorate/proto";
 import type { Storage as RaftStorage } from "@quorate/raft";
 import { membershipAfter } from "../log-membership.ts";
-import type { PeerResponse } from "../ports.ts";
+import { type PeerAddress, requestPeer, responderOf } from "../peer-request.ts";
+import type { PeerGet } from "../ports.ts";
 import { BlankLogGate } from "./blank-log-gate.ts";
 import {
   checkLogRegression,
@@ -19,15 +20,12 @@ import {
   parseProgressReport,
 } from "./peer-acks.ts";
 
-export type PeerAddress = Pick<ClusterMember, "id" | "peerUrls">;
-
 export type LostDiskDeps = {
   /** Identifies the member that is starting. */
   readonly id: bigint;
   /** The members that it knows. May include itself. */
   readonly members: readonly PeerAddress[];
-  /** Sends a GET to a peer. Calls back exactly once, with undefined if there is no response. */
-  readonly get: (peer: PeerAddress, path: string, done: (response: PeerResponse | undefined) => void) => void;
+  readonly get: PeerGet;
 };
 
 /** The part of a member's start that the check of a restart reads. */
@@ -50,7 +48,7 @@ export function checkFirstStart(deps: LostDiskDeps, isFounder: boolean, done: Ve
   const empty: LogPosition = { id: deps.id, term: 0, vote: 0n, lastIndex: 0, voters: [] };
   askPeers(deps, true, (isPublished, reports) => {
     if (isPublished || checkLogRegression(empty, reports) !== undefined) return done(alreadyBootstrapped(deps.id));
-    done(isFounder ? checkNotRestored(reports) : undefined);
+    done(isFounder ? checkNotRestored([...reports.values()]) : undefined);
   });
 }
 
@@ -82,7 +80,7 @@ export function blankLogGateOf(
       if (isPublished) return done(alreadyBootstrapped(deps.id));
       // A running founder has its own first entries. A member that joins has none until it receives some.
       const isFounder = log.firstIndex() === 1 && log.lastIndex() > 0;
-      if (isFounder) askReports(one, (reports) => done(checkNotRestored(reports)));
+      if (isFounder) askReports(one, (reports) => done(checkNotRestored([reports.get(sender)])));
       else done(undefined);
     });
   };
@@ -116,8 +114,8 @@ function findRegression(id: bigint, { log, confState, backend }: RestartedLog, r
 }
 
 /** The first entries of a restored log and of a new one are equal, so raft would never notice the missing data. */
-function checkNotRestored(reports: Reports): StartError | undefined {
-  return [...reports.values()].some(({ isRestored }) => isRestored) ? othersWereRestored() : undefined;
+function checkNotRestored(reports: readonly (PeerProgressReport | undefined)[]): StartError | undefined {
+  return reports.some((report) => report?.isRestored) ? othersWereRestored() : undefined;
 }
 
 export function othersWereRestored(): StartError {
@@ -178,7 +176,10 @@ function askReports(deps: LostDiskDeps, done: (reports: Reports) => void): void 
   askAll(deps, `${PROGRESS_REPORT_PATH}${idToHex(deps.id)}`, parseProgressReport, done);
 }
 
-/** Asks all peers at once, and collects the valid responses by peer id. */
+/**
+ * Asks all peers at once, and collects the valid responses by the ID of the responder. What a member knows about this
+ * one is true at whichever URL it responds.
+ */
 function askAll<T>(
   { id, members, get }: LostDiskDeps,
   path: string,
@@ -190,9 +191,9 @@ function askAll<T>(
   let pending = peers.length;
   if (pending === 0) done(results);
   for (const peer of peers) {
-    get(peer, path, (response) => {
+    requestPeer(get, peer, { path, acceptsOthers: true }, (response) => {
       const result = response?.status === 200 ? parse(decodeUtf8(response.body) ?? "") : undefined;
-      if (result !== undefined) results.set(peer.id, result);
+      if (response !== undefined && result !== undefined) results.set(responderOf(response) ?? peer.id, result);
       if (--pending === 0) done(results);
     });
   }

@@ -10,9 +10,10 @@ import { idToHex, type Timers } from "@quorate/base";
 import type { Snapshot, SnapshotMetadata } from "@quorate/proto";
 import type { DurableLog } from "@quorate/raft";
 import type { HistoryRecord } from "../history/record.ts";
-import { checkRestart, type LostDiskDeps, type PeerAddress } from "../lost-disk/guard.ts";
+import { checkRestart } from "../lost-disk/guard.ts";
+import type { PeerAddress } from "../peer-request.ts";
 import type { Log, PeerGet } from "../ports.ts";
-import { post, type RepairState, request, SNAPSHOT_REQUEST_PATH } from "./protocol.ts";
+import { post, type RepairState, SNAPSHOT_REQUEST_PATH } from "./protocol.ts";
 import { type Found, findSource } from "./source.ts";
 import { hardStateWith, peerUrlsInLog, restartedLogOf, type StoredLog } from "./stored-log.ts";
 
@@ -112,8 +113,7 @@ class Repair {
 
   /** The snapshot would hide from the next start that the log has lost votes or entries too. */
   #checkLog(members: readonly PeerAddress[], passed: () => void): void {
-    const { id, stored, dataDir } = this.#deps;
-    const get: LostDiskDeps["get"] = ({ peerUrls }, path, done) => request(this.#deps, peerUrls, { path }, done);
+    const { id, stored, dataDir, get } = this.#deps;
     checkRestart({ id, members, get }, restartedLogOf(stored), dataDir, (refusal) =>
       refusal === undefined ? passed() : this.#done({ kind: "failed", why: refusal.message, isLogLost: true }),
     );
@@ -136,7 +136,7 @@ class Repair {
         if (snapshot === undefined || snapshot.metadata.index < this.#logStart) failed();
         else this.#install(snapshot, source);
       });
-      post(this.#deps, source.peerUrls, { path: SNAPSHOT_REQUEST_PATH, to: idToHex(id) }, (isAccepted) => {
+      post(this.#deps, source, { path: SNAPSHOT_REQUEST_PATH, to: idToHex(id) }, (isAccepted) => {
         if (isAccepted || isOver) return;
         cancel();
         failed();

@@ -11,9 +11,8 @@ import { idFromHex, idToHex } from "@quorate/base";
 import { decodeUtf8, encodeUtf8, type Message, MessageType, newMessage } from "@quorate/proto";
 import { type HistoryLabel, mayCopyFrom } from "../history/label.ts";
 import { type HistoryRecord, historyFromJson, historyToJson } from "../history/record.ts";
-import type { PeerAddress } from "../lost-disk/guard.ts";
-import { QUICK_REQUEST } from "../peer-distances.ts";
-import type { PeerGet, PeerResponse } from "../ports.ts";
+import { type Addressee, type PeerAddress, requestPeer } from "../peer-request.ts";
+import type { PeerGet } from "../ports.ts";
 import { fieldsOf, textsOf, wholeOf } from "./json-fields.ts";
 
 export const REPAIR_PATH = "/quorate/repair";
@@ -74,8 +73,8 @@ export function isHealthy(reply: StateReply): reply is RepairState {
 }
 
 /** A member of another cluster counts as silent. */
-export function requestState(asker: Asker, urls: readonly string[], done: (reply: StateReply) => void): void {
-  request(asker, urls, { path: REPAIR_PATH }, (response) => {
+export function requestState(asker: Asker, peer: Addressee, done: (reply: StateReply) => void): void {
+  requestPeer(asker.get, peer, { path: REPAIR_PATH }, (response) => {
     if (response?.status === 404) return done("unsupported");
     const state = response?.status === 200 ? parseState(decodeUtf8(response.body)) : undefined;
     if (state?.clusterId !== asker.clusterId) return done("silent");
@@ -93,12 +92,12 @@ function asSourceFor(own: HistoryLabel, state: RepairState): StateReply {
 /** Calls back with true if the peer has accepted the request. */
 export function post(
   asker: Asker,
-  urls: readonly string[],
+  peer: Addressee,
   { path, ...fields }: { readonly path: string; readonly revision?: number; readonly to?: string },
   done: (isAccepted: boolean) => void,
 ): void {
   const body = encodeUtf8(JSON.stringify({ clusterId: idToHex(asker.clusterId), ...fields }));
-  request(asker, urls, { method: "POST", path, body }, (response) => done(response?.status === 202));
+  requestPeer(asker.get, peer, { method: "POST", path, body }, (response) => done(response?.status === 202));
 }
 
 /** The host fills in the snapshot when it takes the image. */
@@ -108,19 +107,6 @@ export function repairSnapshotMessage(from: bigint, to: bigint): Message {
 
 export function isRepairSnapshot({ type, term }: Message): boolean {
   return type === MessageType.MsgSnap && term === REPAIR_TERM;
-}
-
-/** Tries the URLs in order, until one responds. */
-export function request(
-  asker: Pick<Asker, "get">,
-  [url, ...rest]: readonly string[],
-  what: Pick<Parameters<PeerGet>[0], "method" | "path" | "body">,
-  done: (response: PeerResponse | undefined) => void,
-): void {
-  if (url === undefined) return done(undefined);
-  asker.get({ ...what, url, ...QUICK_REQUEST }, (response) =>
-    response === undefined ? request(asker, rest, what, done) : done(response),
-  );
 }
 
 function parseState(json: string | undefined): RepairState | undefined {

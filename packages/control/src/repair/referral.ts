@@ -3,15 +3,15 @@
  * repair: a blamed member is asked to compare again, and stops only if it reaches the same verdict.
  */
 import { gather } from "../gather.ts";
-import type { PeerAddress } from "../lost-disk/guard.ts";
+import type { PeerAddress } from "../peer-request.ts";
 import { type Asker, CHECK_PATH, type ListedMember, post } from "./protocol.ts";
-import { askPeers, type PeerReply } from "./source.ts";
+import { askPeers, type PeerState } from "./source.ts";
 
 /** `undecided`: a blamed member does not respond, as when it has just stopped for its repair. */
 export type Remedy = "repair" | "alarm" | "undecided";
 
 /** @param peers The members that were compared, except the one that decides. */
-export function remedyFor(blamed: readonly bigint[], peers: readonly PeerReply[]): Remedy {
+export function remedyFor(blamed: readonly bigint[], peers: readonly PeerState[]): Remedy {
   // Beside another implementation, the majority may be the one with the bug.
   if (peers.some(({ reply }) => reply === "unsupported")) return "alarm";
   const replies = peers.filter(({ id }) => blamed.includes(id)).map(({ reply }) => reply);
@@ -31,7 +31,7 @@ export function refer(
     const referred = remedy === "repair" ? peers.filter(({ id }) => blamed.includes(id)) : [];
     gather<PeerAddress, boolean>(
       referred,
-      ({ peerUrls }, posted) => post(asker, peerUrls, { path: CHECK_PATH, revision }, posted),
+      (peer, posted) => post(asker, peer, { path: CHECK_PATH, revision }, posted),
       () => done(remedy),
     );
   });

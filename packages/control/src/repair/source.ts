@@ -7,7 +7,7 @@ import { idToHex } from "@quorate/base";
 import { LONGEST_HASH_MS, requestMatchingHash, requestPeerHash } from "../corruption/peer-hash.ts";
 import { gather } from "../gather.ts";
 import { describeHistory } from "../history/record.ts";
-import type { PeerAddress } from "../lost-disk/guard.ts";
+import type { PeerAddress } from "../peer-request.ts";
 import {
   type Asker,
   isHealthy,
@@ -20,7 +20,7 @@ import {
 /** How a peer's data relates to a candidate's. The candidate itself agrees. */
 export type Opinion = "agrees" | "differs" | "damaged" | "unknown";
 
-export type PeerReply = ListedMember & { readonly reply: StateReply };
+export type PeerState = ListedMember & { readonly reply: StateReply };
 
 export type Search = Required<Asker> & {
   /** Identifies the member that needs the repair. */
@@ -50,16 +50,16 @@ export function isTrusted(opinions: readonly PeerOpinion[]): boolean {
 }
 
 /** Whether there will be a source if the hashes agree. */
-export function mayHaveSource(peers: readonly PeerReply[]): boolean {
+export function mayHaveSource(peers: readonly PeerState[]): boolean {
   const hopes = peers.map(({ isLearner, reply }) => ({ isLearner, opinion: opinionWithoutHash(reply) ?? "agrees" }));
   return peers.some(({ reply }) => isHealthy(reply)) && isTrusted(hopes);
 }
 
-export function askPeers(asker: Asker, peers: readonly ListedMember[], done: (replies: PeerReply[]) => void): void {
-  gather<ListedMember, PeerReply>(
+export function askPeers(asker: Asker, peers: readonly ListedMember[], done: (replies: PeerState[]) => void): void {
+  gather<ListedMember, PeerState>(
     peers,
     ({ id, peerUrls, isLearner }, replied) =>
-      requestState(asker, peerUrls, (reply) =>
+      requestState(asker, { id, peerUrls }, (reply) =>
         replied({ id, peerUrls, isLearner, reply: typeof reply === "object" && reply.id !== id ? "silent" : reply }),
       ),
     done,
@@ -69,7 +69,7 @@ export function askPeers(asker: Asker, peers: readonly ListedMember[], done: (re
 export function findSource(search: Search, done: (found: Found) => void): void {
   gather<readonly string[], StateReply>(
     search.seeds,
-    (urls, replied) => requestState(search, urls, replied),
+    (peerUrls, replied) => requestState(search, { peerUrls }, replied),
     (replies) => {
       // The member that is furthest ahead has the newest membership.
       const [newest] = replies.filter(isHealthy).sort((a, b) => b.storedIndex - a.storedIndex);
@@ -98,13 +98,13 @@ function noSource({ label }: Search, replies: readonly StateReply[]): Found {
 }
 
 /** While most voters are healthy they decide alone, so a slow or distant learner is neither awaited nor copied. */
-function consulted(peers: readonly PeerReply[]): readonly PeerReply[] {
+function consulted(peers: readonly PeerState[]): readonly PeerState[] {
   const voters = peers.filter(({ isLearner }) => !isLearner);
   return 2 * voters.filter(({ reply }) => isHealthy(reply)).length > voters.length + 1 ? voters : peers;
 }
 
 /** The one that is furthest behind comes first, because the others have its revision. */
-function candidatesOf(peers: readonly PeerReply[], minIndex: number): (RepairState & PeerAddress)[] {
+function candidatesOf(peers: readonly PeerState[], minIndex: number): (RepairState & PeerAddress)[] {
   return peers
     .flatMap(({ reply, peerUrls }) => (isHealthy(reply) && reply.storedIndex >= minIndex ? { ...reply, peerUrls } : []))
     .sort((a, b) => a.storedIndex - b.storedIndex);
@@ -112,7 +112,7 @@ function candidatesOf(peers: readonly PeerReply[], minIndex: number): (RepairSta
 
 function tryCandidates(
   search: Search,
-  peers: readonly PeerReply[],
+  peers: readonly PeerState[],
   [source, ...rest]: readonly (RepairState & PeerAddress)[],
   done: (found: Found) => void,
 ): void {
@@ -129,16 +129,16 @@ function tryCandidates(
 function collectOpinions(
   { get, clusterId }: Asker,
   candidate: PeerAddress,
-  peers: readonly PeerReply[],
+  peers: readonly PeerState[],
   done: (opinions: PeerOpinion[]) => void,
 ): void {
   const request = { get, clusterId, timeoutMs: LONGEST_HASH_MS };
-  requestPeerHash({ ...request, revision: 0 }, candidate.peerUrls, (own) => {
+  requestPeerHash({ ...request, revision: 0 }, candidate, (own) => {
     if (own.kind !== "hashed") return done([]);
-    const ask = ({ id, peerUrls, reply }: PeerReply, answered: (opinion: Opinion) => void): void => {
+    const ask = ({ id, peerUrls, reply }: PeerState, answered: (opinion: Opinion) => void): void => {
       const known = id === candidate.id ? "agrees" : opinionWithoutHash(reply);
       if (known !== undefined) return answered(known);
-      requestMatchingHash(request, own, peerUrls, (hash) =>
+      requestMatchingHash(request, own, { id, peerUrls }, (hash) =>
         answered(hash === undefined ? "unknown" : hash === own.hash ? "agrees" : "differs"),
       );
     };

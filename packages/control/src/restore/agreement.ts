@@ -17,7 +17,7 @@ import { gather } from "../gather.ts";
 import { findCluster } from "../join/founding.ts";
 import type { JoinRuntime } from "../join/ports.ts";
 import { retrier } from "../join/retry.ts";
-import type { PeerAddress } from "../lost-disk/guard.ts";
+import type { PeerAddress } from "../peer-request.ts";
 import { type BackupPoint, describePoint, isSamePoint, mayFollow, type RestorePlan, startRevisionOf } from "./plan.ts";
 import {
   describePeer,

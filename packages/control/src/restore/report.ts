@@ -9,11 +9,10 @@ import { idToHex } from "@quorate/base";
 import { type ClusterMember, parseMembers } from "@quorate/machine";
 import { decodeUtf8 } from "@quorate/proto";
 import { showsBlankLog } from "../join/founding.ts";
-import type { PeerAddress } from "../lost-disk/guard.ts";
 import { PROGRESS_REPORT_PATH } from "../lost-disk/peer-acks.ts";
+import { isFrom, type PeerAddress, requestPeer, responderOf } from "../peer-request.ts";
 import type { PeerGet, PeerResponse } from "../ports.ts";
 import { fieldsOf, wholeOf } from "../repair/json-fields.ts";
-import { request } from "../repair/protocol.ts";
 import type { BackupPoint, RestorePlan } from "./plan.ts";
 
 const RESTORE_PATH = "/quorate/restore/";
@@ -40,6 +39,8 @@ export type PeerView = { readonly peer: PeerAddress } & (
   | { readonly kind: "silent" }
   /** It is deciding without --restore-from or for another cluster, or it is repairing itself. */
   | { readonly kind: "other" }
+  /** A member with another ID responds at its URL. */
+  | { readonly kind: "misdirected" }
   | { readonly kind: "empty"; readonly report: RestoreReport }
   /** `isBlank`: it has bootstrapped an empty cluster, and has nothing from a leader or from the caller. */
   | { readonly kind: "running"; readonly members: readonly ClusterMember[]; readonly isBlank: boolean }
@@ -59,21 +60,42 @@ export function restorePath(clusterId: bigint, id: bigint): string {
 }
 
 export function viewPeer(own: Founders, peer: PeerAddress, done: (view: PeerView) => void): void {
-  const get = (path: string, got: (response: PeerResponse | undefined) => void): void =>
-    request(own, peer.peerUrls, { path }, got);
-  get(restorePath(own.clusterId, peer.id), (response) => {
+  requestPeer(own.get, peer, { path: restorePath(own.clusterId, peer.id), acceptsOthers: true }, (response) => {
     if (response === undefined) return done({ peer, kind: "silent" });
+    if (!isFrom(peer.id, response)) return viewSuccessor(own, peer, done);
     if (response.status === 200) return done({ peer, kind: "empty", report: parseReport(textOf(response)) });
-    if (response.status !== 404) return done({ peer, kind: "other" });
-    get("/members", (list) => {
-      const members = list?.status === 200 ? parseMembers(textOf(list)) : undefined;
-      if (members === undefined) return done({ peer, kind: "silent" });
-      get(`${PROGRESS_REPORT_PATH}${idToHex(own.id)}`, (progress) => {
-        if (progress === undefined) return done({ peer, kind: "silent" });
-        done({ peer, kind: "running", members, isBlank: showsBlankLog(progress, own.members.length) });
-      });
+    if (response.status === 404) viewRunning(own, peer, done);
+    else done({ peer, kind: "other" });
+  });
+}
+
+function viewRunning(
+  { id, members: founders, get }: Founders,
+  peer: PeerAddress,
+  done: (view: PeerView) => void,
+): void {
+  requestPeer(get, peer, { path: "/members" }, (list) => {
+    const members = membersIn(list);
+    if (members === undefined) return done({ peer, kind: "silent" });
+    requestPeer(get, peer, { path: `${PROGRESS_REPORT_PATH}${idToHex(id)}` }, (progress) => {
+      if (progress === undefined) return done({ peer, kind: "silent" });
+      done({ peer, kind: "running", members, isBlank: showsBlankLog(progress, founders.length) });
     });
   });
+}
+
+/** A peer that was restored or replaced has a new ID. Its cluster then lists that ID with the peer's URL. */
+function viewSuccessor({ get }: Founders, peer: PeerAddress, done: (view: PeerView) => void): void {
+  requestPeer(get, peer, { path: "/members", acceptsOthers: true }, (list) => {
+    const members = membersIn(list) ?? [];
+    const responder = list && members.find(({ id }) => id === responderOf(list));
+    const isSuccessor = responder?.peerUrls.some((url) => peer.peerUrls.includes(url));
+    done(isSuccessor ? { peer, kind: "running", members, isBlank: false } : { peer, kind: "misdirected" });
+  });
+}
+
+function membersIn(response: PeerResponse | undefined): readonly ClusterMember[] | undefined {
+  return response?.status === 200 ? parseMembers(textOf(response)) : undefined;
 }
 
 export function describePeer({ peerUrls }: PeerAddress): string {
@@ -87,6 +109,8 @@ export function describeView(view: PeerView): string {
       return `${who} does not respond, and may have data`;
     case "other":
       return `${who} lacks --restore-from, has another --initial-cluster or token, or is repairing itself`;
+    case "misdirected":
+      return `${who} has another --initial-cluster or token, or that URL leads to another member`;
     case "running":
       return `${who} has data`;
     case "empty":

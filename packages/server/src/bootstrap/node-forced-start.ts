@@ -8,6 +8,7 @@ import {
   checkForcedStart,
   checkRivals,
   forceClaimPath,
+  type HistoryLabel,
   hasStateToForce,
   IGNORE_QUORUM_FLAG,
   LEARNING,
@@ -54,7 +55,7 @@ export async function verifyForcedStart(
   const start = { label, log, otherUrls, forcedIndex: readForcedIndex(dir) };
   const { get } = deps.client;
   await verify((done) => checkForcedStart(start, get, done));
-  const claim = await showClaim(options, forceClaimPath(clusterId, memberId), deps);
+  const claim = await showClaim(options, label, deps);
   try {
     await verify((done) => checkRivals({ label, members: [...membersInLog(log), ...ofEtcd], get, after }, done));
   } catch (error) {
@@ -89,7 +90,8 @@ function verify(check: (done: (refusal: StartError | undefined) => void) => void
   return new Promise((resolve, reject) => check((refusal) => (refusal === undefined ? resolve() : reject(refusal))));
 }
 
-function showClaim(options: Config, claimPath: string, deps: JoiningDeps): Promise<ForceClaim> {
+function showClaim(options: Config, { clusterId, memberId: id }: HistoryLabel, deps: JoiningDeps): Promise<ForceClaim> {
+  const serve = (path: string): string | undefined => (path === forceClaimPath(clusterId, id) ? "" : undefined);
   return new Promise((resolve, reject) => {
     const untilReleased = (): Promise<void> =>
       new Promise((end) => {
@@ -99,7 +101,7 @@ function showClaim(options: Config, claimPath: string, deps: JoiningDeps): Promi
         };
         resolve({ release });
       });
-    const closed = servingPeers(options, deps, (path) => (path === claimPath ? "" : undefined), untilReleased);
+    const closed = servingPeers(options, deps, { id, serve }, untilReleased);
     closed.catch(reject);
   });
 }

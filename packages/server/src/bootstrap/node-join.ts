@@ -1,6 +1,6 @@
 /** Asks running members for their member list and their versions, before a new member joins them. */
 import { idFromHex, StartError } from "@quorate/base";
-import { runningClusterVersion, type VersionResponse } from "@quorate/control";
+import { type Addressee, runningClusterVersion, type VersionResponse } from "@quorate/control";
 import { type ClusterMember, parseMembers } from "@quorate/machine";
 import type { PeerClient } from "../peers/node-peer-client.ts";
 
@@ -29,12 +29,12 @@ export type MemberVersions = VersionResponse & { readonly isDiskLow: boolean };
 /** Fetches a member's /version. */
 export async function askVersion(
   client: PeerClient,
-  urls: readonly string[],
+  peer: Addressee,
   timeoutMs: number,
   connectMs: number = timeoutMs,
 ): Promise<MemberVersions | undefined> {
-  for (const url of urls) {
-    const reply = await client.ask({ method: "GET", url, path: "/version", timeoutMs, connectMs });
+  for (const url of peer.peerUrls) {
+    const reply = await client.askPeer({ ...peer, peerUrls: [url] }, { path: "/version", timeoutMs, connectMs });
     if (reply?.status !== 200) continue;
     try {
       const { etcdserver, etcdcluster, disk } = JSON.parse(new TextDecoder().decode(reply.body)) as Record<
@@ -53,11 +53,9 @@ export async function askVersion(
 /** The version of a running cluster, or undefined if no member reports it. */
 export async function askClusterVersion(
   client: PeerClient,
-  others: readonly Pick<ClusterMember, "peerUrls">[],
+  others: readonly Addressee[],
   connectMs: number = ASK_TIMEOUT_MS,
 ): Promise<string | undefined> {
-  const ask = ({ peerUrls }: Pick<ClusterMember, "peerUrls">): Promise<MemberVersions | undefined> =>
-    askVersion(client, peerUrls, ASK_TIMEOUT_MS, connectMs);
-  const answers = await Promise.all(others.map(ask));
+  const answers = await Promise.all(others.map((peer) => askVersion(client, peer, ASK_TIMEOUT_MS, connectMs)));
   return runningClusterVersion(answers.filter((answer) => answer !== undefined));
 }

@@ -9,12 +9,11 @@ import {
   type HistoryLabel,
   isBlankLog,
   type LostDiskDeps,
-  QUICK_REQUEST,
 } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
 import type { DataDir } from "@quorate/storage";
-import type { PeerClient, PeerReply } from "../peers/node-peer-client.ts";
+import type { PeerClient } from "../peers/node-peer-client.ts";
 import { hasSnapshots } from "./node-data-checks.ts";
 import { removeHistoryRecord } from "./node-history-file.ts";
 
@@ -52,18 +51,7 @@ export async function verifyRestart(
 }
 
 export function lostDiskDeps({ client, id, others }: KnownPeers): LostDiskDeps {
-  const getFromAny = async (urls: readonly string[], path: string): Promise<PeerReply | undefined> => {
-    for (const url of urls) {
-      const reply = await client.ask({ method: "GET", url, path, ...QUICK_REQUEST });
-      if (reply?.status === 200) return reply;
-    }
-    return undefined;
-  };
-  return {
-    id,
-    members: others,
-    get: ({ peerUrls }, path, done) => void getFromAny(peerUrls, path).then(done, () => done(undefined)),
-  };
+  return { id, members: others, get: client.get };
 }
 
 /** Removes what a first start has created, so that the next start is a first one too, and is refused again. */

@@ -11,6 +11,7 @@ import {
   type JoinedMember,
   type JoinRuntime,
   join,
+  withoutNeighbours,
 } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import { listenOn, rejectionLog, uniqueUrls } from "@quorate/http";
@@ -23,6 +24,7 @@ import type { ClusterPlan } from "../bootstrap/plan.ts";
 import type { Config, JoinConfig } from "../config/config.ts";
 import { openRemoteClient } from "../discovery/node-remote-client.ts";
 import type { PeerClient } from "../peers/node-peer-client.ts";
+import { refuseMisdirected } from "../peers/node-reception.ts";
 import { readJoinRecord, removeJoinRecord } from "./node-join-record.ts";
 
 /** A nearby member that takes longer to respond counts as down. */
@@ -85,9 +87,9 @@ export async function joinWith(
     learnerTimeoutMs: options.join.learnerTimeoutMs,
   };
   const assumeDistance = (): void => deps.client.distances.assume(runtime.roundTripMs());
-  const probe: JoinDeps["askVersion"] = ({ peerUrls }, done) => {
+  const probe: JoinDeps["askVersion"] = (peer, done) => {
     assumeDistance();
-    askVersion(deps.client, peerUrls, PROBE_MS).then(done, () => done(undefined));
+    askVersion(deps.client, peer, PROBE_MS).then(done, () => done(undefined));
   };
   const admission = await new Promise<Admission>((done, failed) =>
     join(own, { ...runtime, askVersion: probe }, done, failed),
@@ -104,17 +106,17 @@ function decideFounding(
   const { client, runtime } = deps;
   const founding = new Founding({ ...runtime, ...lostDiskDeps({ client, id, others: members }), clusterId });
   const serve = (path: string): string | undefined => (founding.serve(path) ? "" : undefined);
-  return servingPeers(options, deps, serve, () => new Promise((done) => founding.decide(done)));
+  return servingPeers(options, deps, { id, serve }, () => new Promise((done) => founding.decide(done)));
 }
 
 /**
  * Listens on the peer URLs while `decide` runs, for the other members that are deciding.
- * @param serve Returns the body of a 200, or undefined for a 503.
+ * `serve` returns the body of a 200, or undefined for a 503.
  */
 export async function servingPeers<T>(
   { listenPeerUrls }: Config,
   { logger, peerTls }: JoiningDeps,
-  serve: (path: string) => string | undefined,
+  { id, serve }: { readonly id: bigint; readonly serve: (path: string) => string | undefined },
   decide: () => Promise<T>,
 ): Promise<T> {
   const onRefused = rejectionLog(logger, "peer", () => performance.now());
@@ -124,6 +126,7 @@ export async function servingPeers<T>(
       const server = createPeerServer(
         url.secure ? peerTls : undefined,
         (request, response) => {
+          if (refuseMisdirected(id, request, response)) return;
           const body = serve(request.url ?? "");
           response.writeHead(body === undefined ? 503 : 200).end(body);
         },
@@ -167,12 +170,14 @@ export function finishOwnJoin(
 }
 
 function runtimeOf(core: ClientCore, logger: StructuredLogger): ClientRuntime {
-  const { host } = core;
+  const { host, pool } = core;
+  const call: JoinRuntime["call"] = (method, request, done) => void core.call(method, request)(done);
+  const endpoints = pool.statuses.map(({ url }) => url);
   return {
     logger,
-    roundTripMs: () => core.pool.roundTripMs,
+    roundTripMs: () => pool.roundTripMs,
     now: () => host.now(),
     timers: { after: (ms, wake) => host.after(ms, wake) },
-    call: (method, request, done) => void core.call(method, request)(done),
+    call: withoutNeighbours(call, endpoints, () => pool.pick(true)?.channel.close()),
   };
 }

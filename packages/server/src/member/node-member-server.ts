@@ -16,6 +16,7 @@ import type {
 } from "@quorate/api";
 import { type AppliedPosition, idToHex, messageOf, type Timers } from "@quorate/base";
 import {
+  type AddressedRequest,
   Controller,
   clusterPortOf,
   DEFAULT_DEFRAG_OPTIONS,
@@ -43,8 +44,8 @@ import { NodeMemory } from "../memory/node-memory.ts";
 import { timed, timedExport } from "../metrics/observers.ts";
 import { ServiceTimes } from "../metrics/service-times.ts";
 import { TickLog } from "../metrics/tick-log.ts";
-import type { PeerRequest } from "../peers/node-peer-client.ts";
 import type { PeerImage, PeerLinks } from "../peers/node-peer-links.ts";
+import { refuseMisdirected } from "../peers/node-reception.ts";
 import { discardDamaged } from "../repair/node-damaged-backend.ts";
 import { type NodeBackends, readerOf } from "./node-backends.ts";
 import { NodeHistory } from "./node-history.ts";
@@ -166,7 +167,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       lowBytes: LOW_DISK_BYTES,
       freeBytes: (dir, done, failed) => void freeBytes(dir).then(done, failed),
       members: () => this.machine.parts.cluster.list(),
-      requestVersion: ({ peerUrls }, done) => void askVersion(peerClient, peerUrls, VERSION_TIMEOUT_MS).then(done),
+      requestVersion: (peer, done) => void askVersion(peerClient, peer, VERSION_TIMEOUT_MS).then(done),
       isLeader: () => this.raft.isLeader,
       transferLeadership: (done) => void this.handOver().then(done),
       suspendClients: (done) => void suspendClients().then(done),
@@ -329,11 +330,13 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     return this.#history.keeper;
   }
 
-  /** The peer port before its other endpoints: refuses another history, and serves raft. */
+  /** The peer port before its other endpoints: refuses misdirected requests and other histories, and serves raft. */
   get peerPort(): Pick<Transport, "handle"> {
     return {
       handle: (request, response) =>
-        this.#history.refuse(request, response) || this.transport.handle(request, response),
+        refuseMisdirected(this.memberId, request, response) ||
+        this.#history.refuse(request, response) ||
+        this.transport.handle(request, response),
     };
   }
 
@@ -450,11 +453,9 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     else void this.#askPeer(id, { method: "GET", path: STATUS_PATH }).then(done, () => done(undefined));
   }
 
-  async #askPeer(id: bigint, request: Omit<PeerRequest, "url" | "timeoutMs">): Promise<PeerResponse | undefined> {
-    for (const url of this.machine.parts.cluster.members.get(id)?.peerUrls ?? []) {
-      const reply = await this.#deps.peerClient.ask({ ...request, url, timeoutMs: PEER_TIMEOUT_MS });
-      if (reply !== undefined) return reply;
-    }
-    return undefined;
+  #askPeer(id: bigint, request: AddressedRequest): Promise<PeerResponse | undefined> {
+    const peerUrls = this.machine.parts.cluster.members.get(id)?.peerUrls ?? [];
+    const limits = { connectMs: PEER_TIMEOUT_MS, timeoutMs: PEER_TIMEOUT_MS };
+    return this.#deps.peerClient.askPeer({ id, peerUrls }, { ...request, ...limits });
   }
 }

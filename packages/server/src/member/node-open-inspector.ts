@@ -24,7 +24,7 @@ export function openInspector(member: MemberServer, config: Config, deps: OpenIn
     isPeerPortLessProtected: config.clientTls?.clientCertAuth === true && !verifiesPeers,
     isDashboardOff: config.dashboard === "off",
     tickMs: config.heartbeatIntervalMs,
-    askVersion: (urls, timeoutMs) => askVersion(deps.peerClient, urls, timeoutMs),
+    askVersion: (peer, timeoutMs) => askVersion(deps.peerClient, peer, timeoutMs),
     wallMs: Date.now,
     certificates: () => [...ofClientPort(), ...ofPeerPort()],
   });

@@ -1,8 +1,16 @@
 /** Short HTTP requests to other members' peer ports, bounded in size and time. Retrying is left to the caller. */
-import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { LEASE_BATCH_PATH } from "@quorate/api";
 import { EMPTY_BYTES } from "@quorate/base";
-import { HISTORY_HEADER, PeerDistances, type PeerGet } from "@quorate/control";
+import {
+  type AddressedRequest,
+  type Addressee,
+  HISTORY_HEADER,
+  PeerDistances,
+  type PeerGet,
+  type PeerReply,
+  requestPeer,
+} from "@quorate/control";
 import { streamPathOf } from "@quorate/http";
 import { createDialer, DEFAULT_LIMITS, type Dialer, type TlsOptions } from "@quorate/rafthttp";
 import type { StructuredLogger } from "@quorate/telemetry";
@@ -38,12 +46,6 @@ export type PeerRequest = {
   readonly timeoutMs: number;
   /** A shorter timeout for establishing a connection. */
   readonly connectMs?: number;
-};
-
-export type PeerReply = {
-  readonly status: number;
-  readonly headers: IncomingHttpHeaders;
-  readonly body: Uint8Array;
 };
 
 export type PeerClientOptions = {
@@ -103,6 +105,11 @@ export class PeerClient {
   readonly get: PeerGet = (request, done) => {
     this.ask({ method: "GET", ...request }).then(done, () => done(undefined));
   };
+
+  /** Resolves to undefined unless that member responds at one of its URLs. */
+  askPeer(peer: Addressee, request: AddressedRequest): Promise<PeerReply | undefined> {
+    return new Promise((done) => requestPeer(this.get, peer, request, done));
+  }
 
   close(): void {
     this.#isClosed = true;

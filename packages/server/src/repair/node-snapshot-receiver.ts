@@ -11,6 +11,7 @@ import type { Snapshot } from "@quorate/proto";
 import { Header, type Identity, type SnapshotStore, Transport } from "@quorate/rafthttp";
 import { type DataDir, discardBackend, mapBytes, openLmdbBackend } from "@quorate/storage";
 import { snapshotStore } from "../peers/node-peer-links.ts";
+import { refuseMisdirected } from "../peers/node-reception.ts";
 
 /** A transfer fails if nothing arrives for this long. */
 const STALL_MS = 30_000;
@@ -45,6 +46,7 @@ export class SnapshotReceiver {
   /** Returns false for a request that the ordinary handlers must answer. */
   handle(request: IncomingMessage, response: ServerResponse): boolean {
     const { url = "", headers } = request;
+    if (refuseMisdirected(this.#identity.id, request, response)) return true;
     if (url === REPAIR_PATH) return false;
     const transfer = this.#transfer;
     const isSnapshot = SNAPSHOT_PATH.test(url) && headers[Header.ServerFrom.toLowerCase()] === transfer?.from;

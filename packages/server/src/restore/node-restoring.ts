@@ -74,7 +74,7 @@ class Restoring {
     const verdict = await servingPeers(
       this.#options,
       this.#deps,
-      (path) => agreement.serve(path),
+      { id: founders.id, serve: (path) => agreement.serve(path) },
       () => new Promise<RestoreVerdict>((done) => agreement.decide(done)),
     );
     this.#ending.abort();

@@ -3,9 +3,10 @@
  * and /etc files of its own.
  */
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
+import { createClient } from "@quorate/client";
 import {
   get,
   LabClient,
@@ -45,7 +46,7 @@ if (process.argv.includes(INSIDE)) describe("by name", testByName);
 else {
   const skip = skipWithoutLinux("unshare and ip", [UNSHARE, ...NAMESPACES, "ip link set lo up"]);
   describe("server/process-dns", { skip }, () => {
-    it("resolves each name without delay by others, from DNS and from the hosts file", runInside);
+    it("resolves each name without delay by others, and survives old addresses", runInside);
   });
 }
 
@@ -89,6 +90,59 @@ function testByName(): void {
     });
   }
 
+  it("starts no second cluster while an empty member has the address of the one with the data", async (t) => {
+    const pods = await podsOf(t, dns, "a", 3);
+    const [kept, ...empty] = pods;
+    await Promise.all(pods.map((pod) => pod.start()));
+    await (await kept.connect()).put("a", "1");
+    for (const { member } of pods) await member.kill();
+    for (const { member } of empty) rmSync(member.place.dataDir, { recursive: true });
+    dns.hosts.set(kept.host, empty[0].address);
+    await Promise.all(empty.map((pod) => pod.start()));
+    for (const pod of empty) await pod.logs(`may have data: http://${kept.host}:2380"`);
+    // The first reason can date from before the other empty member listened, so wait for several more rounds.
+    const asked = () => dns.asked.filter((name) => name.startsWith(kept.host)).length;
+    const before = asked();
+    await kept.member.wait("they keep resolving its name", () => asked() > before + 100 || undefined);
+    for (const { member } of empty) assert.doesNotMatch(member.process.output(), /starting local member/);
+  });
+
+  it("neither joins nor shrinks a neighbour at an old address, and finds its own cluster later", async (t) => {
+    const [[neighbour], [first, second]] = [await podsOf(t, dns, "b", 1), await podsOf(t, dns, "c", 2)];
+    await Promise.all([neighbour.startAlone(), first.startAlone()]);
+    const [theirs, ours] = [await neighbour.connect(), await first.connect()];
+    await theirs.cluster.add(["http://pod-5.set.b.svc:2380"], { learner: true });
+    dns.hosts.set(first.host, neighbour.address);
+    const shrink = [SERVER_MAIN, "member", "shrink", "pod", "1", "--yes", `--endpoints=${first.host}:2379`];
+    assert.match((await runCommand(process.execPath, shrink)).stderr, /lead to the cluster of set\.b/);
+    await second.start([`--join=${first.host}:2379`]);
+    await second.logs("lead to the cluster of set.b");
+
+    const both = createClient({ endpoints: [first.host, first.address].map((host) => `${host}:2379`), sync: false });
+    t.after(() => both.close());
+    const count = () => both.count().catch(({ code }) => code);
+    await first.member.wait(
+      "a client sees two clusters",
+      async () => (await count()) === "ClusterMismatch" || undefined,
+    );
+    dns.hosts.set(first.host, first.address);
+    await first.member.wait("the client has dialled again", async () => (await count()) === 0 || undefined);
+    await second.logs("joined the cluster as a voter");
+    assert.deepEqual([(await theirs.cluster.members()).length, (await ours.cluster.members()).length], [2, 2]);
+  });
+
+  it("replaces a member whose old address another member has", async (t) => {
+    const pods = await podsOf(t, dns, "d", 3);
+    await Promise.all(pods.map((pod) => pod.start()));
+    const [lost, other] = pods;
+    await lost.logs("ready to serve");
+    await lost.member.kill();
+    rmSync(lost.member.place.dataDir, { recursive: true });
+    dns.hosts.set(lost.host, other.address);
+    await lost.start();
+    await lost.logs("joined the cluster as a voter");
+  });
+
   it("serves through gateway and proxy while the names of other endpoints get no answer", async (t) => {
     const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1 });
     dns.silent.add("gone");
@@ -128,4 +182,32 @@ async function startByName(t: TestContext, mode: LabMode, hosts: readonly string
   await Promise.all(members.map(start));
   await Promise.all(members.map((member) => member.ready()));
   return { members, start };
+}
+
+/** Members with the names and flags of a StatefulSet's pods, each at an address of its own. */
+function podsOf(t: TestContext, dns: DnsServer, namespace: string, size: number) {
+  const hosts = Array.from({ length: size }, (_, i) => `pod-${i}.set.${namespace}.svc`);
+  const peers = hosts.map((host, i) => `pod-${i}=http://${host}:2380`);
+  const usual = [`--initial-cluster=${peers}`, `--join=${hosts.map((host) => `${host}:2379`)}`, "--replace"];
+  const podOf = async (host: string, i: number) => {
+    const member = new LabMember(await newPlace(tempFolder(), `pod-${i}`), "spawned");
+    t.after(() => member.dispose());
+    const address = `127.1.${namespace.charCodeAt(0)}.${i + 1}`;
+    dns.hosts.set(host, address);
+    const start = (flags = usual) =>
+      member.start([
+        ...[`--listen-client-urls=http://${address}:2379`, `--advertise-client-urls=http://${host}:2379`],
+        ...[`--listen-peer-urls=http://${address}:2380`, `--initial-advertise-peer-urls=http://${host}:2380`],
+        ...flags,
+      ]);
+    const logs = (text: string) => member.waitAlive(text, () => member.process.output().includes(text) || undefined);
+    const connect = async () => {
+      await logs("ready to serve");
+      const db = createClient({ endpoints: `${address}:2379`, sync: false });
+      t.after(() => db.close({ force: true }));
+      return db;
+    };
+    return { member, host, address, start, logs, connect, startAlone: () => start([`--initial-cluster=${peers[i]}`]) };
+  };
+  return Promise.all(hosts.map(podOf));
 }

@@ -9,6 +9,7 @@ import { type Client, createClient } from "@quorate/client";
 import { ETCD_RELEASES, get, LabCluster, LabMember, newPlace, pairs, tlsFlags, writeIn } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { createCertificateAuthority, request, tempFolder } from "@quorate/testkit";
+import { release } from "../testing/node-release.ts";
 import { joinFlag } from "../testing/node-replica.ts";
 
 const JOINED = "joined the cluster as a voter";
@@ -56,6 +57,17 @@ describe("server/process-join", { concurrency: true }, () => {
       assert.notEqual(header?.memberId, oldId);
     });
   }
+
+  const earlier = ["44280a5", "f6a19aa"].map(release);
+  it("founds a cluster with members of 0.2.0 and 0.2.1", { skip: earlier[0].skip || earlier[1].skip }, async (t) => {
+    const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 3 });
+    const { members } = cluster;
+    for (const [i, { program }] of earlier.entries()) members[i].use(program);
+    await Promise.all(members.map((member) => cluster.boot(member, [joinFlag(members), "--replace"])));
+    await Promise.all(members.map((member) => member.loggedReady()));
+    assert.deepEqual(await rolesOf(await cluster.connect()), ["m1 voter", "m2 voter", "m3 voter"]);
+    for (const { log } of members) assert.doesNotMatch(log, /as a learner/);
+  });
 
   it("waits for a free learner slot, finishes its own interrupted join, and promotes no other learner", async (t) => {
     const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });

@@ -6,6 +6,7 @@ import type { TraceKind } from "../trace/trace-event.ts";
 import type { EventQueue } from "../world/event-queue.ts";
 import type { FaultAtlas } from "../world/fault-atlas.ts";
 import type { SimNetwork } from "../world/network.ts";
+import type { StaleNames } from "../world/stale-names.ts";
 import type { Loss } from "./plan.ts";
 import type { Roster } from "./roster.ts";
 
@@ -24,6 +25,7 @@ export interface ClusterOps {
   readonly slackMs: number;
   readonly roster: Roster;
   readonly network: SimNetwork<SimBackend>;
+  readonly names: StaleNames;
   readonly atlas: FaultAtlas;
   readonly counts: ClusterCounts;
   readonly current: SimMember[];

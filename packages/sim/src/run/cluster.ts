@@ -21,6 +21,7 @@ import type { TraceKind, TraceSink } from "../trace/trace-event.ts";
 import type { EventQueue } from "../world/event-queue.ts";
 import { FaultAtlas } from "../world/fault-atlas.ts";
 import { SimNetwork } from "../world/network.ts";
+import { StaleNames } from "../world/stale-names.ts";
 import type { ClusterCounts, ClusterOps, Configuration } from "./cluster-ops.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
 import { DefragCheck } from "./defrag-check.ts";
@@ -56,6 +57,7 @@ export class Cluster implements ClusterOps {
   readonly roster: Roster;
   readonly slackMs: number;
   readonly network: SimNetwork<SimBackend>;
+  readonly names: StaleNames;
   readonly atlas: FaultAtlas = new FaultAtlas();
   readonly lostDisks: LostDisks;
   readonly histories: Histories;
@@ -99,6 +101,7 @@ export class Cluster implements ClusterOps {
     this.#plan = plan;
     this.#deps = deps;
     this.queue = deps.queue;
+    this.names = new StaleNames(deps.queue);
     this.slackMs = slackMs(plan.options);
     this.#random = deps.random.fork("cluster");
     const { voters, spares, replicas, network } = plan.options;

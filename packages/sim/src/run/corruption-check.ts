@@ -10,6 +10,7 @@ import { RuleBroken } from "../check/raft-rule-broken.ts";
 import type { CorruptionWorld } from "../member/process-corruption.ts";
 import type { SimMember } from "../member/sim-member.ts";
 import { violate } from "../start/checks.ts";
+import { canRequest } from "./addresses.ts";
 import type { ClusterOps } from "./cluster-ops.ts";
 import { type MemberSettings, OLD_VERSION } from "./plan.ts";
 import type { Repairs } from "./repairs.ts";
@@ -191,14 +192,15 @@ export class CorruptionCheck {
    * run the checks, and this member's hash differs.
    */
   #isVisible(diverged: SimMember): boolean {
-    const { configuration, roster, network, leader } = this.#cluster;
+    const { configuration, roster, leader } = this.#cluster;
     // Only a replica itself compares its data, and it does not do so beside an etcd.
     if (roster.isReplica(diverged.id) && this.#hasMetEtcd) return false;
     const learners = [...configuration.learners].filter((id) => id === diverged.id || !roster.isReplica(id));
     const ids = [...configuration.voters, ...learners.filter((id) => roster.byId(id)?.isUp)];
     const members = ids.flatMap((id) => roster.byId(id) ?? []);
     const hashes = members.flatMap(({ id, running }) => {
-      const isReachable = running?.clock.isPaused === false && ids.every((to) => id === to || network.isOpen(id, to));
+      const isReachable =
+        running?.clock.isPaused === false && ids.every((to) => id === to || canRequest(this.#cluster, id, to));
       return isReachable ? running.host.machine.parts.store.hashKv(0).finish() : [];
     });
     const own = hashes[members.indexOf(diverged)];

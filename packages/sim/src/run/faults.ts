@@ -245,6 +245,25 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
     draw: ({ prng }) => ({ disasters: between(prng, 1, 3) }),
     describe: (f) => `a cluster with --restore-from loses all its volumes ${f.disasters} times`,
   },
+  move: {
+    needs: PAIR,
+    fields: { target, reusedBy: whole, downMs: whole, ms: whole },
+    draw: ({ prng, target, options }) => ({
+      target,
+      reusedBy: prng.below(slotsOf(options)),
+      downMs: logBetween(prng, 100, 10_000),
+      ms: logBetween(prng, 1_000, 30_000),
+    }),
+    describe: (f) =>
+      `${describeTarget(f.target)} moves, and its old address is cached for ${duration(f.ms)}${back(f.downMs)}`,
+  },
+  firstStart: {
+    needs: PAIR,
+    fields: { cacheMs: whole },
+    draw: ({ prng }) => ({ cacheMs: logBetween(prng, 1_000, 15_000) }),
+    describe: (f) =>
+      `a cluster starts with --join and loses volumes, while names are cached for ${duration(f.cacheMs)}`,
+  },
   upgrade: {
     needs: ANY,
     fields: { target, version: text },

@@ -44,6 +44,7 @@ export class Healing {
     cluster.isHealing = true;
     const broken = this.#choose();
     cluster.network.heal();
+    cluster.names.heal();
     cluster.network.isolateForGood(broken);
   }
 

@@ -6,12 +6,14 @@
 import type { DiskSpace } from "@quorate/member";
 import type { SimMember } from "../member/sim-member.ts";
 import { tryEmptyStart } from "../start/empty-start.ts";
+import { tryFirstStart } from "../start/first-start.ts";
 import { tryForcedCluster } from "../start/forced-cluster.ts";
 import { restartGracefully } from "../start/graceful-restart.ts";
 import { replaceByJoin } from "../start/replacement.ts";
 import { tryRestoreFrom } from "../start/restore-from.ts";
 import { tryRestore } from "../start/restored-cluster.ts";
 import { scaleDownAndUp } from "../start/scaling.ts";
+import { changeAddress } from "./addresses.ts";
 import type { Cluster } from "./cluster.ts";
 import { LastingFaults } from "./lasting-faults.ts";
 import type { Operator } from "./operator.ts";
@@ -132,7 +134,9 @@ export class Nemesis {
 
   /** The faults that test how members start. */
   #injectStartFault(
-    fault: Of<"replace" | "scale" | "restart" | "forceNewCluster" | "emptyStart" | "restore" | "upgrade">,
+    fault: Of<
+      "replace" | "scale" | "restart" | "forceNewCluster" | "emptyStart" | "restore" | "upgrade" | "move" | "firstStart"
+    >,
   ): boolean {
     const cluster = this.#cluster;
     switch (fault.kind) {
@@ -151,6 +155,10 @@ export class Nemesis {
         if (this.hits.restore !== undefined) return false;
         tryRestore(cluster, fault.bump);
         return true;
+      case "move":
+        return this.#move(fault);
+      case "firstStart":
+        return this.hits.firstStart === undefined && tryFirstStart(cluster, fault.cacheMs);
       case "upgrade":
         return this.#upgrade(fault);
     }
@@ -160,6 +168,16 @@ export class Nemesis {
     return this.#onRunning(target, (member) => {
       this.#cluster.crash(member, loss);
       this.#cluster.startLater(member, downMs);
+    });
+  }
+
+  #move({ target, reusedBy, downMs, ms }: Of<"move">): boolean {
+    const cluster = this.#cluster;
+    return this.#onRunning(target, (member) => {
+      const { slot } = member;
+      cluster.crash(member, "kill");
+      changeAddress(cluster, { slot, reusedBy: reusedBy === slot ? undefined : reusedBy, cacheMs: ms });
+      cluster.startLater(member, downMs);
     });
   }
 

@@ -5,12 +5,21 @@
 
 import { LEASE_BATCH_PATH, type PeerResponse } from "@quorate/api";
 import { EMPTY_BYTES, type Prng } from "@quorate/base";
-import { isOpenToOtherHistories, PeerDistances, type PeerLimits } from "@quorate/control";
+import {
+  isOpenToOtherHistories,
+  PeerDistances,
+  type PeerGet,
+  type PeerLimits,
+  type PeerReply,
+  requestPeer,
+} from "@quorate/control";
 import { requestTimeoutMs } from "@quorate/member";
-import { getRequest, type PeerRequest } from "../member/peer-request.ts";
+import { getRequest, type PeerRequest, receiveAs } from "../member/peer-request.ts";
 import type { Timeline } from "../world/event-queue.ts";
 import type { MemberClock } from "../world/member-clock.ts";
 import type { SimNetwork } from "../world/network.ts";
+import type { StaleNames } from "../world/stale-names.ts";
+import { memberReached } from "./addresses.ts";
 import { electionMs, OLD_VERSION, type SimOptions } from "./plan.ts";
 import type { Roster } from "./roster.ts";
 
@@ -18,7 +27,8 @@ export type RoutedRequest = { readonly from: bigint; readonly to: bigint; readon
 
 type RequestHost = {
   readonly queue: Timeline;
-  readonly roster: Pick<Roster, "byId">;
+  readonly roster: Roster;
+  readonly names: StaleNames;
   readonly network: Pick<SimNetwork<unknown>, "isOpen" | "slowPath">;
   readonly histories: { readonly admits: (to: bigint, from: bigint) => boolean };
   /** Runs a member's code. An exception ends its process. */
@@ -30,7 +40,7 @@ const MAX_DELAY_MS = 5;
 /** The limits of the server's forwarded requests and of those for a status. */
 const USUAL_LIMITS: PeerLimits = { connectMs: 5_000, timeoutMs: 5_000 };
 
-type Done = (response: PeerResponse | undefined) => void;
+type Done = (response: PeerReply | undefined) => void;
 type Caller = { readonly clock: MemberClock };
 /** What a process knows about slow links: the distances, and how many idle connections it has to each peer. */
 type Dials = { readonly distances: PeerDistances; readonly idle: Map<bigint, number> };
@@ -52,6 +62,13 @@ export class PeerRequests {
    * has exited.
    */
   ask(routed: RoutedRequest, answer: Done): void {
+    const { to, request } = routed;
+    if (request.headers !== undefined) return this.#send(routed, answer);
+    const get: PeerGet = ({ headers }, done) => this.#send({ ...routed, request: { ...request, headers } }, done);
+    requestPeer(get, { id: to, peerUrls: [String(to)] }, { path: request.path }, answer);
+  }
+
+  #send(routed: RoutedRequest, answer: Done): void {
     const { from, to, request } = routed;
     const { queue, roster } = this.#cluster;
     const caller = roster.byId(from)?.running ?? roster.byId(from)?.repairing;
@@ -106,22 +123,26 @@ export class PeerRequests {
     if (connects) queue.after(handshakeMs, () => this.#exchange(routed, done));
   }
 
-  #exchange({ from, to, request }: RoutedRequest, done: Done): void {
+  #exchange({ from, to: addressee, request }: RoutedRequest, done: Done): void {
     const { roster, network, histories } = this.#cluster;
+    const to = roster.byId(addressee) === undefined ? addressee : memberReached(this.#cluster, from, addressee)?.id;
+    // A request to an unused address times out.
+    if (to === undefined) return;
     this.#carry(from, to, request.body.length, () => {
       const { running, repairing, version } = roster.byId(to) ?? {};
       const [server, clock] = running === undefined ? [repairing, repairing?.clock] : [running.server, running.clock];
       if (server === undefined || !network.isOpen(from, to)) return done(undefined);
-      const respond: Done = (result) =>
+      const reply: Done = (result) =>
         this.#carry(to, from, result?.body.length ?? 0, () => {
           if (network.isOpen(to, from)) done(result);
         });
-      const serve = (): void => {
+      const serve = (respond: (response: PeerResponse | undefined) => void): void => {
         if (request.path === LEASE_BATCH_PATH && version === OLD_VERSION) respond({ status: 404, body: EMPTY_BYTES });
         else if (isOpenToOtherHistories(request.path) || histories.admits(to, from)) server.servePeer(request, respond);
         else respond({ status: 412, body: EMPTY_BYTES });
       };
-      clock?.after(0, () => this.#cluster.guard(to, serve));
+      const name = version === OLD_VERSION ? undefined : to;
+      clock?.after(0, () => this.#cluster.guard(to, () => receiveAs(name, request, serve, reply)));
     });
   }
 

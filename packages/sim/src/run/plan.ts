@@ -116,6 +116,16 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: "restore"; readonly bump: number }
   /** Another cluster of this size, with --restore-from, loses all its volumes `disasters` times. Once in a run. */
   | { readonly kind: "restoreFrom"; readonly disasters: number }
+  /** The member restarts at a new address. Its old one is cached for `ms`, and goes to `reusedBy` if that is another. */
+  | {
+      readonly kind: "move";
+      readonly target: Target;
+      readonly reusedBy: Slot;
+      readonly downMs: number;
+      readonly ms: number;
+    }
+  /** Another cluster of this size starts with --join, and then loses some volumes. Once in a run. */
+  | { readonly kind: "firstStart"; readonly cacheMs: number }
   /** Restarts the member with this version. */
   | { readonly kind: "upgrade"; readonly target: Target; readonly version: string }
 );

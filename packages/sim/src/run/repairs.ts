@@ -26,6 +26,7 @@ import type { Histories } from "../start/histories.ts";
 import type { LostDisks } from "../start/lost-disks.ts";
 import { MemberClock } from "../world/member-clock.ts";
 import type { Transfer } from "../world/pipeline.ts";
+import { canRequest } from "./addresses.ts";
 import type { ClusterOps } from "./cluster-ops.ts";
 import type { MemberObserver } from "./member-observer.ts";
 import type { PeerRequests } from "./peer-requests.ts";
@@ -113,7 +114,7 @@ export class Repairs {
     const cluster = this.#cluster;
     const to = cluster.roster.byId(message.to);
     const arrive = (): void => {
-      if (to === undefined || !cluster.network.isOpen(from.id, to.id)) return;
+      if (to === undefined || !canRequest(cluster, from.id, to.id)) return;
       if (to.isUp) cluster.lostDisks.receive(to.id, message);
       else if (to.repairing?.receive(message, image) === true) this.#checkSource(to, to.repairing, from);
     };
@@ -252,12 +253,12 @@ export class Repairs {
 
   /** All other voters and all running learners are connected and have the right data, and a possible source leads. */
   #isHealthy(waiting: readonly SimMember[]): boolean {
-    const { configuration, roster, network, leader, isChanging } = this.#cluster;
+    const { configuration, roster, leader, isChanging } = this.#cluster;
     const isPresent = (id: bigint): boolean => roster.byId(id)?.isUp === true || waiting.some((one) => one.id === id);
     const ids = [...configuration.voters, ...[...configuration.learners].filter(isPresent)];
     const isSound = (member: SimMember | undefined): boolean =>
       member !== undefined &&
-      ids.every((to) => to === member.id || network.isOpen(member.id, to)) &&
+      ids.every((to) => to === member.id || canRequest(this.#cluster, member.id, to)) &&
       (waiting.includes(member) || (member.running?.clock.isPaused === false && !hasOtherHash(member)));
     if (leader === undefined || waiting.includes(leader) || leader.version === OLD_VERSION || isChanging) return false;
     return (

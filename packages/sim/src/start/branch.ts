@@ -1,7 +1,9 @@
 /** Branches: separate clusters with their own timeline, in which a fault tries a recovery on copies of the disks. */
 import type { SimMember } from "../member/sim-member.ts";
+import { ClientSide } from "../run/client-side.ts";
 import type { Cluster } from "../run/cluster.ts";
 import type { MemberObserver } from "../run/member-observer.ts";
+import { Recorder } from "../run/recorder.ts";
 import { silentTraceSink } from "../trace/trace-event.ts";
 import { EventQueue } from "../world/event-queue.ts";
 
@@ -26,6 +28,12 @@ export function branchOf(
   branch.isHealing = true;
   branch.network.heal();
   return branch;
+}
+
+export function clientSideOf(branch: Cluster): ClientSide {
+  const { queue } = branch;
+  const random = branch.randomOf("client side");
+  return new ClientSide({ queue, random, trace: silentTraceSink, cluster: branch, recorder: new Recorder(queue) });
 }
 
 /** Returns false if the condition does not hold in time. */

@@ -6,13 +6,12 @@
  * copy ignores the quorum; without that, it must be refused if a quorum responds, and must not be refused if no peer
  * does.
  */
-import { idToHex, messageOf, silentLogger } from "@quorate/base";
+import { messageOf, silentLogger } from "@quorate/base";
 import {
   checkForcedStart,
   forcedHistory,
   forceNewCluster,
   membershipAfter,
-  type PeerGet,
   rankSurvivors,
   type Survivor,
   UNMARKED,
@@ -24,12 +23,12 @@ import { encodeBatch, MemberStorage, type Restored } from "@quorate/storage";
 import { checkConvergence, type MemberDump } from "../check/convergence-check.ts";
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import { openState } from "../member/open-state.ts";
-import { getRequest } from "../member/peer-request.ts";
+import { peerGetOf } from "../member/peer-request.ts";
 import type { DiskCopy, SimMember } from "../member/sim-member.ts";
 import type { Cluster } from "../run/cluster.ts";
 import { liveDump, rebuiltDump } from "../run/rebuild.ts";
 import { branchOf, isSettled, MAX_WAIT_MS, runUntil } from "./branch.ts";
-import { responder } from "./checks.ts";
+import { processReached, replyOf, responder } from "./checks.ts";
 
 const FORCED_ID = 0xf04cedn;
 const NEW_URL = "http://survivor:2380";
@@ -119,17 +118,18 @@ function forceOnDisk(cluster: Cluster, member: SimMember, { disk, backend }: Dis
 /** @param knownVoters According to the copy. */
 function checkGuard(cluster: Cluster, member: SimMember, log: Restored, knownVoters: ReadonlySet<bigint>): void {
   const { roster, configuration } = cluster;
-  const peers = cluster.current.flatMap(({ id }) => {
+  const listed = cluster.current.flatMap(
+    ({ id, running }) => running?.host.machine.parts.cluster.members.get(id) ?? [],
+  );
+  const peers = listed.flatMap(({ id }) => {
     const running = responder(cluster, member, id);
-    const listed = running?.host.machine.parts.cluster.members.get(id);
-    return running === undefined || listed === undefined ? [] : { ...listed, running };
+    return running === undefined ? [] : { id, running };
   });
-  const headers = { "x-etcd-cluster-id": idToHex(roster.clusterId) };
-  const get: PeerGet = ({ url, path }, done) => {
-    const server = peers.find(({ peerUrls }) => peerUrls.includes(url))?.running.server;
-    if (server === undefined) return done(undefined);
-    server.servePeer(getRequest(path), (reply) => done({ ...reply, headers }));
-  };
+  const get = peerGetOf(roster.clusterId, () => listed, {
+    isEtcd: () => false,
+    requestPeer: (to, request, done) => done(replyOf(processReached(cluster, member, to), request)),
+  });
+  const isAlone = listed.every(({ id }) => processReached(cluster, member, id) === undefined);
   const votersUp = [member, ...peers].filter(({ id }) => configuration.voters.has(id));
   // The copy may be too old to find the quorum.
   const isInformed = peers.some(
@@ -137,7 +137,7 @@ function checkGuard(cluster: Cluster, member: SimMember, log: Restored, knownVot
   );
   const label = { clusterId: roster.clusterId, memberId: member.id, history: UNMARKED };
   checkForcedStart({ label, log, otherUrls: [], forcedIndex: undefined }, get, (refusal) => {
-    if (refusal !== undefined && peers.length === 0) throwViolation(`nobody responds, but ${refusal.message}`);
+    if (refusal !== undefined && isAlone) throwViolation(`nobody responds, but ${refusal.message}`);
     const evictsQuorum = 2 * votersUp.length > configuration.voters.size && votersUp.some(({ id }) => id !== member.id);
     if (refusal === undefined && isInformed && evictsQuorum)
       throwViolation("it is not refused, although a quorum responds");

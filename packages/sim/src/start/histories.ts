@@ -4,7 +4,7 @@
  */
 
 import { EMPTY_BYTES, idToHex, type StartError } from "@quorate/base";
-import { checkHistory, formatLabel, type HistoryLabel, isBlankLog, type PeerResponse } from "@quorate/control";
+import { checkHistory, formatLabel, type HistoryLabel, isBlankLog } from "@quorate/control";
 import { type ClusterMember, decodeContext } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
 import { peerGetOf } from "../member/peer-request.ts";
@@ -13,7 +13,7 @@ import type { SimMember } from "../member/sim-member.ts";
 import type { ClusterOps } from "../run/cluster-ops.ts";
 import type { PeerRequests } from "../run/peer-requests.ts";
 import { OLD_VERSION } from "../run/plan.ts";
-import { responder, violate } from "./checks.ts";
+import { processReached, replyOf, violate } from "./checks.ts";
 
 export class Histories {
   /** Members whose directory is from another history than the one that this cluster began with. */
@@ -51,11 +51,7 @@ export class Histories {
       isEtcd: () => false,
       requestPeer: (to, request, done) => {
         if (!this.#requests.fitsAtStart(member.id, to, request.limits)) return done(undefined);
-        let response: PeerResponse | undefined;
-        responder(cluster, member, to)?.server.servePeer(request, (result) => {
-          response = result;
-        });
-        done(response);
+        done(replyOf(processReached(cluster, member, to), request));
       },
     });
     checkHistory({ label: labelOf(member), dataDir: "/data", members, isBlank: isBlankLog(log) }, get, (refusal) => {
@@ -135,6 +131,6 @@ function headerOf(member: SimMember): string | undefined {
   return member.version === OLD_VERSION ? undefined : formatLabel(labelOf(member));
 }
 
-function firstMembersOf({ options }: SimMember): ClusterMember[] {
+export function firstMembersOf({ options }: SimMember): ClusterMember[] {
   return (options.bootstrap ?? []).flatMap(({ context }) => decodeContext(context ?? EMPTY_BYTES)?.member ?? []);
 }

@@ -24,7 +24,7 @@ import { getRequest } from "../member/peer-request.ts";
 import type { DiskCopy, Running, SimMember } from "../member/sim-member.ts";
 import type { ClusterOps } from "../run/cluster-ops.ts";
 import type { PeerRequests } from "../run/peer-requests.ts";
-import { responder, violate } from "./checks.ts";
+import { addressOf, processReached, replyOf, violate } from "./checks.ts";
 import type { Histories } from "./histories.ts";
 
 type Cluster = ClusterOps & { readonly histories: Histories };
@@ -144,10 +144,10 @@ export class LostDisks {
   }
 
   #queryPeersAtStart(member: SimMember, start: MemberStart, isFirst: boolean, peers: readonly bigint[]): void {
-    const deps = depsOf(member, peers, ({ id }, path, done) => {
-      const running = this.#responder(member, id, isFirst);
-      if (running === undefined || !this.#requests.fitsAtStart(member.id, id, QUICK_REQUEST)) done(undefined);
-      else running.server.servePeer(getRequest(path), done);
+    const deps = depsOf(member, peers, ({ url, path, headers }, done) => {
+      const running = this.#responder(member, BigInt(url), isFirst);
+      if (running === undefined || !this.#requests.fitsAtStart(member.id, BigInt(url), QUICK_REQUEST)) done(undefined);
+      else done(replyOf(running, { ...getRequest(path), headers }));
     });
     const refusals: (StartError | undefined)[] = [];
     if (isFirst) checkFirstStart(deps, member.options.bootstrap !== undefined, (result) => refusals.push(result));
@@ -163,25 +163,28 @@ export class LostDisks {
 
   /** A member's first start comes before its record, so only a restart can be refused as another history. */
   #responder(member: SimMember, peer: bigint, isFirst: boolean): Running | undefined {
-    const running = responder(this.#cluster, member, peer);
-    return isFirst || this.#cluster.histories.admits(peer, member.id) ? running : undefined;
+    const running = processReached(this.#cluster, member, peer);
+    return isFirst || this.#cluster.histories.admits(running?.server.memberId ?? peer, member.id) ? running : undefined;
   }
 
   #knowsMore(peer: bigint, member: SimMember, { log }: MemberStart, isFirst: boolean): boolean {
     const running = this.#responder(member, peer, isFirst);
     if (running === undefined) return false;
     const own = { term: log.initialState().hardState.term, index: log.lastIndex() };
-    const ack = this.#inboxes.get(peer)?.acks.get(member.id);
+    const ack = this.#inboxes.get(running.server.memberId)?.acks.get(member.id);
     const published = running.host.machine.parts.cluster.members.get(member.id)?.clientUrls ?? [];
     return (ack !== undefined && isNewer(ack, own)) || (own.index === 0 && published.length > 0);
   }
 
   #gateOf(member: SimMember, { log }: MemberStart, barred: Set<bigint>): BlankLogGate | undefined {
-    const deps = depsOf(member, [...barred], ({ id }, path, done) =>
-      this.#requests.ask({ from: member.id, to: id, request: getRequest(path, QUICK_REQUEST) }, (response) => {
-        if (path === "/members" && !listsAsPublished(response, member.id)) barred.delete(id);
-        done(response);
-      }),
+    const deps = depsOf(member, [...barred], ({ url, path, headers }, done) =>
+      this.#requests.ask(
+        { from: member.id, to: BigInt(url), request: { ...getRequest(path, QUICK_REQUEST), headers } },
+        (response) => {
+          if (path === "/members" && !listsAsPublished(response, member.id)) barred.delete(BigInt(url));
+          done(response);
+        },
+      ),
     );
     const clusterVersion = (): string | undefined => member.running?.host.machine.parts.cluster.version;
     return blankLogGateOf(deps, log, clusterVersion, (refusal) => {
@@ -210,7 +213,7 @@ export class LostDisks {
 }
 
 function depsOf({ id }: SimMember, peers: readonly bigint[], get: LostDiskDeps["get"]): LostDiskDeps {
-  return { id, members: peers.map((peer) => ({ id: peer, peerUrls: [] })), get };
+  return { id, members: peers.map(addressOf), get };
 }
 
 function listsAsPublished(response: PeerResponse | undefined, id: bigint): boolean {

@@ -14,7 +14,7 @@ import type { Cluster } from "../run/cluster.ts";
 import type { Operator } from "../run/operator.ts";
 import type { Fault } from "../run/plan.ts";
 import { callThrough } from "./call-through.ts";
-import { responder, versionResponseOf, violate } from "./checks.ts";
+import { addressOf, processReached, replyOf, responder, versionResponseOf, violate } from "./checks.ts";
 import { isRefusedForOldMember } from "./replicas.ts";
 
 type ReplaceFault = Extract<Fault, { readonly kind: "replace" }>;
@@ -95,17 +95,16 @@ export class Replacement {
     const runtime = this.#runtime(cluster.queue, () => !isKilled && !cluster.isHealing, kill);
     if (!this.#mayBootstrap) return this.#join(runtime);
     const { founders, clusterId } = cluster.roster;
-    const members = founders.map(({ id }) => ({ id, peerUrls: [] }));
+    const members = founders.map(({ id }) => addressOf(id));
     new Founding({
       ...runtime,
       id: this.#old.id,
       clusterId,
       members,
-      get: ({ id }, path, done) =>
-        this.#requestPeer(runtime, id, (peer) => {
-          if (peer === undefined) done(undefined);
-          else peer.server.servePeer(getRequest(path), done);
-        }),
+      get: ({ url, path, headers }, done) =>
+        void runtime.timers.after(PEER_REQUEST_MS, () =>
+          done(replyOf(processReached(cluster, this.#old, BigInt(url)), { ...getRequest(path), headers })),
+        ),
     }).decide((verdict) => {
       if (verdict === "join") this.#join(runtime);
       else violate(cluster, "C24 second bootstrap", `${this.#old.lane} has lost its data, and bootstraps again`);

@@ -22,7 +22,7 @@ export class ModelCluster {
 
   constructor(ids: readonly bigint[], plan: RestorePlan | undefined) {
     this.plan = plan;
-    this.members = ids.map((id) => newMember({ id, peerUrls: [] }));
+    this.members = ids.map((id, slot) => newMember({ id, peerUrls: [String(slot)] }));
     this.revision = plan?.startRevision ?? 1;
   }
 
@@ -38,7 +38,7 @@ export class ModelCluster {
   }
 
   publish(slot: number, id: bigint = this.members[slot]!.id): void {
-    this.members[slot] = newMember({ id, peerUrls: [], name: `m${slot}` });
+    this.members[slot] = newMember({ id, peerUrls: [String(slot)], name: `m${slot}` });
   }
 
   servePeer(path: string): PeerResponse {

@@ -2,6 +2,8 @@
 import { type Prng, silentLogger } from "@quorate/base";
 import {
   type JoinRuntime,
+  type PeerGet,
+  type PeerReply,
   type PeerResponse,
   RestoreAgreement,
   type RestoreDeps,
@@ -11,7 +13,9 @@ import {
   untilClusterIsGone,
 } from "@quorate/control";
 import { ClusterService, encodeUtf8, newMember, newMemberListResponse } from "@quorate/proto";
+import { receiveAs } from "../member/peer-request.ts";
 import type { EventQueue } from "../world/event-queue.ts";
+import type { StaleNames } from "../world/stale-names.ts";
 import type { BackupLocation } from "./restore-from-backup.ts";
 import type { ModelCluster } from "./restore-from-cluster.ts";
 
@@ -20,6 +24,9 @@ export type Site = {
   readonly queue: EventQueue;
   readonly random: Prng;
   readonly members: readonly RestoringMember[];
+  readonly names: StaleNames;
+  /** A member that has crashed may come back at another address. */
+  readonly reschedule: (slot: number) => void;
   readonly backup: BackupLocation;
   readonly hasJoin: boolean;
   /** The cluster that has data on some volume. */
@@ -82,6 +89,7 @@ export class RestoringMember {
   crash(): void {
     this.#process = undefined;
     this.data?.running.delete(this.slot);
+    this.#site.reschedule(this.slot);
     this.#site.queue.after(this.#site.random.below(MAX_DOWN_MS), () => this.start());
   }
 
@@ -90,6 +98,23 @@ export class RestoringMember {
     this.data?.publish(this.slot);
     this.data = undefined;
     this.#staged = undefined;
+  }
+
+  #dial(request: Parameters<PeerGet>[0]): PeerReply | undefined {
+    const { names, members } = this.#site;
+    const reached = members[names.resolve(this.slot, Number(request.url)) ?? -1];
+    if (reached === undefined) return undefined;
+    const response = reached.#servePeer(request.path);
+    const id = reached.data?.members[reached.slot]?.id ?? memberIdOf(reached.slot);
+    const replies: (PeerReply | undefined)[] = [];
+    if (response !== undefined)
+      receiveAs(
+        id,
+        request,
+        (respond) => respond(response),
+        (reply) => replies.push(reply),
+      );
+    return replies[0];
   }
 
   #servePeer(path: string): PeerResponse | undefined {
@@ -115,10 +140,7 @@ export class RestoringMember {
       clusterId: FLAGS_CLUSTER_ID,
       members: members.map(({ slot }) => ({ id: memberIdOf(slot), peerUrls: [String(slot)] })),
       call: hasJoin ? runtime.call : undefined,
-      get: ({ url, path }, done) => {
-        const serve = (): PeerResponse | undefined => members[Number(url)]!.#servePeer(path);
-        this.#request(base, serve, (response) => done(response && { ...response, headers: {} }));
-      },
+      get: (request, done) => this.#request(base, () => this.#dial(request), done),
       random,
       wallMs: () => WALL_MS + queue.nowMs + this.#skewMs,
     });

@@ -1,7 +1,8 @@
 /**
  * The fault `restoreFrom`: on a timeline of its own, members with --restore-from start for the first time, and then
- * lose all their volumes several times, under crashes, lost requests, wrong flags and a backup that changes or is
- * unreachable. Checks rule C32: they form one cluster each time, with the backup's data and with new revisions.
+ * lose all their volumes several times, under crashes, lost requests, stale names, wrong flags and a backup that
+ * changes or is unreachable. Checks rule C32: they form one cluster each time, with the backup's data and with new
+ * revisions.
  */
 import type { Prng } from "@quorate/base";
 import type { BackupPoint, RestorePlan } from "@quorate/control";
@@ -9,6 +10,7 @@ import { RuleBroken } from "../check/raft-rule-broken.ts";
 import type { Cluster } from "../run/cluster.ts";
 import { between, shuffled } from "../run/draw.ts";
 import { EventQueue } from "../world/event-queue.ts";
+import { StaleNames } from "../world/stale-names.ts";
 import { runUntil } from "./branch.ts";
 import { runDrills } from "./drills.ts";
 import { BackupLocation } from "./restore-from-backup.ts";
@@ -17,6 +19,7 @@ import { memberIdOf, RestoringMember, type Site } from "./restore-from-member.ts
 
 const TICK_MS = 500;
 const MAX_WRITES_PER_TICK = 50_000;
+const CACHE_MS = 10_000;
 const MAX_FAULTS_MS = 25_000;
 /** Without faults. It includes the longest pauses after failures. */
 const MAX_RECOVERY_MS = 180_000;
@@ -49,11 +52,13 @@ export function runDisasters(random: Prng, size: number, disasters: number): (Re
 
 class DisasterSite implements Site {
   readonly queue = new EventQueue();
+  readonly names = new StaleNames(this.queue);
   readonly random: Prng;
   readonly members: readonly RestoringMember[];
   readonly backup = new BackupLocation();
   readonly hasJoin: boolean;
   cluster: ModelCluster | undefined;
+  readonly #moves: Prng;
   #faultChance = 0;
   /** Whether the backup follows the current cluster, and takes snapshots of it. */
   #saves: "nothing" | "changes" | "all" = "nothing";
@@ -64,12 +69,19 @@ class DisasterSite implements Site {
 
   constructor(random: Prng, size: number) {
     this.random = random;
+    this.#moves = random.fork("moves");
     this.hasJoin = size > 1 && random.chance(0.75);
     this.members = Array.from({ length: size }, (_, slot) => new RestoringMember(slot, this));
     this.#tick();
   }
 
   readonly drawsFault = (): boolean => this.random.chance(this.#faultChance);
+
+  readonly reschedule = (slot: number): void => {
+    const random = this.#moves;
+    const slots = this.members.map((member) => member.slot);
+    if (random.chance(0.3)) this.names.move({ slot, reusedBy: random.pick(slots), cacheMs: CACHE_MS }, slots, random);
+  };
 
   readonly enter = ({ slot }: RestoringMember, plan: RestorePlan | undefined): ModelCluster => {
     this.cluster ??= this.#createCluster(plan);

@@ -20,12 +20,10 @@ import { RuleBroken } from "../check/raft-rule-broken.ts";
 import { prefixed } from "../client/requests/keys.ts";
 import { DATA_PREFIX, LOCK_NAME, RestoreClients } from "../client/restore-clients.ts";
 import { run } from "../client/script.ts";
-import { ClientSide } from "../run/client-side.ts";
+import type { ClientSide } from "../run/client-side.ts";
 import type { Cluster } from "../run/cluster.ts";
 import { CURRENT_VERSION } from "../run/plan.ts";
-import { Recorder } from "../run/recorder.ts";
-import { silentTraceSink } from "../trace/trace-event.ts";
-import { branchOf, MAX_WAIT_MS, runUntil } from "./branch.ts";
+import { branchOf, clientSideOf, MAX_WAIT_MS, runUntil } from "./branch.ts";
 import { type Backup, restoredDisk, withoutMembers } from "./restored-disk.ts";
 
 const MAX_STEPS = 5;
@@ -91,15 +89,14 @@ class Restore {
 
   #start(): ClientSide {
     const cluster = this.#cluster;
-    const { queue, current } = cluster;
+    const { current } = cluster;
     for (const member of current) member.advertiseVersion = CURRENT_VERSION;
     for (const member of current) cluster.start(member);
     // A member that fails to store its ID serves without one until its next attempt.
     this.#expect("the cluster does not start", () =>
       current.every(({ running }) => running?.host.member.isPublished && running.server.history?.id !== 0n),
     );
-    const random = cluster.randomOf("client side");
-    return new ClientSide({ queue, random, trace: silentTraceSink, cluster, recorder: new Recorder(queue) });
+    return clientSideOf(cluster);
   }
 
   #takeSteps(): void {

@@ -1,12 +1,19 @@
 /** `member shrink` observes the cluster, and carries out the steps that `control` chooses. */
 import { idToHex, messageOf } from "@quorate/base";
 import type { Client, Member } from "@quorate/client";
-import { type MemberSet, nextShrinkStep, type ShrinkView, shrinkViewOf, surplusOf } from "@quorate/control";
+import {
+  describeNeighbour,
+  type MemberSet,
+  nextShrinkStep,
+  type ShrinkView,
+  shrinkViewOf,
+  surplusOf,
+} from "@quorate/control";
 import { type Command, type Context, command } from "../command.ts";
 import { ConnectFailure, EXIT, Failure, failureOf, hasCode, usageError } from "../failure.ts";
 import type { Output } from "../output.ts";
 import { toggle, whole } from "../values.ts";
-import { locate, memberLabel, transferLeadership, via } from "./members.ts";
+import { givenUrls, locate, memberLabel, transferLeadership, via } from "./members.ts";
 
 /** Attempts fail during an election, and until the members have been connected for five seconds. */
 const MAX_FAILURES = 10;
@@ -43,7 +50,7 @@ export const shrink: Command = command({
 
 async function listMembers({ connect, out }: Context, mayBeUnavailable: boolean): Promise<Member[]> {
   try {
-    return await (await connect()).cluster.members();
+    return await ownMembers(await connect());
   } catch (error) {
     if (!mayBeUnavailable || failureOf(error).exitCode !== EXIT.unavailable) throw error;
     if (hasAnswered(error)) throw new Failure(`${messageOf(error)}\n${UNUSABLE}`);
@@ -52,9 +59,17 @@ async function listMembers({ connect, out }: Context, mayBeUnavailable: boolean)
   }
 }
 
+async function ownMembers(db: Client): Promise<Member[]> {
+  const members = await db.cluster.members();
+  const peerUrls = members.flatMap((member) => member.peerUrls);
+  const neighbour = describeNeighbour(givenUrls(db), peerUrls);
+  if (neighbour !== undefined) throw new Failure(neighbour, EXIT.unavailable);
+  return members;
+}
+
 function hasAnswered(error: unknown): boolean {
   if (error instanceof ConnectFailure) return error.problems.some((problem) => !NO_ANSWER.test(problem));
-  return hasCode(error, "Overloaded");
+  return hasCode(error, "Overloaded") || hasCode(error, "ClusterMismatch");
 }
 
 async function removeSurplus(db: Client, set: MemberSet, out: Output): Promise<void> {
@@ -79,7 +94,7 @@ async function removeSurplus(db: Client, set: MemberSet, out: Output): Promise<v
 }
 
 async function observe(db: Client): Promise<ShrinkView<Member>> {
-  const members = await db.cluster.members();
+  const members = await ownMembers(db);
   // A dead replica would delay every step.
   const asked = members.filter(({ isReplica }) => !isReplica);
   const located = await Promise.all(asked.map((member) => locate(db, member).catch(() => undefined)));

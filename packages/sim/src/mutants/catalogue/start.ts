@@ -5,6 +5,15 @@ const QUIET_REPLACEMENTS = { only: [], voters: 3, durationMs: 20_000, workload: 
 
 export const START_MUTANTS: readonly Mutant[] = [
   {
+    name: "responder-not-checked",
+    bug: "An empty member that had the old address of the one with the data answered for both, and a second cluster began.",
+    expects: "C24 second bootstrap",
+    module: "control/dist/peer-reception.js",
+    find: "const own = idToHex(ownId);",
+    replace: "const own = idToHex(ownId); return { headers: {}, isServed: true };",
+    hint: { ...QUIET_REPLACEMENTS, favour: ["firstStart"] },
+  },
+  {
     name: "old-copy-in-same-term",
     bug: "The lost-disk check compared only terms, so an old copy from the current term was accepted.",
     expects: "C20 lost disk accepted",

@@ -1,0 +1,46 @@
+/**
+ * Recognizes a neighbouring cluster that a client has reached by mistake.
+ *
+ * In Kubernetes, the cached name of a deleted pod can lead to a member of another cluster, which has been given the
+ * pod's address. A member without data would join that cluster, and `member shrink` would remove its members. Neither
+ * knows the ID of its own cluster, and an endpoint need not be a URL that a member advertises. But a pod has a name in
+ * only one Service, so pods that are named in another Service are not the ones that the endpoints mean.
+ */
+import { ClusterService, type MemberListResponse } from "@quorate/proto";
+import type { JoinRuntime } from "./ports.ts";
+
+/** Matches POD.SERVICE.NAMESPACE.svc, with or without a scheme and the cluster's domain. */
+const POD_NAME = /^(?:\w+:\/\/)?[^./]+\.([^.]+\.[^.]+)\.svc(?:[.:]|$)/;
+
+/** Returns undefined unless the members at `peerUrls` cannot be those that the endpoints name. */
+export function describeNeighbour(endpoints: readonly string[], peerUrls: readonly string[]): string | undefined {
+  const wanted = endpoints.flatMap((endpoint) => serviceOf(endpoint) ?? []);
+  const found = peerUrls.map(serviceOf);
+  if (wanted.length === 0 || found.length === 0) return undefined;
+  if (found.some((service) => service === undefined || wanted.includes(service))) return undefined;
+  return `the endpoints name pods of ${wanted[0]}, but lead to the cluster of ${found[0]}; DNS may have an old address`;
+}
+
+/**
+ * Makes a neighbour's member list look like an outage. Every change of a join follows such a list.
+ * @param redial Closes the connection, so that the names are resolved again.
+ */
+export function withoutNeighbours(
+  call: JoinRuntime["call"],
+  endpoints: readonly string[],
+  redial: () => void,
+): JoinRuntime["call"] {
+  return (method, request, done) =>
+    call(method, request, (result) => {
+      if (result.error !== undefined || method.path !== ClusterService.memberList.path) return done(result);
+      const peerUrls = (result.value as MemberListResponse).members.flatMap(({ peerURLs }) => peerURLs);
+      const message = describeNeighbour(endpoints, peerUrls);
+      if (message === undefined) return done(result);
+      redial();
+      done({ error: { reason: "Unavailable", message } });
+    });
+}
+
+function serviceOf(url: string): string | undefined {
+  return POD_NAME.exec(url.toLowerCase())?.[1];
+}

@@ -1,0 +1,31 @@
+/** Decides how a peer port treats a request that may be meant for another member. peer-request.ts explains why. */
+import { idToHex } from "@quorate/base";
+import { HISTORY_PATH } from "./history/survey.ts";
+import { PROGRESS_REPORT_PATH } from "./lost-disk/peer-acks.ts";
+import { ADDRESSEE_HEADER, RESPONDER_HEADER } from "./peer-request.ts";
+
+/** HTTP's status "Misdirected Request". */
+export const MISDIRECTED = 421;
+
+export type Reception = {
+  /** The response gets these headers, whether or not the request is served. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** If this is false, the response is `MISDIRECTED`. */
+  readonly isServed: boolean;
+};
+
+export function receptionOf(ownId: bigint, path: string, requestHeaders: Readonly<Record<string, unknown>>): Reception {
+  const own = idToHex(ownId);
+  const headers = { [RESPONDER_HEADER]: own };
+  if ((requestHeaders[ADDRESSEE_HEADER] ?? own) === own) return { headers, isServed: true };
+  // The caller resolves the name again only when it needs a new connection.
+  return { headers: { ...headers, connection: "close" }, isServed: showsCallersPast(path) };
+}
+
+/**
+ * After a restore or a replacement, a member with a new ID has the URL for good. It may be the only one left that can
+ * show the caller that its data is lost, or belongs to another history.
+ */
+function showsCallersPast(path: string): boolean {
+  return path === HISTORY_PATH || path === "/members" || path.startsWith(PROGRESS_REPORT_PATH);
+}

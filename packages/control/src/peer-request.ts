@@ -1,0 +1,56 @@
+/**
+ * Requests to one particular peer.
+ *
+ * Many decisions count the peers' responses, so each response must come from the member that it is counted for. A URL
+ * does not ensure that: DNS caches keep a name's old address, and another member may have that address by now.
+ * Certificates do not either, because members often share one. So a request names its addressee and a response names
+ * its responder, and the response of another member counts as silence. etcd and releases up to 0.2.1 name nobody, and
+ * are taken for the member that was asked.
+ */
+import { idFromHex, idToHex } from "@quorate/base";
+import type { ClusterMember } from "@quorate/machine";
+import { type PeerLimits, QUICK_REQUEST } from "./peer-distances.ts";
+import type { PeerGet, PeerReply } from "./ports.ts";
+
+/** Both headers hold a member ID in hex. A member that has no data yet uses the ID that its flags give it. */
+export const ADDRESSEE_HEADER = "x-quorate-addressee";
+export const RESPONDER_HEADER = "x-quorate-responder";
+
+export type PeerAddress = Pick<ClusterMember, "id" | "peerUrls">;
+
+/** The flags give only the URLs of a member that has joined later. Whoever responds there is then accepted. */
+export type Addressee = { readonly id?: bigint; readonly peerUrls: readonly string[] };
+
+/** The default limits are those of `QUICK_REQUEST`. */
+export type AddressedRequest = Omit<Parameters<PeerGet>[0], "url" | keyof PeerLimits> &
+  Partial<PeerLimits> & {
+    /** If only another member responds, the caller gets that response, and must not count it for the addressee. */
+    readonly acceptsOthers?: boolean;
+  };
+
+/** Tries the peer's URLs in order until it responds. Calls back exactly once, with undefined if it does not. */
+export function requestPeer(
+  get: PeerGet,
+  { id, peerUrls }: Addressee,
+  { acceptsOthers, ...request }: AddressedRequest,
+  done: (reply: PeerReply | undefined) => void,
+): void {
+  const headers = { ...request.headers, ...(id !== undefined && { [ADDRESSEE_HEADER]: idToHex(id) }) };
+  const next = ([url, ...rest]: readonly string[], ofOther?: PeerReply): void => {
+    if (url === undefined) return done(acceptsOthers ? ofOther : undefined);
+    get({ ...QUICK_REQUEST, ...request, url, headers }, (reply) => {
+      if (reply !== undefined && (id === undefined || isFrom(id, reply))) done(reply);
+      else next(rest, ofOther ?? reply);
+    });
+  };
+  next(peerUrls);
+}
+
+/** Returns undefined if the response names nobody. */
+export function responderOf({ headers }: PeerReply): bigint | undefined {
+  return idFromHex(String(headers[RESPONDER_HEADER]));
+}
+
+export function isFrom(id: bigint, reply: PeerReply): boolean {
+  return (responderOf(reply) ?? id) === id;
+}
