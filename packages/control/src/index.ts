@@ -117,6 +117,8 @@ export { chooseSuccessor } from "./successor.ts";
 export {
   type ClusterVersion,
   claimVersion,
+  maySkipVersions,
   runningClusterVersion,
+  skipsVersion,
   type VersionResponse,
 } from "./version-claim.ts";

@@ -5,7 +5,7 @@
  * binaries were replaced.
  */
 import { StartError } from "@quorate/base";
-import { compareMinor, formatVersion, mayServe, parseVersion, type Version } from "@quorate/machine";
+import { compareMinor, formatVersion, isOlder, mayServe, parseVersion, type Version } from "@quorate/machine";
 
 const MAJOR = 3;
 /** The supported minor versions, each with the patch to claim: one that serves every request between members. */
@@ -24,6 +24,8 @@ export type ClusterVersion = {
   readonly version: string;
   /** Names the cluster in a message, after "incompatible with". */
   readonly by: string;
+  /** The result of `maySkipVersions`. */
+  readonly maySkip?: boolean;
 };
 
 /**
@@ -47,7 +49,7 @@ export function claimVersion(given: string | undefined, cluster: ClusterVersion 
     const way = `leave the flag out, or lower the cluster first: etcdctl downgrade enable ${own.major}.${own.minor}`;
     throw incompatible(cluster, `--advertise-version=${given} is older; ${way}`);
   }
-  if (own.minor > theirs.minor + 1) {
+  if (skipsVersion(given, cluster.version) && cluster.maySkip !== true) {
     const next = newestOf(theirs.minor + 1);
     throw incompatible(
       cluster,
@@ -55,6 +57,32 @@ export function claimVersion(given: string | undefined, cluster: ClusterVersion 
     );
   }
   return given;
+}
+
+/** Whether a claim is more than one minor version above another version. */
+export function skipsVersion(claim: string, from: string): boolean {
+  const [own, theirs] = [parseVersion(claim), parseVersion(from)];
+  return own !== undefined && theirs !== undefined && isAgreed(theirs) && own.minor > theirs.minor + 1;
+}
+
+export type SkippingStart = {
+  readonly claim: string;
+  /** The member was restored from a snapshot, and has received nothing from a leader since. */
+  readonly isFreshRestore: boolean;
+  /** What the member has claimed before, in a start for which `maySkipVersions` was true. */
+  readonly earlierClaim: string | undefined;
+  /** The claims of the peers that respond. */
+  readonly peerClaims: readonly string[];
+};
+
+/**
+ * Versions are raised one at a time because members that are two apart need not work together. A restored cluster has
+ * the version of its snapshot, but none of that version's members, so it may begin with any newer one. The cluster
+ * version follows only when all members have started, and until then those that run must be able to restart.
+ */
+export function maySkipVersions({ claim, isFreshRestore, earlierClaim, peerClaims }: SkippingStart): boolean {
+  if (earlierClaim !== undefined && !isOlder(earlierClaim, claim)) return true;
+  return isFreshRestore && !peerClaims.some((theirs) => skipsVersion(claim, theirs));
 }
 
 /** A member's response to /version. */

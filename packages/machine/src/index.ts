@@ -86,6 +86,7 @@ export {
   decideClusterVersion,
   formatVersion,
   isDowngraded,
+  isOlder,
   MIN_CLUSTER_VERSION,
   mayServe,
   parseVersion,

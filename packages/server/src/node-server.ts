@@ -10,7 +10,6 @@ import {
   type BlankLogGate,
   blankLogGateOf,
   CorruptionChecker,
-  claimVersion,
   describeHistory,
   formatLabel,
   type RepairRequest,
@@ -30,6 +29,7 @@ import { verifyHash } from "./bootstrap/node-initial-check.ts";
 import { askClusterVersion } from "./bootstrap/node-join.ts";
 import { type KnownPeers, lostDiskDeps, undoFirstStart, verifyRestart } from "./bootstrap/node-lost-disk.ts";
 import { planStart, type StartPlan } from "./bootstrap/node-start-plan.ts";
+import { claimInDirectory } from "./bootstrap/node-stored-version.ts";
 import type { Config } from "./config/config.ts";
 import { finishOwnJoin } from "./join/node-joining.ts";
 import type { MemberServerDeps, MemberServerOptions } from "./member/node-member-parts.ts";
@@ -279,7 +279,7 @@ class QuorateServer implements RunningServer {
     const version =
       state.machine.parts.cluster.version ?? (await askClusterVersion(this.#deps.peerClient, peers, PEER_CONNECT_MS));
     const by = `the cluster of ${this.#deps.dir.root}`;
-    return claimVersion(advertiseVersion, version === undefined ? undefined : { version, by });
+    return claimInDirectory(advertiseVersion, version === undefined ? undefined : { version, by }, this.#deps);
   }
 
   #gateOf(opened: OpenedMember, first: readonly ClusterMember[]): BlankLogGate | undefined {

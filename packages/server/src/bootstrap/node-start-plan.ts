@@ -5,7 +5,7 @@
 
 import { existsSync, mkdirSync } from "node:fs";
 import { StartError } from "@quorate/base";
-import { type Admission, type ClusterVersion, claimVersion, LEARNING } from "@quorate/control";
+import { type Admission, claimVersion, LEARNING } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import type { OnUnknownHost } from "@quorate/http";
 import { type ClusterMember, encodeMember } from "@quorate/machine";
@@ -36,6 +36,7 @@ import { type ForceClaim, recordStart, verifyForcedStart, verifyIgnoredFlag } fr
 import { checkWalHistory, removeHistoryRecord, writeHistoryRecord } from "./node-history-file.ts";
 import { askClusterVersion, askMembers } from "./node-join.ts";
 import { verifyFirstStart } from "./node-lost-disk.ts";
+import { claimInDirectory } from "./node-stored-version.ts";
 import { type ClusterPlan, planNewCluster } from "./plan.ts";
 
 /** A peer that does not accept a connection within this time counts as down. */
@@ -136,10 +137,12 @@ function hasLogIn(dir: DataDir): boolean {
 async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<StartPlan> {
   const { client, logger, lookup = newSrvLookup() } = deps;
   const { hasLog, etcd } = await checkDataDir(dir);
-  const claim = (cluster?: ClusterVersion): string => claimVersion(given.advertiseVersion, cluster);
   // Refuse an unsupported version before peers learn of this member, and while etcd can still use the directory.
   const left = etcd && { version: etcd.version ?? "", by: `the cluster of ${etcd.path}` };
-  const version = hasLog && left === undefined ? undefined : claim(left);
+  const version =
+    hasLog && left === undefined
+      ? undefined
+      : await claimInDirectory(given.advertiseVersion, left, { dir, peerClient: client });
   const outcome = hasLog ? undefined : await tryRestoreFlag(given, dir, deps);
   if (outcome === "restored") return planFor(given, dir, deps);
   if (typeof outcome === "object") return planAdmitted(outcome, dir);
@@ -153,7 +156,7 @@ async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<St
   if (options.initialClusterState === "existing") {
     if (hasLog) return { first: undefined, peers: [], version };
     const { plan, clusterVersion } = await joinPlan(options, deps);
-    const claimed = claim({ version: clusterVersion, by: "current running cluster" });
+    const claimed = claimVersion(given.advertiseVersion, { version: clusterVersion, by: "current running cluster" });
     await verifyFirstStart({ client, id: plan.id, others: plan.members }, false);
     const first = { id: plan.id, clusterId: plan.clusterId, bootstrap: undefined };
     return { first, peers: plan.members, version: claimed };

@@ -1,0 +1,42 @@
+/**
+ * Decides the version that a member with data claims. Owns `member/restored-version`, which has the claim of a restored
+ * member that has skipped a version.
+ */
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import {
+  type ClusterVersion,
+  claimVersion,
+  maySkipVersions,
+  membersInLog,
+  QUICK_REQUEST,
+  skipsVersion,
+} from "@quorate/control";
+import { createNodeDisk, type DataDir, readStoredLog } from "@quorate/storage";
+import type { PeerClient } from "../peers/node-peer-client.ts";
+import { askVersion } from "./node-join.ts";
+
+/** The directory must be locked. @throws StartError `Incompatible` */
+export async function claimInDirectory(
+  given: string | undefined,
+  cluster: ClusterVersion | undefined,
+  { dir, peerClient }: { readonly dir: DataDir; readonly peerClient: PeerClient },
+): Promise<string> {
+  if (given === undefined || cluster === undefined || !skipsVersion(given, cluster.version))
+    return claimVersion(given, cluster);
+  const path = `${dir.root}/member/restored-version`;
+  const earlierClaim = (existsSync(path) && readFileSync(path, "latin1").trim()) || undefined;
+  const log = readStoredLog(dir);
+  const isFreshRestore = log.snapshot?.metadata.term === 1 && log.entries.length === 0;
+  const { timeoutMs, connectMs } = QUICK_REQUEST;
+  const responses = await Promise.all(
+    membersInLog(log).map((peer) => askVersion(peerClient, peer, timeoutMs, connectMs)),
+  );
+  const peerClaims = responses.flatMap((response) => response?.server ?? []);
+  const maySkip = maySkipVersions({ claim: given, isFreshRestore, earlierClaim, peerClaims });
+  const claim = claimVersion(given, { ...cluster, maySkip });
+  if (isFreshRestore) {
+    writeFileSync(path, `${claim}\n`, { mode: 0o600, flush: true });
+    createNodeDisk().syncDir(`${dir.root}/member`);
+  }
+  return claim;
+}
