@@ -59,13 +59,13 @@ export class Deletion {
   /** Where to continue; undefined at the end. */
   #find(from: string, found: string[], budget: Budget): string | undefined {
     let next: string | undefined;
-    this.#index.scan(from, this.#range.to, (key, { version }) => {
+    this.#index.scanLiving(from, this.#range.to, (key) => {
       if (budget.left <= 0 || found.length === MAX_FOUND) {
         next = key;
         return false;
       }
       budget.left -= LOOK_UNITS;
-      if (version > 0) found.push(key);
+      found.push(key);
       return true;
     });
     return next;

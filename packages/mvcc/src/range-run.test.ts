@@ -139,3 +139,47 @@ function writeKey(store: Store, i: number): void {
   txn.put({ key: keyOf(i), value: bytesFromLatin1("v"), lease: 0n });
   txn.end();
 }
+
+describe("mvcc/range-run: deleted keys", () => {
+  const nameOf = (i) => `k${String(i).padStart(6, "0")}`;
+  function write(store, change) {
+    const txn = store.write();
+    change(txn);
+    txn.end();
+  }
+
+  it("visits none at the current revision, but finds those that are deleted while it runs", () =>
+    withSeed("range-run", ({ prng }) => {
+      const store = openStore(new MemoryBackend());
+      const all = Array.from({ length: 30_000 }, (_, i) => nameOf(i));
+      const kept = all.filter((_, i) => i > 5_000 && prng.chance(i < 25_000 ? 0.001 : 0.5));
+      const putAll = (names) => (txn) => {
+        for (const name of names) txn.put({ key: bytesFromLatin1(name), value: NO_END, lease: 0n });
+      };
+      const deleteAll = (txn) => txn.deleteRange({ from: "k", to: "l", single: false });
+      for (const change of [putAll(all), deleteAll, putAll(kept)]) write(store, change);
+      const start = (from, to) => {
+        const names = [];
+        const query = newRangeRequest({ key: bytesFromLatin1(from), rangeEnd: bytesFromLatin1(to) });
+        return {
+          names,
+          run: store.beginRange(query, { push: (row) => names.push(String.fromCharCode(...decodeKeyValue(row).key)) }),
+        };
+      };
+      for (let i = 0; i < 50; i++) {
+        const [from, to] = [nameOf(prng.below(31_000)), nameOf(prng.below(31_000))];
+        const { run, names } = start(from, to);
+        while (!run.step({ left: 500 }));
+        assert.deepEqual(
+          names,
+          kept.filter((name) => name >= from && name < to),
+        );
+        assert.equal(run.scanned, names.length);
+      }
+      const { run, names } = start("k", "l");
+      assert.equal(run.step({ left: 1 }), false);
+      write(store, deleteAll);
+      while (!run.step({ left: 500 }));
+      assert.deepEqual(names, kept);
+    }));
+});

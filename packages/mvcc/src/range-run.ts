@@ -104,7 +104,7 @@ export class RangeRun {
       return;
     }
     let isPaused = false;
-    const stoppedAt = index.walk(from, this.#range.to, (key) => {
+    const stoppedAt = index.walkAt(this.#rev, from, this.#range.to, (key) => {
       isPaused = budget.left <= 0;
       return !isPaused && this.#look(key, budget);
     });

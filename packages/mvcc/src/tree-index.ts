@@ -119,9 +119,23 @@ export class TreeIndex {
     return this.pages.walk(from, upperBound(to), (leaf, slot) => visit(new KeyIndex(leaf, slot)));
   }
 
+  /**
+   * Like `walk`, but may leave out keys that do not exist at `rev`. A key that is deleted now may exist at an older
+   * revision, and the current one can become such a revision between two calls.
+   */
+  walkAt(rev: number, from: string, to: string | undefined, visit: (index: KeyIndex) => boolean): string | undefined {
+    if (rev < this.#newestMain) return this.walk(from, to, visit);
+    return this.pages.walkWeighted(from, upperBound(to), (leaf, slot) => visit(new KeyIndex(leaf, slot)));
+  }
+
   /** Like `walk`, but makes a string of each key. */
   scan(from: string, to: string | undefined, visit: (key: string, index: KeyIndex) => boolean): void {
     this.pages.walk(from, upperBound(to), (leaf, slot) => visit(keyAt(leaf, slot), new KeyIndex(leaf, slot)));
+  }
+
+  /** Like `scan`, but only for the keys that exist now. */
+  scanLiving(from: string, to: string | undefined, visit: (key: string, index: KeyIndex) => boolean): void {
+    this.pages.walkWeighted(from, upperBound(to), (leaf, slot) => visit(keyAt(leaf, slot), new KeyIndex(leaf, slot)));
   }
 
   #atCursor(): KeyIndex {

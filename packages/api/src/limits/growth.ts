@@ -129,9 +129,9 @@ function ofDeletion(range: RangeUsage["range"], scope: Scope, credited: Set<stri
   const from = contains(usage.range, range.from) ? range.from : usage.range.from;
   const to = contains(usage.range, range.to) ? range.to : usage.range.to;
   if (budget.left <= 0 || from >= to) return NONE;
-  store.index.scan(from, to, (key, index) => {
+  store.index.scanLiving(from, to, (key, index) => {
     budget.left -= DELETED_KEY_UNITS;
-    if (index.version > 0 && !credited.has(key)) {
+    if (!credited.has(key)) {
       credited.add(key);
       sum.keys--;
       sum.bytes -= bytesOf(index, scope, budget);

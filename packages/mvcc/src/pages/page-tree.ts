@@ -127,6 +127,22 @@ export class PageTree {
     return undefined;
   }
 
+  /** Like `walk`, but only for the records of weight 1. It skips each subtree that has none. */
+  walkWeighted(from: string, to: string | undefined, visit: (leaf: Page, slot: number) => boolean): string | undefined {
+    let rank = this.#weightBelow(from);
+    let { leaf, slot } = this;
+    for (const end = to === undefined ? this.weight : this.#weightBelow(to); rank < end; slot++) {
+      if (slot === leaf.count || leaf.weight === 0) {
+        leaf = leaf.next!.weight > 0 ? leaf.next! : this.#leafAtRank(rank);
+        slot = 0;
+      }
+      if (leaf.weightAt(slot) === 0) continue;
+      if (!visit(leaf, slot)) return keyAt(leaf, slot);
+      rank++;
+    }
+    return undefined;
+  }
+
   /**
    * Visits up to `limit` records. `keep` may shrink a value, or return false to remove a record of weight 0.
    * Returns the key at which to continue.
@@ -192,6 +208,17 @@ export class PageTree {
     let sum = 0;
     for (let level = 0; level <= this.#leafLevel; level++) sum += this.#path[level]!.weightBefore(this.#slots[level]!);
     return sum;
+  }
+
+  /** Returns the leaf of the record of weight 1 that has `rank` such records before it. */
+  #leafAtRank(rank: number): Page {
+    let page = this.#root;
+    for (let left = rank; page.children !== undefined; ) {
+      let child = 0;
+      while (left >= page.children[child]!.weight) left -= page.children[child++]!.weight;
+      page = page.children[child]!;
+    }
+    return page;
   }
 
   #addWeight(gain: number, lastLevel: number): void {
