@@ -1,13 +1,14 @@
 /**
- * `npm run bench -- queue [--rounds N --seconds N --redis PATH]`: jobs per second of `quorate/client` on one member, and
- * of BullMQ on one Redis that syncs every write. It installs BullMQ in a temporary folder. The two take turns.
+ * `npm run bench -- queue [--rounds N --seconds N --finished N --redis PATH]`: jobs per second of `quorate/client` on
+ * one member, and of BullMQ on one Redis that syncs every write. It installs BullMQ in a temporary folder. Then it
+ * compares a queue that has finished many jobs with a new one, on Quorate and on etcd. The sides take turns.
  */
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type * as Library from "@quorate/client";
 import { LabCluster } from "@quorate/harness";
-import { commandOutput, findProgram, freePort, spawnLogged, tempFolder, until } from "@quorate/testkit";
+import { commandOutput, etcdRelease, findProgram, freePort, spawnLogged, tempFolder, until } from "@quorate/testkit";
 import { median } from "./etcd/figures.ts";
 
 type Closable = { close(): Promise<unknown> };
@@ -32,6 +33,7 @@ const { values } = parseArgs({
   options: {
     rounds: { type: "string", default: "3" },
     seconds: { type: "string", default: "3" },
+    finished: { type: "string", default: "100000" },
     redis: { type: "string", default: findProgram("redis-server") ?? "" },
   },
 });
@@ -39,14 +41,14 @@ const [rounds, limitMs] = [Number(values.rounds), Number(values.seconds) * 1_000
 if (!(rounds >= 1 && limitMs > 0)) throw new Error("--rounds and --seconds must be positive");
 if (values.redis === "") throw new Error("install redis-server, or name it with --redis");
 
-async function quorate(endpoint: string, name: string): Promise<Subject> {
+async function quorate(endpoint: string, name: string, sharedLease = true): Promise<Subject> {
   // This is the bundle that users install.
   const { connect } = (await import(new URL("../../dist/client.js", import.meta.url).href)) as typeof Library;
   const db = await connect({ endpoints: [endpoint] });
   const queue = db.queue(name);
   return {
     push: () => queue.push(VALUE),
-    work: (concurrency, handler) => queue.work(handler, { concurrency }),
+    work: (concurrency, handler) => queue.work(handler, { concurrency, sharedLease }),
     close: () => db.close(),
   };
 }
@@ -71,31 +73,69 @@ async function measure(subject: Subject, atOnce: number): Promise<number[]> {
   await Promise.all(Array.from({ length: atOnce }, lane));
   const pushRate = (pushed * 1_000) / elapsedMs();
   startMs = performance.now();
-  const worker = await new Promise<Closable>((resolve) => {
-    const started = subject.work(atOnce, async () => {
-      if (++worked === pushed || elapsedMs() >= limitMs) resolve(started);
-    });
-  });
+  const worker = await workUntil(subject, atOnce, () => ++worked === pushed || elapsedMs() >= limitMs);
   const workRate = (worked * 1_000) / elapsedMs();
   await worker.close();
   await subject.close();
   return [pushRate, workRate];
 }
 
-/** Round 0 warms up both sides. */
-async function compare(
-  opens: readonly ((name: string) => Subject | Promise<Subject>)[],
-  atOnce: number,
-): Promise<string[]> {
-  const sides = opens.map((open) => ({ open, rates: [] as number[][] }));
+/** Returns each side's rates, by round. A first round warms up all sides, and is left out. */
+async function takeTurns(runs: readonly ((round: number) => Promise<number[]>)[]): Promise<number[][][]> {
+  const sides = runs.map((run) => ({ run, rates: [] as number[][] }));
   for (let round = 0; round <= rounds; round++)
-    for (const { open, rates } of round % 2 === 0 ? sides : sides.toReversed())
-      rates.push(await measure(await open(`queue-${atOnce}-${round}`), atOnce));
-  return ["push", "work"].map((load, i) => {
-    const [ours = 0, theirs = 0] = sides.map(({ rates }) => median(rates.slice(1).map((round) => round[i]!)));
-    const cells = [ours, theirs].map((rate) => Math.round(rate).toLocaleString("en"));
-    return `| ${load}, ${atOnce} at a time | ${cells.join(" | ")} | ${(ours / theirs).toFixed(2)} |`;
+    for (const { run, rates } of round % 2 === 0 ? sides : sides.toReversed()) rates.push(await run(round));
+  return sides.map(({ rates }) => rates.slice(1));
+}
+
+function rowOf(name: string, column: number, ours: readonly number[][] = [], theirs: readonly number[][] = []): string {
+  const cells = [ours, theirs].map((side) =>
+    Math.round(median(side.map((rates) => rates[column]!)) ?? 0).toLocaleString("en"),
+  );
+  const ratio = median(ours.map((rates, round) => rates[column]! / theirs[round]![column]!));
+  return `| ${name} | ${cells.join(" | ")} | ${ratio?.toFixed(2)} |`;
+}
+
+/** Pushes this many jobs, and finishes all of them with a new client. Returns the rate of that. */
+async function finish(endpoint: string, name: string, count: number, atOnce: number): Promise<number[]> {
+  const subject = await quorate(endpoint, name);
+  let [pushed, worked] = [0, 0];
+  const lane = async (): Promise<void> => {
+    while (pushed++ < count) await subject.push();
+  };
+  await Promise.all(Array.from({ length: 64 }, lane));
+  const startMs = performance.now();
+  const worker = await workUntil(subject, atOnce, () => ++worked === count);
+  const rate = (count * 1_000) / (performance.now() - startMs);
+  await worker.close();
+  await subject.close();
+  return [rate];
+}
+
+function workUntil(subject: Subject, atOnce: number, isLast: () => boolean): Promise<Closable> {
+  return new Promise((resolve) => {
+    const worker = subject.work(atOnce, async () => void (isLast() && resolve(worker)));
   });
+}
+
+/** Both queues are on one member, which never compacts. */
+async function compareAges(server: string, program?: readonly string[]): Promise<void> {
+  const own = await LabCluster.start({ mode: "spawned", size: 1, ...(program && { program }) });
+  try {
+    const endpoint = own.clientUrls[0]!;
+    await finish(endpoint, "old", Number(values.finished), 64);
+    for (const atOnce of AT_ONCE) {
+      const run = (name: string): Promise<number[]> => finish(endpoint, name, atOnce === 1 ? 2_000 : 10_000, atOnce);
+      const [old, fresh] = await takeTurns([() => run("old"), (round) => run(`new-${atOnce}-${round}`)]);
+      print(rowOf(`${server}, ${atOnce} at a time`, 0, old, fresh));
+    }
+  } finally {
+    await own.stop();
+  }
+}
+
+function print(...lines: readonly string[]): void {
+  process.stdout.write(`${lines.join("\n")}\n`);
 }
 
 const [folder, port] = [tempFolder(), await freePort()];
@@ -110,12 +150,25 @@ try {
   const opens = [
     (name: string) => quorate(cluster.clientUrls[0]!, name),
     (name: string) => bullMq(library, port, name),
+    (name: string) => quorate(cluster.clientUrls[0]!, `${name}-leases`, false),
   ];
-  const lines = [`Node.js ${process.versions.node}, ${BULLMQ[0]}, Redis ${version}, ${rounds} rounds`];
-  lines.push("| jobs per second | Quorate | BullMQ | ratio |", "|---|---|---|---|");
-  for (const atOnce of AT_ONCE) lines.push(...(await compare(opens, atOnce)));
-  process.stdout.write(`${lines.join("\n")}\n`);
+  print(`Node.js ${process.versions.node}, ${BULLMQ[0]}, Redis ${version}, ${rounds} rounds`);
+  print("| jobs per second | Quorate | BullMQ | ratio |", "|---|---|---|---|");
+  for (const atOnce of AT_ONCE) {
+    const [shared, theirs, separate] = await takeTurns(
+      opens.map((open) => async (round) => measure(await open(`queue-${atOnce}-${round}`), atOnce)),
+    );
+    print(rowOf(`push, ${atOnce} at a time`, 0, shared, theirs), rowOf(`work, ${atOnce} at a time`, 1, shared, theirs));
+    print(rowOf("the same without `sharedLease`", 1, separate, theirs));
+  }
 } finally {
   await redis.stop("SIGKILL");
   await cluster.stop();
+}
+if (Number(values.finished) > 0) {
+  print("", `| jobs per second | after ${values.finished} jobs | new queue | ratio |`, "|---|---|---|---|");
+  await compareAges("Quorate");
+  const etcd = etcdRelease("3.7");
+  if (etcd.skip === false) await compareAges("etcd 3.7", etcd.program);
+  else print(etcd.skip);
 }

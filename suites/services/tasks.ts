@@ -23,11 +23,12 @@ export async function order(n: number): Promise<void> {
   );
 }
 
-export function work(signal: AbortSignal): Promise<void> {
+export async function work(signal: AbortSignal): Promise<void> {
   const onError = (error: unknown, job: Job | undefined): void => {
     if (job === undefined) reportFailure("work", clientError(error));
   };
-  return queue.work(handle, { concurrency: 4, attempts: TASK_ATTEMPTS, timeoutMs: TIMEOUT_MS, signal, onError }).closed;
+  const options = { concurrency: 2, attempts: TASK_ATTEMPTS, timeoutMs: TIMEOUT_MS, signal, onError };
+  await Promise.all([true, false].map((sharedLease) => queue.work(handle, { ...options, sharedLease }).closed));
 }
 
 async function handle(job: Job): Promise<void> {
@@ -44,7 +45,7 @@ async function handle(job: Job): Promise<void> {
   totals.rounds.work = (totals.rounds.work ?? 0) + 1;
 }
 
-async function hangUntilLost({ signal, lease }: Job): Promise<void> {
+async function hangUntilLost({ signal, guard }: Job): Promise<void> {
   if (!signal.aborted) await once(signal, "abort");
-  while ((await db.leases.get(lease)) !== undefined) await sleep(POLL_MS);
+  while ((await db.txn({ compare: [guard] })).succeeded) await sleep(POLL_MS);
 }

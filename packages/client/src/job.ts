@@ -2,17 +2,20 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Compare, KeyValue } from "@quorate/proto";
 import { checkOptions, type StoredBytes } from "./bytes.ts";
-import { ClientError } from "./core/errors.ts";
+import { ClientError, outcomeUnknown } from "./core/errors.ts";
 import type { MaybeAbsolute } from "./core/namespace.ts";
-import type { Claim } from "./core/queue/claim.ts";
-import type { JobState, ListedJob } from "./core/queue/inspect.ts";
+import { type Claim, type Decision, jobLost } from "./core/queue/claim.ts";
+import { errorTextOf } from "./core/queue/error-text.ts";
+import type { JobState, ListedJob } from "./core/queue/listing.ts";
 import { operationOf } from "./core/task.ts";
 import { Entry } from "./entry.ts";
-import { idOf } from "./job-op.ts";
+import { checkDelay, idOf } from "./job-op.ts";
 import type { Schema } from "./json.ts";
 import type { Comparison } from "./op.ts";
 import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
 import { Leased } from "./session.ts";
+
+const NO_LEASE: PropertyDescriptor = { enumerable: false, get: () => refuseSharedLease("job.lease") };
 
 /** No other consumer gets it until it is released or `signal` fires. */
 export class Job extends Leased {
@@ -32,13 +35,14 @@ export class Job extends Leased {
   constructor(scope: Scope, claim: Claim) {
     super(scope, claim.session);
     this.#claim = claim;
-    this.#entry = entryIn(scope, claim.job);
+    this.#entry = entryIn(scope, { ...claim.job, key: claim.queue.layout.key("jobs", claim.name) });
     this.id = idOf(claim.name);
     this.key = this.#entry.key;
     this.value = this.#entry.value;
     this.attempt = claim.attempt;
     const compare: MaybeAbsolute<Compare> = { ...claim.guard, isAbsolute: true };
     this.guard = { compare };
+    if (claim.isLeaseShared) Object.defineProperty(this, "lease", NO_LEASE);
   }
 
   /** @internal */
@@ -72,12 +76,25 @@ export class Job extends Leased {
     }
   }
 
+  /** Keeps the job as failed, with this error and without further attempts. Rejects with `LockLost` if it was lost. */
+  async fail(error: unknown, options: CallOptions = {}): Promise<void> {
+    const note = { attempts: this.attempt, error: errorTextOf(error) };
+    return this.#decide({ note, cause: error }, "the job has failed", options);
+  }
+
+  /** Delays the job, and does not count this attempt. Rejects with `LockLost` if it was lost. */
+  async postpone(delayMs: number, options: CallOptions = {}): Promise<void> {
+    const decision = { note: { attempts: this.attempt - 1 }, delayMs: checkDelay(delayMs, "the delay") };
+    return this.#decide(decision, "the job was postponed", options);
+  }
+
   /** Returns the job to its place in the queue, unless it was acknowledged. It never fails. */
   release(): Promise<void> {
     return this.revoke("the job was released");
   }
 
   override detach(): void {
+    if (this.#claim.isLeaseShared) refuseSharedLease("job.detach()");
     this.#isDetached = true;
     super.detach();
   }
@@ -87,7 +104,20 @@ export class Job extends Leased {
   }
 
   override toJSON(): object {
-    return { ...super.toJSON(), value: this.text() };
+    return { ...(this.#claim.isLeaseShared ? { ...this, guard: undefined } : super.toJSON()), value: this.text() };
+  }
+
+  /** After an error other than `LockLost` the job stays claimed, so that a worker or the caller can try again. */
+  async #decide(decision: Decision, why: string, options: CallOptions): Promise<void> {
+    checkOptions(options, CALL_OPTIONS);
+    const claim = this.#claim;
+    const move = claim.move(decision, checkTimeout(options.timeoutMs));
+    if (claim.isMoved) throw jobLost();
+    claim.decision = decision;
+    const applied = await promiseOf(operationOf(move), options.signal, true);
+    if (applied !== "yes") claim.session.stop(jobLost());
+    await this.revoke(why);
+    if (applied !== "yes") throw applied === "no" ? jobLost() : outcomeUnknown(jobLost());
   }
 
   /** A transaction or a worker may have revoked the lease already. */
@@ -96,7 +126,7 @@ export class Job extends Leased {
   }
 }
 
-/** A job as `queue.list` has found it. */
+/** A job as `queue.list` or `queue.get` has found it. */
 export class JobInfo {
   readonly id: string;
   readonly state: JobState;
@@ -110,7 +140,7 @@ export class JobInfo {
   readonly #entry: Entry;
 
   /** @internal */
-  constructor(scope: Scope, state: JobState, { name, row, attempts, error, delayMs }: ListedJob) {
+  constructor(scope: Scope, { name, state, row, attempts, error, delayMs }: ListedJob) {
     this.#entry = entryIn(scope, row);
     this.id = idOf(name);
     this.state = state;
@@ -133,6 +163,13 @@ export class JobInfo {
   toJSON(): object {
     return { ...this, value: this.text() };
   }
+}
+
+function refuseSharedLease(what: string): never {
+  throw new ClientError(
+    "FailedPrecondition",
+    `${what} needs a lease for each job: start the worker without sharedLease`,
+  );
 }
 
 /** The key loses the namespace's prefix. The value is a copy, because the original is stored again if the job fails. */

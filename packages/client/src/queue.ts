@@ -2,16 +2,9 @@
 import { type Bytes, bytesOf, checkOptions, keyOf } from "./bytes.ts";
 import { guardFailed } from "./core/errors.ts";
 import { Consumers } from "./core/queue/consumers.ts";
-import {
-  cancelJob,
-  countJobs,
-  INDEXES,
-  type JobCounts,
-  JobPages,
-  type JobState,
-  resolveFailed,
-} from "./core/queue/inspect.ts";
+import { cancelJob, countJobs, getJob, type JobCounts, resolveFailed } from "./core/queue/inspect.ts";
 import { JobQueue } from "./core/queue/job-queue.ts";
+import { INDEXES, JobPages, type JobState } from "./core/queue/listing.ts";
 import { operationOf } from "./core/task.ts";
 import { Job, JobInfo } from "./job.ts";
 import { JOB_OPTIONS, type JobOptions, pushRequest, pushResult, storedId } from "./job-op.ts";
@@ -83,14 +76,21 @@ export class Queue {
     return promiseOf(operationOf(countJobs(this.#queue, checkTimeout(options.timeoutMs))), options.signal);
   }
 
+  /** Resolves to a job with its state, or to undefined if it is done, was removed, or never existed. */
+  async get(id: string, options: CallOptions = {}): Promise<JobInfo | undefined> {
+    checkOptions(options, CALL_OPTIONS);
+    const task = getJob(this.#queue, storedId(id), checkTimeout(options.timeoutMs));
+    const job = await promiseOf(operationOf(task), options.signal);
+    return job && new JobInfo(this.#scope, job);
+  }
+
   /** Yields the jobs of one state at one revision: delayed ones as they become due, and others as they were pushed. */
   async *list(state: JobState, options: CallOptions = {}): AsyncGenerator<JobInfo, void> {
     checkOptions(options, CALL_OPTIONS);
     choose(INDEXES, state, "state");
     const pages = new JobPages(this.#queue, state, checkTimeout(options.timeoutMs));
     while (!pages.isDone)
-      for (const job of await promiseOf(operationOf(pages.next()), options.signal))
-        yield new JobInfo(this.#scope, state, job);
+      for (const job of await promiseOf(operationOf(pages.next()), options.signal)) yield new JobInfo(this.#scope, job);
   }
 
   /** Returns a failed job to the queue, with all its attempts. Resolves to false if no failed job has this ID. */

@@ -5,7 +5,7 @@ import { type Bytes, bytesOf, textOf } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
 import type { Hold } from "./core/lock.ts";
 import { createdAt, putOp, rangeOp } from "./core/requests.ts";
-import { type LeaseSession, REVOKE_TIMEOUT_MS } from "./core/session.ts";
+import { type HeldSession, REVOKE_TIMEOUT_MS } from "./core/session.ts";
 import { ignore, operationOf } from "./core/task.ts";
 import type { Comparison } from "./op.ts";
 import { type CallOptions, promiseOf, type Scope } from "./scope.ts";
@@ -16,19 +16,17 @@ export class Leased {
   readonly lease: bigint;
   /** In seconds. */
   readonly ttl: number;
-  readonly #session: LeaseSession;
-  readonly #controller = new AbortController();
+  readonly #session: HeldSession;
+  /** It is made on first use, because firing it costs more than the rest of a short job. */
+  #signal: AbortSignal | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(scope: Scope, session: LeaseSession) {
+  constructor(scope: Scope, session: HeldSession) {
     this.lease = session.id;
     this.ttl = session.ttl;
     this.#session = session;
     const forget = scope.add(() => this.revoke("the client is closed"));
-    session.ended(({ error }) => {
-      forget();
-      this.#controller.abort(error);
-    });
+    session.ended(forget);
   }
 
   /**
@@ -38,7 +36,12 @@ export class Leased {
   get signal(): AbortSignal {
     // Reads the clock: after a blocked event loop the timer has not fired yet.
     void this.#session.isAlive;
-    return this.#controller.signal;
+    if (this.#signal === undefined) {
+      const controller = new AbortController();
+      this.#signal = controller.signal;
+      this.#session.ended(({ error }) => controller.abort(error));
+    }
+    return this.#signal;
   }
 
   /** Stops the renewals and fires `signal`, but leaves the lease and its keys for another process to take over. */

@@ -27,6 +27,8 @@ export type WorkOptions = {
   readonly timeoutMs?: number | undefined;
   /** The seconds after which the jobs of a worker that has died return to the queue. Default: 10. */
   readonly ttl?: number | undefined;
+  /** All jobs use one lease, which is much faster. `job.lease` and `job.detach` then throw. Default: false. */
+  readonly sharedLease?: boolean | undefined;
   /** Closes the worker. */
   readonly signal?: AbortSignal | undefined;
   /** Gets the cause of each failed attempt with its job, and without a job each refusal that the worker outlasts. */
@@ -35,7 +37,7 @@ export type WorkOptions = {
 
 type Source = { readonly queue: JobQueue; readonly consumers: Consumers };
 
-const OPTIONS = ["concurrency", "attempts", "backoff", "timeoutMs", "ttl", "signal", "onError"];
+const OPTIONS = ["concurrency", "attempts", "backoff", "timeoutMs", "ttl", "sharedLease", "signal", "onError"];
 const DEFAULT_ATTEMPTS = 5;
 const DEFAULT_BACKOFF_MS = 1_000;
 const MAX_BACKOFF_MS = 3_600_000;
@@ -76,6 +78,9 @@ function planOf(scope: Scope, handler: (job: Job) => unknown, options: WorkOptio
     if (typeof given !== "function") throw invalidArgument(`${name} must be a function, not ${describe(given)}`);
   if (checkWhole(concurrency, "concurrency", 1) > MAX_PENDING_CALLS)
     throw invalidArgument(`concurrency must be at most ${MAX_PENDING_CALLS}`);
+  const { sharedLease = false } = options;
+  if (typeof sharedLease !== "boolean")
+    throw invalidArgument(`sharedLease must be true or false, not ${describe(sharedLease)}`);
   const jobs = new WeakMap<Claim, Job>();
   const jobOf = (claim: Claim): Job => jobs.get(claim) ?? jobs.set(claim, new Job(scope, claim)).get(claim)!;
   return {
@@ -84,6 +89,7 @@ function planOf(scope: Scope, handler: (job: Job) => unknown, options: WorkOptio
     backoffMs: backoffOf(backoff),
     timeoutMs: checkTimeout(options.timeoutMs) ?? Number.POSITIVE_INFINITY,
     ttl: checkWhole(options.ttl, "ttl", 1) ?? DEFAULT_TTL,
+    sharedLease,
     // The user's functions run in microtasks, so that neither their calls nor their exceptions reach the connection.
     onError: (error, claim) => queueMicrotask(() => onError(error, claim && jobOf(claim))),
     handle: (claim) => (done) => {

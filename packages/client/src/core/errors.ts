@@ -1,4 +1,5 @@
 /** The client's one error class, and its codes. */
+import { messageOf } from "@quorate/base";
 
 export type ClientErrorCode =
   /** A write may or may not have been applied, and may still be. Every other code means that nothing was changed. */
@@ -67,6 +68,10 @@ export class ClientError extends Error {
     this.reason = details.reason ?? code;
     if (details.compactRevision !== undefined) this.compactRevision = details.compactRevision;
   }
+}
+
+export function asClientError(cause: unknown): ClientError {
+  return cause instanceof ClientError ? cause : new ClientError("Internal", messageOf(cause), { cause });
 }
 
 /** The error of a write that `error` interrupted. */

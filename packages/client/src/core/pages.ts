@@ -63,12 +63,12 @@ export class Pages {
     return this.#history;
   }
 
-  /** Throws `ClusterChanged` if the earlier pages are from another history. */
-  *next(): Task<readonly KeyValue[]> {
+  /** Throws `ClusterChanged` if the earlier pages are from another history. @param keys the size of this page. */
+  *next(keys: number = this.#pageKeys): Task<readonly KeyValue[]> {
     const rest = this.#rest;
     if (rest === undefined) return [];
-    const isLast = this.#pageKeys >= (rest.limit || Number.POSITIVE_INFINITY);
-    const request = { ...rest, revision: this.#revision, limit: isLast ? rest.limit : this.#pageKeys };
+    const isLast = keys >= (rest.limit || Number.POSITIVE_INFINITY);
+    const request = { ...rest, revision: this.#revision, limit: isLast ? rest.limit : keys };
     const { host } = this.#rpc;
     const { timeoutMs = this.#rpc.timeoutMs } = this.#options;
     const sentMs = host.now();

@@ -57,6 +57,12 @@ export function leasedTo(key: Uint8Array, lease: bigint): Compare {
   return newCompare({ key, target: CompareTarget.LEASE, result: CompareResult.EQUAL, targetUnion });
 }
 
+/** True in a transaction while `key` exists and has this value. */
+export function hasValue(key: Uint8Array, value: Uint8Array): Compare {
+  const targetUnion = { kind: "value", value } as const;
+  return newCompare({ key, target: CompareTarget.VALUE, result: CompareResult.EQUAL, targetUnion });
+}
+
 /** The response to the range at `index` of the branch that was applied. */
 export function rangeAt({ responses }: TxnResponse, index: number): RangeResponse | undefined {
   const response = responses[index]?.response;

@@ -24,6 +24,9 @@ import {
 /** A lease that was granted or renewed by a request sent at `sentMs`. */
 export type LeaseTerm = { readonly id: bigint; readonly ttl: number; readonly sentMs: number };
 
+/** What the holder of a lock or a job needs of its session. */
+export type HeldSession = Pick<LeaseSession, "id" | "ttl" | "isAlive" | "ended" | "stop" | "close">;
+
 /** A lease that cannot be revoked by then is left to expire. */
 export const REVOKE_TIMEOUT_MS = 5_000;
 

@@ -6,8 +6,8 @@
  *
  * Cancelling a task runs its `finally` blocks, which must not yield.
  */
-import { type Cancel, messageOf } from "@quorate/base";
-import { ClientError, isTransient } from "./errors.ts";
+import type { Cancel } from "@quorate/base";
+import { asClientError, type ClientError, isTransient } from "./errors.ts";
 import type { Host } from "./ports.ts";
 
 export type Result<T> = { readonly value: T; readonly error?: undefined } | { readonly error: ClientError };
@@ -92,7 +92,7 @@ class TaskRun<T> {
       return undefined;
     } catch (cause) {
       this.#unwind();
-      return { error: cause instanceof ClientError ? cause : new ClientError("Internal", messageOf(cause), { cause }) };
+      return { error: asClientError(cause) };
     }
   }
 

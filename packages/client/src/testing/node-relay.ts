@@ -9,6 +9,7 @@ type Link = { readonly sockets: readonly Socket[]; sender: bigint | undefined };
 
 export class Relay {
   readonly url: string;
+  responseBytes = 0;
   readonly #server: Server;
   readonly #links = new Set<Link>();
   #loses: "nothing" | "responses" | "everything" = "nothing";
@@ -58,6 +59,7 @@ export class Relay {
       if (this.#loses !== "everything" && !isBlocked()) far.write(chunk);
     });
     far.on("data", (chunk: Buffer) => {
+      this.responseBytes += chunk.length;
       if (this.#loses === "nothing" && !isBlocked()) near.write(chunk);
     });
     const end = (): void => {

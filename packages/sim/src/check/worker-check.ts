@@ -1,11 +1,12 @@
 /**
  * What the client's workers promise: a job is always in one state, and leaves the queue only together with its effect,
  * which happens once. Attempts are counted, no delay ends early, an ID has one job, and no ID or lease is left behind.
+ * A value is written once for each folder, and a guard holds only during its own claim.
  * The profile checks that each job ends, and that the other keys go away.
  */
 import { latin1FromBytes } from "@quorate/base";
 import { CLOCK_LEASE_SECONDS } from "@quorate/client";
-import { callsOf, EFFECTS_PREFIX, WORKER } from "../history/recipe-call.ts";
+import { callsOf, DONE_PREFIX, EFFECTS_PREFIX, WORKER } from "../history/recipe-call.ts";
 import type { LeaseCheckOptions } from "./lease-check.ts";
 import { type CheckContext, changesUnder, isBefore } from "./replay.ts";
 
@@ -14,7 +15,6 @@ const STATES = ["jobs", "delayed", "failed"].map((folder) => `${PREFIX}${folder}
 
 export function checkWorkers(run: CheckContext, leases: LeaseCheckOptions): void {
   const pushes = callsOf(run.history, "submit");
-  if (pushes.length === 0) return;
   const stored = checkStates(run);
   for (const { client, value, isStored, returned } of pushes) {
     if (isStored === undefined || isStored === stored.has(value)) continue;
@@ -26,6 +26,7 @@ export function checkWorkers(run: CheckContext, leases: LeaseCheckOptions): void
     );
   }
   checkAttempts(run);
+  checkGuards(run);
   checkDelays(run, leases);
   checkClockLeases(run);
 }
@@ -34,6 +35,7 @@ export function checkWorkers(run: CheckContext, leases: LeaseCheckOptions): void
 function checkStates({ replay, findings }: CheckContext): Set<string> {
   const { model } = replay;
   const values = new Set<string>();
+  const written = new Set<string>();
   const places = [...STATES, EFFECTS_PREFIX];
   for (const place of places) {
     for (const { key, kv, before, revision, entry } of changesUnder(replay, place)) {
@@ -42,13 +44,18 @@ function checkStates({ replay, findings }: CheckContext): Set<string> {
         findings.add(rule, `job ${name} ${predicate}`, [], entry.committed);
       const found = places.filter((other) => model.valueAt(other + name, revision) !== undefined);
       if (kv !== undefined) values.add(latin1FromBytes(kv.value));
-      if (found.length === 0) add("job lost", "left the queue without its effect");
+      if (kv !== undefined && place !== EFFECTS_PREFIX) {
+        if (written.has(key)) add("value rewritten", `was written under ${place} again`);
+        written.add(key);
+      }
+      if (found.length === 0 && !isMarkedDone(model, name, revision - 1))
+        add("job lost", "left the queue without its effect");
       else if (found.length > 1 || (kv !== undefined && before !== undefined))
         add("effect repeated", `was stored twice, under ${found.join(" and ")}`);
       const [, id] = name.split("=");
       const holderAt = (at: number) => model.valueAt(`${PREFIX}ids/${id}`, at)?.value;
       const [earlier, holder] = [holderAt(revision - 1), holderAt(revision)].map((one) => one && latin1FromBytes(one));
-      const expected = found.includes(EFFECTS_PREFIX) ? undefined : name;
+      const expected = found.length === 0 || found.includes(EFFECTS_PREFIX) ? undefined : name;
       if (id !== undefined && ((earlier ?? name) !== name || holder !== expected))
         add("wrong job ID", `has an ID that went from ${earlier} to ${holder}`);
     }
@@ -56,12 +63,24 @@ function checkStates({ replay, findings }: CheckContext): Set<string> {
   return values;
 }
 
+/** Whether the handler that has the job at this revision has written its mark. */
+function isMarkedDone(model: CheckContext["replay"]["model"], name: string, revision: number): boolean {
+  const [mark, claim] = [DONE_PREFIX, `${PREFIX}claims/`].map((prefix) => model.valueAt(prefix + name, revision));
+  return mark !== undefined && latin1FromBytes(mark.value) === `${claim?.createRevision} ${name}`;
+}
+
+function checkGuards({ replay, findings }: CheckContext): void {
+  for (const { key, revision, entry } of changesUnder(replay, DONE_PREFIX))
+    if (!isMarkedDone(replay.model, key.slice(DONE_PREFIX.length), revision))
+      findings.add("old guard holds", `${key} was written by a handler that had lost its job`, [], entry.committed);
+}
+
 function checkAttempts({ history, findings }: CheckContext): void {
   const seen = new Set<string>();
-  for (const { client, value, attempt, called } of callsOf(history, "run")) {
+  for (const { client, value, attempt, postpones, called } of callsOf(history, "run")) {
     if (attempt > WORKER.attempts || seen.has(`${attempt} ${value}`))
       findings.add("wrong attempt", `client ${client} ran attempt ${attempt} again, or beyond the limit`, [], called);
-    seen.add(`${attempt} ${value}`);
+    if (!postpones) seen.add(`${attempt} ${value}`);
   }
 }
 
@@ -71,14 +90,16 @@ function checkDelays({ history, replay, findings }: CheckContext, leases: LeaseC
     ...callsOf(history, "submit"),
     ...callsOf(history, "run").map((call) => ({ ...call, delayMs: WORKER.backoffMs })),
   ];
-  for (const { key, kv, before, entry } of changesUnder(replay, `${PREFIX}delayed/`)) {
-    if (kv !== undefined || before === undefined) continue;
-    const value = latin1FromBytes(before.value);
+  for (const { key, kv, revision, entry } of changesUnder(replay, `${PREFIX}timers/`)) {
+    const [, , due, name] = key.split("/");
+    const job = replay.model.valueAt(`${PREFIX}delayed/${name}`, revision);
+    if (kv !== undefined || job === undefined || Number(due) === 0) continue;
+    const value = latin1FromBytes(job.value);
     const start = starts.findLast((call) => call.value === value && isBefore(call.called, entry.committed));
     if (start === undefined) continue;
     const dueMs = start.called.ms + start.delayMs / leases.maxClockRate - leases.toleranceMs;
     const earlyMs = Math.ceil(dueMs - entry.committed.ms);
-    if (earlyMs > 0) findings.add("delay ended early", `${key} was moved ${earlyMs} ms early`, [], entry.committed);
+    if (earlyMs > 0) findings.add("delay ended early", `${key} ended ${earlyMs} ms early`, [], entry.committed);
   }
 }
 

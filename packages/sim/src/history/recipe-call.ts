@@ -9,6 +9,7 @@ export const REGISTRY_PREFIX = "services/";
 export const QUEUE_NAME = "work";
 export const WORKER = { queue: "tasks", attempts: 3, backoffMs: 1_000 } as const;
 export const EFFECTS_PREFIX = "effects/";
+export const DONE_PREFIX = "done/";
 export const COUNTER_KEY = "misc/count";
 export const EXPIRING_PREFIX = "misc/expiring/";
 
@@ -32,7 +33,7 @@ type Kinds = {
   /** A push in a transaction. `isStored` is undefined if its outcome is unknown. */
   readonly submit: { readonly value: string; readonly delayMs: number; readonly isStored: boolean | undefined };
   /** A worker has called its handler. */
-  readonly run: { readonly value: string; readonly attempt: number };
+  readonly run: { readonly value: string; readonly attempt: number; readonly postpones: boolean };
   /** The process of a worker or a producer has ended without cleaning up. */
   readonly restart: object;
   readonly increment: {

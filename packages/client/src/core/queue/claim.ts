@@ -1,70 +1,112 @@
 /** A job that a consumer has taken, and the writes that end that. Each of them applies only while the claim exists. */
-import { type Compare, type KeyValue, KVService, type RequestOp, type TxnResponse } from "@quorate/proto";
+import { EMPTY_BYTES, equalBytes } from "@quorate/base";
+import {
+  type Compare,
+  type KeyValue,
+  KVService,
+  type RequestOp,
+  type TxnRequest,
+  type TxnResponse,
+} from "@quorate/proto";
 import { ClientError, clusterChanged, outcomeUnknown } from "../errors.ts";
-import { firstKey, leasedTo, rangeOp, together } from "../requests.ts";
+import { createdAt, firstKey, hasValue, putOp, rangeOp, together } from "../requests.ts";
 import { IDEMPOTENT, persistentCall } from "../rpc.ts";
-import { type LeaseSession, REVOKE_TIMEOUT_MS } from "../session.ts";
-import { attempt, type Operation, operationOf, perform, race, type Task } from "../task.ts";
+import { type HeldSession, REVOKE_TIMEOUT_MS } from "../session.ts";
+import { attempt, type Operation, operationOf, perform, type Result, race, type Task } from "../task.ts";
+import { type Bid, releaseOp, wasDelayed } from "./bids.ts";
 import { delayFrom } from "./clock.ts";
 import { Flag } from "./flag.ts";
+import type { FreeJob } from "./front.ts";
 import type { JobQueue } from "./job-queue.ts";
-import type { Note } from "./layout.ts";
+import { DUE, type Folder, type Note } from "./layout.ts";
+import { SharedSession } from "./shared-session.ts";
 
-type Taken = Pick<Claim, "name" | "job" | "attempt" | "token" | "session">;
+type Taken = Pick<Claim, "job" | "token" | "isLeaseShared"> & { readonly free: FreeJob; readonly bid: Bid };
+
+/** What becomes of a job that is not done. It fails for good unless there is a delay. */
+export type Move = { readonly note: Note; readonly delayMs?: number };
+
+/** A move that the job's holder has asked for, with the cause that it gave for a failure. */
+export type Decision = Move & { readonly cause?: unknown };
+
+/** Whether a write has ended the claim. */
+export type Applied = "no" | "maybe" | "yes";
 
 export class Claim {
   readonly queue: JobQueue;
   readonly name: string;
+  /** The row that has the job's value. */
   readonly job: KeyValue;
   /** The first delivery of a job is attempt 1. */
   readonly attempt: number;
   /** The revision at which the claim was made. */
   readonly token: number;
-  /** The job returns to the queue when this lease ends. */
-  readonly session: LeaseSession;
-  /** The guard compares the lease, because a restored cluster uses its revisions again. */
+  /** The job returns to the queue when this ends. */
+  readonly session: HeldSession;
+  readonly isLeaseShared: boolean;
+  /** It compares the claim's value. A lease may be shared, and a restored cluster uses its revisions again. */
   readonly guard: Compare;
-  #ack: "no" | "maybe" | "yes" = "no";
+  /** A worker carries this out instead of acknowledging the job, even if its handler has not waited for it. */
+  decision: Decision | undefined;
+  readonly #mark: Uint8Array;
+  readonly #wasDelayed: boolean;
+  /** When the value was put under `delayed/`, if it is there. A client of 0.2.1 moves it away even while it runs. */
+  #delayedAt: number | undefined;
+  /** Neither of these goes back, from "yes" to "maybe" or from "maybe" to "no". */
+  readonly #applied: Record<"ack" | "move", Applied> = { ack: "no", move: "no" };
   /** Counts this consumer's pending writes that may delete the claim. */
   #endings = 0;
+  /** The claim may have ended during those writes, which `verify` checks after them. */
   #isSuspect = false;
-  #isClosing = false;
-  readonly #closed = new Flag();
+  /** It is raised when the latest call of `move` has ended. */
+  #moving: Flag | undefined;
+  /** It exists from the first call of `close`, and is raised when that has ended. */
+  #closed: Flag | undefined;
 
-  constructor(queue: JobQueue, { name, job, attempt, token, session }: Taken) {
+  constructor(queue: JobQueue, { free, bid, job, token, isLeaseShared }: Taken) {
     this.queue = queue;
-    this.name = name;
+    this.name = free.name;
     this.job = job;
-    this.attempt = attempt;
+    this.attempt = free.note.attempts + 1;
     this.token = token;
-    this.session = session;
-    this.guard = leasedTo(queue.layout.key("claims", name), session.id);
+    this.isLeaseShared = isLeaseShared;
+    this.session = isLeaseShared ? new SharedSession(queue.rpc.host, bid.lease, () => this.#release()) : bid.lease;
+    this.guard = hasValue(queue.layout.key("claims", free.name), bid.mark);
+    this.#mark = bid.mark;
+    this.#wasDelayed = wasDelayed(free);
+    this.#delayedAt = this.#wasDelayed ? job.createRevision : undefined;
   }
 
   get isAcked(): boolean {
-    return this.#ack === "yes";
+    return this.#applied.ack === "yes";
   }
 
-  /** These finish the job. They must be sent with `guard`, through `acking`. */
+  get isMoved(): boolean {
+    return this.#applied.move === "yes";
+  }
+
+  get #isOver(): boolean {
+    return this.isAcked || this.isMoved;
+  }
+
+  /** These finish the job. They must be sent with `guard`, after `beginWrite` or through `acking`. */
   ackOps(): RequestOp[] {
-    return [...this.#leave(), ...this.queue.layout.freeId(this.name)];
+    return [...this.#leave("delayed", DUE), ...this.queue.layout.freeId(this.name)];
+  }
+
+  /** Announces a write that may end the claim. Call the returned function once, with the outcome. */
+  beginWrite(kind: "ack" | "move"): (applied: Applied) => void {
+    this.#endings++;
+    return (applied) => {
+      this.#note(kind, applied);
+      this.#endings--;
+      if (this.#isSuspect) this.verify();
+    };
   }
 
   /** Runs a write that may finish the job, and records whether it did. */
-  *acking<T>(write: Operation<T>, hasAcked: (response: T) => boolean): Task<T> {
-    let isKnown = false;
-    this.#endings++;
-    try {
-      const result = yield* attempt(write);
-      isKnown = result.error?.code !== "OutcomeUnknown";
-      if (result.error !== undefined) throw result.error;
-      if (hasAcked(result.value)) this.#ack = "yes";
-      return result.value;
-    } finally {
-      if (!isKnown) this.#noteUnknownAck();
-      this.#endings--;
-      if (this.#isSuspect) this.verify();
-    }
+  acking<T>(write: Operation<T>, hasAcked: (response: T) => boolean): Task<T> {
+    return this.#ending("ack", write, hasAcked);
   }
 
   /** Finishes the job, and may be called again. Throws `LockLost` if this consumer has lost the job instead. */
@@ -72,51 +114,68 @@ export class Claim {
     if (!this.isAcked) yield* this.acking(operationOf(this.#sendAck(timeoutMs)), () => true);
   }
 
-  /** Moves the job to the delayed ones. It does nothing if the claim has ended. */
-  *postpone(note: Note, delayMs: number): Task<void> {
-    const { layout, clock } = this.queue;
-    for (let isHeld = true; isHeld; ) {
-      const time = yield* clock.time();
-      const puts = layout.putDelayed(this.name, this.job.value, note, delayFrom(time, delayMs));
-      const response = yield* this.#move(puts, time.exists);
-      isHeld = !response.succeeded && this.#isHeldIn(response);
+  /** Delays the job or makes it fail, and may be called again. Returns "no" if the claim had ended otherwise. */
+  *move(move: Move, timeoutMs?: number): Task<Applied> {
+    const [earlier, own] = [this.#moving, new Flag()];
+    this.#moving = own;
+    try {
+      if (earlier !== undefined) yield* perform(earlier.raised);
+      for (let isHeld = true; isHeld && !this.#isOver; ) isHeld = yield* this.#sendMove(move, timeoutMs);
+      return this.#applied.move;
+    } finally {
+      own.raise();
     }
-  }
-
-  /** Moves the job to the failed ones. It does nothing if the claim has ended. */
-  *fail(note: Note): Task<void> {
-    yield* this.#move(this.queue.layout.putFailed(this.name, this.job.value, note));
   }
 
   /** Ends the session if the claim's key is gone. It is called whenever that may have happened. */
   verify(): void {
     this.#isSuspect = this.#endings > 0;
-    if (this.#isSuspect || this.isAcked) return;
+    if (this.#isSuspect || this.#isOver) return;
     const read = operationOf(persistentCall(this.queue.rpc, KVService.txn, together(this.#reads())));
     const check = race(this.session.ended, read);
     check((result) => {
-      if (result.error !== undefined || this.#isHeldIn(result.value) || this.isAcked) return;
+      if (result.error !== undefined || this.#isHeldIn(result.value) || this.#isOver) return;
       if (this.#endings > 0) this.#isSuspect = true;
       else this.close(jobLost());
     });
   }
 
-  /** Ends the session now, and revokes the lease once. The returned operation only waits for that, and never fails. */
+  /** Ends the session now, and frees the job once. The returned operation only waits for that, and never fails. */
   close(reason: ClientError): Operation<undefined> {
-    if (!this.#isClosing) {
-      this.#isClosing = true;
-      operationOf(this.session.close(reason, REVOKE_TIMEOUT_MS))(() => this.#closed.raise());
+    if (this.#closed === undefined) {
+      this.#closed = new Flag();
+      operationOf(this.session.close(reason, REVOKE_TIMEOUT_MS))(() => this.#closed?.raise());
     }
     return this.#closed.raised;
   }
 
+  #release(): Task<unknown> | undefined {
+    const { rpc, layout } = this.queue;
+    if (this.#isOver) return undefined;
+    return persistentCall(rpc, KVService.txn, together([releaseOp(layout, this.name, this.#mark)]));
+  }
+
+  *#ending<T>(kind: "ack" | "move", write: Operation<T>, hasEnded: (response: T) => boolean): Task<T> {
+    const end = this.beginWrite(kind);
+    let applied: Applied = "maybe";
+    try {
+      const result = yield* attempt(write);
+      applied = appliedBy(result, hasEnded);
+      if (result.error !== undefined) throw result.error;
+      return result.value;
+    } finally {
+      end(applied);
+    }
+  }
+
   *#sendAck(timeoutMs: number | undefined): Task<void> {
     const txn = { compare: [this.guard], success: this.ackOps(), failure: this.#reads() };
-    const options = { ...IDEMPOTENT, timeoutMs, onUnknown: () => this.#noteUnknownAck() };
+    const options = { ...IDEMPOTENT, timeoutMs, onUnknown: () => this.#note("ack", "maybe") };
     const response = yield* perform(this.queue.rpc.call(KVService.txn, txn, options));
     if (response.succeeded || this.isAcked) return;
-    const isOnlyAck = this.#ack === "no" && this.#endings === 1;
-    if (isOnlyAck || firstKey(response, 1)?.createRevision === this.job.createRevision) throw jobLost();
+    const isOnlyAck = this.#applied.ack === "no" && this.#endings === 1;
+    if (isOnlyAck || firstKey(response, this.#wasDelayed ? 2 : 1)?.createRevision === this.job.createRevision)
+      throw jobLost();
     const search = yield* attempt(operationOf(this.#endedWithJob(response.header?.revision ?? 0, timeoutMs)));
     if (search.error !== undefined) throw outcomeUnknown(search.error);
     if (!search.value) throw jobLost();
@@ -142,14 +201,37 @@ export class Claim {
     return after.responses.every((_, i) => firstKey(after, i) === undefined);
   }
 
-  #move(puts: readonly RequestOp[], ...conditions: readonly Compare[]): Task<TxnResponse> {
-    const success = [...this.#leave(), ...puts];
-    const txn = { compare: [this.guard, ...conditions], success, failure: this.#reads().slice(0, 1) };
-    return perform(this.queue.rpc.call(KVService.txn, txn, IDEMPOTENT));
+  /** Returns whether the claim still exists. The clock or the value was then not where the write expected it. */
+  *#sendMove(move: Move, timeoutMs: number | undefined): Task<boolean> {
+    const txn = { ...(yield* this.#moveRequest(move, timeoutMs)), failure: this.#reads() };
+    const options = { ...IDEMPOTENT, timeoutMs, onUnknown: () => this.#note("move", "maybe") };
+    const write = this.queue.rpc.call(KVService.txn, txn, options);
+    const response = yield* this.#ending("move", write, ({ succeeded }) => succeeded);
+    if (response.succeeded || !this.#isHeldIn(response)) return false;
+    this.#delayedAt = firstKey(response, 2)?.createRevision;
+    return true;
   }
 
-  #leave(): RequestOp[] {
-    return this.queue.layout.deleteFrom(this.name, "jobs", "claims", "tries");
+  *#moveRequest({ note, delayMs }: Move, timeoutMs: number | undefined): Task<Omit<TxnRequest, "failure">> {
+    const { name, job, guard } = this;
+    const { layout, clock } = this.queue;
+    if (delayMs === undefined)
+      return {
+        compare: [guard],
+        success: [...this.#leave("delayed", DUE), ...layout.putFailed(name, job.value, note)],
+      };
+    const key = layout.key("delayed", name);
+    const compare = [guard, createdAt(key, this.#delayedAt ?? 0)];
+    const value = this.#delayedAt === undefined ? [putOp({ key, value: job.value })] : [];
+    if (delayMs === 0) return { compare, success: [...this.#leave(), ...value, layout.putDue(name, note)] };
+    const time = yield* clock.time(timeoutMs);
+    const timer = layout.putTimer(name, note, delayFrom(time, delayMs));
+    return { compare: [...compare, time.exists], success: [...this.#leave(DUE), ...value, timer] };
+  }
+
+  /** @param ifDelayed the further keys to delete if the job was claimed under `delayed/`. */
+  #leave(...ifDelayed: readonly Folder[]): RequestOp[] {
+    return this.queue.layout.deleteFrom(this.name, "jobs", "claims", "tries", ...(this.#wasDelayed ? ifDelayed : []));
   }
 
   /** Reads the claim, and then the job in each state. */
@@ -160,12 +242,17 @@ export class Claim {
   }
 
   #isHeldIn(response: TxnResponse): boolean {
-    return firstKey(response, 0)?.lease === this.session.id;
+    return equalBytes(firstKey(response, 0)?.value ?? EMPTY_BYTES, this.#mark);
   }
 
-  #noteUnknownAck(): void {
-    if (this.#ack === "no") this.#ack = "maybe";
+  #note(kind: "ack" | "move", applied: Applied): void {
+    if (applied !== "no" && this.#applied[kind] !== "yes") this.#applied[kind] = applied;
   }
+}
+
+export function appliedBy<T>(result: Result<T>, hasEnded: (response: T) => boolean): Applied {
+  if (result.error !== undefined) return result.error.code === "OutcomeUnknown" ? "maybe" : "no";
+  return hasEnded(result.value) ? "yes" : "no";
 }
 
 export function jobLost(): ClientError {

@@ -1,11 +1,14 @@
 /**
- * The time of a queue, in whole seconds. It may fall behind real time, but never runs faster, and no client's clock has
- * a part in it. It is the age of a long lease that nobody renews, plus the time at which that lease began.
+ * Delayed jobs need a clock that all clients share. Their own clocks differ, and etcd has no call for the time. So we
+ * grant a lease of 90 days, never renew it, and read its age in whole seconds.
  *
- * An election or a restore resets the age. So readers save the time now and then, and the first one that finds another
+ * An election or a restore resets that age. So readers save the time now and then, and the first one that finds another
  * term or history starts a new lease from the saved time. A reader that knows a much later time makes up for the lag.
+ *
+ * Invariant: this clock may run slow but never fast, so no job starts early.
  */
 import { type Compare, type KeyValue, KVService, LeaseService, type RequestOp } from "@quorate/proto";
+import { type Batch, Batches } from "../batches.ts";
 import { underlying } from "../errors.ts";
 import { createdAt, deleteOp, firstKey, modifiedAt, putOp, rangeOp, together } from "../requests.ts";
 import { IDEMPOTENT, persist, type Rpc, readForWrite, refreshHistory } from "../rpc.ts";
@@ -50,6 +53,8 @@ const MAX_KNOWN_LEASES = 64;
 /** An election loses less time than this, which is not worth a write for each delayed job. */
 const MIN_LAG_SECONDS = 25;
 
+const sharedReadings = new WeakMap<Rpc, Batches<undefined, Time>>();
+
 export class QueueClock {
   readonly #rpc: Rpc;
   readonly #layout: Layout;
@@ -83,13 +88,25 @@ export class QueueClock {
     }
   }
 
-  /** Reads the time, after starting the clock if necessary. */
-  *time(): Task<Time> {
-    for (;;) {
+  /**
+   * Reads the time, after starting the clock if necessary. Concurrent calls of one client share a reading that begins
+   * after all of them, so that only one of them starts the clock.
+   */
+  time(timeoutMs: number = Number.POSITIVE_INFINITY): Task<Time> {
+    const readings = sharedReadings.get(this.#rpc) ?? new Batches(this.#rpc.host);
+    sharedReadings.set(this.#rpc, readings);
+    const call = { input: undefined, timeoutMs };
+    return perform(readings.submit(this.#layout.prefix, call, () => (batch) => this.#readFor(batch)));
+  }
+
+  *#readFor(batch: Batch<undefined, Time>): Task<void> {
+    while (batch.calls().length > 0) {
       const reading = yield* this.read();
       const { now, row } = reading;
       if (needsWrite(reading)) yield* this.maintain(reading);
-      if (now !== undefined) return { now, exists: createdAt(this.#layout.clock, row!.createRevision) };
+      if (now === undefined) continue;
+      const value = { now, exists: createdAt(this.#layout.clock, row!.createRevision) };
+      for (const { end } of batch.calls()) end({ value });
     }
   }
 
@@ -112,15 +129,16 @@ export class QueueClock {
     if (this.#lag === lag) this.#lag = rest;
   }
 
-  /** Deletes the clock and its lease, unless a job is delayed. */
-  *remove(): Task<void> {
+  /** Deletes the clock and its lease, unless a job is delayed. Returns whether it is gone. */
+  *remove(): Task<boolean> {
     const stored = yield* this.#stored();
     const { lease } = stored.saved;
-    const timers = this.#layout.range("timers");
+    const timers = this.#layout.timersFrom();
     let isInUse = false;
     try {
       const isUnused = { ...createdAt(timers.key, 0), ...timers };
       isInUse = (yield* this.#replace(stored, deleteOp(this.#layout.clock), isUnused)) === lease;
+      return !isInUse;
     } finally {
       if (!isInUse) this.#discard(lease);
     }
@@ -146,7 +164,7 @@ export class QueueClock {
 
   /** There are timers without a clock only if the key was deleted, or was left out of a copy. */
   *#timeOfFirstTimer(): Task<number> {
-    const read = together([rangeOp({ ...this.#layout.range("timers"), limit: 1 })]);
+    const read = together([rangeOp({ ...this.#layout.timersFrom(), limit: 1 })]);
     return noteIn(firstKey(yield* perform(this.#rpc.call(KVService.txn, read, IDEMPOTENT)), 0)).since;
   }
 

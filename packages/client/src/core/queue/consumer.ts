@@ -3,12 +3,12 @@
  * jobs for several of them in one request. It also tells the holders of jobs when their claims are gone.
  */
 import type { Cancel } from "@quorate/base";
-import { KVService, type TxnResponse } from "@quorate/proto";
+import { KVService } from "@quorate/proto";
 import { MAX_PENDING_CALLS, overloaded } from "../call-window.ts";
 import { ClientError, clientClosed, isRecoverable, underlying } from "../errors.ts";
-import { deleteOp, putOp, together } from "../requests.ts";
-import { IDEMPOTENT, persist } from "../rpc.ts";
-import { type LeaseSession, openSession, REVOKE_TIMEOUT_MS, revokeLease } from "../session.ts";
+import { putOp, together } from "../requests.ts";
+import { IDEMPOTENT } from "../rpc.ts";
+import { REVOKE_TIMEOUT_MS } from "../session.ts";
 import {
   allSettled,
   attempt,
@@ -22,54 +22,60 @@ import {
   race,
   type Task,
 } from "../task.ts";
-import { type Bid, bidOp, bidsFor, claimsIn, withdraw } from "./bids.ts";
+import { Acks } from "./acks.ts";
+import { Bidder, type Taker } from "./bidder.ts";
 import { type Change, followChanges } from "./changes.ts";
 import type { Claim } from "./claim.ts";
 import { Flag } from "./flag.ts";
-import { type FreeJob, FrontReader } from "./front.ts";
+import type { Front } from "./front.ts";
 import type { JobQueue } from "./job-queue.ts";
+import { type LeasePlan, SpareLeases } from "./leases.ts";
+import { removeLeftover } from "./leftovers.ts";
+import type { Slots } from "./slots.ts";
 import { Timekeeper } from "./timekeeper.ts";
 import { WaitList } from "./wait-list.ts";
 
 /** A brief wait joins the wait list only after it has lost a race, so that polling an empty queue writes nothing. */
-type Taker = { readonly isBrief: boolean; readonly done: (result: Result<Claim>) => void };
+type Waiting = Taker & { readonly isBrief: boolean; readonly done: (result: Result<Claim>) => void };
 
-/** One request tries to claim at most this many jobs. */
-const MAX_BIDS = 32;
 /** A loop that calls `take` again within this time keeps its watch and its place. */
 const LINGER_MS = 100;
-/** Those behind the first waiter read the queue at most this often. */
-const GLANCE_MS = 200;
+const MAX_CLEANUPS = 32;
 
 export class Consumer {
+  readonly acks: Acks;
   readonly #queue: JobQueue;
-  readonly #ttl: number;
   readonly #onStop: () => void;
-  readonly #reader: FrontReader;
+  readonly #leases: SpareLeases;
+  readonly #bidder: Bidder;
   readonly #waitList: WaitList;
   readonly #timekeeper: Timekeeper;
-  readonly #takers = new Set<Taker>();
-  readonly #held = new Map<string, Claim>();
-  /** These leases have no job yet. The first one holds the place in the wait list. */
-  #spares: LeaseSession[] = [];
-  /** Tells for each job of a pending bid whether a claim of it may have ended meanwhile. */
-  readonly #bidding = new Map<string, boolean>();
-  /** This is raised if the takers, the held jobs or the place in the wait list have changed. */
+  /** Oldest first. */
+  readonly #takers = new Set<Waiting>();
+  /** This is raised if there may be something else to do. */
   readonly #changed = new Flag();
-  readonly #mayHaveWork = new Flag();
   /** This is raised while no lease without a job exists or is being granted. */
   readonly #clean = new Flag();
+  #front: Front | undefined;
+  /** While there are workers, it keeps its front and a shared lease even between their jobs. */
+  #workers = 0;
   #hasLostRace = false;
+  /** It leaves the wait list without lingering. */
   #isLeaving = false;
-  #maxBids = MAX_BIDS;
+  #isClosing = false;
   #cancel: Cancel | undefined;
 
-  /** @param ttl of the claims, in seconds. @param onStop called when it has ended, after which it takes no calls. */
-  constructor(queue: JobQueue, ttl: number, onStop: () => void) {
+  /** @param onStop called when it has ended, after which it takes no calls. */
+  constructor(queue: JobQueue, plan: LeasePlan, onStop: () => void) {
     this.#queue = queue;
-    this.#ttl = ttl;
     this.#onStop = onStop;
-    this.#reader = new FrontReader(queue);
+    this.#leases = new SpareLeases(queue.rpc, plan);
+    this.#bidder = new Bidder(queue, this.#leases, () => this.#changed.raise());
+    this.acks = new Acks(
+      this.#bidder,
+      () => (plan.sharedLease ? this.#front : undefined),
+      () => this.#wakeTakers(),
+    );
     const waitList = new WaitList(queue.rpc.host);
     this.#waitList = waitList;
     this.#timekeeper = new Timekeeper(queue, () =>
@@ -78,17 +84,18 @@ export class Consumer {
     this.#clean.raise();
   }
 
-  /** Waits for the oldest job that nobody has claimed, through outages. */
-  take(isBrief: boolean): Operation<Claim> {
+  /** Waits for the oldest job that nobody has claimed, through outages. A worker passes its slots. */
+  take(isBrief: boolean, slots?: Slots): Operation<Claim> {
     return (done) => {
-      if (this.#takers.size >= MAX_PENDING_CALLS) {
-        done({ error: overloaded() });
+      if (this.#isClosing || this.#takers.size >= MAX_PENDING_CALLS) {
+        done({ error: this.#isClosing ? clientClosed() : overloaded() });
         return ignore;
       }
-      const taker = { isBrief, done };
+      const calledMs = slots === undefined ? this.#queue.rpc.host.now() : undefined;
+      const taker = { isBrief, done, slots, calledMs, accept: () => this.#acceptFor(slots) };
       this.#takers.add(taker);
       this.#isLeaving = false;
-      if (this.#takers.size === 1 || !this.#waitList.isJoined) this.#changed.raise();
+      this.#changed.raise();
       if (this.#cancel === undefined) this.#start();
       return () => {
         if (this.#takers.delete(taker) && this.#takers.size === 0) this.#changed.raise();
@@ -96,16 +103,33 @@ export class Consumer {
     };
   }
 
+  /** Registers a worker, and returns a function that removes it. */
+  addWorker(): Cancel {
+    this.#workers++;
+    return () => {
+      this.#workers--;
+      this.#changed.raise();
+    };
+  }
+
+  /** A worker has made a job free again, which must be first even if the watch has not reported that yet. */
+  noteReturn(): void {
+    this.#bidder.noteReturn();
+  }
+
   /** Leaves the wait list now if no call is waiting. What cannot be removed in a few seconds is left to expire. */
   *tidy(): Task<void> {
     if (this.#takers.size > 0) return;
     this.#isLeaving = true;
+    if (this.#leases.place !== undefined) this.#clean.lower();
     this.#changed.raise();
     const both = allSettled([perform(this.#clean.raised), perform(this.#timekeeper.resting.raised)]);
     yield* perform(race<unknown>(operationOf(both), delay(this.#queue.rpc.host, REVOKE_TIMEOUT_MS)));
   }
 
   *close(): Task<void> {
+    for (const claim of this.#leases.isShared ? [...this.#bidder.held.values()] : []) claim.close(clientClosed());
+    this.#isClosing = true;
     this.#failTakers(clientClosed());
     yield* this.tidy();
     this.#stop(clientClosed());
@@ -122,9 +146,10 @@ export class Consumer {
   }
 
   #stop(reason: ClientError): void {
+    this.#isClosing = true;
     this.#cancel?.();
     this.#onStop();
-    for (const session of this.#spares.splice(0)) session.stop(reason);
+    this.#leases.stop(reason);
     this.#clean.raise();
     this.#timekeeper.resting.raise();
     this.#failTakers(reason);
@@ -137,20 +162,28 @@ export class Consumer {
     this.#changed.raise();
   }
 
+  /** The oldest call of that worker, or of `take`, gets the job. So a bid also serves the successor of a poll. */
+  #acceptFor(slots: Slots | undefined): ((claim: Claim) => void) | undefined {
+    for (const taker of this.#takers)
+      if (taker.slots === slots && this.#takers.delete(taker)) return (value) => taker.done({ value });
+    return undefined;
+  }
+
+  #wakeTakers(): void {
+    if (this.#takers.size > 0) this.#changed.raise();
+  }
+
   #note(change: Change): void {
     switch (change.kind) {
-      case "unknown":
-        for (const name of [...this.#held.keys(), ...this.#bidding.keys()]) this.#note({ kind: "unclaimed", name });
+      case "reset":
+        this.#front = change.front;
+        for (const claim of this.#bidder.held.values()) claim.verify();
         this.#timekeeper.notice(0);
-        return this.#changed.raise();
-      case "work":
-        return this.#mayHaveWork.raise();
+        return this.#wakeTakers();
+      case "advanced":
+        return this.#wakeTakers();
       case "unclaimed":
-        if (this.#bidding.has(change.name)) this.#bidding.set(change.name, true);
-        return this.#held.get(change.name)?.verify();
-      case "left":
-        if (this.#waitList.noteLeft(change.name) || change.name === this.#place) this.#changed.raise();
-        return;
+        return this.#bidder.held.get(change.name)?.verify();
       case "timer":
         return this.#timekeeper.notice(change.due);
       case "error":
@@ -158,8 +191,8 @@ export class Consumer {
     }
   }
 
-  get #place(): string | undefined {
-    return this.#spares[0]?.id.toString(16);
+  get #isInUse(): boolean {
+    return this.#bidder.held.size > 0 || (this.#workers > 0 && !this.#isClosing);
   }
 
   /** Ends when nobody waits for a job or holds one. */
@@ -181,125 +214,86 @@ export class Consumer {
       this.#changed.lower();
       if (!this.#isLeaving) yield* perform(race(this.#changed.raised, delay(host, LINGER_MS)));
       if (this.#changed.isRaised) continue;
-      this.#hasLostRace = false;
-      yield* this.#revoke(this.#spares);
-      this.#waitList.leave();
-      this.#clean.raise();
-      if (this.#held.size > 0) yield* perform(this.#changed.raised);
+      if (!this.#bidder.isWithdrawing) yield* this.#leave();
+      if (this.#isInUse || this.#bidder.isWithdrawing) yield* perform(this.#changed.raised);
       else yield* perform(race(this.#changed.raised, this.#timekeeper.resting.raised));
       if (!this.#changed.isRaised) return false;
     }
     return true;
   }
 
-  /** Reads the queue, and then does one thing: joins the wait list, waits, cleans up, or claims jobs. */
-  *#step(): Task<void> {
-    const waitList = this.#waitList;
-    yield* this.#revoke(this.#spares.filter(({ isAlive }) => !isAlive));
-    this.#changed.lower();
-    this.#mayHaveWork.lower();
-    waitList.beginRead();
-    const front = yield* this.#reader.read(this.#maxBids);
-    waitList.endRead(front.waitList, this.#place);
-    if (this.#takers.size === 0) return;
-    const waitMs = waitList.waitMs(front);
-    const needsPlace = this.#hasLostRace || (waitMs > 0 && [...this.#takers].some(({ isBrief }) => !isBrief));
-    if (!waitList.isJoined && needsPlace && (yield* this.#join())) return;
-    if (waitMs > 0) return yield* this.#wait(waitMs);
-    if (front.cleanups.length === 0) return yield* this.#claim(front.free);
-    for (const { error } of yield* allSettled(front.cleanups.slice(0, MAX_BIDS))) if (error) throw error;
+  /** A place in the wait list ends with its lease, unless that is shared and still needed. */
+  *#leave(): Task<void> {
+    const { rpc, layout } = this.#queue;
+    const { isShared, place = "" } = this.#leases;
+    this.#hasLostRace = false;
+    this.#waitList.leave();
+    if (!isShared || !this.#isInUse) yield* this.#leases.revoke();
+    else if (this.#front?.waitList.includes(place) === true) {
+      this.#front.dropWaiters([place]);
+      yield* attempt(rpc.call(KVService.txn, together(layout.deleteFrom(place, "waiters")), IDEMPOTENT));
+    }
+    if (!this.#changed.isRaised) this.#clean.raise();
   }
 
-  *#wait(ms: number): Task<void> {
-    const { host } = this.#queue.rpc;
-    const changed = race(this.#changed.raised, ...this.#spares.slice(0, 1).map(({ ended }) => ended));
-    if (!Number.isFinite(ms)) yield* attempt(race(changed, this.#mayHaveWork.raised));
-    if (this.#waitList.ahead.size > 0) yield* attempt(race(changed, delay(host, Math.min(ms, GLANCE_MS))));
+  /** Does one thing: joins the wait list, waits, cleans up, or claims jobs. */
+  *#step(): Task<void> {
+    const waitList = this.#waitList;
+    yield* this.#leases.dropEnded();
+    if (this.#takers.size === 0) return;
+    this.#changed.lower();
+    const front = this.#front;
+    if (front?.isReady !== true || this.#bidder.isWithdrawing) return yield* this.#wait();
+    waitList.update(front.waitList, this.#leases.place);
+    const waitMs = waitList.waitMs(front.work);
+    if (!waitList.isJoined && this.#needsPlace(waitMs) && (yield* this.#join(front))) return;
+    if (waitMs > 0) return yield* this.#wait(waitMs);
+    const leftovers = front.leftovers.slice(0, MAX_CLEANUPS);
+    if (leftovers.length === 0) return yield* this.#claim(front);
+    for (const { error } of yield* allSettled(leftovers.map((one) => removeLeftover(this.#queue, one))))
+      if (error) throw error;
+    yield* front.until(() => !front.leftovers.some((one) => leftovers.includes(one)));
+  }
+
+  #needsPlace(waitMs: number): boolean {
+    return this.#hasLostRace || (waitMs > 0 && [...this.#takers].some(({ isBrief }) => !isBrief));
+  }
+
+  *#wait(ms: number = Number.POSITIVE_INFINITY): Task<void> {
+    const lease = this.#leases.at(0);
+    yield* attempt(race(this.#changed.raised, delay(this.#queue.rpc.host, ms), ...(lease ? [lease.ended] : [])));
   }
 
   /** Returns false if the cluster is full. The consumer then waits outside the wait list. */
-  *#join(): Task<boolean> {
+  *#join(front: Front): Task<boolean> {
     const { rpc, layout } = this.#queue;
+    const leases = this.#leases;
     try {
       yield* this.#grant(1);
-      const put = putOp({ key: layout.key("waiters", this.#place!), lease: this.#spares[0]!.id });
-      yield* perform(rpc.call(KVService.txn, together([put]), IDEMPOTENT));
+      const put = putOp({ key: layout.key("waiters", leases.place!), lease: leases.at(0)!.id });
+      const { header } = yield* perform(rpc.call(KVService.txn, together([put]), IDEMPOTENT));
+      yield* front.reach(header!.revision);
       return true;
     } catch (error) {
       const reason = error instanceof ClientError ? error.reason : undefined;
       if (reason === "NoSpace") return false;
-      if (reason === "LeaseNotFound") yield* this.#revoke(this.#spares);
+      if (reason === "LeaseNotFound") yield* leases.revoke();
       throw error;
     }
   }
 
-  /** Brings the spare leases up to `count`. Fewer will do, as under a limit on leases, but not none. */
-  *#grant(count: number): Task<void> {
+  #grant(count: number): Task<void> {
     this.#clean.lower();
-    const grants = Array.from({ length: Math.max(0, count - this.#spares.length) }, () => this.#grantOne());
-    const [first] = yield* allSettled(grants);
-    if (this.#spares.length === 0 && first?.error !== undefined) throw first.error;
+    return this.#leases.grant(count);
   }
 
-  *#grantOne(): Task<void> {
-    const session = yield* openSession(this.#queue.rpc, this.#ttl);
-    this.#spares.push(session);
-  }
-
-  *#revoke(sessions: readonly LeaseSession[]): Task<void> {
-    const { rpc } = this.#queue;
-    this.#spares = this.#spares.filter((spare) => !sessions.includes(spare));
-    for (const session of sessions) session.stop(new ClientError("Closed", "no job was taken"));
-    yield* allSettled(sessions.map(({ id }) => persist(rpc.host, () => revokeLease(rpc, id))));
-  }
-
-  *#claim(free: readonly FreeJob[]): Task<void> {
-    const queue = this.#queue;
-    yield* this.#grant(Math.min(free.length, this.#takers.size));
-    const bids = bidsFor(free, this.#spares.slice(0, this.#takers.size));
-    if (bids.length === 0) return;
-    const result = yield* attempt(this.#bid(bids));
-    const { error } = result;
-    const claims = error === undefined ? claimsIn(queue, result.value, bids) : [];
-    const refused = claims.filter((claim) => !this.#deliver(claim)).map(({ session }) => session);
-    // A request without a response may have won jobs, or may still win them until its leases are revoked.
-    const unwanted = bids.filter(({ session }) => error?.code === "OutcomeUnknown" || refused.includes(session));
-    this.#bidding.clear();
-    this.#hasLostRace = error === undefined && claims.length === 0;
-    // These jobs must be free again before this consumer takes later ones.
-    yield* allSettled(unwanted.map((bid) => withdraw(queue, bid)));
-    yield* this.#revoke(error?.reason === "LeaseNotFound" ? this.#spares : unwanted.map(({ session }) => session));
-    // The member has a lower limit of operations.
-    if (error?.code === "InvalidArgument" && this.#maxBids > 1) this.#maxBids >>= 1;
-    else if (error !== undefined) throw error;
-  }
-
-  /** Also leaves the wait list, and removes those ahead, who have not acted in time. Live ones join again. */
-  #bid(bids: readonly Bid[]): Operation<TxnResponse> {
-    const { rpc, layout } = this.#queue;
-    const places = this.#waitList.isJoined ? [this.#place!, ...[...this.#waitList.ahead].slice(0, this.#maxBids)] : [];
-    const leave = places.map((name) => deleteOp(layout.key("waiters", name)));
-    const txn = together([...bids.map((bid) => bidOp(layout, bid)), ...leave]);
-    for (const { name } of bids.flatMap(({ jobs }) => jobs)) this.#bidding.set(name, false);
-    this.#waitList.leave();
-    return rpc.call(KVService.txn, txn);
-  }
-
-  /** Returns false if the claim is of no use any more. */
-  #deliver(claim: Claim): boolean {
-    const { name, session } = claim;
-    const [taker] = this.#takers;
-    if (taker === undefined || !session.isAlive) return false;
-    this.#takers.delete(taker);
-    this.#spares = this.#spares.filter((spare) => spare !== session);
-    this.#held.get(name)?.verify();
-    this.#held.set(name, claim);
-    session.ended(() => {
-      if (this.#held.get(name) === claim) this.#held.delete(name);
-      if (this.#held.size === 0 && this.#takers.size === 0) this.#changed.raise();
-    });
-    if (this.#bidding.get(name) === true) claim.verify();
-    taker.done({ value: claim });
-    return true;
+  *#claim(front: Front): Task<void> {
+    const bidder = this.#bidder;
+    yield* this.#grant(front.peek(Math.min(bidder.maxBids, this.#takers.size)).length);
+    const bids = bidder.plan(front, this.#takers, this.#takers.size);
+    if (bids.length === 0) return yield* this.#wait();
+    const places = this.#waitList.leave().slice(0, bidder.maxBids + 1);
+    this.#hasLostRace = false;
+    this.#hasLostRace = !(yield* bidder.send({ front, bids, acks: [], places }));
   }
 }

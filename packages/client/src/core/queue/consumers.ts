@@ -1,9 +1,10 @@
-/** The consumers of one client. There is one for each queue and TTL, for as long as it is in use. */
+/** The consumers of one client. There is one for each queue and kind of lease, for as long as it is in use. */
 import type { Cancel } from "@quorate/base";
 import type { Operation, Task } from "../task.ts";
 import type { Claim } from "./claim.ts";
 import { Consumer } from "./consumer.ts";
 import type { JobQueue } from "./job-queue.ts";
+import type { LeasePlan } from "./leases.ts";
 
 /** Registers a task that must run when the client is closed, and returns a function that removes it. */
 type OnOpen = (close: () => Task<void>) => Cancel;
@@ -18,18 +19,17 @@ export class Consumers {
 
   /** See `Consumer.take`. */
   take(queue: JobQueue, ttl: number, isBrief = false): Operation<Claim> {
-    return (done) => (this.#open.get(nameOf(queue, ttl)) ?? this.#create(queue, ttl)).take(isBrief)(done);
+    return (done) => this.of(queue, { ttl }).take(isBrief)(done);
   }
 
-  /** See `Consumer.tidy`. */
-  *tidy(queue: JobQueue, ttl: number): Task<void> {
-    const consumer = this.#open.get(nameOf(queue, ttl));
-    if (consumer !== undefined) yield* consumer.tidy();
+  /** The caller must take a job from it at once, because a consumer that has never started does not end. */
+  of(queue: JobQueue, plan: LeasePlan): Consumer {
+    const name = `${plan.ttl} ${plan.sharedLease === true} ${queue.layout.prefix}`;
+    return this.#open.get(name) ?? this.#create(queue, plan, name);
   }
 
-  #create(queue: JobQueue, ttl: number): Consumer {
-    const name = nameOf(queue, ttl);
-    const consumer: Consumer = new Consumer(queue, ttl, () => {
+  #create(queue: JobQueue, plan: LeasePlan, name: string): Consumer {
+    const consumer: Consumer = new Consumer(queue, plan, () => {
       if (this.#open.get(name) === consumer) this.#open.delete(name);
       forget();
     });
@@ -37,8 +37,4 @@ export class Consumers {
     this.#open.set(name, consumer);
     return consumer;
   }
-}
-
-function nameOf(queue: JobQueue, ttl: number): string {
-  return `${ttl} ${queue.layout.prefix}`;
 }

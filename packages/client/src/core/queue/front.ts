@@ -1,89 +1,274 @@
-/** Reads the front of a queue at one revision: the oldest free jobs, and the consumers that wait for them. */
-import { type KeyValue, KVService, type TxnRequest, type TxnResponse } from "@quorate/proto";
-import { rangeAt, rangeOp, rowsAt, together } from "../requests.ts";
-import { IDEMPOTENT } from "../rpc.ts";
-import { perform, type Task } from "../task.ts";
-import type { JobQueue } from "./job-queue.ts";
-import type { Folder } from "./layout.ts";
-import { removeCount, removeUnchanged } from "./leftovers.ts";
+/**
+ * A consumer's copy of the front of a queue: the running jobs, the oldest free ones, and the wait list.
+ *
+ * Reading these before each claim would cost a round trip, the keys of all running jobs, and on etcd a visit to every
+ * deleted key. So each name is read only once, in pages from a lower bound. Below that bound, the events of a watch
+ * keep the copy up to date, also for a job that returns or appears late.
+ *
+ * The copy may lag. That is safe, because every write compares what it relies on.
+ */
+import { DONE, perform, type Task, Waiters } from "../task.ts";
+import { DUE, type Note, noteIn, triesIn } from "./layout.ts";
 
-export type FreeJob = { readonly name: string; readonly createRevision: number; readonly tries: KeyValue | undefined };
+/** The folders that tell whether a job is free. */
+export const JOB_FOLDERS: readonly JobFolder[] = ["jobs", DUE, "tries", "claims"];
+export type JobFolder = "jobs" | typeof DUE | "tries" | "claims";
 
-export type Front = {
-  readonly free: readonly FreeJob[];
-  /** The names under `waiters/`, oldest first. */
-  readonly waitList: readonly string[];
-  /** Each of these tasks removes a key that does not belong in the queue. They must run before a job is claimed. */
-  readonly cleanups: readonly Task<void>[];
+/** What the copy keeps of a key. Only counts and timers keep their values. */
+export type Row = {
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  readonly hasLease: boolean;
+  readonly value: Uint8Array;
 };
 
-/** etcd counts all keys of a range, whatever the limit. So only one read in this many jobs covers all of them. */
-const LOOKAHEAD = 256;
+/** A key as of `revision`. It has no row if it was deleted. */
+export type Update = {
+  readonly folder: JobFolder | "waiters";
+  readonly name: string;
+  readonly row: Row | undefined;
+  readonly revision: number;
+};
 
-export class FrontReader {
-  readonly #queue: JobQueue;
-  /** The name before which to look first, while the queue is long. */
-  #horizon: string | undefined;
-  #lastClaimCount = 0;
+/** All keys of the names from the bound up to `end`, or of all further names if that is undefined. */
+export type Page = { readonly rows: readonly Update[]; readonly end: string | undefined; readonly revision: number };
 
-  constructor(queue: JobQueue) {
-    this.#queue = queue;
+export type FreeJob = {
+  readonly name: string;
+  /** The copy knew this state of the job at this revision. */
+  readonly revision: number;
+  /** The creation of its key under `jobs/`. It is undefined if its value is under `delayed/`. */
+  readonly createRevision: number | undefined;
+  /** The last change of the key that counts its attempts, or 0 if there is none. */
+  readonly countRevision: number;
+  readonly note: Note & { readonly unfinished: number };
+};
+
+/** A key that does not belong in the queue (leftovers.ts). */
+export type Leftover = { readonly folder: Update["folder"]; readonly name: string; readonly modRevision: number };
+
+type Entry = Record<JobFolder, Row | undefined> & {
+  /** The entry has all changes up to this revision. */
+  revision: number;
+  /** An older job was free at the last change of this one. */
+  hasOvertaken: boolean;
+};
+
+/** The next page is read when fewer jobs than this are left. */
+const MIN_FREE = 128;
+/** With more than this, the newer half is forgotten, and read again later. */
+const MAX_FREE = 2_048;
+
+export class Front {
+  /** When its first read was sent. It has everything that happened before. */
+  readonly askedMs: number;
+  /** It has every name below the bound that has a key. */
+  readonly #entries = new Map<string, Entry>();
+  /** The names of the free entries, in order, except those that a bid has reserved. */
+  readonly #free: string[] = [];
+  /** Oldest first. */
+  readonly #waiters = new Set<string>();
+  /** By the job's name, or by `/NAME` for a waiter. */
+  readonly #leftovers = new Map<string, Leftover>();
+  readonly #changes = new Waiters();
+  #bound: string | undefined = "";
+  /** The watch has reported all changes up to this revision. */
+  #watchedTo: number;
+  #lastPageRevision = 0;
+  #isClosed = false;
+
+  constructor(first: Page, askedMs: number) {
+    this.askedMs = askedMs;
+    this.#watchedTo = first.revision;
+    this.addPage(first, []);
   }
 
-  *read(wanted: number): Task<Front> {
-    const { rpc, layout } = this.#queue;
-    for (;;) {
-      const horizon = this.#horizon;
-      const response = yield* perform(rpc.call(KVService.txn, this.#request(wanted), IDEMPOTENT));
-      const { kvs, more } = rangeAt(response, 0)!;
-      const last = more ? layout.nameIn("jobs", kvs.at(-1)!) : undefined;
-      const front = this.#frontIn(response, last);
-      this.#horizon ??= last;
-      if (front.free.length > 0 || front.cleanups.length > 0) return { ...front, free: front.free.slice(0, wanted) };
-      if (more) continue;
-      this.#horizon = undefined;
-      if (horizon === undefined) return front;
+  /** The first name that has not been read. It is undefined if the copy covers the whole queue. */
+  get bound(): string | undefined {
+    return this.#bound;
+  }
+
+  get needsPage(): boolean {
+    return this.#bound !== undefined && this.#free.length < MIN_FREE;
+  }
+
+  /** Whether it tells what to do next. */
+  get isReady(): boolean {
+    return !this.#isClosed && (this.#bound === undefined || this.work !== undefined);
+  }
+
+  /** Whether all its parts are of one revision. */
+  get isConsistent(): boolean {
+    return this.#watchedTo >= this.#lastPageRevision;
+  }
+
+  /** A text that stays the same for as long as nobody does the next thing. It is undefined if there is none. */
+  get work(): string | undefined {
+    const [name] = this.#leftovers.size > 0 ? this.#leftovers.keys() : this.#free;
+    return name === undefined ? undefined : `${name} ${this.#entries.get(name)?.revision}`;
+  }
+
+  get waitList(): readonly string[] {
+    return [...this.#waiters];
+  }
+
+  /** They must be removed before a job is claimed, because they may hide an older one. */
+  get leftovers(): readonly Leftover[] {
+    return [...this.#leftovers.values()];
+  }
+
+  /** @param missed what the watch has reported for the names beyond the bound while the page was being read. */
+  addPage({ rows, end, revision }: Page, missed: readonly Update[]): void {
+    this.#bound = end;
+    this.#lastPageRevision = revision;
+    this.#apply([...rows, ...missed.filter((update) => update.revision > revision)]);
+  }
+
+  /** Takes the watch's events, which reach up to `revision`. */
+  advance(updates: readonly Update[], revision: number): void {
+    this.#watchedTo = revision;
+    this.#apply(updates);
+  }
+
+  /** The watch has ended, so this copy is of no further use. */
+  close(): void {
+    this.#isClosed = true;
+    this.#changes.wake(DONE);
+  }
+
+  /** Also returns when the copy is closed. */
+  *until(isReached: () => boolean): Task<void> {
+    while (!this.#isClosed && !isReached()) yield* perform(this.#changes.next);
+  }
+
+  /** Waits until it has a write that has changed the queue at this revision. */
+  reach(revision: number): Task<void> {
+    return this.until(() => this.#watchedTo >= revision);
+  }
+
+  isFree(name: string): boolean {
+    return this.#free[this.#placeOf(name)] === name;
+  }
+
+  /** Returns the oldest free jobs. */
+  peek(count: number): FreeJob[] {
+    if (this.#isClosed || this.#leftovers.size > 0) return [];
+    return this.#free.slice(0, count).map((name) => freeJobOf(name, this.#entries.get(name)!));
+  }
+
+  /** Hides the oldest free jobs until their next change. A bid that tries one makes a change, or has missed one. */
+  reserve(count: number): void {
+    this.#free.splice(0, count);
+  }
+
+  /** Offers a reserved job again, which no bid has tried. */
+  restore({ name, revision }: FreeJob): void {
+    if (this.#entries.get(name)?.revision === revision) this.#setFree(name, true);
+  }
+
+  /** A write has removed them, which the watch may not have reported yet. */
+  dropWaiters(names: readonly string[]): void {
+    for (const name of names) this.#waiters.delete(name);
+  }
+
+  /** Whether a claim that was made at `revision` may have ended without a further event. */
+  mayHaveEnded(name: string, revision: number): boolean {
+    if (this.#isClosed) return true;
+    return this.#watchedTo >= revision && this.#entries.get(name)?.claims?.createRevision !== revision;
+  }
+
+  /** Whether no older job was free when this one was claimed. The copy must have reached the claim. */
+  wasFirst(name: string): boolean {
+    return !this.#isClosed && this.#entries.get(name)?.hasOvertaken === false;
+  }
+
+  /** The keys of one revision change together, so a job is judged only after the last of them. */
+  #apply(updates: readonly Update[]): void {
+    const touched = new Map<string, Entry>();
+    for (const [i, update] of updates.entries()) {
+      const { folder, name, row, revision } = update;
+      if (folder === "waiters") this.#applyWaiter(update);
+      else if (this.#bound === undefined || name < this.#bound) {
+        const entry = touched.get(name) ?? this.#entries.get(name) ?? newEntry();
+        // A page can be ahead of the watch.
+        if (revision > entry.revision) {
+          entry[folder] = row;
+          touched.set(name, entry);
+        }
+      }
+      if (updates[i + 1]?.revision !== revision) this.#settle(touched, revision);
+    }
+    if (this.#free.length > MAX_FREE) this.#lowerBound(this.#free.splice(MAX_FREE / 2)[0]!);
+    this.#changes.wake(DONE);
+  }
+
+  #applyWaiter({ folder, name, row }: Update): void {
+    if (row === undefined) this.#waiters.delete(name);
+    else this.#waiters.add(name);
+    if (row?.hasLease === false) this.#leftovers.set(`/${name}`, { folder, name, modRevision: row.modRevision });
+    else this.#leftovers.delete(`/${name}`);
+  }
+
+  #settle(touched: Map<string, Entry>, revision: number): void {
+    for (const [name, entry] of touched) {
+      const job = entry.jobs ?? entry[DUE];
+      entry.revision = revision;
+      if ((job ?? entry.tries ?? entry.claims) === undefined) this.#entries.delete(name);
+      else this.#entries.set(name, entry);
+      this.#setFree(name, job !== undefined && entry.claims === undefined);
+      const leftover = leftoverOf(name, entry);
+      if (leftover === undefined) this.#leftovers.delete(name);
+      else this.#leftovers.set(name, leftover);
+    }
+    for (const [name, entry] of touched) entry.hasOvertaken = (this.#free[0] ?? name) < name;
+    touched.clear();
+  }
+
+  #setFree(name: string, isFree: boolean): void {
+    const at = this.#placeOf(name);
+    if (isFree && this.#free[at] !== name) this.#free.splice(at, 0, name);
+    else if (!isFree && this.#free[at] === name) this.#free.splice(at, 1);
+  }
+
+  #placeOf(name: string): number {
+    const free = this.#free;
+    // Most changes concern running jobs, which are older than all free ones.
+    if (name <= (free[0] ?? name)) return 0;
+    let low = 0;
+    for (let high = free.length; low < high; ) {
+      const middle = (low + high) >> 1;
+      if (free[middle]! < name) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  #lowerBound(bound: string): void {
+    this.#bound = bound;
+    for (const name of this.#entries.keys()) {
+      if (name < bound) continue;
+      this.#entries.delete(name);
+      this.#leftovers.delete(name);
     }
   }
+}
 
-  #request(wanted: number): TxnRequest {
-    const { layout } = this.#queue;
-    const horizon = this.#horizon;
-    const limit = this.#lastClaimCount + (horizon === undefined ? LOOKAHEAD : wanted);
-    const first = (folder: Folder) => {
-      const { key, rangeEnd } = layout.range(folder);
-      return { key, rangeEnd: horizon === undefined ? rangeEnd : layout.key(folder, horizon), limit };
-    };
-    return together(
-      [{ ...first("jobs"), keysOnly: true }, first("tries"), layout.range("claims"), layout.range("waiters")].map(
-        rangeOp,
-      ),
-    );
-  }
+function newEntry(): Entry {
+  return { jobs: undefined, [DUE]: undefined, tries: undefined, claims: undefined, revision: 0, hasOvertaken: false };
+}
 
-  /** @param last the last job that was read, if there are more. */
-  #frontIn(response: TxnResponse, last: string | undefined): Front {
-    const queue = this.#queue;
-    const byName = (folder: Folder, index: number): Map<string, KeyValue> =>
-      new Map(rowsAt(response, index).map((row) => [queue.layout.nameIn(folder, row), row]));
-    const [jobs, tries, claims, waiters] = [
-      byName("jobs", 0),
-      byName("tries", 1),
-      byName("claims", 2),
-      byName("waiters", 3),
-    ];
-    this.#lastClaimCount = claims.size;
-    const unleased = [...claims.values(), ...waiters.values()].filter(({ lease }) => lease === 0n);
-    const orphans = [...tries].filter(([name]) => !jobs.has(name) && (last === undefined || name < last));
-    return {
-      free: [...jobs]
-        .filter(([name]) => !claims.has(name))
-        .map(([name, { createRevision }]) => ({ name, createRevision, tries: tries.get(name) })),
-      waitList: [...waiters].sort(([, a], [, b]) => a.createRevision - b.createRevision).map(([name]) => name),
-      cleanups: [
-        ...unleased.map((row) => removeUnchanged(queue, row)),
-        ...orphans.map(([, row]) => removeCount(queue, row)),
-      ],
-    };
-  }
+function leftoverOf(name: string, { jobs, tries, claims }: Entry): Leftover | undefined {
+  if (claims?.hasLease === false) return { folder: "claims", name, modRevision: claims.modRevision };
+  if (tries !== undefined && jobs === undefined) return { folder: "tries", name, modRevision: tries.modRevision };
+  return undefined;
+}
+
+function freeJobOf(name: string, { jobs, tries, [DUE]: due, revision }: Entry): FreeJob {
+  if (jobs === undefined)
+    return { name, revision, createRevision: undefined, countRevision: due!.modRevision, note: noteIn(due) };
+  // A result would have taken the job out of `jobs/`. If a client of 0.2.1 has put it back, its count is a new key.
+  const attempts = triesIn(tries);
+  const note = { attempts, unfinished: Math.min(attempts, tries?.version ?? 0) };
+  return { name, revision, createRevision: jobs.createRevision, countRevision: tries?.modRevision ?? 0, note };
 }

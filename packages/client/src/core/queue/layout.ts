@@ -1,26 +1,37 @@
 /**
- * The keys of a queue, in format 2 (docs/adr/0017-queues.md). Format 1 has only `jobs/` and `claims/`.
+ * The keys of a queue, in format 2. README.md in this folder explains how they are used.
  *
- *     jobs/JOB         the value of a job that waits or runs
- *     claims/JOB       exists while a consumer has the job, with a lease of its own
- *     tries/JOB        how often a job under jobs/ was taken
- *     delayed/JOB      the value of a delayed job, whose `Note` is in timers/DUE/JOB
- *     failed/JOB       the value of a failed job, whose `Note` is in errors/JOB
- *     ids/ID           the JOB that has this ID of a user
- *     waiters/LEASE    a consumer's place in the wait list
- *     clock            the queue's time, while it has delayed jobs
- *
- * JOB is the job's name: `POSITION-RANDOM-INDEX`, followed by `=ID` if the user gave one. Names are latin1 strings.
+ * A job's name is `POSITION-RANDOM-INDEX`, followed by `=ID` if the user gave one. Names are latin1 strings.
  */
 import { bytesFromLatin1, latin1FromBytes, prefixEnd } from "@quorate/base";
 import { type Compare, decodeUtf8, encodeUtf8, type KeyValue, type RequestOp } from "@quorate/proto";
 import { ClientError } from "../errors.ts";
 import { createdAt, deleteOp, putOp } from "../requests.ts";
 
-export type Folder = "jobs" | "claims" | "tries" | "delayed" | "timers" | "failed" | "errors" | "ids" | "waiters";
+/** The timers of the jobs that are due. Their time is 0, so they are in the order of the jobs. */
+export const DUE = "timers/0000000000000000";
 
-/** `since` is the queue's time at which a delay began. */
-export type Note = { readonly attempts: number; readonly error?: string | undefined; readonly since?: number };
+export type Folder =
+  | typeof DUE
+  | "jobs"
+  | "claims"
+  | "tries"
+  | "delayed"
+  | "timers"
+  | "failed"
+  | "errors"
+  | "ids"
+  | "waiters";
+
+/** The record beside a job that is under `delayed/` or `failed/`. */
+export type Note = {
+  readonly attempts: number;
+  readonly error?: string | undefined;
+  /** The queue's time at which a delay began. */
+  readonly since?: number;
+  /** How many of the last attempts have no result, including one that is running. */
+  readonly unfinished?: number;
+};
 
 /** Both ends are seconds of the queue's time. */
 export type Delay = { readonly since: number; readonly due: number };
@@ -48,6 +59,11 @@ export class Layout {
   range(folder?: Folder): Range {
     const key = folder === undefined ? bytesFromLatin1(this.prefix) : this.key(folder, "");
     return { key, rangeEnd: prefixEnd(key) };
+  }
+
+  /** The timers that end at `from` or later. */
+  timersFrom(from = 1): Range {
+    return { ...this.range("timers"), key: this.key("timers", sortable(from)) };
   }
 
   nameIn(folder: Folder, { key }: KeyValue): string {
@@ -85,6 +101,10 @@ export class Layout {
     return putOp({ key: this.key("timers", `${sortable(due)}/${name}`), value: encodeRecord({ ...note, since }) });
   }
 
+  putDue(name: string, note: Note): RequestOp {
+    return this.putTimer(name, note, { since: 0, due: 0 });
+  }
+
   putFailed(name: string, value: Uint8Array, note: Note): RequestOp[] {
     return [
       putOp({ key: this.key("failed", name), value }),
@@ -116,14 +136,19 @@ export function givenIdOf(name: string): string | undefined {
   return /^\d{16}-\w+-\d+=(.+)$/s.exec(name)?.[1];
 }
 
-export function triesIn(row: KeyValue | undefined): number {
+export function triesIn(row: Pick<KeyValue, "value"> | undefined): number {
   return row === undefined ? 0 : wholeOrZero(Number(latin1FromBytes(row.value)));
 }
 
-export function noteIn(row: KeyValue | undefined): Required<Note> {
-  const { attempts, error, since } = decodeRecord(row);
+export function noteIn(row: Pick<KeyValue, "value"> | undefined): Required<Note> {
+  const { attempts, error, since, unfinished } = decodeRecord(row);
   const text = typeof error === "string" ? error : undefined;
-  return { attempts: wholeOrZero(attempts), error: text, since: wholeOrZero(since) };
+  return {
+    attempts: wholeOrZero(attempts),
+    error: text,
+    since: wholeOrZero(since),
+    unfinished: wholeOrZero(unfinished),
+  };
 }
 
 export function encodeRecord(fields: object): Uint8Array {
@@ -131,7 +156,7 @@ export function encodeRecord(fields: object): Uint8Array {
 }
 
 /** A missing or damaged record has no fields, so that it cannot stop the queue. A newer format is refused. */
-export function decodeRecord(row: KeyValue | undefined): Readonly<Record<string, unknown>> {
+export function decodeRecord(row: Pick<KeyValue, "value"> | undefined): Readonly<Record<string, unknown>> {
   let fields: Record<string, unknown>;
   try {
     fields = { ...JSON.parse((row && decodeUtf8(row.value)) ?? "{}") };

@@ -8,6 +8,7 @@ import { underlying } from "../errors.ts";
 import { createdAt, deleteOp, modifiedAt, rangeOp } from "../requests.ts";
 import { IDEMPOTENT, readForWrite } from "../rpc.ts";
 import { attempt, perform, type Task } from "../task.ts";
+import type { Leftover } from "./front.ts";
 import type { JobQueue } from "./job-queue.ts";
 import { givenIdOf } from "./layout.ts";
 
@@ -22,14 +23,19 @@ export function* freeIdIfDone(queue: JobQueue, id: string): Task<void> {
   if ((yield* perform(rpc.call(KVService.txn, check))).succeeded) yield* removeUnchanged(queue, row, ...compare);
 }
 
-export function* removeCount(queue: JobQueue, row: KeyValue): Task<void> {
-  const name = queue.layout.nameIn("tries", row);
+export function* removeLeftover(queue: JobQueue, { folder, name, modRevision }: Leftover): Task<void> {
+  const row = { key: queue.layout.key(folder, name), modRevision };
+  if (folder !== "tries") return yield* removeUnchanged(queue, row);
   const id = givenIdOf(name);
   if (id !== undefined) yield* freeIdIfDone(queue, id);
   yield* removeUnchanged(queue, row, createdAt(queue.layout.key("jobs", name), 0));
 }
 
-export function* removeUnchanged({ rpc }: JobQueue, row: KeyValue, ...conditions: readonly Compare[]): Task<void> {
+function* removeUnchanged(
+  { rpc }: JobQueue,
+  row: Pick<KeyValue, "key" | "modRevision">,
+  ...conditions: readonly Compare[]
+): Task<void> {
   const compare = [modifiedAt(row.key, row.modRevision), ...conditions];
   const txn = { compare, success: [deleteOp(row.key)], failure: [] };
   const { error } = yield* attempt(rpc.call(KVService.txn, txn, IDEMPOTENT));

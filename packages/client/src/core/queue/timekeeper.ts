@@ -1,5 +1,5 @@
 /**
- * Moves delayed jobs back to their places when they are due, keeps the queue's clock running meanwhile, and removes it
+ * Gives delayed jobs their places back when they are due, keeps the queue's clock running meanwhile, and removes it
  * afterwards. Every consumer has a timekeeper, which leaves each write to those ahead in the wait list for a while.
  */
 import { type KeyValue, KVService } from "@quorate/proto";
@@ -16,6 +16,7 @@ import { noteIn } from "./layout.ts";
 type Write = { readonly kind: "write"; readonly id: string; readonly task: Task<void>; readonly graceMs?: number };
 type Plan = Write | { readonly kind: "wait"; readonly ms: number };
 
+const NEVER = Number.MAX_SAFE_INTEGER;
 const MAX_TIMERS = 32;
 const MIN_POLL_MS = 200;
 const MAX_POLL_MS = 5_000;
@@ -32,6 +33,10 @@ export class Timekeeper {
   readonly #patienceMs: () => number;
   readonly #changed = new Flag();
   #nextDue: number | undefined;
+  /** No timer ends before this time, as far as the watch has reported. etcd would visit all the deleted ones. */
+  #firstDue = 1;
+  /** The earliest time that `notice` has got since the last read of the timers began. */
+  #noticedDue = NEVER;
   #undone: { readonly id: string; readonly untilMs: number } | undefined;
 
   constructor(queue: JobQueue, patienceMs: () => number) {
@@ -42,6 +47,7 @@ export class Timekeeper {
 
   /** Notes that a job may have been delayed until `due`. */
   notice(due: number): void {
+    this.#noticedDue = Math.min(this.#noticedDue, Math.max(1, due));
     if (this.#nextDue === undefined || due < this.#nextDue || due === Number.POSITIVE_INFINITY) this.#changed.raise();
   }
 
@@ -84,15 +90,21 @@ export class Timekeeper {
   /** The timers are read before the clock, so none is compared with a time from before it was set. */
   *#plan(): Task<Plan> {
     const { rpc, layout, clock } = this.#queue;
-    const reads = [rangeOp({ ...layout.range("timers"), limit: MAX_TIMERS }), rangeOp({ key: layout.clock })];
+    this.#firstDue = Math.min(this.#firstDue, this.#noticedDue);
+    this.#noticedDue = NEVER;
+    const reads = [
+      rangeOp({ ...layout.timersFrom(this.#firstDue), limit: MAX_TIMERS }),
+      rangeOp({ key: layout.clock }),
+    ];
     const sentMs = rpc.host.now();
     const response = yield* perform(rpc.call(KVService.txn, together(reads), IDEMPOTENT));
     const [timers, row] = [rowsAt(response, 0), firstKey(response, 1)];
     const [first] = timers;
+    this.#firstDue = first === undefined ? NEVER : Math.max(1, layout.timerOf(first).due);
     if (first === undefined) {
       if (row === undefined) return { kind: "wait", ms: Number.POSITIVE_INFINITY };
       const graceMs = NEW_CLOCK_MS + NEW_CLOCK_CALLS * (rpc.host.now() - sentMs);
-      return { kind: "write", id: `remove ${row.modRevision}`, task: clock.remove(), graceMs };
+      return { kind: "write", id: `remove ${row.modRevision}`, task: this.#removeClock(), graceMs };
     }
     const reading = yield* clock.read();
     if (reading.row?.createRevision !== row?.createRevision) return { kind: "wait", ms: 0 };
@@ -104,6 +116,11 @@ export class Timekeeper {
     if (clock.lags(reading)) return { kind: "write", id: `lag ${reading.saved.lease}`, task: clock.makeUp(reading) };
     this.#nextDue = layout.timerOf(first).due;
     return { kind: "wait", ms: Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, (this.#nextDue - now - 1) * 1_000)) };
+  }
+
+  *#removeClock(): Task<void> {
+    // If a timer prevents that, the next read must find it even before the watch does.
+    if (!(yield* this.#queue.clock.remove())) this.#firstDue = 1;
   }
 
   /** At a distance, every reading may find that the time must be saved again. Due jobs must not wait for that. */
@@ -124,14 +141,7 @@ export class Timekeeper {
   *#endDelay(timer: KeyValue): Task<boolean> {
     const { rpc, layout } = this.#queue;
     const { name } = layout.timerOf(timer);
-    const key = layout.key("delayed", name);
-    const read = yield* perform(
-      rpc.call(KVService.txn, together([rangeOp({ key }), rangeOp({ key: timer.key })]), IDEMPOTENT),
-    );
-    if (firstKey(read, 1)?.modRevision !== timer.modRevision) return false;
-    const job = firstKey(read, 0);
-    const puts = job === undefined ? [] : layout.putWaiting(name, job.value, noteIn(timer).attempts);
-    const success = [deleteOp(timer.key), deleteOp(key), ...puts];
+    const success = [deleteOp(timer.key), layout.putDue(name, { attempts: noteIn(timer).attempts })];
     const txn = { compare: [modifiedAt(timer.key, timer.modRevision)], success, failure: [] };
     return (yield* perform(rpc.call(KVService.txn, txn, IDEMPOTENT))).succeeded;
   }

@@ -3,7 +3,6 @@
  * to do, and the others step in if it stays undone. The list only saves writes: no guarantee depends on it.
  */
 import type { Host } from "../ports.ts";
-import type { Front } from "./front.ts";
 
 /** The second waiter waits this long for the first. */
 const SECOND_MS = 400;
@@ -12,12 +11,10 @@ const OTHERS = { fromMs: 700, spanMs: 800 };
 
 export class WaitList {
   readonly #host: Host;
-  /** This consumer's name in the wait list, if it was there at the last read. */
+  /** This consumer's name in the wait list, if it was there at the last update. */
   #own: string | undefined;
-  #ahead = new Set<string>();
+  #ahead: readonly string[] = [];
   #length = 0;
-  /** The names that have left since the last read began. */
-  #left: Set<string> | undefined;
   #undone: { readonly work: string; readonly sinceMs: number } | undefined;
 
   constructor(host: Host) {
@@ -28,13 +25,9 @@ export class WaitList {
     return this.#own !== undefined;
   }
 
-  get ahead(): ReadonlySet<string> {
-    return this.#ahead;
-  }
-
   /** Tells how long to leave a write to those ahead. */
   get patienceMs(): number {
-    const rank = this.#ahead.size;
+    const rank = this.#ahead.length;
     return rank <= 1 ? rank * SECOND_MS : OTHERS.fromMs + (OTHERS.spanMs * rank) / this.#length;
   }
 
@@ -43,37 +36,28 @@ export class WaitList {
     return OTHERS.fromMs + this.#host.random.below(OTHERS.spanMs);
   }
 
-  beginRead(): void {
-    this.#left = new Set();
-  }
-
-  endRead(waitList: readonly string[], own: string | undefined): void {
-    const present = waitList.filter((name) => name === own || this.#left?.has(name) !== true);
-    const rank = own === undefined ? -1 : present.indexOf(own);
+  update(waitList: readonly string[], own: string | undefined): void {
+    const rank = own === undefined ? -1 : waitList.indexOf(own);
     this.#own = rank < 0 ? undefined : own;
-    this.#ahead = new Set(present.slice(0, Math.max(0, rank)));
-    this.#length = present.length;
-    this.#left = undefined;
+    this.#ahead = waitList.slice(0, Math.max(0, rank));
+    this.#length = waitList.length;
   }
 
-  leave(): void {
-    this.endRead([], undefined);
+  /** Returns the places to delete: its own, and those ahead, who have not acted in time. Live ones join again. */
+  leave(): string[] {
+    const places = this.#own === undefined ? [] : [this.#own, ...this.#ahead];
+    this.update([], undefined);
     this.#undone = undefined;
+    return places;
   }
 
-  /** Notes that somebody has left the wait list. Returns true if this consumer is now the first. */
-  noteLeft(name: string): boolean {
-    this.#left?.add(name);
-    return this.#ahead.delete(name) && this.#ahead.size === 0;
-  }
-
-  /** Returns the time until this consumer should act on `front`, which is infinite if there is nothing to do. */
-  waitMs({ free: [job], cleanups }: Front): number {
-    if (job === undefined && cleanups.length === 0) {
+  /** Returns the time until this consumer should do the `work` of a front, which is infinite if there is none. */
+  waitMs(work: string | undefined): number {
+    if (work === undefined) {
       this.#undone = undefined;
       return Number.POSITIVE_INFINITY;
     }
-    const [work, nowMs] = [`${job?.name} ${job?.tries?.modRevision}`, this.#host.now()];
+    const nowMs = this.#host.now();
     if (this.#undone?.work !== work) this.#undone = { work, sinceMs: nowMs };
     return Math.max(0, Math.floor(this.#undone.sinceMs + this.patienceMs - nowMs));
   }

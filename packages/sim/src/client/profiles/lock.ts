@@ -4,7 +4,17 @@
  * one. Waiters give up or lose their keys, and holders crash, are cut off or lose theirs.
  */
 import { EMPTY_BYTES, type Prng } from "@quorate/base";
-import { acquireLock, attempt, delay, type Hold, operationOf, perform, race, tryLock } from "@quorate/client";
+import {
+  acquireLock,
+  attempt,
+  type Claim,
+  delay,
+  type Hold,
+  operationOf,
+  perform,
+  race,
+  tryLock,
+} from "@quorate/client";
 import { encodeUtf8, newDeleteRangeRequest, newRangeRequest } from "@quorate/proto";
 import type { LockHold } from "../../history/history.ts";
 import type { WorkloadOptions } from "../../run/plan.ts";
@@ -103,7 +113,7 @@ export function* leave(ctx: ClientContext, random: Prng, hold: Hold): Script {
 }
 
 /** Renewals are confirmed late, and then not at all. The session must end before its lease can. */
-export function* holdWhileCutOff(ctx: ClientContext, random: Prng, { session }: Pick<Hold, "session">): Script {
+export function* holdWhileCutOff(ctx: ClientContext, random: Prng, { session }: Pick<Claim, "session">): Script {
   const { link, host } = ctx.client;
   const ttlMs = session.ttl * 1_000;
   link.lagMs = random.below(ttlMs / 5);

@@ -1,9 +1,10 @@
 /**
  * Profile "worker": clients with odd numbers push jobs in transactions, some with an ID or a delay, and the others run
- * workers. A handler writes its effect together with the acknowledgement, throws, hangs, is cut off, or kills its
- * process. The workers end only when nothing but failed jobs is left.
+ * workers. A handler writes its effect together with the acknowledgement, throws, postpones or fails its job, hangs, is
+ * cut off, or kills its process. That of a plain job writes with the guard, and leaves the acknowledgement to the
+ * worker. Some runs have hundreds of those. The workers end only when nothing but failed jobs is left.
  */
-import { bytesFromLatin1, latin1FromBytes, type Prng } from "@quorate/base";
+import { bytesFromLatin1, concatBytes, latin1FromBytes, type Prng } from "@quorate/base";
 import {
   ackOp,
   attempt,
@@ -31,7 +32,7 @@ import {
   type RequestOp,
   type TxnResponse,
 } from "@quorate/proto";
-import { EFFECTS_PREFIX, WORKER } from "../../history/recipe-call.ts";
+import { DONE_PREFIX, EFFECTS_PREFIX, WORKER } from "../../history/recipe-call.ts";
 import { prefixed } from "../requests/keys.ts";
 import { range, rethrowBug, run, type Script, sleep } from "../script.ts";
 import { type ClientContext, type CreateTurn, sideRequest } from "./context.ts";
@@ -45,22 +46,32 @@ const MAX_WORK_MS = 200;
 const MAX_DELAY_MS = 3_000;
 const TIMEOUT_MS = 3_000;
 const IDS = 12;
+const PLAIN_JOB = "plain";
+const BULK_JOB = `${PLAIN_JOB} bulk`;
+const BULK_SHARE = 0.1;
+/** This is more than a consumer reads at first. */
+const BULK = { requests: 8, jobs: 40, concurrency: 40 };
 
-/** Counts the clients that are pushing, and those that are working. */
-type Busy = { producers: number; workers: number };
+/** Counts the clients that are pushing, and those that are working. The first turn decides on `hasBulk`. */
+type Busy = { producers: number; workers: number; hasBulk?: boolean; bulkRequests: number };
 
 export function workerTurns(): CreateTurn {
-  const busy: Busy = { producers: 0, workers: 0 };
-  return (ctx) => (random) => (ctx.client.clientId % 2 === 1 ? produce : work)(ctx, random, busy);
+  const busy: Busy = { producers: 0, workers: 0, bulkRequests: 0 };
+  return (ctx) => (random) => {
+    busy.hasBulk ??= random.chance(BULK_SHARE);
+    return (ctx.client.clientId % 2 === 1 ? produce : work)(ctx, random, busy);
+  };
 }
 
 function* produce(ctx: ClientContext, random: Prng, busy: Busy): Script {
   const { client, world } = ctx;
   if (client.lacksToken && random.chance(0.3)) restart(ctx);
   if (random.chance(0.2)) return yield* sideRequest(ctx, random);
+  if (busy.hasBulk && busy.bulkRequests < BULK.requests) return yield* produceBulk(ctx, busy);
   const read = yield* range(ctx, newRangeRequest(ALL_KEYS));
   if (read === undefined || countIn(read, ["jobs", "delayed"]) >= MAX_BACKLOG || ctx.isStopping()) return;
-  const [value, called] = [ctx.inputs.values.next(), world.history.now()];
+  const kind = random.chance(0.4) ? PLAIN_JOB : "";
+  const [value, called] = [concatBytes([bytesFromLatin1(kind), ctx.inputs.values.next()]), world.history.now()];
   const id = random.chance(0.4) ? `id${random.below(IDS)}` : undefined;
   const delayMs = random.chance(0.3) ? random.below(MAX_DELAY_MS) : 0;
   client.calls += 6;
@@ -71,6 +82,20 @@ function* produce(ctx: ClientContext, random: Prng, busy: Busy): Script {
   const isStored =
     result.error?.code === "OutcomeUnknown" ? undefined : push?.kind === "responseTxn" && push.value.succeeded;
   recordCall(ctx, called, { kind: "submit", value: latin1FromBytes(value), delayMs, isStored });
+}
+
+function* produceBulk(ctx: ClientContext, busy: Busy): Script {
+  const queue = new JobQueue(ctx.client.core, WORKER.queue);
+  busy.producers++;
+  while (busy.bulkRequests < BULK.requests && !ctx.isStopping()) {
+    const request = busy.bulkRequests++;
+    const values = Array.from({ length: BULK.jobs }, (_, i) => bytesFromLatin1(`${BULK_JOB} ${request} ${i}`));
+    yield* commit(
+      queue.rpc,
+      values.map((value) => pushOp(queue, { value, id: undefined, delayMs: 0 })),
+    );
+  }
+  busy.producers--;
 }
 
 function* commit(rpc: Rpc, success: RequestOp[]): Script<Result<TxnResponse>> {
@@ -104,7 +129,8 @@ function* runProcess(ctx: ClientContext, random: Prng, busy: Busy): Script<End> 
     new JobQueue(ctx.client.core, WORKER.queue),
     new Consumers(() => ignore),
     {
-      concurrency: 1 + random.below(3),
+      concurrency: busy.hasBulk ? BULK.concurrency : 1 + random.below(3),
+      sharedLease: random.chance(0.6),
       attempts: WORKER.attempts,
       backoffMs: () => WORKER.backoffMs,
       timeoutMs: TIMEOUT_MS,
@@ -157,15 +183,33 @@ function detached<T>({ world }: ClientContext, script: Script<T>): Operation<T> 
 function* handle(ctx: ClientContext, random: Prng, claim: Claim, crash: () => void): Script<Thrown | undefined> {
   const { history } = ctx.world;
   const value = latin1FromBytes(claim.job.value);
-  recordCall(ctx, history.now(), { kind: "run", value, attempt: claim.attempt });
-  const dice = ctx.isStopping() ? Number.POSITIVE_INFINITY : random.below(100);
+  const isPlain = value.startsWith(PLAIN_JOB);
+  const dice = ctx.isStopping() ? Number.POSITIVE_INFINITY : random.below(value.startsWith(BULK_JOB) ? 2_000 : 100);
+  const postpones = dice >= 44 && dice < 50;
+  recordCall(ctx, history.now(), { kind: "run", value, attempt: claim.attempt, postpones });
   yield* sleep(ctx, random.below(MAX_WORK_MS));
   // Only a new process gets a token after auth was enabled.
   if (dice < (ctx.client.lacksToken ? 15 : 5)) crash();
   if (dice < 35) return { cause: "a fault of the job" };
   if (dice < 41) yield* sleep(ctx, TIMEOUT_MS + random.below(2 * TIMEOUT_MS) - MAX_WORK_MS);
   else if (dice < 44) yield* holdWhileCutOff(ctx, random, claim);
+  else if (dice < 52) {
+    const note = { attempts: claim.attempt - Number(postpones) };
+    claim.decision = postpones ? { note, delayMs: random.pick([0, WORKER.backoffMs]) } : { note };
+    return undefined;
+  }
   const effect = newPutRequest({ key: bytesFromLatin1(EFFECTS_PREFIX + claim.name), value: claim.job.value });
+  if (isPlain) return yield* markDone(claim);
   const { error } = yield* commit(claim.queue.rpc, [{ request: { kind: "requestPut", value: effect } }, ackOp(claim)]);
+  return error && { cause: error };
+}
+
+/** The value tells the checker which claim has written it. */
+function* markDone({ name, token, guard, queue }: Claim): Script<Thrown | undefined> {
+  const value = newPutRequest({ key: bytesFromLatin1(DONE_PREFIX + name), value: bytesFromLatin1(`${token} ${name}`) });
+  const success: RequestOp[] = [{ request: { kind: "requestPut", value } }];
+  const { error } = rethrowBug(
+    yield* attempt(queue.rpc.call(KVService.txn, { compare: [guard], success, failure: [] })),
+  );
   return error && { cause: error };
 }
