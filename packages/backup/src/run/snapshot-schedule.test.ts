@@ -59,6 +59,17 @@ describe("backup/snapshot-schedule", () => {
     assert.deepEqual(snapshotsWithin(HOUR, { authAt: () => ({ ...AUTH, revision: 9 }), inFile: AUTH }), [1]);
   });
 
+  it("counts the users as saved when a snapshot was requested, because its first bytes can be late", () => {
+    const instant = (ms: number) => ({ wallMs: ms, monotonicMs: ms });
+    const schedule = new SnapshotSchedule(1_000, FIRST, instant(0));
+    schedule.saved(
+      "next",
+      { revision: 5, auth: AUTH, at: instant(5_000) },
+      schedule.due([FIRST], true, instant(2_000))!,
+    );
+    assert.equal(schedule.authSavedMs, 2_000);
+  });
+
   it("dates a snapshot after one of the same revision only if it has other users", () => {
     const last = { ...FIRST, timeMs: 900 };
     const timeOf = (revision: number, enabled: boolean, wallMs: number): number =>

@@ -28,7 +28,7 @@ export class SnapshotSchedule {
   #last: Instant;
   /** What the last snapshot holds, and what the cluster reported before it: members of etcd may count differently. */
   #savedAuth: readonly (AuthState | undefined)[];
-  #authSavedMs = NEVER;
+  #authSavedMs: number;
   #observed: { readonly auth: AuthState; readonly sentMs: number; readonly isSettled: boolean } | undefined;
   #authSnapshotMs = NEVER;
   /** When the whole of `AUTH_BURST` is available again. */
@@ -39,6 +39,7 @@ export class SnapshotSchedule {
     this.#lastName = last?.name;
     this.#last = { wallMs: last?.timeMs ?? 0, monotonicMs: monotonicOf(last?.timeMs, now) };
     this.#savedAuth = [last?.auth];
+    this.#authSavedMs = this.#last.monotonicMs;
   }
 
   get last(): Instant {
@@ -47,7 +48,7 @@ export class SnapshotSchedule {
 
   /** The last monotonic time at which a snapshot is known to have had the cluster's users and roles. */
   get authSavedMs(): number {
-    return Math.max(this.#authSavedMs, this.#last.monotonicMs);
+    return this.#authSavedMs;
   }
 
   /** The response to a request that was sent at the monotonic time `sentMs`. */
@@ -65,6 +66,8 @@ export class SnapshotSchedule {
 
   saved(name: string, { auth, at }: TakenSnapshot, due: Due): void {
     [this.#lastName, this.#last, this.#savedAuth] = [name, at, [auth, due.auth]];
+    // The snapshot may lack a change between the request and its first bytes.
+    this.#authSavedMs = Math.max(this.#authSavedMs, due.sinceMs);
     if (due.reason !== "auth") return;
     this.#authSnapshotMs = due.sinceMs;
     this.#authRefilledMs = Math.max(this.#authRefilledMs, due.sinceMs) + AUTH_INTERVAL_MS;
