@@ -95,6 +95,7 @@ services:
       - run
       - --endpoints=m1:2379,m2:2379,m3:2379
       - --listen-metrics=0.0.0.0:2381
+      - --wait-if-refused
     environment:
       <<: *aws
       ETCDCTL_USER:

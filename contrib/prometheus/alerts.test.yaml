@@ -344,6 +344,17 @@ tests:
               summary: The cluster is a copy of the one that the backup belongs to, and is not saved. Give it another location, or use --take-over.
   - interval: 1m
     input_series:
+      - { series: "quorate_backup_refused", values: 0x4 1x5 }
+    alert_rule_test:
+      - { alertname: QuorateBackupRefused, eval_time: 4m }
+      - alertname: QuorateBackupRefused
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: The cluster has started without its data, or is another one, and is not saved. Restore it from the backup, or use --take-over.
+  - interval: 1m
+    input_series:
       - { series: "quorate_backup_in_doubt", values: 0x4 1x5 }
     alert_rule_test:
       - { alertname: QuorateBackupInDoubt, eval_time: 4m }

@@ -37,8 +37,11 @@ export type BackupStatus = {
   /** Since the start, like `failures`. */
   readonly gaps: number;
   readonly failures: Readonly<Record<Task, number>>;
-  /** A `fork` is not saved. In `doubt`, several clusters have current histories, and nothing is deleted. */
-  readonly conflict?: "fork" | "doubt" | undefined;
+  /**
+   * A `fork` is not saved, nor is a cluster that is `refused` because it has lost its data or is another one.
+   * In `doubt`, several clusters have current histories. Nothing is deleted in any of these cases.
+   */
+  readonly conflict?: "fork" | "refused" | "doubt" | undefined;
   /** Undefined if no restores are tested. */
   readonly verify?: VerifyStatus | undefined;
   /** Says whether the process is waiting while another one writes to the bucket. */
@@ -97,6 +100,11 @@ export function renderBackupMetrics(status: BackupStatus): string {
     .gauge("quorate_backup_damaged_files", "Damaged files that this run has found.", status.damagedFiles)
     .gauge("quorate_backup_failing_tasks", "Tasks whose last attempt has failed.", status.failingTasks)
     .gauge("quorate_backup_fork", "1 if the cluster is a fork, and is not saved.", Number(status.conflict === "fork"))
+    .gauge(
+      "quorate_backup_refused",
+      "1 if the cluster has lost its data or is another one, and is not saved.",
+      Number(status.conflict === "refused"),
+    )
     .gauge("quorate_backup_in_doubt", "1 if several clusters claim the backup.", Number(status.conflict === "doubt"))
     .counter("quorate_backup_gaps_total", "Changes that were compacted, or too large to send.", status.gaps)
     .family("quorate_backup_failures_total", "counter", "Failed attempts of changes, snapshot, retention or auth.");

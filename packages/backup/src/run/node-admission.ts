@@ -68,6 +68,6 @@ export function describeRefusal(refusal: Refusal, newest: Catalog): string {
     case "stranger":
       return `Check the endpoints. If the cluster has moved, ${advice}.`;
     case "empty":
-      return "The cluster seems to have started without its data. Restore it, or back it up to a new location.";
+      return `The cluster seems to have started without its data. Restore it. To keep it as it is, ${advice}.`;
   }
 }

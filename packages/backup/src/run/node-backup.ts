@@ -43,6 +43,8 @@ export type BackupOptions = {
   readonly recipients?: readonly string[] | undefined;
   /** If this names the newest history, the cluster gets the location, and all histories there end. */
   readonly takeOver?: string | undefined;
+  /** Beside a cluster that has lost its data or is another one, the backup waits for its own instead of failing. */
+  readonly waitsIfRefused?: boolean | undefined;
   readonly snapshotIntervalMs?: number | undefined;
   /** A segment with changes is finished after this long. */
   readonly segmentIntervalMs?: number | undefined;
@@ -83,8 +85,8 @@ const STOP_MS = 10_000;
 const MAX_RETRY_MS = 5_000;
 /** Endpoints that alternate between two clusters must not cost a snapshot each second. */
 const MAX_HISTORY_PAUSE_MS = 5 * MINUTE_MS;
-/** Another cluster may appear at the endpoints of a fork. */
-const FORK_POLL_MS = 15_000;
+/** Another cluster may appear at the endpoints of one that is not saved. */
+const CONFLICT_POLL_MS = 15_000;
 const FOLDER_POLL_MS = 1_000;
 const REFUSALS = [REFUSED, "AuthFailed", "Unauthenticated", "PermissionDenied"];
 
@@ -101,7 +103,12 @@ type Step =
       readonly verdict: Beginning;
       readonly reason: string;
     }
-  | { readonly kind: "fork"; readonly folder?: undefined; readonly reason: string };
+  | {
+      readonly kind: "wait";
+      readonly conflict: "fork" | "refused";
+      readonly folder?: undefined;
+      readonly reason: string;
+    };
 
 /** Resolves at once for a bucket; for a folder, when it is locked or the backup must wait. @throws BackupError */
 export async function startBackup(options: BackupOptions): Promise<RunningBackup> {
@@ -121,6 +128,7 @@ class Backup implements RunningBackup {
   readonly #encryption: Encryption | undefined;
   readonly #succession: Succession;
   readonly #takeOver: string | undefined;
+  readonly #waitsIfRefused: boolean;
   readonly #test: RestoreTest | undefined;
   readonly #stop = new AbortController();
   /** Emits "change" when the status may have changed. */
@@ -158,6 +166,7 @@ class Backup implements RunningBackup {
     this.#root = root;
     this.#encryption = encryption;
     this.#takeOver = options.takeOver;
+    this.#waitsIfRefused = options.waitsIfRefused === true;
     this.#succession = new Succession({ writeIntervalMs: this.#options.flushIntervalMs, takeOver: options.takeOver });
     this.#test = verify && new RestoreTest(verify, { client, report, current: () => this.#current?.currentCatalog });
     this.opened = once(this.#events, "change");
@@ -235,7 +244,15 @@ class Backup implements RunningBackup {
       return begin(verdict, reason);
     }
     const refusal = describeRefusal(verdict, newest.catalog);
-    if (verdict.kind === "fork" || verdict.kind === "dismissed") return { kind: "fork", reason: refusal };
+    if (verdict.kind === "fork" || verdict.kind === "dismissed")
+      return { kind: "wait", conflict: "fork", reason: refusal };
+    // The reason can contain the cluster's revision, and would then be logged again after each write.
+    if (this.#waitsIfRefused)
+      return {
+        kind: "wait",
+        conflict: "refused",
+        reason: `nothing is saved, because ${newest.catalog.dir} belongs to another cluster. ${refusal}`,
+      };
     throw new BackupError("OtherHistory", `${reason}\n${refusal}`);
   }
 
@@ -255,10 +272,10 @@ class Backup implements RunningBackup {
   /** Returns after a stop, or when the next step must be decided. */
   async #carryOut(step: Step): Promise<void> {
     const { signal } = this.#stop;
-    this.#conflict = step.kind === "fork" ? "fork" : undefined;
-    if (step.kind === "fork") {
+    this.#conflict = step.kind === "wait" ? step.conflict : undefined;
+    if (step.kind === "wait") {
       this.#warnOnce(step.reason);
-      return sleep(FORK_POLL_MS, undefined, { signal });
+      return sleep(CONFLICT_POLL_MS, undefined, { signal });
     }
     try {
       await this.#carryOutLocked(step);
@@ -272,7 +289,7 @@ class Backup implements RunningBackup {
   }
 
   /** The location may change until the locks are held, so the step is decided again then. */
-  async #carryOutLocked(step: Exclude<Step, { readonly kind: "fork" }>): Promise<void> {
+  async #carryOutLocked(step: Exclude<Step, { readonly kind: "wait" }>): Promise<void> {
     const own = this.#lockOf(step.folder, step.kind === "continue" ? step.catalog : undefined);
     this.#lock = own;
     const awaited = step.kind === "begin" ? step.awaited : undefined;

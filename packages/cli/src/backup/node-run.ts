@@ -17,7 +17,7 @@ import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
 import { bindAddress } from "@quorate/tls";
 import { type Command, command } from "../ctl/command.ts";
 import { Failure, usageError } from "../ctl/failure.ts";
-import { duration, list, option, text } from "../ctl/values.ts";
+import { duration, list, option, text, toggle } from "../ctl/values.ts";
 import { identityFileOf, READ_FLAGS, variable } from "./flags.ts";
 import { testRestoreApart } from "./node-test-restore.ts";
 
@@ -51,6 +51,7 @@ export const run: Command = command({
     ),
     verifyInterval: option("DURATION", "test a restore this often; default 24h, and 0 for never", intervalOrNever),
     takeOver: option("HISTORY", "give the location to this cluster, if HISTORY is still its newest history", text),
+    waitIfRefused: toggle("wait instead of exiting if the cluster has lost its data, or is another one"),
     listenMetrics: option("HOST:PORT", "serve /metrics and /livez there", address),
   },
   async run({ out, connectOptions, readTls, interruption }, _, flags) {
@@ -76,6 +77,7 @@ export const run: Command = command({
         recipients,
         verify,
         takeOver: flags.takeOver,
+        waitsIfRefused: flags.waitIfRefused,
         flushIntervalMs: flags.writeInterval,
         retentionMs: flags.retention,
         snapshotIntervalMs: flags.snapshotInterval,

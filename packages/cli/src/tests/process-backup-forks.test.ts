@@ -128,6 +128,30 @@ describe("cli/process-backup-forks", () => {
     await assertServes(await start(t, place), "after");
   });
 
+  it("waits beside an empty cluster that has overtaken it only if asked to, and continues after a restore", async (t) => {
+    const [place, port] = [folder(), await freePort()];
+    const production = await start(t, place);
+    const { cluster, member } = production;
+    const history = await saveOnce(t, production, "saved");
+    const files = readdirSync(place.dir);
+    await loseVolumes([member]);
+    await cluster.boot(member, ["--restore-from="]);
+    await member.ready();
+    for (const value of ["1", "2", "3"]) await member.client.ok(KVService.put, put("a", value));
+    assert.match((await (await runWriter(t, production)).ended).err, /started without its data/);
+
+    const flags = ["--wait-if-refused", ...SHORT_RETENTION, `--listen-metrics=127.0.0.1:${port}`];
+    const writer = await runWriter(t, production, flags);
+    await writer.shows(new RegExp(`started without its data.*--take-over ${history}.*Connecting to`, "s"));
+    assert.match(await metrics(port), /^quorate_backup_refused 1$/m);
+    assert.deepEqual(readdirSync(place.dir), files);
+    await loseVolumes([member]);
+    await cluster.boot(member, [`--restore-from=${place.url}`]);
+    await assertServes(production, "saved");
+    assert.notEqual(await save(production, "restored"), history);
+    assert.match(await metrics(port), /^quorate_backup_refused 0$/m);
+  });
+
   const skip = RELEASED === undefined && notInstalled("earlier release", "releases");
   it("continues a backup of 0.2.0, through two disasters on new peer URLs", { skip }, async (t) => {
     const place = folder();

@@ -53,6 +53,13 @@ describe("control/backup/succession", () => {
     assert.equal(outcome({ clusterId: 1n, ...EMPTY }, [{ ...SAVED, firstRevision: undefined }]), "new");
   });
 
+  it("still refuses an empty etcd after it has overtaken the backup", () => {
+    const succession = writer();
+    const clusters = [{ revision: 1 }, { revision: 60 }, { revision: 500 }, from(900_000, 950_000)];
+    const outcomes = clusters.map((cluster) => outcome({ clusterId: 1n, ...cluster }, [SAVED], succession));
+    assert.deepEqual(outcomes, ["empty", "empty", "empty", "new"]);
+  });
+
   it("compares no clocks for a restore at the endpoints that it has followed", () => {
     for (const cluster of [{ ...RESTORED, revision: 5, copiedMs: 1 }, from(895_000, 899_000)]) {
       const succession = writer();

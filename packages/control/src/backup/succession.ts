@@ -67,6 +67,8 @@ export class Succession {
   /** Stands in for the source of a copy that has none. */
   #firstSighting: Sighting | undefined;
   #followed: string | undefined;
+  /** The cluster was refused as empty. Its writes will raise its revision, but that does not bring its data back. */
+  #wasEmpty = false;
 
   constructor(options: SuccessionOptions) {
     this.#options = options;
@@ -87,6 +89,7 @@ export class Succession {
   judge(cluster: ObservedCluster, histories: readonly SavedHistory[], nowMs: number): WriterVerdict {
     if (this.#cluster !== undefined && !hasSameIds(cluster, this.#cluster)) {
       this.#diverged.clear();
+      this.#wasEmpty = false;
       this.#firstSighting = undefined;
     }
     this.#cluster = cluster;
@@ -123,7 +126,8 @@ export class Succession {
     const original = followed ?? current.findLast(related) ?? current[0] ?? histories[0]!;
     if (original.isAnonymous === true && cluster.revision >= original.lastRevision) return BEGIN_BESIDE;
     if (this.#followed === undefined && !histories.some(related)) return { kind: "stranger" };
-    if (hasLostItsData(situation)) return { kind: "empty" };
+    this.#wasEmpty = hasLostItsData(situation, this.#wasEmpty);
+    if (this.#wasEmpty) return { kind: "empty" };
     const isOutlived = followed === undefined && original.answeredMs > (cluster.copiedMs ?? Infinity);
     return isOutlived ? { kind: "fork", original: original.history } : this.#judgeByWatching(original, situation);
   }
@@ -191,7 +195,7 @@ function isRelated({ clusterId, peerUrls }: ObservedCluster, saved: SavedHistory
 }
 
 /** etcd does not say how it began. If it is before all that the backup has, it was not restored from it. */
-function hasLostItsData({ cluster, histories }: Situation): boolean {
+function hasLostItsData({ cluster, histories }: Situation, wasEmpty: boolean): boolean {
   const firsts = histories.flatMap(({ firstRevision }) => firstRevision ?? []);
-  return firsts.length > 0 && (cluster.hasStartedEmpty ?? cluster.revision < Math.min(...firsts));
+  return firsts.length > 0 && (cluster.hasStartedEmpty ?? (wasEmpty || cluster.revision < Math.min(...firsts)));
 }
