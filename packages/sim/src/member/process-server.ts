@@ -118,9 +118,8 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     const auth = authPorts(process.clock, deps.random.fork("auth"), settings);
     this.signedTokens = auth.signedTokens;
     const load = new LoadCounters(this);
-    this.#registry = new MethodRegistry(this, undefined, { load });
     this.limiter = settings.limits && new ProcessLimits(this, settings.limits, deps.limits);
-    this.#registry = new MethodRegistry(this, undefined, { limiter: this.limiter });
+    this.#registry = new MethodRegistry(this, undefined, { load, limiter: this.limiter });
     this.#services = new Services(this.#registry, this, {
       load,
       sha1,
