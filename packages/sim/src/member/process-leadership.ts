@@ -1,11 +1,10 @@
 /** The server's leader policy over a simulated process, with the server's thresholds. */
 import { silentLogger } from "@quorate/base";
-import { DEFAULT_LEADER_TUNING, LeaderPolicy, type LeaderPolicyDeps } from "@quorate/control";
+import { DEFAULT_LEADER_TUNING, LeaderPolicy } from "@quorate/control";
 import type { Process, SimServer } from "./process.ts";
 
 export type LeadershipWorld = {
   readonly priority: number;
-  readonly requestStatus: LeaderPolicyDeps["requestStatus"];
   /** The policy is about to transfer the leadership. */
   readonly transferring: (target: bigint) => void;
 };
@@ -16,12 +15,12 @@ export function leaderPolicyOf(
   world: LeadershipWorld,
   canLead: () => boolean,
 ): LeaderPolicy {
-  const { priority, requestStatus } = world;
+  const { priority } = world;
   const policy = new LeaderPolicy(
     { ...DEFAULT_LEADER_TUNING, tickMs: process.settings.tickMs, priority, transfers: true },
     {
       member: server,
-      requestStatus,
+      requestStatus: (id, done) => server.requestStatus?.(id, done),
       moveLeader: (target, done) => {
         world.transferring(target);
         server.moveLeader(target, done);

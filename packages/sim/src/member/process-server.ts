@@ -148,14 +148,19 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   }
 
   #newServingPolicy(): ServingPolicy {
-    const { history, leadership, onServingChanged } = this.#deps;
+    const { history, onServingChanged } = this.#deps;
     const onChange = (state: ServingState): void => {
       this.#services.servingChanged();
       onServingChanged(state);
     };
     return new ServingPolicy(
       { ...this.#process.settings, history: history.stored() },
-      { ...servingPortsOf(this), requestStatus: leadership.requestStatus, onChange, logger: silentLogger },
+      {
+        ...servingPortsOf(this),
+        requestStatus: (id, done) => this.requestStatus(id, done),
+        onChange,
+        logger: silentLogger,
+      },
     );
   }
 
@@ -258,7 +263,8 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   }
 
   requestStatus(id: bigint, done: (response: PeerResponse | undefined) => void): void {
-    this.#deps.requestPeer(id, getRequest(STATUS_PATH), done);
+    if (this.activeSince(id) === undefined) done(undefined);
+    else this.#deps.requestPeer(id, getRequest(STATUS_PATH), done);
   }
 
   defragment(): never {

@@ -5,12 +5,11 @@
  */
 
 import { fail, idToHex, messageOf, type Prng } from "@quorate/base";
-import { isRepairSnapshot, STATUS_PATH } from "@quorate/control";
+import { isRepairSnapshot } from "@quorate/control";
 import type { Waiter } from "@quorate/host";
 import { type Effects, isDamage } from "@quorate/member";
 import { type Entry, EntryType } from "@quorate/proto";
 import type { TraceLogger } from "@quorate/raft";
-import { getRequest } from "../member/peer-request.ts";
 import type { SimHost, World } from "../member/process.ts";
 import type { SimBackend } from "../member/sim-backend.ts";
 import { SimMember } from "../member/sim-member.ts";
@@ -79,8 +78,6 @@ export class Cluster implements ClusterOps {
   readonly #deps: ClusterDeps;
   readonly #random: Prng;
   readonly #peerRequests: PeerRequests;
-  /** The leader policy has its own stream, so that it changes a run only if it transfers. */
-  readonly #policyRequests: PeerRequests;
   readonly #servingCheck = new ServingCheck(this);
   readonly #defragCheck = new DefragCheck(
     (id) => this.#configuration.voters.has(id) || this.#configuration.learners.has(id),
@@ -109,7 +106,6 @@ export class Cluster implements ClusterOps {
     const host = networkHostOf(this, (member) => this.#removed(member));
     this.network = new SimNetwork(this.queue, deps.random.fork("network"), network, host, deps.trace);
     this.#peerRequests = new PeerRequests(this, plan.options, this.#random.fork("peer requests"));
-    this.#policyRequests = new PeerRequests(this, plan.options, this.#random.fork("policy requests"));
     this.lostDisks = new LostDisks(this, plan.options.member.protectsLostDisks === true, this.#peerRequests);
     this.histories = new Histories(this, plan.options.member.keepsHistory === true, this.#peerRequests);
     this.corruption = new CorruptionCheck(this, plan.options.member);
@@ -334,8 +330,6 @@ export class Cluster implements ClusterOps {
         disk: this.fullDisk.worldOf(() => member),
         leadership: {
           priority: options.member.priorities?.[slot] ?? 0,
-          requestStatus: (to, done) =>
-            this.#policyRequests.ask({ from: id, to, request: getRequest(STATUS_PATH) }, done),
           transferring: (to) => this.#transferring(member, to),
         },
         onServingChanged: (state) => this.#servingCheck.changed(member, state),
