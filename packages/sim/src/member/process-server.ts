@@ -141,7 +141,9 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     this.#noSpace = disarmerOf(this, deps);
     this.serving = this.#newServingPolicy();
     const canLead = (): boolean =>
-      this.serving.isOpen && (this.disk?.state ?? "enough") === "enough" && this.repairMonitor?.hasBegun !== true;
+      this.serving.isOpen &&
+      (this.disk?.guard.monitor.level ?? "enough") === "enough" &&
+      this.repairMonitor?.hasBegun !== true;
     this.leadership = isEtcd ? undefined : leaderPolicyOf(this, process, deps.leadership, canLead);
     this.#peerHandlers = peerHandlers(this.#peerEndpoints());
     process.clock.every(this.limits.electionTimeoutMs, () => this.#services.pollLeader());
