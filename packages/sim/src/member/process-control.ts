@@ -24,7 +24,13 @@ export type ControlWorld = {
   readonly defragmenting: () => () => void;
 };
 
-export function controllerOf(process: Process, cluster: ClusterPort, world: ControlWorld, random: Prng): Controller {
+export function controllerOf(
+  process: Process,
+  cluster: ClusterPort,
+  world: ControlWorld,
+  random: Prng,
+  space: { readonly needsSpace: () => boolean; readonly spareDiskBytes: () => number },
+): Controller {
   const { host, clock } = process;
   const defragment = (done: () => void, failed: (error: unknown) => void): void => {
     const ended = world.defragmenting();
@@ -48,7 +54,7 @@ export function controllerOf(process: Process, cluster: ClusterPort, world: Cont
       backend: {
         size: () => ({ sizeBytes: host.backend.fileBytes, sizeInUseBytes: host.backend.liveBytes }),
         isCompacting: () => host.machine.parts.store.compacting,
-        spareDiskBytes: () => Number.POSITIVE_INFINITY,
+        ...space,
         defragment,
       },
     },

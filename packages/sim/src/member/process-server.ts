@@ -35,7 +35,7 @@ import { leaseHandlersOf, peerHandlers } from "@quorate/fronts";
 import { type Caller, ServedMember } from "@quorate/host";
 import { REPLICA_FORMAT } from "@quorate/machine";
 import { type MemberStart, requestTimeoutMs } from "@quorate/member";
-import { newSha256, sha1 } from "@quorate/storage";
+import { LOW_DISK_BYTES, newSha256, sha1 } from "@quorate/storage";
 import { getRequest, type PeerClient, type PeerRequest, peerGetOf } from "./peer-request.ts";
 import type { Process } from "./process.ts";
 import { type ControlWorld, controllerOf } from "./process-control.ts";
@@ -130,7 +130,10 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       random: () => deps.random.below(1_000) / 1_000,
     });
     const cluster = clusterPortOf(this, (id, done) => this.requestStatus(id, done));
-    this.#controller = controllerOf(process, cluster, deps.control, deps.random.fork("control"));
+    this.#controller = controllerOf(process, cluster, deps.control, deps.random.fork("control"), {
+      needsSpace: () => this.#noSpace.needsSpace,
+      spareDiskBytes: () => (this.disk?.guard.monitor.freeBytes ?? Infinity) - LOW_DISK_BYTES,
+    });
     this.disk = settings.guardsDisk === true ? new ProcessDisk(this, settings.tickMs, deps, deps.disk) : undefined;
     const isEtcd = deps.isEtcd(this.memberId);
     this.history = settings.keepsHistory === true && !isEtcd ? historyKeeperOf(this, deps) : undefined;
