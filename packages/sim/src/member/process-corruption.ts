@@ -49,7 +49,7 @@ export function startCorruptionChecks(
   repair: RepairMonitor,
   get: PeerGet,
   world: CorruptionWorld,
-): void {
+): CorruptionChecker {
   const { memberId, clusterId, backendSize } = server;
   const { store, cluster } = server.machine.parts;
   const ports = { get, logger: silentLogger };
@@ -60,5 +60,8 @@ export function startCorruptionChecks(
     (error) => fail(messageOf(error)),
   );
   const compactionIntervalMs = COMPACTION_SHARE * intervalMs;
-  new CorruptionChecker({ intervalMs, compactionIntervalMs, repair, alwaysHashedBytes: 0 }, { ...ports, server });
+  return new CorruptionChecker(
+    { intervalMs, compactionIntervalMs, repair, alwaysHashedBytes: 0 },
+    { ...ports, server },
+  );
 }

@@ -91,6 +91,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly #registry: MethodRegistry;
   readonly #services: Services;
   readonly #controller: Controller;
+  #checker: { stop(): void } | undefined;
   readonly #noSpace: NoSpaceDisarmer;
   readonly #peerHandlers: ReturnType<typeof peerHandlers>;
 
@@ -190,7 +191,13 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     if (this.#process.settings.quotaBytes !== undefined) this.#noSpace.start();
     const { corruptCheckMs } = this.#process.settings;
     if (corruptCheckMs !== undefined && this.repairMonitor !== undefined)
-      startCorruptionChecks(this, corruptCheckMs, this.repairMonitor, this.#peerGet, this.#deps.corruption);
+      this.#checker = startCorruptionChecks(
+        this,
+        corruptCheckMs,
+        this.repairMonitor,
+        this.#peerGet,
+        this.#deps.corruption,
+      );
     if (this.#process.settings.memoryBytes !== undefined) this.#controller.start();
   }
 
@@ -240,11 +247,18 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     });
   }
 
+  beginStop(): void {
+    this.#checker?.stop();
+    this.leadership?.stop();
+    this.serving.stop();
+  }
+
   /** Stops gracefully: pending requests get an error. Pending log writes are lost when the process exits. */
   stop(): void {
     this.#controller.stop();
-    this.leadership?.stop();
-    this.serving.stop();
+    this.beginStop();
+    this.repairMonitor?.stop();
+    this.disk?.guard.stop();
     this.history?.stop();
     this.#noSpace.stop();
     this.endWaits();

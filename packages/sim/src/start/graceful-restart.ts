@@ -49,7 +49,7 @@ export function restartGracefully(
     timers: clock,
     logger: silentLogger,
   };
-  server.leadership?.stop();
+  server.beginStop();
   handOver(checked, deps, () => {
     if (server.raft.isLeader && !isTransferred && untried.size > 0) {
       violate(cluster, RULE, `${member.lane} stops as the leader, and has not tried ${untried.size} connected voters`);
