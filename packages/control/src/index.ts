@@ -63,7 +63,8 @@ export {
   parseProgressReport,
 } from "./lost-disk/peer-acks.ts";
 export { planRecovery, type Recovery, rankSurvivors, type Survivor } from "./lost-quorum.ts";
-export { clusterPortOf, servingPortsOf } from "./member-ports.ts";
+export { ControlledMember } from "./member/controlled-member.ts";
+export type { ControlOptions, ControlPorts, HandOverObserver } from "./member/ports.ts";
 export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from "./member-status.ts";
 export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory-tuner.ts";
 export { NoSpaceDisarmer } from "./nospace/disarmer.ts";

@@ -60,7 +60,7 @@ export class MemberReporter {
     const server = this.#server;
     const nowMs = server.now();
     const { totals, ...repairs } = server.repairs;
-    const { slowness, priority } = server.leadership.policy;
+    const { slowness, priority } = server.leadership;
     return {
       version: server.version,
       quorateVersion: VERSION,

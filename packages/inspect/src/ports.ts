@@ -17,7 +17,7 @@ import type { Member } from "@quorate/member";
 export type InspectedMember = EtcdServer & {
   readonly raft: Member<Waiter>;
   readonly controller: Pick<Controller, "status" | "needsRetention">;
-  readonly leadership: { readonly policy: Pick<LeaderPolicy, "slowness" | "priority"> };
+  readonly leadership: Pick<LeaderPolicy, "slowness" | "priority">;
   readonly serving: Pick<ServingPolicy, "state" | "isCatchingUp">;
   readonly repairs: RepairStatus;
   /** Runs with the member's tick, if the period is a multiple of that. */

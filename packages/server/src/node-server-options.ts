@@ -4,7 +4,7 @@ import type { ServiceLimits } from "@quorate/api";
 import { Prng } from "@quorate/base";
 import { type MemberUrl, textsOf } from "@quorate/flags";
 import { renewedTls, withTls13 } from "@quorate/http";
-import { type MemberOptions, requestTimeoutMs } from "@quorate/member";
+import { type MemberOptions, minLeaseTtl, requestTimeoutMs } from "@quorate/member";
 import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import { createNodeDisk, type DataDir, dataDir, hasWal } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
@@ -19,6 +19,20 @@ const SEED_BYTES = 16;
 const LOG_MEMORY_SHARE = 0.25;
 /** For the entries that the dashboard shows. More would live long enough to need full collections. */
 const RESIDENT_LOG_BYTES = 64 * 1024;
+/** A pause of the process counts against lease TTLs for at most this many heartbeats. */
+const CLOCK_STEP_HEARTBEATS = 3;
+/** How often the remaining TTL of long leases is checkpointed, if the feature gate is on. */
+const LEASE_CHECKPOINT_MS = 5 * 60_000;
+
+export function lessorOptionsOf(config: Config): MemberServerOptions["backend"]["lessor"] {
+  const { electionTimeoutMs, heartbeatIntervalMs: tickMs, featureGates } = config;
+  return {
+    minTtlSeconds: minLeaseTtl({ electionTicks: Math.floor(electionTimeoutMs / tickMs), tickMs }),
+    maxClockStepMs: CLOCK_STEP_HEARTBEATS * tickMs,
+    checkpointIntervalMs: featureGates.LeaseCheckpoint ? LEASE_CHECKPOINT_MS : undefined,
+    persistsCheckpoints: featureGates.LeaseCheckpointPersist,
+  };
+}
 
 function autoCompactionOf({ autoCompaction }: Config): MemberOptions["autoCompaction"] {
   if (autoCompaction.mode !== "revision") return autoCompaction;

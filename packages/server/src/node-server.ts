@@ -3,42 +3,30 @@
  * shuts it down again. This file only wires the parts together.
  */
 
-import { setTimeout as after } from "node:timers/promises";
 import type { AuditLog } from "@quorate/api";
 import { assert, idToHex, messageOf, type StartError } from "@quorate/base";
-import {
-  type BlankLogGate,
-  blankLogGateOf,
-  CorruptionChecker,
-  describeHistory,
-  formatLabel,
-  type RepairRequest,
-} from "@quorate/control";
+import { blankLogGateOf, type RepairRequest } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
-import type { HealthDeps, Services } from "@quorate/fronts";
 import { Router, Turn } from "@quorate/grpc";
-import { checkPortsFree, type Traces } from "@quorate/http";
-import type { MemberInspector } from "@quorate/inspect";
-import { type ClusterMember, SimpleTokens, withoutOtherReplicas } from "@quorate/machine";
-import { isDamage, minLeaseTtl } from "@quorate/member";
+import { checkPortsFree } from "@quorate/http";
+import { SimpleTokens } from "@quorate/machine";
+import { isDamage } from "@quorate/member";
 import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import type { DataDir, DataDirLock } from "@quorate/storage";
 import { Metrics, RecentLogs, SlowLog, type StructuredLogger } from "@quorate/telemetry";
 import { NodePasswords } from "./auth/node-passwords.ts";
-import { verifyHash } from "./bootstrap/node-initial-check.ts";
-import { askClusterVersion } from "./bootstrap/node-join.ts";
-import { type KnownPeers, lostDiskDeps, undoFirstStart, verifyRestart } from "./bootstrap/node-lost-disk.ts";
+import { lostDiskDeps, undoFirstStart } from "./bootstrap/node-lost-disk.ts";
+import { type CheckedStart, checkOpened } from "./bootstrap/node-opened-checks.ts";
 import { planStart, type StartPlan } from "./bootstrap/node-start-plan.ts";
-import { claimInDirectory } from "./bootstrap/node-stored-version.ts";
 import type { Config } from "./config/config.ts";
 import { finishOwnJoin } from "./join/node-joining.ts";
+import { announceStart } from "./member/node-announce.ts";
 import type { MemberServerDeps, MemberServerOptions } from "./member/node-member-parts.ts";
 import { MemberServer } from "./member/node-member-server.ts";
 import { type FirstStart, type OpenedMember, openMember } from "./member/node-open-member.ts";
-import { openServices } from "./member/node-open-services.ts";
-import { warmUp } from "./member/warm-up.ts";
+import { type OpenedServices, openServices } from "./member/node-open-services.ts";
 import { backendObserver, logObserver } from "./metrics/observers.ts";
-import { clientUrls, dataDirOf, peerTlsOf, servedOptions } from "./node-server-options.ts";
+import { clientUrls, dataDirOf, lessorOptionsOf, peerTlsOf, servedOptions } from "./node-server-options.ts";
 import { PeerClient } from "./peers/node-peer-client.ts";
 import { Ports } from "./ports/node-ports.ts";
 import type { RepairJournal } from "./repair/node-repair-journal.ts";
@@ -54,11 +42,8 @@ type ShutdownOptions = { readonly transfersLeadership: boolean; readonly graceMs
  * request timeout instead.
  */
 const DRAIN_MS = 2_000;
-/** A nearby peer that does not accept a connection within this time counts as down. */
-const PEER_CONNECT_MS = 500;
 const ABRUPT: ShutdownOptions = { transfersLeadership: false, graceMs: DRAIN_MS };
-/** A pause of the process counts against lease TTLs for at most this many heartbeats. */
-const CLOCK_STEP_HEARTBEATS = 3;
+const MEGABYTE = 1024 * 1024;
 
 /**
  * Resolves once the ports are listening.
@@ -81,20 +66,8 @@ export async function openServer(
     lock = plan.lock;
     // If a repair is still pending, the operator has chosen to use the data as it is.
     deps.journal.cancel();
-    const { claimed, journal, audit, onLeader } = deps;
     const effective = { ...options, forceNewCluster: plan.forced !== undefined };
-    const server = new QuorateServer(effective, {
-      dir,
-      logger,
-      recentLines,
-      peerClient,
-      lock,
-      peerTls,
-      claimed,
-      journal,
-      audit,
-      onLeader,
-    });
+    const server = new QuorateServer(effective, { ...deps, dir, logger, recentLines, peerClient, lock, peerTls });
     await server.open(plan);
     if (effective.forceNewCluster) deps.onForced();
     finishOwnJoin(options, dir, server, logger);
@@ -114,7 +87,7 @@ type OpenDeps = {
   readonly peerClient: PeerClient;
   readonly lock: DataDirLock;
   readonly peerTls: PeerTls | undefined;
-  readonly claimed: ServerDeps["claimed"];
+  readonly claimed?: ServerDeps["claimed"];
   readonly journal: RepairJournal;
   readonly audit?: AuditLog | undefined;
   readonly onLeader: () => void;
@@ -136,14 +109,8 @@ class QuorateServer implements RunningServer {
   readonly #ports: Ports;
   #member: MemberServer | undefined;
   #opened: OpenedMember | undefined;
-  #services: Services | undefined;
-  #inspector: MemberInspector | undefined;
-  #health: HealthDeps | undefined;
-  #traces: Traces | undefined;
+  #served: OpenedServices | undefined;
   #readyTimer: NodeJS.Timeout | undefined;
-  #stopPolicy: (() => void) | undefined;
-  #stopPolling: (() => void) | undefined;
-  #corruptionChecker: CorruptionChecker | undefined;
   #resolveReady: () => void = () => {};
   #resolveEnded: (end: ServerEnd) => void = () => {};
   #isStopping = false;
@@ -176,41 +143,30 @@ class QuorateServer implements RunningServer {
   }
 
   /** Opens everything, storage first and ports last. On failure it closes what it opened and throws. */
-  async open({ first, peers, version: planned, forced }: StartPlan): Promise<void> {
+  async open(plan: StartPlan): Promise<void> {
     try {
-      const opened = await this.#openMember(first);
+      const opened = await this.#openMember(plan.first);
       this.#opened = opened;
-      const version = planned ?? (await this.#claimIn(opened));
-      this.#deps.claimed?.(version);
-      if (!opened.storage.restored.isNew && !this.#options.forceNewCluster) {
-        const known = this.#knownPeers(opened, peers);
-        const label = { clusterId: opened.clusterId, memberId: opened.id, history: opened.history };
-        this.#deps.peerClient.historyHeader = () => formatLabel(label);
-        await verifyRestart(known, opened.start, label, this.#deps.dir);
-        await verifyHash(known, opened, this.#options, this.#deps.logger);
-      }
-      this.#member = this.#createMember(opened, version, peers);
-      this.#openServices(this.#member);
-      assert(this.#health !== undefined, "services are open");
+      const member = this.#createMember(opened, await checkOpened(this.#options, opened, plan, this.#deps));
+      this.#member = member;
+      const { services, health, traces, inspector } = this.#openServices(member);
       const { enableGrpcGateway, enablePprof: hasProfiles } = this.#options;
-      const methods = enableGrpcGateway ? this.#services?.served : undefined;
-      const isAuthEnabled = (): boolean => this.member.machine.parts.auth.isEnabled;
-      const optional = { methods, hasProfiles, traces: this.#traces, isAuthEnabled };
-      await forced?.release();
-      await this.#ports.listen(this.#member.peerPort, this.#health, optional);
+      const methods = enableGrpcGateway ? services.served : undefined;
+      const isAuthEnabled = (): boolean => member.machine.parts.auth.isEnabled;
+      await plan.forced?.release();
+      await this.#ports.listen(member.peerPort, health, { methods, hasProfiles, traces, isAuthEnabled });
       // Last, so that a failed start leaves etcd's file as it was.
-      await this.#member.etcdCopy.start();
-      this.#begin(this.#member, opened, peers);
+      await member.etcdCopy.start();
+      member.start(inspector.recorder);
+      this.#readyTimer = announceStart(member, this.#options, this.#deps.logger, () => {
+        this.#ports.announce();
+        this.#resolveReady();
+      });
     } catch (error) {
       await this.#drain(ABRUPT);
       await this.#close();
       throw error;
     }
-  }
-
-  #knownPeers(opened: OpenedMember, first: readonly ClusterMember[]): KnownPeers {
-    const { id } = opened;
-    return { client: this.#deps.peerClient, id, others: withoutOtherReplicas(membersOf(opened, first), id) };
   }
 
   stop(): void {
@@ -241,52 +197,23 @@ class QuorateServer implements RunningServer {
       keepSegments: options.maxWals,
       keepSnapshots: options.maxSnapshots,
       defragThresholdBytes: options.bootstrapDefragThresholdMegabytes * MEGABYTE,
-      logObserver: logObserver(this.#metrics, this.#slow, () => this.#member?.leadership.policy.meter),
+      logObserver: logObserver(this.#metrics, this.#slow, () => this.#member?.leadership.meter),
       logger,
     });
   }
 
   #backendOptions(): MemberServerOptions["backend"] {
-    const { quotaBackendBytes, electionTimeoutMs, heartbeatIntervalMs, maxLearners, featureGates } = this.#options;
-    const electionTicks = Math.floor(electionTimeoutMs / heartbeatIntervalMs);
     return {
-      quotaBytes: quotaBackendBytes,
-      maxLearners,
-      lessor: {
-        minTtlSeconds: minLeaseTtl({ electionTicks, tickMs: heartbeatIntervalMs }),
-        maxClockStepMs: CLOCK_STEP_HEARTBEATS * heartbeatIntervalMs,
-        checkpointIntervalMs: featureGates.LeaseCheckpoint ? LEASE_CHECKPOINT_MS : undefined,
-        persistsCheckpoints: featureGates.LeaseCheckpointPersist,
-        counts: this.#metrics.lease,
-      },
+      quotaBytes: this.#options.quotaBackendBytes,
+      maxLearners: this.#options.maxLearners,
+      lessor: { ...lessorOptionsOf(this.#options), counts: this.#metrics.lease },
       storeCounts: this.#metrics.mvcc,
       tokens: this.#tokens,
-      observer: backendObserver(this.#metrics, () => this.#member?.leadership.policy.meter),
+      observer: backendObserver(this.#metrics, () => this.#member?.leadership.meter),
       onCommitted: () => this.#member?.committed(),
       onFailure: (error) =>
         isDamage(error) && this.#member ? this.#member.fail(error) : this.#end({ kind: "failed", error }),
     };
-  }
-
-  /**
-   * The cluster version is in the backend. A member that stopped before it was stored asks its peers.
-   * @throws StartError `Incompatible`
-   */
-  async #claimIn({ state }: OpenedMember): Promise<string> {
-    const { name, initialCluster, advertiseVersion } = this.#options;
-    const others = [...initialCluster].filter(([other]) => other !== name);
-    const peers = others.map(([, urls]) => ({ peerUrls: textsOf(urls) }));
-    const version =
-      state.machine.parts.cluster.version ?? (await askClusterVersion(this.#deps.peerClient, peers, PEER_CONNECT_MS));
-    const by = `the cluster of ${this.#deps.dir.root}`;
-    return claimInDirectory(advertiseVersion, version === undefined ? undefined : { version, by }, this.#deps);
-  }
-
-  #gateOf(opened: OpenedMember, first: readonly ClusterMember[]): BlankLogGate | undefined {
-    const clusterVersion = (): string | undefined => this.member.machine.parts.cluster.version;
-    return blankLogGateOf(lostDiskDeps(this.#knownPeers(opened, first)), opened.start.log, clusterVersion, (error) =>
-      this.#refused(error),
-    );
   }
 
   /** If the peers show that a member with a blank log has run before, the data that this start created is removed. */
@@ -295,36 +222,24 @@ class QuorateServer implements RunningServer {
     this.#end({ kind: "failed", error });
   }
 
-  #createMember(opened: OpenedMember, version: string, first: readonly ClusterMember[]): MemberServer {
-    const options = this.#options;
+  #createMember(opened: OpenedMember, { version, members, peers }: CheckedStart): MemberServer {
     const { logger, peerClient, dir, peerTls } = this.#deps;
-    const served = {
-      ...servedOptions(options, opened.id, version, logger),
-      peerTls,
-      dir,
-      backend: this.#backendOptions(),
-    };
+    const backend = this.#backendOptions();
+    const served = { ...servedOptions(this.#options, opened.id, version, logger), peerTls, dir, backend };
+    const clusterVersion = (): string | undefined => this.member.machine.parts.cluster.version;
     const deps: MemberServerDeps = {
-      logger,
-      peerClient,
-      metrics: this.#metrics,
-      slow: this.#slow,
-      gate: this.#gateOf(opened, first),
-      firstMembers: first,
+      ...{ logger, peerClient, metrics: this.#metrics, slow: this.#slow, knownMembers: members },
+      gate: blankLogGateOf(lostDiskDeps(peers), opened.start.log, clusterVersion, (error) => this.#refused(error)),
+      services: () => this.#served!.services,
       onOtherHistory: (error) => this.#refused(error),
-      afterStep: () => {
-        this.#services?.afterStep();
-        // Send responses in the turn that produced them.
-        this.#turn.flush();
-      },
+      // Send responses in the turn that produced them.
+      afterStep: () => this.#turn.flush(),
       onLeadChanged: () => this.#leadChanged(),
-      suspendClients: () => this.#ports.suspend("disk", DRAIN_MS),
+      suspendClients: (done) => void this.#ports.suspend("disk", DRAIN_MS).then(done),
       resumeClients: () => this.#ports.resume("disk"),
       onServingChanged: (state) => {
-        // The connections come first, so that a client does not repeat a refused call on the same one.
         if (state === "behind") void this.#ports.suspend("behind", served.limits.requestTimeoutMs);
         else this.#ports.resume("behind");
-        this.#services?.servingChanged();
       },
       repairs: () => this.#deps.journal.status,
       onRepair: (request, error) => this.#endForRepair(request, error),
@@ -336,71 +251,16 @@ class QuorateServer implements RunningServer {
       : new TracedMember(served, opened, deps, this.#tracing.tracer);
   }
 
-  #openServices(member: MemberServer): void {
+  #openServices(member: MemberServer): OpenedServices {
     const own = { router: this.#router, metrics: this.#metrics, slow: this.#slow, passwords: this.#passwords };
     const deps = { ...this.#deps, ...own, tracer: this.#tracing?.tracer, clientCredentials: this.#ports.credentials };
-    const { services, inspector, health, traces, stopPolicy } = openServices(member, this.#options, deps);
-    this.#services = services;
-    this.#inspector = inspector;
-    this.#stopPolicy = stopPolicy;
-    this.#health = health;
-    this.#traces = traces;
-  }
-
-  /** Starts ticking and connects to the known peers. */
-  #begin(member: MemberServer, opened: OpenedMember, first: readonly ClusterMember[]): void {
-    const peers = membersOf(opened, first).map(({ id, peerUrls }) => [id, peerUrls] as const);
-    member.start(peers, this.#inspector?.recorder);
-    const isAlone = opened.start.confState.voters.length === 1 && opened.start.confState.voters[0] === opened.id;
-    // The only voter need not wait for an election timeout.
-    if (isAlone || (opened.isNew && first.length === 1)) member.host.push({ kind: "campaign" });
-    const { electionTimeoutMs, logger } = { ...this.#options, ...this.#deps };
-    this.#stopPolling = member.housekeeping.every(electionTimeoutMs, () => this.#services?.pollLeader());
-    const { corruptCheckTimeMs, compactHashCheckTimeMs, featureGates } = this.#options;
-    this.#corruptionChecker = new CorruptionChecker(
-      {
-        intervalMs: corruptCheckTimeMs,
-        compactionIntervalMs: featureGates.CompactHashCheck ? compactHashCheckTimeMs : 0,
-        repair: member.repairMonitor,
-      },
-      { server: member, get: this.#deps.peerClient.get, logger },
-    );
-    logger.info("starting local member", {
-      "local-member-id": idToHex(opened.id),
-      "cluster-id": idToHex(opened.clusterId),
-      history: describeHistory(opened.history),
-      "local-server-version": member.version,
-      "initial-advertise-peer-urls": textsOf(this.#options.initialAdvertisePeerUrls),
-      "advertise-client-urls": textsOf(this.#options.advertiseClientUrls),
-    });
-    this.#awaitReady(member);
-    member.slice(stepsOf(warmUp())).catch((error) => logger.warn(`warming up failed: ${messageOf(error)}`));
-  }
-
-  /** etcd's tooling waits for this line. */
-  #awaitReady(member: MemberServer): void {
-    const { logger } = this.#deps;
-    // A member that has served before may be ready without a quorum.
-    const awaitsHistory = !member.raft.isPublished;
-    this.#readyTimer = setInterval(() => {
-      if (member.serving.isCatchingUp || !member.raft.isPublished || (awaitsHistory && member.history.isPending))
-        return;
-      clearInterval(this.#readyTimer);
-      const { name, advertiseClientUrls } = this.#options;
-      logger.info("published local member to cluster through raft", {
-        "local-member-id": idToHex(member.memberId),
-        "local-member-attributes": `{Name:${name} ClientURLs:[${textsOf(advertiseClientUrls).join(" ")}]}`,
-        "cluster-id": idToHex(member.clusterId),
-      });
-      logger.info("ready to serve client requests");
-      this.#ports.announce();
-      this.#resolveReady();
-    }, READY_POLL_MS);
+    this.#served = openServices(member, this.#options, deps);
+    return this.#served;
   }
 
   #leadChanged(): void {
     const { raft: member } = this.member;
-    this.#inspector?.reporter.leadChanged();
+    this.#served?.inspector.reporter.leadChanged();
     if (member.lead !== 0n) this.#deps.onLeader();
     this.#deps.logger.info(
       member.lead === 0n
@@ -431,24 +291,12 @@ class QuorateServer implements RunningServer {
       );
   }
 
-  /**
-   * Refuses new calls at once and lets open ones finish. Streams end only after leadership is transferred, so that
-   * their clients find a leader at the next member.
-   */
+  /** Refuses new calls at once, and lets open ones finish. */
   async #drain({ transfersLeadership, graceMs }: ShutdownOptions): Promise<void> {
     clearInterval(this.#readyTimer);
-    this.#corruptionChecker?.stop();
-    this.#member?.leadership.policy.stop();
-    this.#member?.serving.stop();
     const closed = this.#ports.closeForClients(graceMs);
-    // A member that fails during the transfer never reports its end.
-    if (transfersLeadership) {
-      const timeout = after(this.member.limits.requestTimeoutMs, undefined, { ref: false });
-      await Promise.race([this.member.handOver(), timeout]);
-    }
-    this.#stopPolling?.();
-    this.#stopPolicy?.();
-    this.#services?.stop();
+    if (this.#served !== undefined) await new Promise<void>((done) => this.member.leave(transfersLeadership, done));
+    this.#served?.stopPolicy?.();
     await closed;
   }
 
@@ -474,18 +322,3 @@ class QuorateServer implements RunningServer {
     }
   }
 }
-
-function membersOf({ state }: OpenedMember, first: readonly ClusterMember[]): readonly ClusterMember[] {
-  const { cluster } = state.machine.parts;
-  return cluster.members.size > 0 ? cluster.list() : first;
-}
-
-/** Returns a function that runs one step, and returns true once the work is done. */
-function stepsOf(work: Generator<void, unknown, void>): () => boolean {
-  return () => work.next().done === true;
-}
-
-const MEGABYTE = 1024 * 1024;
-const READY_POLL_MS = 20;
-/** How often the remaining TTL of long leases is checkpointed, if the feature gate is on. */
-const LEASE_CHECKPOINT_MS = 5 * 60_000;

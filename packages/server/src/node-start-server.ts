@@ -95,7 +95,7 @@ class RepairingServer implements RunningServer {
   /** Only an orderly stop with enough disk space saves the last revision in the backend. */
   get #savedRevision(): number | undefined {
     const member = this.#current?.member;
-    return this.#exit === "stop" && member?.disk.level === "enough" ? member.machine.parts.store.currentRev : undefined;
+    return this.#exit === "stop" && member?.hasDiskSpace ? member.machine.parts.store.currentRev : undefined;
   }
 
   get #mayRepair(): boolean {

@@ -7,8 +7,7 @@ export function auditOwnChanges(member: MemberServer, audit: AuditLog): void {
   audit.start(member.machine.parts.store.currentRev, (name) => hasUser(member, name));
   recordRestore(member, audit);
   member.host.ownWaiter = (proposal) => audit.waiterFor(proposal, member.machine.parts.lessor);
-  member.leadership.onTransferred = (target) =>
-    audit.recordOwn("Member.TransferLeadership", { target: idToHex(target) });
+  member.onTransferred = (target) => audit.recordOwn("Member.TransferLeadership", { target: idToHex(target) });
   member.controller.defragmenter.onDefragmented = () => audit.recordOwn("Member.AutoDefragment");
 }
 

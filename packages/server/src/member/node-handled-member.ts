@@ -15,7 +15,7 @@ import {
 import { idToHex } from "@quorate/base";
 import { digestReportOf } from "@quorate/control";
 import { type HandledServer, type HashedRevision, leaseHandlersOf, type RaftStatus } from "@quorate/fronts";
-import { formatVersion, memberBehavior, parseVersion, REPLICA_FORMAT, storageVersionOf } from "@quorate/machine";
+import { formatVersion, memberBehavior, parseVersion, storageVersionOf } from "@quorate/machine";
 import { AlarmType, alarmTypeName } from "@quorate/proto";
 import { NONE, progressStateName, StateType } from "@quorate/raft";
 import {
@@ -62,14 +62,9 @@ export function handledMember(
     isCatchingUp: () => server.serving.isCatchingUp,
     isJoining: () => !server.isFirstMember && !cluster().members.has(server.memberId),
     alarms: () => alarmsOf(server),
-    shortDisk: () => server.disk.shortDir,
-    isRoomShort: () => server.isDiskLow || server.isAway,
-    memberStatus: () => ({
-      ...server.controller.status,
-      leadership: server.leadership.policy.report(),
-      serving: server.serving.report,
-      replicaFormat: REPLICA_FORMAT,
-    }),
+    shortDisk: () => server.diskGuard.monitor.shortDir,
+    isRoomShort: () => server.isDiskLow || server.diskGuard.isAway,
+    memberStatus: () => server.status,
     digestReport: () => digestReportOf(server),
     spaceReport: () => server.noSpace.report,
     serveRepair: (request) => server.repairMonitor.serve(request),
@@ -98,7 +93,7 @@ export function handledMember(
         () => done({ kind: "failed", code: "Stopped" }),
       );
     },
-    progressReportOn: (id) => server.peerAcks.reportOn(id),
+    progressReportOn: (id) => server.links.peerAcks.reportOn(id),
     ...leaseHandlersOf(services.keeper),
     downgradeEnabled: (done) =>
       server.confirmRead((code) =>
@@ -144,7 +139,7 @@ function metricsSourcesOf(
     authRevision: () => server.machine.parts.auth.revision,
     // -1 is no limit, as in the flag. A read replica ignores its quota.
     quotaBytes: () => (Number.isFinite(quotaBytes) && !isReplica(server) ? quotaBytes : -1),
-    diskFreeBytes: () => server.disk.freeBytes,
+    diskFreeBytes: () => server.diskGuard.monitor.freeBytes,
     control: () => ({
       memory: server.memory.sample(),
       indexBytes: server.machine.parts.store.index.allocatedBytes,
@@ -155,7 +150,7 @@ function metricsSourcesOf(
       autoDefrags: server.controller.defragmenter.counts,
     }),
     isCatchingUp: () => server.serving.isCatchingUp,
-    leadership: () => server.leadership.policy,
+    leadership: () => server.leadership,
     limits,
     isPolicyValid,
     history: () => server.history,

@@ -1,16 +1,19 @@
 /** What a running member is made from: its options and callbacks, and the host, transport and backends. */
-import type { ServiceLimits, ServingState, SignedTokens } from "@quorate/api";
-import type { RepairRequest, RepairStatus } from "@quorate/control";
+import type { ServiceLimits, SignedTokens } from "@quorate/api";
+import type { StartError } from "@quorate/base";
+import type { ControlPorts, RepairStatus } from "@quorate/control";
 import { MemberHost } from "@quorate/host";
 import { nodeTimers } from "@quorate/http";
+import type { ClusterMember } from "@quorate/machine";
 import type { MemberOptions } from "@quorate/member";
 import { type LmdbBackend, withCallbacks } from "@quorate/storage";
 import type { SlowLog } from "@quorate/telemetry";
 import type { Config } from "../config/config.ts";
+import { NodeMemory } from "../memory/node-memory.ts";
 import { memberObserver } from "../metrics/observers.ts";
 import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
 import { NodeBackends } from "./node-backends.ts";
-import type { NodeHistoryDeps } from "./node-history.ts";
+import { HistoryFile } from "./node-history.ts";
 import type { IndexCheckpoints } from "./node-index-checkpoints.ts";
 import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
 
@@ -23,23 +26,27 @@ export type MemberServerOptions = PeerLinksOptions & {
 };
 
 export type MemberServerDeps = Omit<PeerLinksDeps, "host"> &
-  Pick<NodeHistoryDeps, "firstMembers" | "onOtherHistory"> & {
+  Pick<ControlPorts, "services" | "onServingChanged" | "onRepair"> &
+  Pick<ControlPorts["disk"], "suspendClients" | "resumeClients"> & {
     readonly slow: SlowLog;
+    /** The members according to the backend, or to the flags while that lists none. */
+    readonly knownMembers: readonly ClusterMember[];
     /** Called after each step of the member. */
     readonly afterStep: () => void;
     readonly onLeadChanged: () => void;
-    /** Redirects clients to other members until `resumeClients`. Resolves when their open calls have ended. */
-    readonly suspendClients: () => Promise<void>;
-    readonly resumeClients: () => void;
-    readonly onServingChanged: (state: ServingState) => void;
     readonly onFatal: (error: unknown) => void;
+    readonly onOtherHistory: (refusal: StartError) => void;
     readonly repairs: () => RepairStatus;
-    /** The member must stop for a repair. */
-    readonly onRepair: (request: RepairRequest, error: unknown) => void;
   };
 
 type Host = MemberHost<LmdbBackend, PeerImage>;
-type MemberParts = { readonly host: Host; readonly links: PeerLinks; readonly backends: NodeBackends };
+export type MemberParts = {
+  readonly host: Host;
+  readonly links: PeerLinks;
+  readonly backends: NodeBackends;
+  readonly memory: NodeMemory;
+  readonly historyFile: HistoryFile;
+};
 
 /** Builds the host on the opened WAL and backend, the transport and the event loop. */
 export function partsOf(
@@ -73,5 +80,7 @@ export function partsOf(
       figures: memberObserver(metrics, slow, logger),
     },
   );
-  return { host, links, backends };
+  const memory = new NodeMemory(() => host.machine, options.config.memoryLimitBytes);
+  host.watchable.maxRevisionEvents = memory.maxRevisionEvents;
+  return { host, links, backends, memory, historyFile: new HistoryFile(options.dir, logger) };
 }

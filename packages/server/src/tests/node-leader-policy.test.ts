@@ -18,7 +18,7 @@ describe("server/leader-policy", () => {
     await delay(stableMs + 5 * slotMs);
     for (const { log } of cluster.members) assert.doesNotMatch(log, /automatic leadership transfer/);
 
-    const { policy } = (await cluster.leader()).running.server.member.leadership;
+    const policy = (await cluster.leader()).running.server.member.leadership;
     assert.equal(policy.report().transfers.manual, undefined);
     await moveLeader(cluster.members, (await cluster.followers())[0]);
     assert.notEqual(policy.report().transfers.manual, undefined);

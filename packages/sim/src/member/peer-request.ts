@@ -10,6 +10,7 @@ import {
   type PeerReply,
   PROGRESS_REPORT_PATH,
   receptionOf,
+  SPACE_PATH,
 } from "@quorate/control";
 
 export type PeerRequest = {
@@ -46,7 +47,8 @@ export function peerGetOf(
     if (peer === undefined) return done(undefined);
     const limits = { connectMs, timeoutMs };
     requestPeer(peer.id, { method: method ?? "GET", path, contentType: "", body, headers, limits }, (response) => {
-      const isMissing = (path === DIGESTS_PATH || path.startsWith(PROGRESS_REPORT_PATH)) && isEtcd(peer.id);
+      const isMissing =
+        ([DIGESTS_PATH, SPACE_PATH].includes(path) || path.startsWith(PROGRESS_REPORT_PATH)) && isEtcd(peer.id);
       done(
         response && {
           headers: { ...ofCluster, ...response.headers },

@@ -1,7 +1,11 @@
-/** The server's controller in a simulated process, with sizes and times scaled down to kilobytes and seconds. */
+/** The options and ports of a simulated member's policies, with sizes and times scaled to kilobytes and seconds. */
 import { type Prng, silentLogger } from "@quorate/base";
-import { type ClusterPort, Controller, type DefragOptions, type MemoryPort } from "@quorate/control";
+import type { ControlOptions, ControlPorts, DefragOptions, MemoryPort } from "@quorate/control";
+import { requestTimeoutMs } from "@quorate/member";
+import { type PeerClient, peerGetOf } from "./peer-request.ts";
 import type { Process } from "./process.ts";
+import type { CorruptionWorld } from "./process-corruption.ts";
+import { type HistoryDeps, historyPortOf } from "./process-history.ts";
 
 /** Eager, so that members often compete. */
 const AUTO_DEFRAG: DefragOptions = {
@@ -13,24 +17,86 @@ const AUTO_DEFRAG: DefragOptions = {
   backoffMs: 100,
 };
 const ADVISED_QUOTA_BYTES = 256 * 1024;
+const MAX_REQUEST_BYTES = 1_572_864;
 const MAX_COPY_MS = 3_000;
 /** Commits wait while the copy replaces the file. */
 const SWITCH_MS = 10;
 const FAILURE_CHANCE = 0.1;
 
-export type ControlWorld = {
+export type ControlDeps = PeerClient &
+  HistoryDeps & {
+    readonly clusterId: bigint;
+    readonly version: string;
+    readonly control: ControlWorld;
+    readonly corruption: CorruptionWorld;
+  };
+
+export type ControlWorld = Pick<ControlPorts, "onServingChanged" | "lastForwardedMs" | "onPolicyTransfer"> & {
+  readonly priority: number;
+
   readonly memoryLimitBytes: () => number;
   /** Reports the start of an automatic defragmentation. Returns the function that reports its end. */
   readonly defragmenting: () => () => void;
 };
 
-export function controllerOf(
+export function controlOptionsOf({ settings, host }: Process, deps: ControlDeps): ControlOptions {
+  const { tickMs, electionTicks, corruptCheckMs = 0, quotaBytes, sliceUnits } = settings;
+  const isEtcd = deps.isEtcd(host.id);
+  return {
+    ...{ tickMs, electionTicks, clusterId: deps.clusterId, version: deps.version, history: deps.history.stored() },
+    limits: {
+      maxRequestBytes: MAX_REQUEST_BYTES,
+      maxTxnOps: 128,
+      quotaBytes: quotaBytes ?? Number.POSITIVE_INFINITY,
+      watchProgressNotifyMs: 10 * tickMs,
+      strictReconfigCheck: true,
+      requestTimeoutMs: requestTimeoutMs(settings),
+      electionTimeoutMs: electionTicks * tickMs,
+      // Small queues fill now and then, which the ones of a server hardly ever do.
+      watchStream: { maxQueuedEvents: deps.random.pick([1, 4, 64, 8_192]) },
+      ...(sliceUnits === undefined ? {} : { readPace: { turnUnits: 2 * sliceUnits, sliceUnits } }),
+    },
+    foundsAlone: deps.log.lastIndex() === 0 && deps.history.firstMembers().length === 1,
+    ...{ advancesTicks: true, guardsMemory: true, autoDefrag: AUTO_DEFRAG, retentionQuotaBytes: ADVISED_QUOTA_BYTES },
+    leadership: { transfers: true, priority: deps.control.priority },
+    noSpace: { disarms: !isEtcd, settleMs: 1_000 },
+    // One is no multiple of the other, because a check is skipped while the other one runs.
+    corruption: { intervalMs: corruptCheckMs, compactionIntervalMs: 0.7 * corruptCheckMs, alwaysHashedBytes: 0 },
+    repair: settings.autoRepair === true && !isEtcd ? "all" : "off",
+    off: {
+      controller: settings.memoryBytes === undefined,
+      disk: settings.guardsDisk !== true,
+      history: settings.keepsHistory !== true || isEtcd,
+      leadership: isEtcd,
+      noSpace: quotaBytes === undefined,
+      corruption: corruptCheckMs === 0 || isEtcd,
+    },
+  };
+}
+
+export function controlPortsOf(
   process: Process,
-  cluster: ClusterPort,
-  world: ControlWorld,
-  random: Prng,
-  space: { readonly needsSpace: () => boolean; readonly spareDiskBytes: () => number },
-): Controller {
+  deps: ControlDeps,
+): Omit<ControlPorts, "services" | "disk" | "signedTokens"> {
+  const { clock, settings, host } = process;
+  const random = deps.random.fork("control");
+  const history = historyPortOf(process, deps);
+  return {
+    ...{ ...deps.control, random, history, logger: silentLogger, onRepair: deps.corruption.repair },
+    timers: {
+      after: (ms, wake) => clock.after(ms, wake),
+      every: (ms, wake) => clock.every(ms, wake),
+      // Short slices take time too, so that other events can interleave.
+      nextTurn: (wake) => clock.after(settings.sliceUnits === undefined ? 0 : 1, wake),
+    },
+    get: peerGetOf(deps.clusterId, () => [...host.machine.parts.cluster.list(), ...history.firstMembers], deps),
+    whenConnected: (done) => process.whenConnected(done),
+    memory: memoryOf(process, deps.control),
+    backend: backendOf(process, deps.control, random),
+  };
+}
+
+function backendOf(process: Process, world: ControlWorld, random: Prng): ControlPorts["backend"] {
   const { host, clock } = process;
   const defragment = (done: () => void, failed: (error: unknown) => void): void => {
     const ended = world.defragmenting();
@@ -41,24 +107,8 @@ export function controllerOf(
       clock.after(SWITCH_MS, done);
     });
   };
-  return new Controller(
-    { guardsMemory: true, autoDefrag: AUTO_DEFRAG },
-    {
-      now: () => clock.now(),
-      timers: clock,
-      random,
-      logger: silentLogger,
-      cluster,
-      memory: memoryOf(process, world),
-      retention: { store: () => host.machine.parts.store, quotaBytes: () => ADVISED_QUOTA_BYTES },
-      backend: {
-        size: () => ({ sizeBytes: host.backend.fileBytes, sizeInUseBytes: host.backend.liveBytes }),
-        isCompacting: () => host.machine.parts.store.compacting,
-        ...space,
-        defragment,
-      },
-    },
-  );
+  const size = () => ({ sizeBytes: host.backend.fileBytes, sizeInUseBytes: host.backend.liveBytes });
+  return { size, defragment, isDefragmenting: () => process.isDefragmenting };
 }
 
 /** Every row takes memory, and a deleted one remains as garbage until a collection. */

@@ -1,16 +1,7 @@
-/** The server's corruption checks and repair monitor in a simulated process. */
+/** The server's initial corruption check in a simulated process. */
+import type { EtcdServer } from "@quorate/api";
 import { fail, messageOf, silentLogger } from "@quorate/base";
-import {
-  CorruptionChecker,
-  type HistoryKeeper,
-  type InitialMismatch,
-  initialCheck,
-  type PeerGet,
-  RepairMonitor,
-  type RepairRequest,
-  UNMARKED,
-} from "@quorate/control";
-import type { SimServer } from "./process.ts";
+import { type InitialMismatch, initialCheck, type PeerGet, type RepairRequest } from "@quorate/control";
 
 export type CorruptionWorld = {
   /** The initial check refuses this process. */
@@ -19,49 +10,18 @@ export type CorruptionWorld = {
   readonly repair: (request: RepairRequest) => void;
 };
 
-/** Not a divisor of the periodic check's interval, because a check is skipped while the other one runs. */
-const COMPACTION_SHARE = 0.7;
-
-export function repairMonitorOf(
-  server: SimServer,
-  isOn: boolean,
-  history: HistoryKeeper | undefined,
-  get: PeerGet,
-  world: CorruptionWorld,
-): RepairMonitor {
-  return new RepairMonitor(isOn ? "all" : "off", {
-    server,
-    history: () => history?.label ?? { clusterId: server.clusterId, memberId: server.memberId, history: UNMARKED },
-    get,
-    logger: silentLogger,
-    sendSnapshot: (message) => server.host.sendSnapshot(message),
-    begin: world.repair,
-  });
-}
-
 /**
  * Call before the first step. Unlike a server, the process already runs while the initial check waits for its peers;
  * it has taken its own hash by then, so the verdict is the same.
  */
-export function startCorruptionChecks(
-  server: SimServer,
-  intervalMs: number,
-  repair: RepairMonitor,
-  get: PeerGet,
-  world: CorruptionWorld,
-): CorruptionChecker {
+export function startInitialCheck(server: EtcdServer, repairs: boolean, get: PeerGet, world: CorruptionWorld): void {
   const { memberId, clusterId, backendSize } = server;
   const { store, cluster } = server.machine.parts;
   const ports = { get, logger: silentLogger };
   const own = { memberId, clusterId, store, members: cluster.list(), sizeInUseBytes: backendSize.sizeInUseBytes };
   initialCheck(
-    { ...own, ...ports, extent: "quick", repairs: repair.mode === "all", nextTurn: (run) => run() },
+    { ...own, ...ports, extent: "quick", repairs, nextTurn: (run) => run() },
     (mismatch) => mismatch && world.refused(mismatch),
     (error) => fail(messageOf(error)),
-  );
-  const compactionIntervalMs = COMPACTION_SHARE * intervalMs;
-  return new CorruptionChecker(
-    { intervalMs, compactionIntervalMs, repair, alwaysHashedBytes: 0 },
-    { ...ports, server },
   );
 }

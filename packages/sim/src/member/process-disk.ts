@@ -1,10 +1,9 @@
-/** The server's full-disk policy over a simulated process, with the facts that its checker needs. */
-import { latin1FromBytes, silentLogger } from "@quorate/base";
-import { DiskGuard, type DiskGuardDeps, handOver } from "@quorate/control";
+/** The disk and the client port of a simulated process, with the facts that the full-disk checker needs. */
+import { latin1FromBytes, type Timers } from "@quorate/base";
+import type { ControlPorts, HandOverObserver } from "@quorate/control";
 import type { DiskSpace } from "@quorate/member";
 import { LOW_DISK_BYTES } from "@quorate/storage";
 import { getRequest, type PeerClient } from "./peer-request.ts";
-import type { SimServer } from "./process.ts";
 
 export type DiskWorld = { readonly freeBytes: () => number; readonly resetClients: () => void };
 
@@ -13,7 +12,7 @@ const POLL_TIMEOUT_MS = 500;
 const DRAIN_MS = 200;
 
 export class ProcessDisk {
-  readonly guard: DiskGuard;
+  readonly port: ControlPorts["disk"];
   state: DiskSpace = "enough";
   /** Clients cannot connect. */
   isSuspended = false;
@@ -22,27 +21,12 @@ export class ProcessDisk {
   /** Peers that have missed a poll since the checker last cleared this set. */
   readonly silentPeers: Set<bigint> = new Set();
 
-  constructor(server: SimServer, heartbeatMs: number, peers: PeerClient, world: DiskWorld) {
-    const { memberId, version, timers } = server;
-    const hasDiskSpace = (id: bigint): boolean => this.guard.hasSpace(id);
-    this.guard = new DiskGuard({
-      memberId,
-      version,
-      timers,
-      logger: silentLogger,
+  constructor(timers: Pick<Timers, "after">, peers: PeerClient, world: DiskWorld) {
+    this.port = {
       dirs: ["/data"],
       lowBytes: LOW_DISK_BYTES,
       freeBytes: (_dir, done) => done(world.freeBytes()),
-      members: () => server.machine.parts.cluster.list(),
-      requestVersion: this.#versionPort(server, peers),
-      isLeader: () => server.raft.isLeader,
-      transferLeadership: (done) => {
-        this.transferEvents++;
-        handOver(server, { heartbeatMs, hasDiskSpace, lastForwardedMs: () => 0, timers, logger: silentLogger }, () => {
-          this.transferEvents++;
-          done();
-        });
-      },
+      requestVersion: this.#versionPort(timers, peers),
       suspendClients: (done) => {
         this.isSuspended = true;
         timers.after(DRAIN_MS, () => {
@@ -55,12 +39,22 @@ export class ProcessDisk {
       },
       onState: (space) => {
         this.state = space;
-        server.host.push({ kind: "disk", space });
       },
-    });
+    };
   }
 
-  #versionPort({ timers }: SimServer, { requestPeer }: PeerClient): DiskGuardDeps["requestVersion"] {
+  counting({ trying, ended }: HandOverObserver): HandOverObserver {
+    this.transferEvents++;
+    return {
+      trying,
+      ended: () => {
+        this.transferEvents++;
+        ended();
+      },
+    };
+  }
+
+  #versionPort(timers: Pick<Timers, "after">, { requestPeer }: PeerClient): ControlPorts["disk"]["requestVersion"] {
     return ({ id }, done) => {
       let isOver = false;
       const finish = (body: Uint8Array | undefined): void => {

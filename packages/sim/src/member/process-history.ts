@@ -1,10 +1,9 @@
-/** The server's history keeper in a simulated process. */
-import { idToHex, type Prng, type StartError, silentLogger } from "@quorate/base";
-import { HistoryKeeper, type HistoryRecord } from "@quorate/control";
+/** The history file of a simulated process. */
+import { idToHex, type Prng, type StartError } from "@quorate/base";
+import type { ControlPorts, HistoryRecord } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
-import { type PeerClient, peerGetOf } from "./peer-request.ts";
-import type { SimServer } from "./process.ts";
+import type { Process } from "./process.ts";
 
 export type HistoryWorld = {
   readonly stored: () => HistoryRecord;
@@ -14,26 +13,22 @@ export type HistoryWorld = {
   readonly refused: (refusal: StartError) => void;
 };
 
-type HistoryDeps = PeerClient & {
+export type HistoryDeps = {
   readonly history: HistoryWorld;
   readonly log: MemberStart["log"];
   readonly random: Prng;
+  /** The simulated wall clock. */
   readonly unixSeconds: () => number;
 };
 
 const MAX_SAVE_MS = 20;
 const SAVE_FAILURE_CHANCE = 0.05;
 
-export function historyKeeperOf(server: SimServer, deps: HistoryDeps): HistoryKeeper {
+export function historyPortOf({ host, clock: timers }: Process, deps: HistoryDeps): ControlPorts["history"] {
   const { history, log, unixSeconds } = deps;
-  const { memberId, clusterId, timers } = server;
   const random = deps.random.fork("history");
-  const firstMembers = history.firstMembers();
-  const members = (): ClusterMember[] => [...server.machine.parts.cluster.list(), ...firstMembers];
-  return new HistoryKeeper(history.stored(), {
-    ...{ server, firstMembers, log, timers },
-    name: idToHex(memberId),
-    dataDir: "/data",
+  return {
+    ...{ name: idToHex(host.id), dataDir: "/data", firstMembers: history.firstMembers(), log },
     // A crash may come before or after the file is in place, and even a failed write may have replaced it.
     save: (record, done) =>
       void timers.after(random.below(MAX_SAVE_MS), () => {
@@ -43,8 +38,6 @@ export function historyKeeperOf(server: SimServer, deps: HistoryDeps): HistoryKe
       }),
     newId: () => BigInt(1 + random.below(2 ** 31)),
     date: () => String(unixSeconds()),
-    get: peerGetOf(clusterId, members, deps),
-    logger: silentLogger,
     onRefused: history.refused,
-  });
+  };
 }

@@ -3,7 +3,6 @@
  * its own latency.
  */
 
-import type { EtcdServer } from "@quorate/api";
 import { type Prng, silentLogger } from "@quorate/base";
 import {
   type Backends,
@@ -12,7 +11,6 @@ import {
   MemberHost,
   type Opened,
   type Peers,
-  type ServedMember,
   type TransferGuard,
   type Waiter,
 } from "@quorate/host";
@@ -80,8 +78,6 @@ const MAX_VERSIONS_MS = 50;
 const REFUSED_CHANCE = 0.5;
 
 export type SimHost = MemberHost<SimBackend, SimBackend>;
-/** A process as its services and policies see it. */
-export type SimServer = ServedMember<SimBackend, SimBackend> & EtcdServer;
 
 /** One process of a member, from its start to its exit. */
 export class Process {
@@ -113,7 +109,6 @@ export class Process {
     clock.every(options.tickMs, () => {
       for (const id of peers.poll(this.host.machine.parts.cluster.members.keys()))
         if (random.chance(REFUSED_CHANCE)) this.host.push({ kind: "down", id });
-      this.host.push({ kind: "tick" });
       this.#onTick?.();
     });
   }
@@ -132,25 +127,27 @@ export class Process {
     this.#backends.onCommitted = committed;
   }
 
-  /** @param afterStep runs the services after each step. @param askVersions replaces `World.versions`. */
-  start(afterStep: () => void, damaged: NonNullable<HostEvents["damaged"]>, askVersions?: () => void): void {
-    const { clock, random } = this.#parts;
-    const host = this.host;
-    const world = this.#world;
-    host.start({
+  /** Returns the handlers that report to the world. Without a disk guard, the world also supplies the versions. */
+  events(): Omit<HostEvents, "askVersions"> & Partial<HostEvents> {
+    const { host, clock, random, world } = { ...this.#parts, host: this.host, world: this.#world };
+    const pushVersions = (): unknown => host.push({ kind: "versions", versions: world.versions(host) });
+    const askVersions = (): void => void clock.after(random.below(MAX_VERSIONS_MS), pushVersions);
+    return {
+      ...(this.settings.guardsDisk !== true && { askVersions }),
       appended: (append) => world.durable(append),
       stepped: (effects) => world.stepped(host, effects),
-      afterStep,
+      afterStep() {},
       leadChanged() {},
-      askVersions: () => {
-        if (askVersions !== undefined) return askVersions();
-        clock.after(random.below(MAX_VERSIONS_MS), () => {
-          host.push({ kind: "versions", versions: world.versions(host) });
-        });
-      },
-      damaged,
       removed: () => world.removed(),
       failed: (error) => world.failed(error),
+    };
+  }
+
+  whenConnected(done: () => void): void {
+    const cancel = this.clock.every(this.settings.tickMs, () => {
+      if (this.host.machine.parts.cluster.list().every(({ id }) => this.host.activeSince(id) === undefined)) return;
+      cancel();
+      done();
     });
   }
 

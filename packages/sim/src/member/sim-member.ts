@@ -104,7 +104,7 @@ export class SimMember {
 
   /** The flag --leader-priority. */
   get priority(): number {
-    return this.#deps.leadership.priority;
+    return this.#deps.control.priority;
   }
 
   get running(): Running | undefined {

@@ -13,6 +13,7 @@ import type { TraceLogger } from "@quorate/raft";
 import type { SimHost, World } from "../member/process.ts";
 import type { SimBackend } from "../member/sim-backend.ts";
 import { SimMember } from "../member/sim-member.ts";
+import { checkHandOver } from "../start/graceful-restart.ts";
 import { Histories } from "../start/histories.ts";
 import { LostDisks } from "../start/lost-disks.ts";
 import { VersionClaims } from "../start/version-claims.ts";
@@ -328,13 +329,13 @@ export class Cluster implements ClusterOps {
         corruption: this.corruption.worldOf(() => member),
         history: this.histories.worldOf(() => member),
         disk: this.fullDisk.worldOf(() => member),
-        leadership: {
-          priority: options.member.priorities?.[slot] ?? 0,
-          transferring: (to) => this.#transferring(member, to),
-        },
-        onServingChanged: (state) => this.#servingCheck.changed(member, state),
+        checkHandOver: (server) => checkHandOver(this, member, server),
         limits: limitsWorldOf(this, () => member),
         control: {
+          priority: options.member.priorities?.[slot] ?? 0,
+          onPolicyTransfer: (to) => this.#transferring(member, to),
+          onServingChanged: (state) => this.#servingCheck.changed(member, state),
+          lastForwardedMs: () => this.lostDisks.inboxOf(id).lastForwardedMs,
           memoryLimitBytes: () => (this.isHealing ? Infinity : (slot + 1) * (options.member.memoryBytes ?? Infinity)),
           defragmenting: () => this.#defragCheck.begin(member),
         },

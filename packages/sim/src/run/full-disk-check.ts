@@ -96,7 +96,7 @@ export class FullDiskCheck {
     if (nowMs - inputs.sinceMs < SETTLE_MS) return;
     const expected = this.#expected(member.id, voters, disk.silentPeers);
     // A leader with space may refuse because other voters lacked it, until its next poll for versions.
-    const refuses = disk.guard.refusesGrowth && !(raft.isLeader && expected === "enough");
+    const refuses = running.server.diskGuard.refusesGrowth && !(raft.isLeader && expected === "enough");
     const actual = [
       disk.state,
       refuses && "refusing growth",

@@ -295,7 +295,6 @@ export class Nemesis {
   #transferLeadership(member: SimMember, done: () => void): void {
     const { queue, current } = this.#cluster;
     const next = current.find((other) => other !== member && other.isUp && !this.#cluster.isLearner(other));
-    member.running?.server.leadership?.noteManualTransfer();
     if (next === undefined) done();
     else member.running?.server.moveLeader(next.id, () => queue.after(0, done));
   }

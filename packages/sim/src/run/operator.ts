@@ -98,7 +98,6 @@ export class Operator {
     const others = current.filter((member) => member !== leader && member.isUp);
     const target = others[nth % Math.max(1, others.length)];
     if (leader?.running === undefined || target === undefined) return false;
-    leader.running.server.leadership?.noteManualTransfer();
     leader.running.server.moveLeader(target.id, () => undefined);
     return true;
   }

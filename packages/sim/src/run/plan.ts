@@ -116,7 +116,7 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: "restore"; readonly bump: number }
   /** Another cluster of this size, with --restore-from, loses all its volumes `disasters` times. Once in a run. */
   | { readonly kind: "restoreFrom"; readonly disasters: number }
-  /** The member restarts at a new address. Its old one is cached for `ms`, and goes to `reusedBy` if that is another. */
+  /** The member restarts at a new address. Its old one is cached for `ms`, and may go to `reusedBy`. */
   | {
       readonly kind: "move";
       readonly target: Target;

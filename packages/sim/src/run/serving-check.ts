@@ -36,7 +36,13 @@ export class ServingCheck {
   /** Call it before the policy has seen the step. @param isSameLeader the step has not changed the leader. */
   stepped(member: SimMember, isSameLeader: boolean): void {
     const server = member.running?.server;
-    if (isSameLeader && server?.serving.state === "leaderless" && server.raft.lead !== 0n && !server.isAway)
+    if (
+      isSameLeader &&
+      server?.serving.state === "leaderless" &&
+      !server.isLeaving &&
+      server.raft.lead !== 0n &&
+      !server.diskGuard.isAway
+    )
       this.#violate("old data", `${member.lane} has a leader, and serves without asking it for a read index`);
   }
 
@@ -54,7 +60,7 @@ export class ServingCheck {
       if (running.clock.now() - start.ms < (LEADERLESS_ELECTIONS * electionTicks - 1) * tickMs)
         this.#violate("old data", `${member.lane} serves before an election is overdue`);
       this.#checkApplied(member, running, this.#joinedAt.get(member) ?? 0, "joined");
-    } else if (state === "behind" && this.#served.has(running) && !running.server.isAway) {
+    } else if (state === "behind" && this.#served.has(running) && !running.server.diskGuard.isAway) {
       this.#checkClosing(member, running);
     }
   }

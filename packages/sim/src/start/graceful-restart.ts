@@ -1,71 +1,61 @@
 /**
- * The fault `restart`: a member stops as a server does on SIGTERM, through control's `handOver`, and starts again.
- * Checks that a leader tries connected voters only, longest log first, and gives up only after it has tried them all.
+ * The fault `restart`: a member stops as a server does on SIGTERM, and starts again. Rule C22 checks every hand-over:
+ * a leader tries connected voters only, those with disk space and the longest log first, until it has tried them all.
  */
-import { silentLogger } from "@quorate/base";
-import { handOver, type StoppingMember } from "@quorate/control";
-import type { Running, SimMember } from "../member/sim-member.ts";
+import type { HandOverObserver } from "@quorate/control";
+import type { ProcessServer } from "../member/process-server.ts";
+import type { SimMember } from "../member/sim-member.ts";
 import type { ClusterOps } from "../run/cluster-ops.ts";
 import type { Fault } from "../run/plan.ts";
 import { violate } from "./checks.ts";
-import type { LostDisks } from "./lost-disks.ts";
-
-type Cluster = ClusterOps & { readonly lostDisks: LostDisks };
 
 const RULE = "C22 successor";
 
 export function restartGracefully(
-  cluster: Cluster,
+  cluster: ClusterOps,
   member: SimMember,
   fault: Pick<Fault & { kind: "restart" }, "claim" | "downMs">,
 ): void {
   const running = member.running!;
-  const { server, clock } = running;
-  const untried = candidatesOf(running);
-  let isTransferred = false;
-  const checked: StoppingMember = {
-    raft: server.raft,
-    now: () => server.now(),
-    activeSince: (id) => server.activeSince(id),
-    moveLeader: (target, done) => {
-      const match = untried.get(target);
-      const best = Math.max(...untried.values());
-      const transfer = `${member.lane} transfers leadership to ${target.toString(16)}`;
-      if (match === undefined) violate(cluster, RULE, `${transfer}, which is not a connected voter`);
-      else if (match < best) violate(cluster, RULE, `${transfer} at index ${match}, and another voter is at ${best}`);
-      untried.delete(target);
-      cluster.trace(member, "stop", transfer);
-      server.moveLeader(target, (failure) => {
-        isTransferred = failure === undefined;
-        done(failure);
-      });
-    },
-  };
-  const deps = {
-    heartbeatMs: member.options.settings.tickMs,
-    hasDiskSpace: () => true,
-    preferenceFor: (id: bigint) => server.leadership?.preferenceFor(id) ?? 0,
-    lastForwardedMs: () => cluster.lostDisks.inboxOf(member.id).lastForwardedMs,
-    timers: clock,
-    logger: silentLogger,
-  };
-  server.beginStop();
-  handOver(checked, deps, () => {
-    if (server.raft.isLeader && !isTransferred && untried.size > 0) {
-      violate(cluster, RULE, `${member.lane} stops as the leader, and has not tried ${untried.size} connected voters`);
-    }
+  if (running.server.isLeaving) return;
+  running.server.isLeaving = true;
+  running.server.leave(true, () => {
     cluster.queue.after(0, () => {
       // Another fault may have ended the process meanwhile.
-      if (member.running !== running || cluster.isHealing) return;
+      if (member.running !== running) return;
       cluster.stop(member);
+      if (cluster.isHealing) return cluster.start(member);
       if (fault.claim !== "same") member.advertiseVersion = fault.claim === "unset" ? undefined : fault.claim;
       cluster.startLater(member, fault.downMs);
     });
   });
 }
 
+export function checkHandOver(cluster: ClusterOps, member: SimMember, server: ProcessServer): HandOverObserver {
+  const untried = candidatesOf(server);
+  const withSpace = [...untried.keys()].filter((id) => server.diskGuard.hasSpace(id));
+  const { term } = server.raft;
+  return {
+    trying(target) {
+      const preferred = withSpace.filter((id) => untried.has(id));
+      const group = preferred.length > 0 ? preferred : [...untried.keys()];
+      const [match = 0, best] = [untried.get(target), Math.max(...group.map((id) => untried.get(id)!))];
+      const transfer = `${member.lane} transfers leadership to ${target.toString(16)}`;
+      if (!group.includes(target))
+        violate(cluster, RULE, `${transfer}, which is not a connected voter, or lacks space`);
+      else if (match < best) violate(cluster, RULE, `${transfer} at index ${match}, and another voter is at ${best}`);
+      untried.delete(target);
+      cluster.trace(member, "stop", transfer);
+    },
+    ended() {
+      if (server.raft.isLeader && server.raft.term === term && untried.size > 0)
+        violate(cluster, RULE, `${member.lane} stays the leader, and has not tried ${untried.size} connected voters`);
+    },
+  };
+}
+
 /** The match index of each connected voter. Empty unless the member is the leader. */
-function candidatesOf({ server }: Running): Map<bigint, number> {
+function candidatesOf(server: ProcessServer): Map<bigint, number> {
   const { raft, memberId } = server;
   const voters = raft.isLeader ? raft.confState.voters : [];
   const connected = voters.filter((id) => id !== memberId && server.activeSince(id) !== undefined);

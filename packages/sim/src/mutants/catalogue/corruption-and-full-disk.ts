@@ -3,6 +3,15 @@ import type { Mutant } from "../mutant.ts";
 
 export const CORRUPTION_AND_FULL_DISK_MUTANTS: readonly Mutant[] = [
   {
+    name: "wiring-skips-housekeeping",
+    bug: "A member's tick did not run its periodic work, so it measured its disk only at the start.",
+    expects: "C16 full-disk policy",
+    module: "control/dist/member/controlled-member.js",
+    find: "this.housekeeping.tick();",
+    replace: "",
+    hint: { only: [], favour: ["diskFull"], voters: 3, member: { guardsDisk: true, tickMs: 100 } },
+  },
+  {
     name: "compares-across-compactions",
     bug: "The corruption check compared hashes that were taken after different compactions.",
     expects: "C15 no alarm without a divergence",

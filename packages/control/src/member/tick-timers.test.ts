@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { TickTimers } from "./tick-timers.ts";
 
-describe("server/member/tick-timers", () => {
+describe("control/member/tick-timers", () => {
   it("runs multiples of the tick with the ticks, never early, and leaves other periods to real timers", () => {
     const real: number[] = [];
     const every = (ms: number) => {

@@ -1,0 +1,320 @@
+/**
+ * A member with all its policies: constructs them, connects them to each other, ticks them and stops them.
+ *
+ * Each policy can be right while the member is wrong, if one is not ticked, reads the wrong neighbour or stops too
+ * late. With a wiring of its own, the simulator would not find that. So the server and the simulator both extend this
+ * class, and supply only I/O. They call it in this order:
+ *
+ *     startPolicies   begins the host's steps and the policies
+ *     tick            once for each heartbeat interval, until `stopHost`
+ *     leave           stops offering help to the peers, may hand the leadership over, and ends the clients' streams
+ *     stopPolicies    stops the policies that write or read data; raft continues while the process saves its state
+ *     stopHost        fails the waiting requests and takes no further step, so that the storage can be closed
+ */
+import type { Confirmed, EtcdServer, Failed, ImageExport, LeaderRequest, ServiceLimits } from "@quorate/api";
+import { assert, type Cancel, type HostBackend, idToHex, type Timers } from "@quorate/base";
+import { type HostEvents, type MemberHost, ServedMember } from "@quorate/host";
+import { REPLICA_FORMAT } from "@quorate/machine";
+import { Controller } from "../controller.ts";
+import { CorruptionChecker } from "../corruption/checker.ts";
+import { DiskGuard } from "../disk/guard.ts";
+import { handOver } from "../hand-over.ts";
+import { HistoryKeeper } from "../history/keeper.ts";
+import { DEFAULT_LEADER_TUNING } from "../leadership/options.ts";
+import { LeaderPolicy } from "../leadership/policy.ts";
+import { type MemberStatus, STATUS_PATH } from "../member-status.ts";
+import { NoSpaceDisarmer } from "../nospace/disarmer.ts";
+import { SPACE_PATH } from "../nospace/space-report.ts";
+import { type AddressedRequest, requestPeer } from "../peer-request.ts";
+import type { BackendSize, ClusterPort, PeerResponse } from "../ports.ts";
+import { RepairMonitor } from "../repair/monitor.ts";
+import { ServingPolicy } from "../serving/policy.ts";
+import type { ControlOptions, ControlPorts, OptionalPolicy } from "./ports.ts";
+import { TickTimers } from "./tick-timers.ts";
+
+/** How long a nearby peer may take to respond to a forwarded request, or to one for its status. */
+const PEER_LIMITS = { connectMs: 5_000, timeoutMs: 5_000 };
+
+type Backend = HostBackend & EtcdServer["backend"];
+type Respond = (response: PeerResponse | undefined) => void;
+
+export abstract class ControlledMember<B extends Backend, I> extends ServedMember<B, I> implements EtcdServer {
+  readonly clusterId: bigint;
+  readonly version: string;
+  readonly limits: ServiceLimits;
+  readonly timers: Timers;
+  readonly signedTokens: EtcdServer["signedTokens"];
+  /** Runs periodic work with the tick, so that an idle process wakes only once in an interval. */
+  readonly housekeeping: TickTimers;
+  readonly diskGuard: DiskGuard;
+  readonly historyKeeper: HistoryKeeper;
+  /** The history keeper, unless it is turned off. */
+  readonly history: HistoryKeeper | undefined;
+  readonly controller: Controller;
+  readonly leadership: LeaderPolicy;
+  readonly serving: ServingPolicy;
+  readonly noSpace: NoSpaceDisarmer;
+  readonly repairMonitor: RepairMonitor;
+  /** Notified when a transfer that the member itself began has succeeded. */
+  onTransferred: ((target: bigint) => void) | undefined = undefined;
+  readonly #options: ControlOptions;
+  readonly #ports: ControlPorts;
+  /** It exists from `startPolicies` on, unless it is turned off. */
+  #corruptionChecker: CorruptionChecker | undefined;
+  /** It is set by `startPolicies`, and ends the services' check for a lost leader. */
+  #stopPolling: Cancel | undefined;
+
+  constructor(host: MemberHost<B, I>, options: ControlOptions, ports: ControlPorts) {
+    super(host);
+    this.#options = options;
+    this.#ports = ports;
+    this.clusterId = options.clusterId;
+    this.version = options.version;
+    this.limits = options.limits;
+    this.timers = ports.timers;
+    this.signedTokens = ports.signedTokens;
+    this.housekeeping = new TickTimers(ports.timers, options.tickMs);
+    const common = { server: this, get: ports.get, timers: this.housekeeping, logger: ports.logger };
+    this.diskGuard = this.#newDiskGuard();
+    this.historyKeeper = new HistoryKeeper(options.history, { ...ports.history, ...common });
+    this.history = this.#runs("history") ? this.historyKeeper : undefined;
+    this.controller = this.#newController();
+    this.leadership = this.#newLeaderPolicy();
+    this.serving = this.#newServingPolicy();
+    const requestSpace = (id: bigint, done: Respond): void => this.#askPeer(id, { path: SPACE_PATH }, done);
+    this.noSpace = new NoSpaceDisarmer(options.noSpace.disarms, { ...common, requestSpace }, options.noSpace.settleMs);
+    this.repairMonitor = new RepairMonitor(options.repair, {
+      ...common,
+      history: () => this.historyKeeper.label,
+      sendSnapshot: (message) => host.sendSnapshot(message),
+      begin: ports.onRepair,
+    });
+  }
+
+  abstract exportImage(done: (image: ImageExport) => void, failed: Failed): void;
+  abstract hashBackend(...callbacks: Parameters<EtcdServer["hashBackend"]>): void;
+
+  /** @param events the process's own handlers. Its `afterStep` runs last, and the others replace those here. */
+  protected startPolicies(events: Omit<HostEvents, "askVersions"> & Partial<HostEvents>): void {
+    assert(this.#stopPolling === undefined, "a member starts once");
+    const { get, logger } = this.#ports;
+    const services = this.#ports.services();
+    this.host.start({
+      askVersions: () => this.diskGuard.poll((versions) => this.host.push({ kind: "versions", versions })),
+      damaged: (error, isFatal) => this.repairMonitor.damaged(this.locate(error), isFatal),
+      ...events,
+      afterStep: () => {
+        this.afterStep();
+        this.history?.afterStep();
+        this.serving.afterStep();
+        this.noSpace.afterStep();
+        services.afterStep();
+        events.afterStep();
+      },
+    });
+    if (this.#runs("disk")) this.diskGuard.start();
+    if (this.#runs("controller")) this.controller.start();
+    if (this.#runs("history")) this.historyKeeper.start();
+    if (this.#runs("noSpace")) this.noSpace.start();
+    this.#hastenElection();
+    this.#stopPolling = this.housekeeping.every(this.limits.electionTimeoutMs, () => services.pollLeader());
+    const checks = { ...this.#options.corruption, repair: this.repairMonitor };
+    if (this.#runs("corruption"))
+      this.#corruptionChecker = new CorruptionChecker(checks, { server: this, get, logger });
+  }
+
+  protected tick(): void {
+    this.host.push({ kind: "tick" });
+    if (this.#runs("leadership")) this.leadership.tick();
+    this.serving.tick();
+    this.housekeeping.tick();
+  }
+
+  /** Streams end only after the hand-over, so that their clients find a leader at the next member. */
+  leave(handsOver: boolean, done: () => void): void {
+    this.#corruptionChecker?.stop();
+    this.leadership.stop();
+    this.serving.stop();
+    let isOver = false;
+    const finish = (): void => {
+      if (isOver) return;
+      isOver = true;
+      cancelTimer();
+      this.#stopPolling?.();
+      this.#ports.services().stop();
+      done();
+    };
+    // A member that fails during the transfer never reports its end.
+    const cancelTimer = this.timers.after(this.limits.requestTimeoutMs, finish);
+    if (handsOver) this.#handOver(finish);
+    else finish();
+  }
+
+  protected stopPolicies(): void {
+    for (const policy of [this.controller, this.repairMonitor, this.noSpace, this.historyKeeper]) policy.stop();
+  }
+
+  protected stopHost(done: () => void): void {
+    this.diskGuard.stop();
+    this.endWaits();
+    this.host.stop(done);
+  }
+
+  get backendSize(): BackendSize {
+    return this.#ports.backend.size();
+  }
+
+  get hasDiskSpace(): boolean {
+    return this.diskGuard.hasSpace(this.memberId);
+  }
+
+  get isDiskLow(): boolean {
+    return this.diskGuard.refusesGrowth;
+  }
+
+  get isMemoryLow(): boolean {
+    return this.controller.isMemoryLow;
+  }
+
+  /** What the policies of the peers get from `requestStatus`. */
+  get status(): MemberStatus {
+    const own = this.#runs("leadership") && { leadership: this.leadership.report(), replicaFormat: REPLICA_FORMAT };
+    return { ...this.controller.status, serving: this.serving.report, ...own };
+  }
+
+  /** A peer without a connection counts as silent at once. */
+  readonly requestStatus: ClusterPort["requestStatus"] = (id, done) =>
+    this.activeSince(id) === undefined ? done(undefined) : this.#askPeer(id, { path: STATUS_PATH }, done);
+
+  askLeader({ path, contentType, body, token }: LeaderRequest, done: Respond): void {
+    const known = { "content-type": contentType, "x-etcd-cluster-id": idToHex(this.clusterId) };
+    const headers = token === undefined ? known : { ...known, authorization: token };
+    this.#askPeer(this.raft.lead, { method: "POST", path, headers, body }, done);
+  }
+
+  defragment(done: () => void, failed: Failed): void {
+    this.controller.defragmenter.runManually(done, failed);
+  }
+
+  /** An operator's request, which the leader policy respects for a while. */
+  override moveLeader(target: bigint, confirmed: Confirmed): void {
+    this.leadership.noteManualTransfer();
+    super.moveLeader(target, confirmed);
+  }
+
+  /** Adds the file's name to an error of the backend. */
+  protected locate(error: unknown): unknown {
+    return error;
+  }
+
+  /** A transfer that the member has decided on itself. */
+  #transfer(target: bigint, done: Confirmed, observe: ((target: bigint) => void) | undefined): void {
+    observe?.(target);
+    super.moveLeader(target, (failure) => {
+      if (failure === undefined) this.onTransferred?.(target);
+      done(failure);
+    });
+  }
+
+  /** If this member is the leader, tries its successors until one takes over. */
+  #handOver(done: () => void): void {
+    const observer = this.#ports.observeHandOver?.();
+    const member = {
+      raft: this.raft,
+      now: () => this.now(),
+      activeSince: (id: bigint) => this.activeSince(id),
+      moveLeader: (target: bigint, moved: Confirmed) => this.#transfer(target, moved, observer?.trying),
+    };
+    const hasDiskSpace = (id: bigint): boolean => this.diskGuard.hasSpace(id);
+    const preferenceFor = (id: bigint): number => this.leadership.preferenceFor(id);
+    handOver(member, { ...this.#ports, heartbeatMs: this.#options.tickMs, hasDiskSpace, preferenceFor }, () => {
+      observer?.ended();
+      done();
+    });
+  }
+
+  #runs(policy: OptionalPolicy): boolean {
+    return this.#options.off?.[policy] !== true;
+  }
+
+  /** The only voter campaigns at once. Others skip most of their first election timeout (etcd: advanceTicks). */
+  #hastenElection(): void {
+    const { foundsAlone, advancesTicks, electionTicks } = this.#options;
+    const { voters } = this.raft.confState;
+    if (foundsAlone || (voters.length === 1 && voters[0] === this.memberId)) this.host.push({ kind: "campaign" });
+    if (!advancesTicks) return;
+    this.#ports.whenConnected(() => {
+      if (this.raft.lead === 0n) this.host.push({ kind: "advanceTicks", ticks: electionTicks - 1 });
+    });
+  }
+
+  /** It never calls back synchronously. */
+  #askPeer(id: bigint, request: AddressedRequest, done: Respond): void {
+    const peerUrls = this.machine.parts.cluster.members.get(id)?.peerUrls ?? [];
+    if (peerUrls.length === 0) this.timers.nextTurn(() => done(undefined));
+    else requestPeer(this.#ports.get, { id, peerUrls }, { ...request, ...PEER_LIMITS }, done);
+  }
+
+  #newDiskGuard(): DiskGuard {
+    const { disk, logger } = this.#ports;
+    return new DiskGuard({
+      ...{ ...disk, logger, memberId: this.memberId, version: this.version, timers: this.housekeeping },
+      members: () => this.machine.parts.cluster.list(),
+      isLeader: () => this.raft.isLeader,
+      transferLeadership: (done) => this.#handOver(done),
+      onState: (space) => {
+        this.host.push({ kind: "disk", space });
+        disk.onState(space);
+      },
+    });
+  }
+
+  #newController(): Controller {
+    const { backend, disk, random, logger, memory } = this.#ports;
+    const { retentionQuotaBytes: quota } = this.#options;
+    return new Controller(this.#options, {
+      ...{ random, logger, memory, timers: this.housekeeping, now: () => this.now() },
+      retention: quota === undefined ? undefined : { store: () => this.machine.parts.store, quotaBytes: () => quota },
+      cluster: {
+        peers: () => this.machine.parts.cluster.list().filter(({ id }) => id !== this.memberId),
+        appliedIndex: () => this.raft.appliedIndex,
+        catchUp: (done) => this.confirmRead((failure) => done(failure === undefined)),
+        requestStatus: this.requestStatus,
+      },
+      backend: {
+        ...backend,
+        isCompacting: () => this.machine.parts.store.compacting,
+        needsSpace: () => this.noSpace.needsSpace,
+        spareDiskBytes: () => (this.diskGuard.monitor.freeBytes ?? Number.POSITIVE_INFINITY) - disk.lowBytes,
+      },
+    });
+  }
+
+  #newLeaderPolicy(): LeaderPolicy {
+    const options = { ...DEFAULT_LEADER_TUNING, ...this.#options.leadership, tickMs: this.#options.tickMs };
+    return new LeaderPolicy(options, {
+      member: this,
+      requestStatus: this.requestStatus,
+      moveLeader: (target, done) => this.#transfer(target, done, this.#ports.onPolicyTransfer),
+      canLead: () => this.hasDiskSpace && this.serving.isOpen && !this.repairMonitor.hasBegun,
+      isDefragmenting: this.#ports.backend.isDefragmenting,
+      logger: this.#ports.logger,
+    });
+  }
+
+  #newServingPolicy(): ServingPolicy {
+    return new ServingPolicy(this.#options, {
+      member: this,
+      leaderPosition: this.host.leaderPosition,
+      ownListing: () => this.machine.parts.cluster.members.get(this.memberId),
+      isAway: () => this.diskGuard.isAway,
+      requestStatus: this.requestStatus,
+      onChange: (state) => {
+        // The connections come first, so that a client does not repeat a refused call on the same one.
+        this.#ports.onServingChanged(state);
+        this.#ports.services().servingChanged();
+      },
+      logger: this.#ports.logger,
+    });
+  }
+}

@@ -1,0 +1,57 @@
+/** What the server and the simulator each give a `ControlledMember`: their settings, and their I/O. */
+import type { EtcdServer, Services, ServingState } from "@quorate/api";
+import type { Random } from "@quorate/base";
+import type { ControllerOptions } from "../controller.ts";
+import type { CorruptionCheckerOptions } from "../corruption/checker.ts";
+import type { DiskGuardDeps } from "../disk/guard.ts";
+import type { HistoryKeeperDeps } from "../history/keeper.ts";
+import type { BackendPort, Log, MemoryPort, PeerGet } from "../ports.ts";
+import type { RepairMonitorDeps } from "../repair/monitor.ts";
+import type { RepairMode } from "../repair/record.ts";
+import type { ServingOptions } from "../serving/policy.ts";
+
+export type OptionalPolicy = "controller" | "disk" | "history" | "leadership" | "noSpace" | "corruption";
+
+export type ControlOptions = Pick<EtcdServer, "clusterId" | "version" | "limits"> &
+  ServingOptions &
+  ControllerOptions & {
+    /** This start creates a cluster of one member. */
+    readonly foundsAlone: boolean;
+    /** The flag --initial-election-tick-advance. */
+    readonly advancesTicks: boolean;
+    /** The size from which old revisions get a warning. It is undefined if the member compacts by itself. */
+    readonly retentionQuotaBytes: number | undefined;
+    readonly leadership: { readonly transfers: boolean; readonly priority: number };
+    readonly noSpace: { readonly disarms: boolean; readonly settleMs?: number };
+    readonly corruption: Omit<CorruptionCheckerOptions, "repair">;
+    readonly repair: RepairMode;
+    /** A server runs every policy. The simulator turns some off, to model etcd and earlier releases. */
+    readonly off?: { readonly [P in OptionalPolicy]?: boolean };
+  };
+
+/** No port is called before `startPolicies`. */
+export type ControlPorts = Pick<EtcdServer, "timers" | "signedTokens"> & {
+  readonly logger: Log;
+  readonly random: Random;
+  readonly get: PeerGet;
+  /** Calls back when the first peer is connected. */
+  readonly whenConnected: (done: () => void) => void;
+  /** When a peer last forwarded a proposal to this member. */
+  readonly lastForwardedMs: () => number;
+  readonly services: () => Pick<Services, "afterStep" | "servingChanged" | "pollLeader" | "stop">;
+  readonly memory: MemoryPort;
+  readonly backend: Pick<BackendPort, "size" | "defragment"> & { readonly isDefragmenting: () => boolean };
+  readonly disk: Pick<
+    DiskGuardDeps,
+    "dirs" | "lowBytes" | "freeBytes" | "requestVersion" | "suspendClients" | "resumeClients" | "onState"
+  >;
+  readonly history: Omit<HistoryKeeperDeps, "server" | "get" | "timers" | "logger">;
+  /** Opens or closes the client ports. */
+  readonly onServingChanged: (state: ServingState) => void;
+  readonly onRepair: RepairMonitorDeps["begin"];
+  /** The last two are for the simulator's checkers. They are called when a transfer or a hand-over begins. */
+  readonly onPolicyTransfer?: (target: bigint) => void;
+  readonly observeHandOver?: () => HandOverObserver;
+};
+
+export type HandOverObserver = { readonly trying: (target: bigint) => void; readonly ended: () => void };
