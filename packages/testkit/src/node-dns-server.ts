@@ -22,6 +22,8 @@ const SAME_NAME = 0xc00c;
 export class DnsServer {
   /** The IPv4 address of each host. */
   readonly hosts: Map<string, string> = new Map();
+  /** A test can replace this, to serve other addresses than those of `hosts`. */
+  addressOf = (name: string): string | undefined => this.hosts.get(name);
   /** Queries for names with one of these first labels get no answer. */
   readonly silent: Set<string> = new Set();
   /** The names of all queries for A records, in order. */
@@ -66,14 +68,14 @@ export class DnsServer {
     if (this.silent.has(name.split(".")[0] ?? "")) return undefined;
     const question = query.subarray(HEADER_BYTES, end + QUESTION_TAIL_BYTES);
     const records = this.#dataOf(name, type).map((data) => recordBytes(type, data));
-    const status = this.hosts.has(name) || this.#records.has(name) ? 0 : NO_SUCH_NAME;
+    const status = this.addressOf(name) !== undefined || this.#records.has(name) ? 0 : NO_SUCH_NAME;
     const header = uint16s(query.readUInt16BE(0), ANSWERED + status, 1, records.length, 0, 0);
     return Buffer.concat([header, question, ...records]);
   }
 
   #dataOf(name: string, type: number): Buffer[] {
     if (type === TYPE_SRV) return (this.#records.get(name) ?? []).map(srvBytes);
-    const address = type === TYPE_A ? this.hosts.get(name) : undefined;
+    const address = type === TYPE_A ? this.addressOf(name) : undefined;
     return address === undefined ? [] : [Buffer.from(address.split(".").map(Number))];
   }
 }

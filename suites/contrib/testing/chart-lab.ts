@@ -1,15 +1,23 @@
 /** Runs the release `quorate` under a writer, and checks that every member has each acknowledged write. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as after } from "node:timers/promises";
 import { type Client, type ConnectOptions, createClient } from "@quorate/client";
-import { type CertificateAuthority, DnsServer, waitUntil } from "@quorate/testkit";
-import { CHART, NAMESPACE } from "./containers.ts";
+import { type CertificateAuthority, createCertificateAuthority, DnsServer, waitUntil } from "@quorate/testkit";
+import { CACHE_SECONDS } from "./cluster-dns.ts";
+import { CHART, CONTRIB, NAMESPACE } from "./containers.ts";
 import { ControlPlane, pathOf, skipWithoutKubernetes } from "./control-plane.ts";
 import { PodRunner } from "./pod-runner.ts";
 import { fetchText, inSandboxes, type SandboxedTest } from "./running-containers.ts";
 import { GATEWAY, QUORATE, type Sandbox } from "./sandbox.ts";
 
 export const STATEFUL_SET: string = `${pathOf("StatefulSet", "apps/v1")}/quorate`;
+/** This flag scales the chart's wait to the lab's DNS cache. */
+export const SHORT_WAIT: string = `--set=minReadySeconds=${CACHE_SECONDS}`;
+/** Backups are encrypted with this pair of age keys. */
+export const IDENTITY: string = readFileSync(join(CONTRIB, "../packages/backup/testdata/format-2.key"), "utf8");
+export const RECIPIENT: string = /age1\w+/.exec(IDENTITY)![0];
 
 const WITHIN_MS = 300_000;
 const WRITE_PAUSE_MS = 100;
@@ -28,10 +36,12 @@ export function inChartLab(test: SandboxedTest, run: (lab: ChartLab) => Promise<
   return inSandboxes({ ...test, skip, files: ["chart"] }, (_, { sandbox }) => withChartLab(sandbox, run));
 }
 
-async function withChartLab(sandbox: Sandbox, run: (lab: ChartLab) => Promise<void>): Promise<void> {
+/** The caller must be in private namespaces. */
+export async function withChartLab(sandbox: Sandbox, run: (lab: ChartLab) => Promise<void>): Promise<void> {
   const dns = await DnsServer.start({}, 53, GATEWAY);
   const plane = await ControlPlane.start();
-  const lab = new ChartLab(plane, new PodRunner(plane, sandbox, dns), sandbox);
+  const lab = new ChartLab(plane, new PodRunner(plane, sandbox), sandbox);
+  dns.addressOf = (name) => lab.runner.dns.addressOf(name);
   const ending = new AbortController();
   plane.startControllers();
   const running = lab.runner.run(ending.signal);
@@ -56,7 +66,7 @@ export class ChartLab {
   /** The lab's clients use these options, such as a certificate. */
   access: ConnectOptions = {};
   readonly #sandbox: Sandbox;
-  readonly #acknowledged: { readonly key: string; readonly revision: number }[] = [];
+  readonly #acknowledged: { readonly key: string; readonly revision: number; readonly atMs: number }[] = [];
   #attempts = 0;
   #isWriting = false;
   #writer: Promise<void> | undefined;
@@ -71,6 +81,21 @@ export class ChartLab {
   async helm(...args: readonly string[]): Promise<void> {
     const { exitCode, stderr } = await this.plane.helm(args);
     assert.equal(exitCode, 0, stderr);
+  }
+
+  /** Installs the chart with TLS and auth, and returns the CA. The lab's clients are root afterwards. */
+  async installWithAuth(settings: string): Promise<CertificateAuthority> {
+    const authority = createCertificateAuthority("ca");
+    this.access = { tls: { ca: authority.ca, ...authority.issue("root") } };
+    await this.plane.defineCustomKinds();
+    await this.plane.setSecret("password", { password: "secret" });
+    const auth = "tls.enabled=true,tls.certManager.enabled=true,auth.enabled=true,auth.passwordSecret=password";
+    const installed = this.helm("install", "quorate", CHART, SHORT_WAIT, `--set=${auth},${settings}`);
+    const isHookPending = (): boolean => [...this.runner.pending.keys()].join().includes("quorate-auth");
+    await Promise.race([installed, this.wait("the hook waits for its certificate", isHookPending)]);
+    await this.issueCertificates(authority, authority.ca);
+    await installed;
+    return authority;
   }
 
   upgrade(settings: string): Promise<void> {
@@ -126,6 +151,7 @@ export class ChartLab {
     await this.wait(`${step}: the rollout ends`, () => this.#isRolledOut(names));
     const replicas = Array.from({ length: readReplicas }, (_, n) => `quorate-replica-${n}`);
     await this.wait(`${step}: the replicas are ready`, () => this.#areReady(replicas));
+    await this.wait(`${step}: each name leads to its member`, () => this.runner.dns.isCurrent);
     this.#isWriting = true;
     this.#writer ??= this.#write();
     const before = this.#acknowledged.length;
@@ -146,11 +172,20 @@ export class ChartLab {
   /** Waits until the backup has every write that has been acknowledged so far. */
   async backedUp(): Promise<void> {
     const { revision } = this.#acknowledged.at(-1)!;
-    await this.wait("the backup is current", async () => {
-      const address = this.runner.find("quorate-backup")?.address;
-      const metrics = address && (await fetchText(`http://${address}:2381/metrics`));
-      return Number(/^quorate_backup_revision (\S+)$/m.exec(metrics ?? "")?.[1]) >= revision;
-    });
+    await this.wait("the backup is current", async () => (await this.backupMetric("revision")) >= revision);
+  }
+
+  /** Returns `quorate_backup_NAME`, or NaN if the backup reports no finite value. */
+  async backupMetric(name: string): Promise<number> {
+    const address = this.runner.find("quorate-backup")?.address;
+    const metrics = address && (await fetchText(`http://${address}:2381/metrics`));
+    return Number(new RegExp(`^quorate_backup_${name} (\\S+)$`, "m").exec(metrics ?? "")?.[1]);
+  }
+
+  /** Returns the longest time without an acknowledged write, from `startMs` to the last write. */
+  longestPauseMs(startMs: number): number {
+    const times = this.#acknowledged.map(({ atMs }) => atMs).filter((atMs) => atMs > startMs);
+    return Math.max(...times.map((atMs, i) => atMs - (times[i - 1] ?? startMs)));
   }
 
   /** The next `check` starts the writer again. */
@@ -183,7 +218,7 @@ export class ChartLab {
       for (; this.#isWriting; await after(WRITE_PAUSE_MS)) {
         const key = `w/${this.#attempts++}`;
         const result = await db.put(key, "").catch(() => undefined);
-        if (result !== undefined) this.#acknowledged.push({ key, revision: result.revision });
+        if (result !== undefined) this.#acknowledged.push({ key, revision: result.revision, atMs: performance.now() });
       }
     };
     return this.withClient("quorate-client", write, { timeoutMs: 3_000 });

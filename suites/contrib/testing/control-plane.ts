@@ -1,9 +1,19 @@
 /** Starts a real kube-apiserver on loopback, and sends it requests and Helm's commands for one namespace. */
 import assert from "node:assert/strict";
-import { join } from "node:path";
+import { symlinkSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { LabCluster } from "@quorate/harness";
-import { type CommandResult, findProgram, notInstalled, runCommand, type Spawned, spawnLogged } from "@quorate/testkit";
+import {
+  type CommandResult,
+  commandOutput,
+  findInstalled,
+  findProgram,
+  notInstalled,
+  runCommand,
+  type Spawned,
+  spawnLogged,
+} from "@quorate/testkit";
 import { findKubeApiserver, KubeApiserver } from "../../clients/applications/kube-apiserver.ts";
 import { CONTRIB, type KubernetesObject, NAMESPACE } from "./containers.ts";
 import type { Variables } from "./pods.ts";
@@ -14,9 +24,23 @@ const CUSTOM_KINDS = {
   "monitoring.coreos.com": ["PodMonitor", "PrometheusRule"],
 };
 
+export const HELM: Readonly<Record<3 | 4, string | undefined>> = {
+  3: findInstalled("helm-3/bin/helm"),
+  4: findProgram("helm"),
+};
+
 export function skipWithoutKubernetes(): string | false {
-  const programs = [findKubeApiserver(), findProgram("kube-controller-manager"), findProgram("helm")];
-  return programs.includes(undefined) && notInstalled("kube-apiserver, kube-controller-manager or helm", "conda");
+  const programs = [
+    findKubeApiserver(),
+    findProgram("kube-controller-manager"),
+    findProgram("kubectl"),
+    HELM[3],
+    HELM[4],
+  ];
+  return (
+    programs.includes(undefined) &&
+    notInstalled("kube-apiserver, kube-controller-manager, kubectl, Helm 3 or Helm 4", "conda")
+  );
 }
 
 /** Returns the path of the objects of a kind in the tests' namespace. */
@@ -25,6 +49,7 @@ export function pathOf(kind: string, apiVersion = "v1"): string {
 }
 
 export class ControlPlane {
+  helmVersion: 3 | 4 = 4;
   readonly #store: LabCluster;
   readonly #server: KubeApiserver;
   readonly #kubeconfig: string;
@@ -35,6 +60,7 @@ export class ControlPlane {
     this.#server = server;
     this.#kubeconfig = join(store.root, "kubeconfig");
     server.writeKubeconfig(this.#kubeconfig, NAMESPACE);
+    symlinkSync(CONTRIB, join(store.root, "contrib"));
   }
 
   /** The namespace has the pod security level `restricted`. */
@@ -103,10 +129,19 @@ export class ControlPlane {
     return this.apply({ apiVersion: "v1", kind: "Secret", metadata: { name }, data });
   }
 
-  /** Helm runs in the repository's root, and sees none of the user's settings. */
+  /** Helm and kubectl run in a temporary folder with a link to contrib/, and see none of the user's settings. */
+  get shellOptions(): { readonly cwd: string; readonly env: Variables } {
+    const PATH = [dirname(HELM[this.helmVersion]!), dirname(findProgram("kubectl")!), process.env["PATH"]].join(":");
+    return { cwd: this.#store.root, env: { HOME: this.#store.root, KUBECONFIG: this.#kubeconfig, PATH } };
+  }
+
   helm(args: readonly string[]): Promise<CommandResult> {
-    const env = { HOME: this.#store.root, KUBECONFIG: this.#kubeconfig };
-    return runCommand(findProgram("helm")!, args, { cwd: join(CONTRIB, ".."), env, timeoutMs: 0 });
+    return runCommand("helm", args, { ...this.shellOptions, timeoutMs: 0 });
+  }
+
+  /** Runs commands as a user types them, and returns their output. Rejects at the first that fails. */
+  shell(script: string): Promise<string> {
+    return commandOutput("sh", ["-es"], { ...this.shellOptions, stdin: script, timeoutMs: 0 });
   }
 
   async stop(): Promise<void> {

@@ -1,11 +1,12 @@
 /**
  * Runs the API server's pods in the sandbox, and reports their state, so that the real controllers and Helm can act on
- * it. Each pod gets a new address, and its name in the test's DNS server. Probes are made more often than they ask.
+ * it. A new pod gets the address of another, deleted one if it can. Probes are made more often than they ask.
  */
 import { mkdirSync, mkdtempSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as after } from "node:timers/promises";
-import { type DnsServer, findInstalled, type Spawned, tempFolder } from "@quorate/testkit";
+import { findInstalled, type Spawned, tempFolder } from "@quorate/testkit";
+import { ClusterDns } from "./cluster-dns.ts";
 import { type Container, NAMESPACE } from "./containers.ts";
 import { type ControlPlane, pathOf } from "./control-plane.ts";
 import {
@@ -38,6 +39,8 @@ export type RunningPod = {
   /** It has a process for each start of the container, with the latest first. */
   readonly starts: Spawned[];
   state: "Running" | "Ready" | "Succeeded" | "Failed" | undefined;
+  /** This is the time of the latest start. */
+  startedMs?: number;
   restartAtMs: number | undefined;
   isStopping: boolean;
 };
@@ -49,18 +52,19 @@ export class PodRunner {
   readonly held: Set<string> = new Set();
   /** This says why each pending pod has not started. */
   readonly pending: Map<string, string> = new Map();
+  readonly dns: ClusterDns = new ClusterDns();
   readonly #plane: ControlPlane;
   readonly #sandbox: Sandbox;
-  readonly #dns: DnsServer;
+  /** This has the addresses of deleted pods, each with the pod's name, and the latest last. */
+  readonly #freeAddresses = new Map<string, string>();
   readonly #files = tempFolder();
   /** This has the content of each mounted folder, as JSON. */
   readonly #mounted = new Map<string, string>();
   #domain = "";
 
-  constructor(plane: ControlPlane, sandbox: Sandbox, dns: DnsServer) {
+  constructor(plane: ControlPlane, sandbox: Sandbox) {
     this.#plane = plane;
     this.#sandbox = sandbox;
-    this.#dns = dns;
     this.setDomain("cluster.local");
   }
 
@@ -84,9 +88,11 @@ export class PodRunner {
   async #sync(): Promise<void> {
     const pods = await this.#plane.list<Pod>("Pod");
     const source = await this.#readData();
-    for (const [uid, { starts }] of this.pods) {
+    for (const [uid, { pod, address, container, starts }] of this.pods) {
       if (pods.some(({ metadata }) => metadata.uid === uid)) continue;
       await starts[0]?.stop("SIGKILL");
+      this.#sandbox.remove(container);
+      this.#freeAddresses.set(address, pod.metadata.name);
       this.pods.delete(uid);
     }
     this.pending.clear();
@@ -124,35 +130,54 @@ export class PodRunner {
     running.restartAtMs ??= performance.now() + RESTART_MS;
     if (performance.now() < running.restartAtMs) return;
     running.restartAtMs = undefined;
+    running.startedMs = performance.now();
     const program = pod.spec.containers[0].image.endsWith(":released") ? join(RELEASED!, "bin/quorate") : QUORATE;
     running.starts.unshift(this.#sandbox.run(running.container, [program, ...running.container.args]));
   }
 
   async #admit(pod: Pod, source: DataSource): Promise<void> {
     const { name, uid } = pod.metadata;
+    const { volumeMounts = [] } = pod.spec.containers[0];
+    const writable = volumeMounts.find(({ readOnly }) => !readOnly);
+    const claims = await this.#bindClaims(pod);
+    const mounts = { ...this.#mountFiles(pod, source) };
+    for (const mount of volumeMounts) {
+      const volume = claims.get(mount.name);
+      if (volume !== undefined && mount.readOnly)
+        mounts[mount.mountPath] = this.#sandbox.volumeOf({ host: name, volume });
+    }
     const container: Container = {
       ...commandOf(pod.spec, pod.metadata, source),
       host: `${name}-${uid}`,
-      mountPath: pod.spec.containers[0].volumeMounts?.find(({ readOnly }) => !readOnly)?.mountPath ?? "/var/lib/none",
-      volume: await this.#volumeOf(pod),
-      mounts: this.#mountFiles(pod, source),
+      mountPath: writable?.mountPath ?? "/var/lib/none",
+      volume: claims.get(writable?.name ?? "") ?? uid,
+      mounts,
       identityPath: undefined,
       probes: [],
     };
     // The API server waits for a pod to stop only if it has a node.
     const binding = { metadata: { name, uid }, target: { name: "sandbox" } };
     if (!(await this.#plane.send("POST", `${pathOf("Pod")}/${name}/binding`, binding))) return;
-    const address = this.#sandbox.create(container);
+    const [reused] = [...this.#freeAddresses].findLast(([, owner]) => owner !== name) ?? [];
+    const address = this.#sandbox.create(container, reused);
+    this.#freeAddresses.delete(address);
     this.pods.set(uid, { pod, address, container, starts: [], state: undefined, restartAtMs: 0, isStopping: false });
   }
 
-  /** A volume is named by the UID of its claim, so a new claim is empty. */
-  async #volumeOf({ spec, metadata }: Pod): Promise<string> {
-    const [name] = (spec.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []);
-    if (name === undefined) return metadata.uid;
-    const claim = await this.#plane.send<Stored>("GET", `${pathOf("PersistentVolumeClaim")}/${name}`);
-    if (claim === undefined || claim.metadata.deletionTimestamp) throw new MissingObject(`there is no claim ${name}`);
-    return claim.metadata.uid;
+  /** Returns the UIDs of the pod's claims by their volumes' names. A folder is named by one, so a new claim is empty. */
+  async #bindClaims({ spec }: Pod): Promise<Map<string, string>> {
+    const uids = new Map<string, string>();
+    for (const { name, persistentVolumeClaim } of spec.volumes ?? []) {
+      if (persistentVolumeClaim === undefined) continue;
+      const { claimName } = persistentVolumeClaim;
+      const path = `${pathOf("PersistentVolumeClaim")}/${claimName}/status`;
+      const bound = { status: { phase: "Bound" } };
+      const claim = await this.#plane.send<Stored>("PATCH", path, bound, "application/merge-patch+json");
+      if (claim === undefined || claim.metadata.deletionTimestamp)
+        throw new MissingObject(`there is no claim ${claimName}`);
+      uids.set(name, claim.metadata.uid);
+    }
+    return uids;
   }
 
   /** Brings the pod's Secrets and ConfigMaps up to date, and returns their folders by mount path. */
@@ -180,7 +205,9 @@ export class PodRunner {
 
   async #report(running: RunningPod, state: RunningPod["state"]): Promise<void> {
     if (running.state === state) return;
-    const conditions = [{ type: "Ready", status: state === "Ready" ? "True" : "False" }];
+    // The controllers count minReadySeconds from this time.
+    const lastTransitionTime = new Date().toISOString();
+    const conditions = [{ type: "Ready", status: state === "Ready" ? "True" : "False", lastTransitionTime }];
     const status = { phase: state === "Ready" ? "Running" : state, conditions };
     const path = `${pathOf("Pod")}/${running.pod.metadata.name}/status`;
     await this.#plane.send("PATCH", path, { status }, "application/merge-patch+json");
@@ -189,13 +216,14 @@ export class PodRunner {
 
   /** The clients' service has the address of one ready member. */
   #publishNames(): void {
-    const [{ hosts }, suffix] = [this.#dns, `${NAMESPACE}.svc.${this.#domain}`];
-    hosts.clear();
+    const suffix = `${NAMESPACE}.svc.${this.#domain}`;
+    const [hosts, services] = [new Map<string, string>(), new Map<string, string>()];
     for (const { pod, address, state, isStopping } of this.pods.values()) {
       if (pod.spec.subdomain === undefined) continue;
       hosts.set(`${pod.metadata.name}.${pod.spec.subdomain}.${suffix}`, address);
-      if (state === "Ready" && !isStopping) hosts.set(`${pod.spec.subdomain}-client.${suffix}`, address);
+      if (state === "Ready" && !isStopping) services.set(`${pod.spec.subdomain}-client.${suffix}`, address);
     }
+    this.dns.publish(hosts, services);
   }
 }
 
@@ -203,9 +231,10 @@ function isAlive({ child }: Spawned): boolean {
   return child.exitCode === null && child.signalCode === null;
 }
 
-async function isReady({ pod, address }: RunningPod): Promise<boolean> {
+async function isReady({ pod, address, startedMs = 0 }: RunningPod): Promise<boolean> {
   const [container] = pod.spec.containers;
   if (container.readinessProbe === undefined) return true;
+  if (performance.now() - startedMs < (container.readinessProbe.initialDelaySeconds ?? 0) * 1_000) return false;
   const url = probeUrl(container, container.readinessProbe, address);
   return (await fetchText(url, undefined, AbortSignal.timeout(2_000))) !== undefined;
 }

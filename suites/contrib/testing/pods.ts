@@ -5,7 +5,10 @@ export type Variables = Readonly<Record<string, string>>;
 type Named = { readonly name: string };
 type Reference = Named & { readonly optional?: boolean };
 type ValueFrom = { readonly fieldRef?: { fieldPath: string }; readonly secretKeyRef?: Reference & { key: string } };
-type HttpProbe = { readonly httpGet: { readonly path: string; readonly port: string } };
+type HttpProbe = {
+  readonly initialDelaySeconds?: number;
+  readonly httpGet: { readonly path: string; readonly port: string };
+};
 
 type PodContainer = Partial<Record<`${"startup" | "liveness" | "readiness"}Probe`, HttpProbe>> & {
   readonly image: string;

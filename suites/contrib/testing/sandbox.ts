@@ -42,7 +42,8 @@ export class Sandbox {
     this.#root = root;
     appendFileSync(join(root, "hosts"), "127.0.0.1 localhost\n");
     shell(`mount --bind "$1/hosts" /etc/hosts; mount -t tmpfs none /run; mount -t tmpfs none /var/lib`, root);
-    shell(`ip link set lo up; ip link add bridge0 up type bridge; ip address add ${GATEWAY}/24 dev bridge0`);
+    shell(`ip link set lo up; ip link add bridge0 up address ${macOf(GATEWAY)} type bridge`);
+    shell(`ip address add ${GATEWAY}/24 dev bridge0`);
     // A member exits by a signal, and then Node saves no cache.
     shell(`NODE_COMPILE_CACHE=${NODE_COMPILE_CACHE} ${AS_USER} "$1" --version`, QUORATE);
   }
@@ -55,22 +56,28 @@ export class Sandbox {
     shell(`case "$2" in /run/*) mkdir -p "$(dirname "$2")"; touch "$2";; esac; mount --bind "$1" "$2"`, file, system);
   }
 
-  /** Gives the container a name, its volume and an address, which it returns. */
-  create(container: Container): string {
+  /** Gives the container a name, its volume and an address, which it returns. `reused` is that of a removed one. */
+  create(container: Container, reused?: string): string {
     const { host, mountPath } = container;
     const n = ++this.#hosts;
+    const address = reused ?? `${SUBNET}.${n}`;
     shell(
-      `ip netns add "$1"; ip link add veth${n} up master bridge0 type veth peer name eth0 netns "$1"
-       nsenter --net="/run/netns/$1" sh -ec 'ip link set lo up; ip link set eth0 up; ip address add ${SUBNET}.${n}/24 dev eth0'`,
+      `ip netns add "$1"; ip link add veth${n} up master bridge0 type veth peer name eth0 address ${macOf(address)} netns "$1"
+       nsenter --net="/run/netns/$1" sh -ec 'ip link set lo up; ip link set eth0 up; ip address add ${address}/24 dev eth0'`,
       host,
     );
-    appendFileSync(join(this.#root, "hosts"), `${SUBNET}.${n} ${host}\n`);
+    appendFileSync(join(this.#root, "hosts"), `${address} ${host}\n`);
     mkdirSync(mountPath, { recursive: true });
     mkdirSync(this.volumeOf(container), { recursive: true });
-    return `${SUBNET}.${n}`;
+    return address;
   }
 
-  volumeOf({ host, volume = host }: Container): string {
+  /** Nothing responds at the container's address afterwards. Its volume stays. */
+  remove({ host }: Container): void {
+    shell(`nsenter --net="/run/netns/$1" ip link delete eth0`, host);
+  }
+
+  volumeOf({ host, volume = host }: Pick<Container, "host" | "volume">): string {
     return join(this.#root, volume);
   }
 
@@ -90,6 +97,11 @@ export class Sandbox {
       env: { ...env, PATH, NODE_COMPILE_CACHE },
     });
   }
+}
+
+/** An address always has the same MAC address, so that the neighbours' ARP caches stay valid when it is reused. */
+function macOf(address: string): string {
+  return `02:00:00:00:00:${Number(address.split(".")[3]).toString(16)}`;
 }
 
 function shell(script: string, ...args: readonly string[]): void {
