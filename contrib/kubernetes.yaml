@@ -29,7 +29,9 @@ metadata:
   labels:
     app.kubernetes.io/instance: quorate
     app.kubernetes.io/name: quorate
-  annotations: { helm.sh/resource-policy: keep }
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
 data:
   # Without a StatefulSet, Helm compares new values with these, which describe the members' volumes.
   replicas: "3"
@@ -48,7 +50,9 @@ metadata:
   labels:
     app.kubernetes.io/instance: quorate
     app.kubernetes.io/name: quorate-backup
-  annotations: { helm.sh/resource-policy: keep }
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
   accessModes: [ReadWriteOnce]
   resources:
@@ -123,6 +127,7 @@ spec:
             - run
             - --listen-metrics=0.0.0.0:2381
             - --retention=7d
+            - --wait-if-refused
           env:
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
@@ -169,6 +174,8 @@ spec:
   replicas: 3
   # No member becomes ready alone.
   podManagementPolicy: Parallel
+  # The next pod restarts only after DNS caches have dropped this one's old address.
+  minReadySeconds: 30
   selector: { matchLabels: { app.kubernetes.io/name: quorate } }
   template:
     metadata:

@@ -2,4 +2,4 @@
 import { writeFileSync } from "node:fs";
 import { generatedFiles } from "./chart/generated-files.ts";
 
-for (const [path, text] of await generatedFiles()) writeFileSync(path, text);
+for await (const [path, text] of generatedFiles()) writeFileSync(path, text);

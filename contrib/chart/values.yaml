@@ -4,6 +4,13 @@
 replicas: 3
 # This many more members serve clients at NAME-replica-client, but never vote. They share the members' other values.
 readReplicas: 0
+# An upgrade waits this long after each member. It must cover the time for which the cluster's DNS caches a name.
+minReadySeconds: 30
+
+# The manual's steps for a recovery set this to `restore` or `force-new-cluster`, for one installation.
+recovery: ""
+# This confirms that Helm 4 runs with --force-conflicts for that revision. The chart tells you when it needs it.
+forceConflictsIn: 0
 
 image:
   repository: quorate
@@ -54,6 +61,8 @@ podSecurityContext:
   fsGroup: 1000
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: { type: RuntimeDefault }
+# With `true`, the user and the groups 1000 are left out, so that OpenShift assigns them. `auto` looks for its API.
+openShift: auto
 
 # Only the certificates from cert-manager contain the domain.
 clusterDomain: cluster.local
@@ -93,6 +102,8 @@ backup:
   # Set this once the first backup exists. Empty members then wait if they find none.
   restoreRequired: false
   retention: 7d
+  # This gives a backup to the cluster that it refuses. Use the name after --take-over in its log, in quotes.
+  takeOver: ""
   # `quorate backup run` gets these flags too.
   extraArgs: []
   # Without a URL the backup goes to a volume. This size holds a week at the default quota.

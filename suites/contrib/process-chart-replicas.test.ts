@@ -1,13 +1,6 @@
 /** Scales the chart's read replicas under writes, with TLS, auth and an audit log. */
 import assert from "node:assert/strict";
-import { createCertificateAuthority } from "@quorate/testkit";
 import { type ChartLab, inChartLab } from "./testing/chart-lab.ts";
-import { CHART } from "./testing/containers.ts";
-
-const SETTINGS = [
-  "replicas=1,readReplicas=1,backup.enabled=false,audit.enabled=true",
-  "tls.enabled=true,tls.certManager.enabled=true,auth.enabled=true,auth.passwordSecret=password",
-];
 
 await inChartLab(
   { main: import.meta.filename, name: "chart-replicas", behaviour: "adds and removes read replicas" },
@@ -15,16 +8,8 @@ await inChartLab(
 );
 
 async function run(lab: ChartLab): Promise<void> {
-  const { plane, runner } = lab;
-  const authority = createCertificateAuthority("ca");
-  lab.access = { tls: { ca: authority.ca, ...authority.issue("root") } };
-  await plane.defineCustomKinds();
-  await plane.setSecret("password", { password: "secret" });
-  const installed = lab.helm("install", "quorate", CHART, `--set=${SETTINGS.join()}`);
-  const isHookPending = (): boolean => [...runner.pending.keys()].join().includes("quorate-auth");
-  await Promise.race([installed, lab.wait("the hook waits for its certificate", isHookPending)]);
-  await lab.issueCertificates(authority, authority.ca);
-  await installed;
+  const { runner } = lab;
+  const authority = await lab.installWithAuth("replicas=1,readReplicas=1,backup.enabled=false,audit.enabled=true");
   const [, first] = await lab.check("one replica", 1, 1);
   const [voter] = runner.find("quorate-0")!.starts;
   const asGuest = { tls: { ca: authority.ca, ...authority.issue("guest") } };

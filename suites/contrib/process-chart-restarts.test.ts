@@ -2,11 +2,16 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { notInstalled } from "@quorate/testkit";
-import { type ChartLab, inChartLab, STATEFUL_SET } from "./testing/chart-lab.ts";
-import { CHART, kubernetesObjects } from "./testing/containers.ts";
+import { examplesRunBy, notInstalled } from "@quorate/testkit";
+import { type ChartLab, inChartLab, SHORT_WAIT, STATEFUL_SET } from "./testing/chart-lab.ts";
+import { CACHE_SECONDS } from "./testing/cluster-dns.ts";
+import { CHART, KUBERNETES_FILE, kubernetesObjects } from "./testing/containers.ts";
 import { pathOf } from "./testing/control-plane.ts";
 import { RELEASED } from "./testing/pod-runner.ts";
+
+const OWN_FLAG = "--quota-backend-bytes=4294967296";
+const [SAVE] = examplesRunBy("suites/contrib/process-chart-restore.test.ts");
+const [FORCE, RETURN] = examplesRunBy("suites/contrib/process-chart-restarts.test.ts");
 
 const skip = RELEASED === undefined && notInstalled("release 0.2.0", "releases");
 await inChartLab(
@@ -21,13 +26,15 @@ async function run(lab: ChartLab): Promise<void> {
     await plane.apply(object);
   const founders = await lab.check("0.2.0", 3);
   const unchanged = async (step: string): Promise<void> => assert.deepEqual(await lab.check(step, 3), founders);
-  const install = (...flags: string[]) => lab.helm("install", "quorate", CHART, "--server-side=false", ...flags);
+  const install = (...flags: string[]) =>
+    lab.helm("install", "quorate", CHART, SHORT_WAIT, "--server-side=false", ...flags);
   const uninstall = async (): Promise<void> => {
     await lab.helm("uninstall", "quorate");
     await lab.wait("all pods are gone", () => runner.pods.size === 0);
   };
   await assert.rejects(install("--take-ownership", "--set=tls.enabled=true"), /set tls.peers=false/);
-  for (const object of kubernetesObjects()) await plane.apply(object);
+  const current = readFileSync(KUBERNETES_FILE, "utf8").replace(/(?<=minReadySeconds: )30/, `${CACHE_SECONDS}`);
+  for (const object of kubernetesObjects(current)) await plane.apply(object);
   await unchanged("a rolling upgrade");
   await install("--take-ownership");
 
@@ -44,7 +51,7 @@ async function run(lab: ChartLab): Promise<void> {
   await assert.rejects(install("--set=replicas=1"), /belong to 3 members/);
   await assert.rejects(install("--set=tls.enabled=true"), /set tls.peers=false/);
   runner.setDomain("corp.example");
-  await install();
+  await install(`--set=extraArgs={${OWN_FLAG}}`);
   await unchanged("kept volumes in another domain");
   await lab.backedUp();
 
@@ -57,10 +64,11 @@ async function run(lab: ChartLab): Promise<void> {
   // Only the leader is sure to have every acknowledged write, so the survivor catches up first.
   await lab.stopWriting();
   await lab.withClient("quorate-0.quorate", (db) => db.count());
-  await uninstall();
-  for (const n of [1, 2]) await plane.send("DELETE", `${pathOf("PersistentVolumeClaim")}/data-quorate-${n}`);
-  await install("--set=extraArgs={--force-new-cluster}");
+  const lastFlags = () => runner.find("quorate-0")!.container.args.slice(-2);
+  await plane.shell(SAVE!.text + FORCE!.text);
   const forced = await lab.check("a lost quorum", 3);
-  await lab.helm("upgrade", "quorate", CHART, "--reset-values");
+  assert.deepEqual(lastFlags(), ["--force-new-cluster", OWN_FLAG]);
+  await plane.shell(RETURN!.text);
   assert.deepEqual(await lab.check("without the flag", 3), forced);
+  assert.deepEqual(lastFlags(), ["--auto-compaction-retention=1h", OWN_FLAG]);
 }

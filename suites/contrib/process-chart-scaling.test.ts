@@ -1,7 +1,7 @@
-/** Scales and rolls back the chart under writes. */
+/** Scales and rolls back the chart under writes, with Helm 3. */
 import assert from "node:assert/strict";
 import { examplesRunBy } from "@quorate/testkit";
-import { type ChartLab, inChartLab } from "./testing/chart-lab.ts";
+import { type ChartLab, inChartLab, SHORT_WAIT } from "./testing/chart-lab.ts";
 
 const [example] = examplesRunBy("suites/contrib/process-chart-scaling.test.ts");
 const INSTALL = example!.text.trim().split(" ").slice(1);
@@ -13,7 +13,8 @@ async function run(lab: ChartLab): Promise<void> {
     await lab.upgrade(`replicas=${size}`);
     return lab.check(step, size);
   };
-  await lab.helm(...INSTALL, "--set=replicas=1");
+  lab.plane.helmVersion = 3;
+  await lab.helm(...INSTALL, SHORT_WAIT, "--set=replicas=1");
   const [first] = await lab.check("one member", 1);
   // A pending pod has no DNS name, which must not block a rollback.
   await lab.exec(

@@ -1,9 +1,7 @@
 /** Runs the manual's values for production under writes. The test issues the certificates that the chart requests. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 import { get } from "node:https";
-import { join } from "node:path";
 import { writeIn } from "@quorate/harness";
 import {
   type Certificate,
@@ -13,13 +11,12 @@ import {
   startS3,
   tempFolder,
 } from "@quorate/testkit";
-import { type ChartLab, inChartLab } from "./testing/chart-lab.ts";
-import { CHART, CONTRIB, NAMESPACE } from "./testing/containers.ts";
+import { type ChartLab, IDENTITY, inChartLab, RECIPIENT, SHORT_WAIT } from "./testing/chart-lab.ts";
+import { CHART, NAMESPACE } from "./testing/containers.ts";
 import { relayTo } from "./testing/relay.ts";
 import { GATEWAY } from "./testing/sandbox.ts";
 
 const DOMAIN = "corp.example";
-const IDENTITY = readFileSync(join(CONTRIB, "../packages/backup/testdata/format-2.key"), "utf8");
 const [example] = examplesRunBy("suites/contrib/process-chart-secure.test.ts");
 
 const behaviour = "renews its secrets, loses its volumes, and loses no write";
@@ -56,9 +53,9 @@ async function run(lab: ChartLab): Promise<void> {
   await plane.defineCustomKinds();
   await plane.setSecret("quorate-password", { password: "first\n" });
   await plane.setSecret("backup-identity", { "identity.txt": IDENTITY });
-  const values = writeIn(tempFolder(), "values.yaml", example!.text.replace(/age1\w+/, /age1\w+/.exec(IDENTITY)![0]));
+  const values = writeIn(tempFolder(), "values.yaml", example!.text.replace(/age1\w+/, RECIPIENT));
   await Promise.all([
-    lab.helm("install", "quorate", CHART, `--values=${values}`, `--set=clusterDomain=${DOMAIN}`),
+    lab.helm("install", "quorate", CHART, SHORT_WAIT, `--values=${values}`, `--set=clusterDomain=${DOMAIN}`),
     lab
       .wait("the hook waits for its certificate", () => [...runner.pending.keys()].join().includes("quorate-auth"))
       .then(() => lab.issueCertificates(oldCa, bothCas)),

@@ -12,8 +12,8 @@ import { CHART, kubernetesObjects } from "./testing/containers.ts";
 const HELM = findProgram("helm");
 const RECIPIENT = "age15m2ktdace9kel4g80nlz6c5ylg5kyntxzwrht3gu9455utchacjsfc99ku";
 
-function render(settings: string, release = "shop"): Promise<string> {
-  return commandOutput(HELM!, ["template", release, CHART, "--namespace=prod", `--set=${settings}`]);
+function render(settings: string, release = "shop", ...flags: string[]): Promise<string> {
+  return commandOutput(HELM!, ["template", release, CHART, "--namespace=prod", `--set=${settings}`, ...flags]);
 }
 
 describe("suites/contrib/chart-values", { skip: HELM === undefined && notInstalled("helm", "conda") }, () => {
@@ -80,6 +80,37 @@ describe("suites/contrib/chart-values", { skip: HELM === undefined && notInstall
       "ipAddresses: [127.0.0.1]": 1,
     };
     for (const [line, count] of Object.entries(counts)) assert.equal(text.split(line).length - 1, count, line);
+  });
+
+  it("leaves the user and the groups to OpenShift, unless they were chosen", async () => {
+    const ids = async (settings: string, ...flags: string[]) => [
+      ...new Set((await render(settings, "shop", ...flags)).match(/(runAsUser|runAsGroup|fsGroup): \d+/g)),
+    ];
+    const [api, fixed] = [
+      "--api-versions=security.openshift.io/v1",
+      ["fsGroup: 1000", "runAsGroup: 1000", "runAsUser: 1000"],
+    ];
+    assert.deepEqual([await ids("readReplicas=1", api), await ids("readReplicas=1")], [[], fixed]);
+    assert.deepEqual([await ids("openShift=true"), await ids("openShift=false", api)], [[], fixed]);
+    assert.deepEqual(await ids("podSecurityContext.runAsUser=1000680000", api), ["runAsUser: 1000680000"]);
+  });
+
+  it("keeps from Argo CD what it keeps from Helm", async () => {
+    const kept = kubernetesObjects(await render("replicas=3"))
+      .map((one) => JSON.stringify(one.metadata))
+      .filter((one) => one.includes("resource-policy"));
+    assert.deepEqual(
+      kept.map((one) => one.includes('sync-options":"Prune=false,Delete=false')),
+      [true, true],
+    );
+  });
+
+  it("delays the voters' readiness where Kubernetes ignores minReadySeconds", async () => {
+    const waits = async (settings: string, version: string) =>
+      (await render(settings, "shop", `--kube-version=${version}`)).match(/(minReady|initialDelay)Seconds: \d+/g);
+    assert.deepEqual(await waits("readReplicas=1", "1.34.0-gke.1"), ["minReadySeconds: 30"]);
+    assert.deepEqual(await waits("readReplicas=1", "1.33.4-gke.1"), ["initialDelaySeconds: 30"]);
+    assert.equal(await waits("replicas=1", "1.33.4"), null);
   });
 
   it("shares no name with another release, and runs only the image's entry point", async () => {

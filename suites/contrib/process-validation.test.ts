@@ -8,7 +8,7 @@ import { LabCluster, spawnMember } from "@quorate/harness";
 import { findOnPath, freePort, notInstalled, request, tempFolder } from "@quorate/testkit";
 import { parse } from "yaml";
 import { CHART, COMPOSE_FILE, CONTRIB, kubernetesObjects } from "./testing/containers.ts";
-import { ControlPlane, pathOf, skipWithoutKubernetes } from "./testing/control-plane.ts";
+import { ControlPlane, skipWithoutKubernetes } from "./testing/control-plane.ts";
 
 const ALERTS = join(CONTRIB, "prometheus/alerts.yaml");
 const ALERT_TESTS = join(CONTRIB, "prometheus/alerts.test.yaml");
@@ -45,39 +45,6 @@ describe("suites/contrib/validation", () => {
     const { stdout, stderr, exitCode } = await plane.helm(["template", "other", CHART, `--set=${OTHER_VALUES.join()}`]);
     assert.equal(exitCode, 0, stderr);
     for (const object of [...kubernetesObjects(), ...kubernetesObjects(stdout)]) await plane.apply(object);
-  });
-
-  it("the chart's checks are not misled by a failed rollback or upgrade", {
-    skip: skipWithoutKubernetes(),
-  }, async (t) => {
-    const plane = await ControlPlane.start();
-    t.after(() => plane.stop());
-    const helm = async (...args: string[]): Promise<void> => {
-      const { exitCode, stderr } = await plane.helm([...args, "--no-hooks"]);
-      assert.equal(exitCode, 0, stderr);
-    };
-    const deploy = (settings: string) =>
-      helm("upgrade", "--install", "quorate", CHART, `--set=backup.enabled=false,storage.size=1.5Gi,${settings}`);
-    await deploy("storage.size=1Gi");
-    const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
-    for (const n of [0, 1, 2])
-      await plane.send("POST", pathOf("PersistentVolumeClaim"), { metadata: { name: `data-quorate-${n}` }, spec });
-    await plane.send("DELETE", `${pathOf("StatefulSet", "apps/v1")}/quorate`);
-    await deploy("replicas=3");
-    await assert.rejects(helm("rollback", "quorate", "1"), /Forbidden/);
-    await assert.rejects(deploy("storage.size=1Gi"), /storage has size 1536Mi/);
-    await deploy("replicas=3");
-
-    const [invalid, auth] = [
-      "podLabels.a=-",
-      "tls.enabled=true,tls.peers=false,auth.enabled=true,auth.passwordSecret=a",
-    ];
-    await assert.rejects(deploy(`${invalid},${auth}`), /is invalid/);
-    await assert.rejects(deploy(`${invalid},replicas=5`), /is invalid/);
-    await helm("uninstall", "quorate");
-    await assert.rejects(deploy("replicas=1"), /belong to 3 members/);
-    await deploy(auth);
-    await assert.rejects(deploy("replicas=3"), /before you turn off TLS/);
   });
 
   it("docker-compose accepts the Compose file without a warning", {

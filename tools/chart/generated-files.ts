@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { commandOutput, findProgram } from "@quorate/testkit";
 import { ROOT } from "../tidy/repository.ts";
+import { acceptedFlags } from "./accepted-flags.ts";
 
 const CONTRIB = join(ROOT, "contrib");
 const CHART = join(CONTRIB, "chart");
@@ -13,16 +14,14 @@ const MANIFEST_HEADER = `# Three members and a continuous backup, without TLS. B
 const ALERTS_HEADER =
   "# A chart reads only its own files, so `npm run chart` copies contrib/prometheus/alerts.yaml here.\n";
 
-/** Returns the text of each file by its path. */
-export async function generatedFiles(): Promise<Map<string, string>> {
-  const manifest = await commandOutput(findProgram("helm") ?? "helm", ["template", "quorate", CHART, "--no-hooks"]);
+/** Yields the path and the text of each file. The manifest is last, because the chart reads the others. */
+export async function* generatedFiles(): AsyncGenerator<readonly [string, string]> {
   const alerts = readFileSync(join(CONTRIB, "prometheus/alerts.yaml"), "utf8");
-  return new Map([
-    // The versions of Helm differ in their blank lines.
-    [
-      join(CONTRIB, "kubernetes.yaml"),
-      MANIFEST_HEADER + manifest.replace(/^(# Source: .*)?\n/gm, "").replace(/^---\n/, ""),
-    ],
-    [join(CHART, "alerts.yaml"), ALERTS_HEADER + alerts.replace(/^ *#.*\n/gm, "")],
-  ]);
+  yield [join(CHART, "alerts.yaml"), ALERTS_HEADER + alerts.replace(/^ *#.*\n/gm, "")];
+  yield [join(CHART, "accepted.yaml"), acceptedFlags()];
+  const args = ["template", "quorate", CHART, "--no-hooks", "--kube-version=1.34"];
+  const manifest = await commandOutput(findProgram("helm") ?? "helm", args);
+  // The versions of Helm differ in their blank lines.
+  const objects = manifest.replace(/^(# Source: .*)?\n/gm, "").replace(/^---\n/, "");
+  yield [join(CONTRIB, "kubernetes.yaml"), MANIFEST_HEADER + objects];
 }

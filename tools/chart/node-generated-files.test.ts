@@ -6,7 +6,7 @@ import { generatedFiles } from "./generated-files.ts";
 
 describe("tools/chart", { skip: findProgram("helm") === undefined && notInstalled("helm", "conda") }, () => {
   it("has generated the current files of contrib", async () => {
-    for (const [path, text] of await generatedFiles())
+    for await (const [path, text] of generatedFiles())
       assert.equal(readFileSync(path, "utf8"), text, "run `npm run chart`");
   });
 });

@@ -24,7 +24,9 @@
 - --join-key=$(ETCDCTL_KEY)
 {{- end }}
 {{- end }}
-- --auto-compaction-retention={{ .Values.autoCompactionRetention }}
+{{- /* A number from a file is a float, which would be printed as 1e+06. */}}
+{{- $retention := .Values.autoCompactionRetention }}
+- --auto-compaction-retention={{ kindIs "string" $retention | ternary $retention (int64 $retention) }}
 {{- if .Values.tls.enabled }}
 - --cert-file=/run/secrets/member-tls/tls.crt
 - --key-file=/run/secrets/member-tls/tls.key
@@ -40,7 +42,7 @@
 - --peer-cert-allowed-hostname={{ include "quorate.name" . }}-0.$(DOMAIN)
 - --peer-skip-client-san-verification
 {{- end }}
-{{- if and .Values.backup.restoreRequired (not .isReplica) }}
+{{- if and (or .Values.backup.restoreRequired (eq (toString .Values.recovery) "restore")) (not .isReplica) }}
 - --restore-required
 {{- end }}
 {{- if .Values.limits }}
@@ -53,7 +55,12 @@
 - --audit-strict
 {{- end }}
 {{- end }}
+{{- if eq (toString .Values.recovery) "force-new-cluster" }}
+- --force-new-cluster
+{{- end }}
 {{- range .Values.extraArgs }}
+{{- if not (and $.isReplica (hasPrefix "--restore-" .)) }}
 - {{ quote . }}
+{{- end }}
 {{- end }}
 {{- end }}

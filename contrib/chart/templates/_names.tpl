@@ -49,3 +49,10 @@ http{{ if and .Values.tls.enabled .Values.tls.peers }}s{{ end }}
 {{- range slice . 2 }}{{ $labels = merge (dict) (. | default dict) $labels }}{{ end -}}
 labels: {{- toYaml $labels | nindent 2 }}
 {{- end }}
+
+{{/* Neither Helm nor Argo CD deletes an object with these annotations. */}}
+{{- define "quorate.keep" -}}
+annotations:
+  helm.sh/resource-policy: keep
+  argocd.argoproj.io/sync-options: Prune=false,Delete=false
+{{- end }}

@@ -4,7 +4,15 @@
 automountServiceAccountToken: false
 # A service named etcd would set ETCD_* variables.
 enableServiceLinks: false
-securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- $context := deepCopy (.Values.podSecurityContext | default dict) }}
+{{- $hasApi := .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
+{{- if kindIs "bool" .Values.openShift | ternary .Values.openShift $hasApi }}
+  {{- /* OpenShift assigns these from the namespace's range. One that the user has changed stays. */}}
+  {{- range list "runAsUser" "runAsGroup" "fsGroup" }}
+    {{- if eq (get $context . | int) 1000 }}{{ $_ := unset $context . }}{{ end }}
+  {{- end }}
+{{- end }}
+securityContext: {{- toYaml $context | nindent 2 }}
 {{- range $key, $value := pick .Values "nodeSelector" "tolerations" "priorityClassName" "serviceAccountName" }}
 {{- if $value }}
 {{ toYaml (dict $key $value) }}

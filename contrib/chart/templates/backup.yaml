@@ -1,16 +1,6 @@
 {{- $name := printf "%s-backup" (include "quorate.name" .) -}}
 {{- $backup := .Values.backup -}}
 {{- if $backup.enabled }}
-{{- if not $backup.url }}
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: {{ $name }}
-  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
-  annotations: { helm.sh/resource-policy: keep }
-spec: {{- include "quorate.claimSpec" $backup.storage | nindent 2 }}
----
-{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -25,7 +15,8 @@ metadata:
   name: {{ $name }}
   {{- include "quorate.labels" (list $ $name) | nindent 2 }}
 spec:
-  replicas: 1
+  {{- /* During a restore a member mounts the volume, perhaps on another node. */}}
+  replicas: {{ eq (toString .Values.recovery) "restore" | ternary 0 1 }}
   # Only one process may write to a backup.
   strategy: { type: Recreate }
   selector: { matchLabels: { app.kubernetes.io/name: {{ $name }} } }
@@ -45,6 +36,10 @@ spec:
             - run
             - --listen-metrics=0.0.0.0:2381
             - --retention={{ $backup.retention }}
+            - --wait-if-refused
+            {{- with $backup.takeOver }}
+            - --take-over={{ . }}
+            {{- end }}
             {{- range $backup.extraArgs }}
             - {{ quote . }}
             {{- end }}

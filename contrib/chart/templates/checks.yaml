@@ -39,10 +39,30 @@
   {{- range $key, $_ := pick (.podLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" }}
     {{- fail (printf "podLabels must not have %s: the chart sets it" $key) }}
   {{- end }}
-  {{- if and .readReplicas (list .extraArgs .extraEnv | toJson | regexMatch "--force-new-cluster|ETCD_FORCE_NEW_CLUSTER") }}
+  {{- if and .readReplicas (list .recovery .extraArgs .extraEnv | toJson | regexMatch "force-new-cluster|ETCD_FORCE_NEW_CLUSTER") }}
     {{- fail "--force-new-cluster would make each read replica a cluster of its own: set readReplicas=0" }}
   {{- end }}
-  {{- $reserved := "name|data-dir|wal-dir|config-file|initial-cluster|initial-advertise-peer-urls" }}
+  {{- if list .extraArgs .extraEnv | toJson | regexMatch `"(--replica|ETCD_REPLICA)["=]` }}
+    {{- fail "--replica would leave the cluster without voters: use readReplicas" }}
+  {{- end }}
+  {{- if eq (toString .recovery) "restore" }}
+    {{- if include "quorate.installed" $ | fromJson }}
+      {{- fail (printf "recovery=restore needs empty members: uninstall, and delete the claims data-%s-N. If the restore is done, upgrade with --reset-values and your saved values instead" $name) }}
+    {{- end }}
+    {{- if or (gt (int .replicas) 1) .readReplicas }}
+      {{- fail "only one pod can mount the backup's volume: set replicas=1,readReplicas=0 with recovery=restore" }}
+    {{- end }}
+    {{- if or .backup.url (not .backup.enabled) }}
+      {{- fail "recovery=restore is for a backup on a volume. Empty members restore backup.url without it" }}
+    {{- end }}
+    {{- if and .backup.encryptTo (not .backup.identitySecret) }}
+      {{- fail "recovery=restore needs backup.identitySecret to decrypt the backup" }}
+    {{- end }}
+  {{- end }}
+  {{- if and .recovery (lookup "apps/v1" "StatefulSet" $.Release.Namespace $name) }}
+    {{- fail "recovery is only for an installation: uninstall first. If the recovery is done, upgrade with --reset-values and your saved values instead" }}
+  {{- end }}
+  {{- $reserved := "name|data-dir|wal-dir|config-file|initial-cluster|initial-advertise-peer-urls|discovery-(srv|token|endpoints)" }}
   {{- range .extraEnv }}
     {{- if regexMatch (printf "^ETCD_(%s)$" (upper $reserved | replace "-" "_")) .name }}
       {{- fail (printf "extraEnv must not have %s: the chart sets the members' identities and directories" .name) }}
@@ -57,6 +77,8 @@
     {{- end }}
   {{- end }}
 {{- end }}
+{{- include "quorate.checkPods" . }}
+{{- include "quorate.checkRules" . }}
 
 {{- with include "quorate.installed" . | fromJson }}
   {{- $anew := printf "To give up their data instead, uninstall, and delete the claims data-%s-N" $name }}

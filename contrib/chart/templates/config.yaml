@@ -3,7 +3,7 @@ kind: ConfigMap
 metadata:
   name: {{ include "quorate.name" . }}
   {{- include "quorate.labels" (list $ (include "quorate.name" .)) | nindent 2 }}
-  annotations: { helm.sh/resource-policy: keep }
+  {{- include "quorate.keep" . | nindent 2 }}
 data:
   # Without a StatefulSet, Helm compares new values with these, which describe the members' volumes.
   replicas: {{ quote .Values.replicas }}

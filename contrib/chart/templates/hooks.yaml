@@ -8,6 +8,7 @@
 {{- $once := dict "backoffLimit" 0 "activeDeadlineSeconds" 240 }}
 {{- $hooks := dict "rollback" (dict "events" "pre-rollback" "args" (append $shrink "--if-available") "job" $once) }}
 {{- if gt (int (include "quorate.installed" . | fromJson).replicas) (int .Values.replicas) }}
+  {{- include "quorate.checkConflicts" (list $ $name) }}
   {{- $_ := set $hooks "shrink" (dict "events" "pre-upgrade" "args" $shrink "job" $once) }}
 {{- end }}
 {{- /* Helm runs hooks in the order of their names, so no replica is removed if the voters' hook fails. */}}
@@ -19,6 +20,7 @@
 {{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $replicaSet }}
   {{- if gt (max .spec.replicas (dig "annotations" "quorate/size" 0 .metadata)) $kept }}
+    {{- if $kept }}{{ include "quorate.checkConflicts" (list $ $replicaSet) }}{{ end }}
     {{- $_ := set $hooks "shrink-replicas" (dict "events" "pre-upgrade" "args" $shrinkReplicas "job" $once) }}
   {{- end }}
 {{- end }}
@@ -51,6 +53,8 @@ spec:
       containers:
         - name: {{ $task }}
           {{- include "quorate.containerSettings" $ | nindent 10 }}
+          # Only user 1000 can enter the image's own working directory.
+          workingDir: /
           args: {{- toYaml $hook.args | nindent 12 }}
           env: {{- include "quorate.clientEnv" $ | nindent 12 }}
           {{- if not $.Values.auth.enabled }}

@@ -1,9 +1,16 @@
 {{- /* The voters and the read replicas each get these objects. Replicas never restore, so they cannot read the bucket. */}}
 {{- range $i, $name := include "quorate.sets" . | splitList ", " }}
-{{- with dict "isReplica" (gt $i 0) "Values" $.Values "Release" $.Release "Chart" $.Chart }}
+{{- with dict "isReplica" (gt $i 0) "Values" $.Values "Release" $.Release "Chart" $.Chart "Capabilities" $.Capabilities }}
 {{- $size := .isReplica | ternary .Values.readReplicas .Values.replicas -}}
 {{- $selector := printf "{ matchLabels: { app.kubernetes.io/name: %s } }" $name -}}
 {{- $hasRules := or .Values.limits .Values.audit.enabled }}
+{{- $isRestoring := eq (toString .Values.recovery) "restore" }}
+{{- /* Only several voters have a quorum to lose. After --reuse-values from an earlier chart, the value is missing. */}}
+{{- $wait := 0 }}
+{{- if and (not .isReplica) (gt (int $size) 1) }}
+  {{- $wait = hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 30 | int }}
+{{- end }}
+{{- $ignoresMinReady := semverCompare "<1.34.0-0" .Capabilities.KubeVersion.Version }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -30,6 +37,10 @@ spec:
   replicas: {{ $size }}
   # No member becomes ready alone.
   podManagementPolicy: Parallel
+  {{- if and $wait (not $ignoresMinReady) }}
+  # The next pod restarts only after DNS caches have dropped this one's old address.
+  minReadySeconds: {{ $wait }}
+  {{- end }}
   selector: {{ $selector }}
   template:
     metadata:
@@ -79,20 +90,11 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.uid } }
             {{- end }}
             {{- if not .isReplica }}
-            {{- if .Values.backup.url }}
-            - { name: ETCD_RESTORE_FROM, value: {{ quote .Values.backup.url }} }
-            {{- else }}
-            - name: ETCD_RESTORE_FROM
-              valueFrom: { secretKeyRef: { name: {{ include "quorate.bucketSecret" . }}, key: QUORATE_BACKUP_TO, optional: true } }
+            {{- include "quorate.restoreEnv" . | trim | nindent 12 }}
             {{- end }}
-            {{- if and .Values.backup.url .Values.backup.identitySecret }}
-            - { name: ETCD_RESTORE_IDENTITY, value: /run/secrets/quorate/identity.txt }
-            {{- else }}
-            - name: ETCD_RESTORE_IDENTITY
-              valueFrom: { secretKeyRef: { name: {{ include "quorate.bucketSecret" . }}, key: QUORATE_BACKUP_IDENTITY, optional: true } }
+            {{- range .Values.extraEnv }}
+            {{- if not (and (gt $i 0) (hasPrefix "ETCD_RESTORE_" .name)) }}{{ list . | toYaml | nindent 12 }}{{ end }}
             {{- end }}
-            {{- end }}
-            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           envFrom:{{ if and .isReplica .Values.auth.enabled }} []{{ end }}
             {{- if not .Values.auth.enabled }}{{ include "quorate.passwordEnv" . | nindent 12 }}{{ end }}
             {{- if not .isReplica }}
@@ -112,6 +114,10 @@ spec:
           {{- include "quorate.livenessProbe" . | nindent 10 }}
           readinessProbe:
             httpGet: { path: /readyz, port: metrics }
+            {{- if and $wait $ignoresMinReady }}
+            # Before 1.34, Kubernetes ignores minReadySeconds for pods that start in parallel.
+            initialDelaySeconds: {{ $wait }}
+            {{- end }}
             periodSeconds: 5
             timeoutSeconds: 5
           resources: {{- toYaml .Values.resources | nindent 12 }}
@@ -123,6 +129,9 @@ spec:
             {{- if .Values.tls.enabled }}
             - { name: member-tls, mountPath: /run/secrets/member-tls, readOnly: true }
             {{- include "quorate.rootMount" . | nindent 12 }}
+            {{- end }}
+            {{- if $isRestoring }}
+            - { name: backup, mountPath: /run/backup-volume, readOnly: true }
             {{- end }}
             {{- if $hasRules }}
             - { name: rules, mountPath: /run/quorate, readOnly: true }
@@ -136,6 +145,10 @@ spec:
         - name: member-tls
           secret: { secretName: {{ include "quorate.memberSecret" . }} }
         {{- include "quorate.rootVolume" . | nindent 8 }}
+        {{- end }}
+        {{- if $isRestoring }}
+        - name: backup
+          persistentVolumeClaim: { claimName: {{ $name }}-backup }
         {{- end }}
         {{- if $hasRules }}
         - name: rules

@@ -38,6 +38,7 @@ export { planFirstStart } from "./bootstrap/node-cluster-plan.ts";
 export { UNFINISHED_EXPORT, UNFINISHED_RESTORE } from "./bootstrap/node-data-checks.ts";
 export { copyHistoryRecord, writeHistoryRecord } from "./bootstrap/node-history-file.ts";
 export type { ClusterFlags, ClusterPlan } from "./bootstrap/plan.ts";
+export { GATE_NAMES } from "./config/feature-gates.ts";
 export { FLAGS, flagNamed, parseCommandLine } from "./config/flags.ts";
 export { createConfigHost } from "./config/node-config-host.ts";
 export type { Notice } from "./config/notice.ts";
