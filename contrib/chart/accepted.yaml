@@ -18,19 +18,19 @@ member:
   experimental-memory-mlock: {"name":"memory-mlock","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   quota-backend-bytes: {"name":"quota-backend-bytes","isSwitch":false,"pattern":"[-+]?([1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+)"}
   backend-bbolt-freelist-type: {"name":"backend-bbolt-freelist-type","isSwitch":false,"pattern":".*"}
-  backend-batch-interval: {"name":"backend-batch-interval","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
+  backend-batch-interval: {"name":"backend-batch-interval","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
   backend-batch-limit: {"name":"backend-batch-limit","isSwitch":false,"pattern":"[-+]?([1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+)"}
   max-txn-ops: {"name":"max-txn-ops","isSwitch":false,"pattern":"[1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+"}
   max-request-bytes: {"name":"max-request-bytes","isSwitch":false,"pattern":"[1-9][0-9_]*|0[0-9a-fxo_]+"}
   max-concurrent-streams: {"name":"max-concurrent-streams","isSwitch":false,"pattern":"[1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+"}
-  grpc-keepalive-min-time: {"name":"grpc-keepalive-min-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  grpc-keepalive-interval: {"name":"grpc-keepalive-interval","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  grpc-keepalive-timeout: {"name":"grpc-keepalive-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
+  grpc-keepalive-min-time: {"name":"grpc-keepalive-min-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  grpc-keepalive-interval: {"name":"grpc-keepalive-interval","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  grpc-keepalive-timeout: {"name":"grpc-keepalive-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
   socket-reuse-port: {"name":"socket-reuse-port","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   socket-reuse-address: {"name":"socket-reuse-address","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   enable-grpc-gateway: {"name":"enable-grpc-gateway","isSwitch":true,"pattern":"1|0|t|f|true|false"}
-  raft-read-timeout: {"name":"raft-read-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  raft-write-timeout: {"name":"raft-write-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
+  raft-read-timeout: {"name":"raft-read-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  raft-write-timeout: {"name":"raft-write-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
   feature-gates: {"name":"feature-gates","isSwitch":false,"pattern":"((AllAlpha|AllBeta|StopGRPCServiceOnDefrag|InitialCorruptCheck|CompactHashCheck|TxnModeWriteWithSharedBuffer|LeaseCheckpoint|LeaseCheckpointPersist|SetMemberLocalAddr|FastLeaseKeepAlive|PriorityRequest) *= *(1|0|t|f|true|false)[, ]*)*"}
   initial-advertise-peer-urls: {"name":"initial-advertise-peer-urls","isSwitch":false,"pattern":"((https?://[^,/]*:[0-9]+/?|unixs?:[^,]+)[, ]*)*"}
   initial-cluster: {"name":"initial-cluster","isSwitch":false,"pattern":".*"}
@@ -42,12 +42,12 @@ member:
   strict-reconfig-check: {"name":"strict-reconfig-check","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   pre-vote: {"name":"pre-vote","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   auto-compaction-mode: {"name":"auto-compaction-mode","isSwitch":false,"pattern":"periodic|revision"}
-  auto-compaction-retention: {"name":"auto-compaction-retention","isSwitch":false,"pattern":"|[1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
+  auto-compaction-retention: {"name":"auto-compaction-retention","isSwitch":false,"pattern":"|[1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
   join: {"name":"join","isSwitch":false,"pattern":".*"}
   replace: {"name":"replace","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   replica: {"name":"replica","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   rejoin-token: {"name":"rejoin-token","isSwitch":false,"pattern":".*"}
-  join-learner-timeout: {"name":"join-learner-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
+  join-learner-timeout: {"name":"join-learner-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
   join-user: {"name":"join-user","isSwitch":false,"pattern":".*"}
   join-password: {"name":"join-password","isSwitch":false,"pattern":".*"}
   join-cacert: {"name":"join-cacert","isSwitch":false,"pattern":".*"}
@@ -59,10 +59,10 @@ member:
   restore-identity: {"name":"restore-identity","isSwitch":false,"pattern":".*"}
   discovery-token: {"name":"discovery-token","isSwitch":false,"pattern":".*"}
   discovery-endpoints: {"name":"discovery-endpoints","isSwitch":false,"pattern":".*"}
-  discovery-dial-timeout: {"name":"discovery-dial-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  discovery-request-timeout: {"name":"discovery-request-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  discovery-keepalive-time: {"name":"discovery-keepalive-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  discovery-keepalive-timeout: {"name":"discovery-keepalive-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
+  discovery-dial-timeout: {"name":"discovery-dial-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  discovery-request-timeout: {"name":"discovery-request-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  discovery-keepalive-time: {"name":"discovery-keepalive-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  discovery-keepalive-timeout: {"name":"discovery-keepalive-timeout","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
   discovery-insecure-transport: {"name":"discovery-insecure-transport","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   discovery-insecure-skip-tls-verify: {"name":"discovery-insecure-skip-tls-verify","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   discovery-cert: {"name":"discovery-cert","isSwitch":false,"pattern":".*"}
@@ -110,8 +110,8 @@ member:
   log-format: {"name":"log-format","isSwitch":false,"pattern":"|json|console"}
   enable-log-rotation: {"name":"enable-log-rotation","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   log-rotation-config-json: {"name":"log-rotation-config-json","isSwitch":false,"pattern":".*"}
-  warning-unary-request-duration: {"name":"warning-unary-request-duration","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  experimental-warning-unary-request-duration: {"name":"warning-unary-request-duration","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
+  warning-unary-request-duration: {"name":"warning-unary-request-duration","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  experimental-warning-unary-request-duration: {"name":"warning-unary-request-duration","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
   enable-distributed-tracing: {"name":"enable-distributed-tracing","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   experimental-enable-distributed-tracing: {"name":"enable-distributed-tracing","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   distributed-tracing-address: {"name":"distributed-tracing-address","isSwitch":false,"pattern":".*"}
@@ -122,20 +122,20 @@ member:
   experimental-distributed-tracing-instance-id: {"name":"distributed-tracing-instance-id","isSwitch":false,"pattern":".*"}
   distributed-tracing-sampling-rate: {"name":"distributed-tracing-sampling-rate","isSwitch":false,"pattern":"[-+]?([1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+)"}
   experimental-distributed-tracing-sampling-rate: {"name":"distributed-tracing-sampling-rate","isSwitch":false,"pattern":"[-+]?([1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+)"}
-  corrupt-check-time: {"name":"corrupt-check-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  experimental-corrupt-check-time: {"name":"corrupt-check-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  compact-hash-check-time: {"name":"compact-hash-check-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  experimental-compact-hash-check-time: {"name":"compact-hash-check-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
+  corrupt-check-time: {"name":"corrupt-check-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  experimental-corrupt-check-time: {"name":"corrupt-check-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  compact-hash-check-time: {"name":"compact-hash-check-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  experimental-compact-hash-check-time: {"name":"compact-hash-check-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
   compaction-batch-limit: {"name":"compaction-batch-limit","isSwitch":false,"pattern":"[-+]?([1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+)"}
   experimental-compaction-batch-limit: {"name":"compaction-batch-limit","isSwitch":false,"pattern":"[-+]?([1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+)"}
-  compaction-sleep-interval: {"name":"compaction-sleep-interval","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  experimental-compaction-sleep-interval: {"name":"compaction-sleep-interval","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  watch-progress-notify-interval: {"name":"watch-progress-notify-interval","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  experimental-watch-progress-notify-interval: {"name":"watch-progress-notify-interval","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  downgrade-check-time: {"name":"downgrade-check-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  experimental-downgrade-check-time: {"name":"downgrade-check-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  warning-apply-duration: {"name":"warning-apply-duration","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  experimental-warning-apply-duration: {"name":"warning-apply-duration","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
+  compaction-sleep-interval: {"name":"compaction-sleep-interval","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  experimental-compaction-sleep-interval: {"name":"compaction-sleep-interval","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  watch-progress-notify-interval: {"name":"watch-progress-notify-interval","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  experimental-watch-progress-notify-interval: {"name":"watch-progress-notify-interval","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  downgrade-check-time: {"name":"downgrade-check-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  experimental-downgrade-check-time: {"name":"downgrade-check-time","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  warning-apply-duration: {"name":"warning-apply-duration","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  experimental-warning-apply-duration: {"name":"warning-apply-duration","isSwitch":false,"pattern":"[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
   bootstrap-defrag-threshold-megabytes: {"name":"bootstrap-defrag-threshold-megabytes","isSwitch":false,"pattern":"[1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+"}
   experimental-bootstrap-defrag-threshold-megabytes: {"name":"bootstrap-defrag-threshold-megabytes","isSwitch":false,"pattern":"[1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+"}
   max-learners: {"name":"max-learners","isSwitch":false,"pattern":"[1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+"}
@@ -188,10 +188,10 @@ backup:
   discovery-srv: {"name":"discovery-srv","isSwitch":false,"pattern":".*"}
   discovery-srv-name: {"name":"discovery-srv-name","isSwitch":false,"pattern":".*"}
   insecure-discovery: {"name":"insecure-discovery","isSwitch":true,"pattern":"1|0|t|f|true|false"}
-  dial-timeout: {"name":"dial-timeout","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  command-timeout: {"name":"command-timeout","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  keepalive-time: {"name":"keepalive-time","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  keepalive-timeout: {"name":"keepalive-timeout","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
+  dial-timeout: {"name":"dial-timeout","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  command-timeout: {"name":"command-timeout","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  keepalive-time: {"name":"keepalive-time","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  keepalive-timeout: {"name":"keepalive-timeout","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
   json: {"name":"json","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   write-out: {"name":"write-out","isSwitch":false,"pattern":".*"}
   hex: {"name":"hex","isSwitch":true,"pattern":"1|0|t|f|true|false"}
@@ -199,11 +199,11 @@ backup:
   to: {"name":"to","isSwitch":false,"pattern":".*"}
   encrypt-to: {"name":"encrypt-to","isSwitch":false,"pattern":".*"}
   identity: {"name":"identity","isSwitch":false,"pattern":".*"}
-  retention: {"name":"retention","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  snapshot-interval: {"name":"snapshot-interval","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  segment-interval: {"name":"segment-interval","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  write-interval: {"name":"write-interval","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
-  verify-interval: {"name":"verify-interval","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)"}
+  retention: {"name":"retention","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  snapshot-interval: {"name":"snapshot-interval","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  segment-interval: {"name":"segment-interval","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  write-interval: {"name":"write-interval","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
+  verify-interval: {"name":"verify-interval","isSwitch":false,"pattern":"[0-9]+d|[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)"}
   take-over: {"name":"take-over","isSwitch":false,"pattern":".*"}
   wait-if-refused: {"name":"wait-if-refused","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   listen-metrics: {"name":"listen-metrics","isSwitch":false,"pattern":".*"}

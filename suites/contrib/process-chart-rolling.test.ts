@@ -19,6 +19,9 @@ async function run(lab: ChartLab): Promise<void> {
   lab.runner.dns.cacheSeconds = 30;
   const startMs = performance.now();
   await lab.upgrade("podAnnotations.restarted=once");
+  await lab.plane.shell("kubectl rollout status statefulset/quorate --timeout 5m");
+  // The check reads each member by its name, and would wait another 30 s for the last one.
+  lab.runner.dns.flush();
   assert.deepEqual(await lab.check("a rolling upgrade", 3), founders);
   const pauseMs = Math.round(lab.longestPauseMs(startMs));
   console.log(`the longest time between two writes was ${pauseMs} ms`);

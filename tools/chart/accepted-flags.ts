@@ -12,7 +12,7 @@ type Accepted = { readonly name: string; readonly isSwitch: boolean; readonly pa
 
 const BOOL = "1|0|t|f|true|false";
 const UINT = "[1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+";
-const DURATION = "[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµm]?s|m|h))+)";
+const DURATION = "[-+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\\xb5m]?s|m|h))+)";
 const BY_KIND: Partial<Record<Spec["kind"], string>> = {
   bool: BOOL,
   uint: UINT,

@@ -31,6 +31,10 @@ export class ClusterDns {
     return this.#pods.get(name) ?? this.#services.get(name);
   }
 
+  flush(): void {
+    this.#cache.clear();
+  }
+
   /** Says whether the name of every pod leads to that pod. */
   get isCurrent(): boolean {
     return [...this.#pods].every(([name, address]) => this.addressOf(name) === address);
