@@ -40,6 +40,7 @@ export { type MethodDescriptor, StatusCode } from "./rpc.ts";
 export { SerialMap } from "./serial-map.ts";
 export { Slab } from "./slab.ts";
 export { REPLACE_MEMBER, StartError } from "./start-error.ts";
+export { runTask, type Task, TaskRun, wait } from "./task.ts";
 export {
   bigFromHalves,
   compareIds,

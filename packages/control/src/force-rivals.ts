@@ -5,14 +5,14 @@
  *
  *     GET /quorate/forcing/CLUSTER/MEMBER   200 while that member is starting with the flag
  */
-import { idToHex, StartError } from "@quorate/base";
+import { idToHex, runTask, StartError, type Task, wait } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
 import { IGNORE_QUORUM_FLAG } from "./force-guard.ts";
-import { gather } from "./gather.ts";
+import { waitForAll } from "./gather.ts";
 import type { HistoryLabel } from "./history/label.ts";
 import { type HistoryReply, survey } from "./history/survey.ts";
 import { requestPeer } from "./peer-request.ts";
-import type { PeerGet } from "./ports.ts";
+import type { PeerGet, PeerReply } from "./ports.ts";
 
 /** A peer's port is closed for a moment between its claim and its service, so it is asked again after this time. */
 const REPEAT_MS = 500;
@@ -35,39 +35,34 @@ export function forceClaimPath(clusterId: bigint, memberId: bigint): string {
 export function checkRivals(search: RivalSearch, done: Verdict): void {
   const members = search.members.filter(({ id }) => id !== search.label.memberId);
   if (members.length === 0) return done(undefined);
-  const round = (ended: Verdict): void =>
-    gather<typeof findForced, StartError | undefined>(
-      [findForced, findClaim],
-      (find, found) => find({ ...search, members }, found),
-      (refusals) => ended(refusals.find(Boolean)),
-    );
-  // A refused member keeps its claim for both rounds, so that the others see it too, and chance picks no survivor.
-  round((first) => search.after(REPEAT_MS, () => round((second) => done(second ?? first))));
+  runTask(searchTwice({ ...search, members }), done);
 }
 
-function findClaim({ label, members, get }: RivalSearch, done: Verdict): void {
-  gather<ClusterMember, boolean>(
-    members,
-    ({ id, peerUrls }, replied) =>
-      requestPeer(get, { id, peerUrls }, { path: forceClaimPath(label.clusterId, id) }, (reply) =>
-        replied(reply?.status === 200),
-      ),
-    (claims) => {
-      const rival = members[claims.indexOf(true)];
-      const advice = "Give it only to the best survivor, which `quorate status` names while they run without it";
-      done(rival && refusal(rival, `is starting with the flag too. ${advice}`));
-    },
+/** A refused member keeps its claim for both rounds, so that the others see it too, and chance picks no survivor. */
+function* searchTwice(search: RivalSearch): Task<StartError | undefined> {
+  const first = yield* waitForAll([findForced(search), findClaim(search)], runTask<StartError | undefined>);
+  yield* wait((wake) => search.after(REPEAT_MS, wake));
+  const second = yield* waitForAll([findForced(search), findClaim(search)], runTask<StartError | undefined>);
+  return [...second, ...first].find(Boolean);
+}
+
+function* findClaim({ label, members, get }: RivalSearch): Task<StartError | undefined> {
+  const replies = yield* waitForAll<ClusterMember, PeerReply | undefined>(members, (peer, replied) =>
+    requestPeer(get, peer, { path: forceClaimPath(label.clusterId, peer.id) }, replied),
   );
+  const rival = members.find((_, i) => replies[i]?.status === 200);
+  const advice = "Give it only to the best survivor, which `quorate status` names while they run without it";
+  return rival && refusal(rival, `is starting with the flag too. ${advice}`);
 }
 
-function findForced({ label, members, get }: RivalSearch, done: Verdict): void {
-  survey({ label, members, dataDir: "", isBlank: false }, get, false, (replies) => {
-    const rival = replies.find((reply) => hasForced(label, reply))?.peer;
-    const advice =
-      "Keep this directory: it may have writes that the forced member lacks. " +
-      "To run with that member, start this one on an empty directory with --join. To give that one up, stop it first";
-    done(rival && refusal(rival, `has already forced a new cluster. ${advice}`));
-  });
+function* findForced({ label, members, get }: RivalSearch): Task<StartError | undefined> {
+  const own = { label, members, dataDir: "", isBlank: false };
+  const replies = yield* wait<HistoryReply[]>((done) => survey(own, get, false, done));
+  const rival = replies.find((reply) => hasForced(label, reply))?.peer;
+  const advice =
+    "Keep this directory: it may have writes that the forced member lacks. " +
+    "To run with that member, start this one on an empty directory with --join. To give that one up, stop it first";
+  return rival && refusal(rival, `has already forced a new cluster. ${advice}`);
 }
 
 function hasForced(own: HistoryLabel, { report }: HistoryReply): boolean {

@@ -1,3 +1,6 @@
+/** Waits for several operations that run at the same time, such as one request to each peer. */
+import { type Task, wait } from "@quorate/base";
+
 /** Starts an operation for every item at once, and calls back with the results in the order of the items. */
 export function gather<T, R>(
   items: readonly T[],
@@ -13,4 +16,9 @@ export function gather<T, R>(
       if (--pending === 0) done(results);
     });
   }
+}
+
+/** Does the same as `gather`, as a step of a task. */
+export function waitForAll<T, R>(items: readonly T[], start: (item: T, done: (result: R) => void) => void): Task<R[]> {
+  return wait((done) => gather(items, start, done));
 }

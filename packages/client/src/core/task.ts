@@ -4,9 +4,10 @@
  *
  *     const response = yield* perform(rpc.call(KVService.range, request));
  *
- * Cancelling a task runs its `finally` blocks, which must not yield.
+ * Cancelling a task runs its `finally` blocks, which must not yield. The runner is in base/src/task.ts. In the client,
+ * whatever a task throws becomes a `ClientError` in its result.
  */
-import type { Cancel } from "@quorate/base";
+import { type Cancel, TaskRun } from "@quorate/base";
 import { asClientError, type ClientError, isTransient } from "./errors.ts";
 import type { Host } from "./ports.ts";
 
@@ -41,66 +42,10 @@ export function* perform<T>(operation: Operation<T>): Task<T> {
 /** The operation that runs `task`. It can be started once. */
 export function operationOf<T>(task: Task<T>): Operation<T> {
   return (done) => {
-    const run = new TaskRun(task, done);
+    const run = new TaskRun(task, done, asClientError);
     run.resume(DONE);
     return () => run.cancel();
   };
-}
-
-class TaskRun<T> {
-  readonly #task: Task<T>;
-  readonly #done: (result: Result<T>) => void;
-  #cancelCurrent: Cancel = ignore;
-  /** The result that the task has yet to receive. A loop delivers it, so that synchronous results use no stack. */
-  #input: Result<unknown> | undefined;
-  #isRunning = false;
-  #isOver = false;
-
-  constructor(task: Task<T>, done: (result: Result<T>) => void) {
-    this.#task = task;
-    this.#done = done;
-  }
-
-  readonly resume = (input: Result<unknown>): void => {
-    this.#input = input;
-    if (this.#isRunning || this.#isOver) return;
-    this.#isRunning = true;
-    const result = this.#advance();
-    this.#isRunning = false;
-    if (this.#isOver) this.#unwind();
-    else if (result !== undefined) {
-      this.#isOver = true;
-      this.#done(result);
-    }
-  };
-
-  cancel(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
-    if (!this.#isRunning) this.#unwind();
-  }
-
-  #advance(): Result<T> | undefined {
-    try {
-      for (let input = this.#input; input !== undefined && !this.#isOver; input = this.#input) {
-        this.#input = undefined;
-        this.#cancelCurrent = ignore;
-        const step = this.#task.next(input);
-        if (step.done === true) return { value: step.value };
-        if (!this.#isOver) this.#cancelCurrent = step.value(this.resume);
-      }
-      return undefined;
-    } catch (cause) {
-      this.#unwind();
-      return { error: asClientError(cause) };
-    }
-  }
-
-  #unwind(): void {
-    this.#cancelCurrent();
-    this.#cancelCurrent = ignore;
-    this.#task.return(undefined as T);
-  }
 }
 
 /** Ends with the first of the operations, and cancels the others. */

@@ -7,15 +7,15 @@
  * What a peer has shown once stays valid, because this process has not voted since. A request shows the same about its
  * sender. So when the first member bootstraps, all others already know that it had no data.
  */
-import { idToHex } from "@quorate/base";
+import { idToHex, runTask, type Task, wait } from "@quorate/base";
 import { ClusterService, decodeUtf8 } from "@quorate/proto";
-import { gather } from "../gather.ts";
+import { waitForAll } from "../gather.ts";
 import type { LostDiskDeps } from "../lost-disk/guard.ts";
 import { PROGRESS_REPORT_PATH, parseProgressReport } from "../lost-disk/peer-acks.ts";
 import { type PeerAddress, requestPeer } from "../peer-request.ts";
 import type { PeerResponse } from "../ports.ts";
 import { isDenied, type JoinRuntime } from "./ports.ts";
-import { retrier } from "./retry.ts";
+import { retryPause } from "./retry.ts";
 
 /** Peer endpoint of a member that is still deciding. The cluster's id and the sender's follow. */
 const FOUNDING_PATH = "/quorate/founding/";
@@ -43,22 +43,21 @@ export class Founding {
   }
 
   decide(done: (verdict: FoundingVerdict) => void): void {
-    const attempt = (): void =>
-      gather<PeerAddress, void>(
-        [...this.#unconfirmed],
-        (peer, asked) => this.#ask(peer, asked),
-        () => findCluster(this.#deps.call, conclude),
-      );
-    const conclude = (running: readonly bigint[] | undefined): void => {
+    runTask(this.#decide(), done);
+  }
+
+  *#decide(): Task<FoundingVerdict> {
+    const pause = retryPause(this.#deps, "waiting for the other members");
+    for (;;) {
+      yield* waitForAll<PeerAddress, void>([...this.#unconfirmed], (peer, asked) => this.#ask(peer, asked));
+      const running = yield* wait<readonly bigint[] | undefined>((done) => findCluster(this.#deps.call, done));
       const isNew = this.#unconfirmed.size === 0;
       // The others may have elected a leader already.
-      if (running !== undefined) return done(isNew && running.includes(this.#deps.id) ? "bootstrap" : "join");
-      if (isNew) return done("bootstrap");
+      if (running !== undefined) return isNew && running.includes(this.#deps.id) ? "bootstrap" : "join";
+      if (isNew) return "bootstrap";
       const urls = [...this.#unconfirmed].flatMap(({ peerUrls }) => peerUrls).join(", ");
-      retry(`no endpoint of --join serves a cluster, and these members may have data: ${urls}`);
-    };
-    const retry = retrier(this.#deps, "waiting for the other members", attempt);
-    attempt();
+      yield* pause(`no endpoint of --join serves a cluster, and these members may have data: ${urls}`);
+    }
   }
 
   #ask(peer: PeerAddress, done: () => void): void {

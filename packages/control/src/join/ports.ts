@@ -1,5 +1,5 @@
 /** What joining needs from the process: a client of the cluster, a timer and a log. */
-import type { Timers } from "@quorate/base";
+import { type Task, type Timers, wait } from "@quorate/base";
 import type { Method } from "@quorate/proto";
 import type { Runtime } from "../ports.ts";
 
@@ -17,4 +17,13 @@ export type JoinRuntime = Pick<Runtime, "now" | "logger"> & {
 /** Whether the cluster has rejected the credentials. */
 export function isDenied({ reason }: CallError): boolean {
   return reason === "AuthFailed" || reason === "Unauthenticated" || reason === "PermissionDenied";
+}
+
+/** Calls the cluster, as a step of a task. */
+export function callCluster<Req, Res>(
+  { call }: JoinRuntime,
+  method: Method<Req, Res>,
+  request: NoInfer<Req>,
+): Task<CallResult<Res>> {
+  return wait((done) => call(method, request, done));
 }

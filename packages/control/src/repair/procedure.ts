@@ -6,7 +6,7 @@
  * The caller has recorded the repair as pending, and clears that afterwards. So after a crash at any step the whole
  * procedure runs again. Unless its space is needed, the old backend stays until a complete snapshot is on disk.
  */
-import { idToHex, type Timers } from "@quorate/base";
+import { idToHex, runTask, type StartError, type Task, type Timers, wait } from "@quorate/base";
 import type { Snapshot, SnapshotMetadata } from "@quorate/proto";
 import type { DurableLog } from "@quorate/raft";
 import type { HistoryRecord } from "../history/record.ts";
@@ -67,93 +67,89 @@ export function repairBackend(deps: RepairDeps, done: (end: RepairEnd) => void):
   const seeds = [...known, ...given];
   if (seeds.length === 0) return done({ kind: "failed", why: "neither its log nor its flags name another member" });
   if (deps.backoffMs > 0) deps.logger.warn("delaying a repeated repair", { "delay-ms": Math.ceil(deps.backoffMs) });
-  deps.timers.after(deps.backoffMs, () => new Repair(deps, seeds, done).search());
+  deps.timers.after(deps.backoffMs, () => runTask(repair(deps, seeds), done));
 }
 
-class Repair {
-  readonly #deps: RepairDeps;
-  readonly #seeds: readonly (readonly string[])[];
-  readonly #done: (end: RepairEnd) => void;
-  /** Set while searches fail. */
-  #waiting: { readonly sinceMs: number; readonly why: string } | undefined;
-  #transfers = 0;
+/** The peer URLs of each member that may know the current membership. */
+type Seeds = readonly (readonly string[])[];
 
-  constructor(deps: RepairDeps, seeds: readonly (readonly string[])[], done: (end: RepairEnd) => void) {
-    this.#deps = deps;
-    this.#seeds = seeds;
-    this.#done = done;
-  }
-
-  search(): void {
-    const { id, clusterId, history, get } = this.#deps;
-    const label = { clusterId, memberId: id, history };
-    findSource({ id, clusterId, label, get, seeds: this.#seeds, minIndex: this.#logStart }, (found) => {
-      if (found.kind === "none") return this.#wait(found);
-      this.#waiting = undefined;
-      this.#checkLog(found.peers, () => this.#transfer(found.source));
-    });
-  }
-
-  get #logStart(): number {
-    return this.#deps.stored.snapshot?.metadata.index ?? 0;
-  }
-
-  #wait({ why, isFinal }: Found & { readonly kind: "none" }): void {
-    const { now, electionMs, logger } = this.#deps;
-    const sinceMs = this.#waiting?.sinceMs ?? now();
-    if (isFinal || now() - sinceMs >= PATIENCE * electionMs) return this.#done({ kind: "failed", why });
-    if (why !== this.#waiting?.why) logger.warn("waiting for a member to repair from", { reason: why });
-    this.#waiting = { sinceMs, why };
-    this.#retry();
-  }
-
-  #retry(): void {
-    this.#deps.timers.after(RETRY * this.#deps.electionMs, () => this.search());
-  }
-
-  /** The snapshot would hide from the next start that the log has lost votes or entries too. */
-  #checkLog(members: readonly PeerAddress[], passed: () => void): void {
-    const { id, stored, dataDir, get } = this.#deps;
-    checkRestart({ id, members, get }, restartedLogOf(stored), dataDir, (refusal) =>
-      refusal === undefined ? passed() : this.#done({ kind: "failed", why: refusal.message, isLogLost: true }),
+function* repair(deps: RepairDeps, seeds: Seeds): Task<RepairEnd> {
+  const { id, stored, dataDir, get, logger } = deps;
+  for (let transfers = 1; ; transfers++) {
+    const found = yield* awaitSource(deps, seeds);
+    if (found.kind === "none") return { kind: "failed", why: found.why };
+    const { source, peers: members } = found;
+    // The snapshot would hide from the next start that the log has lost votes or entries too.
+    const refusal = yield* wait<StartError | undefined>((done) =>
+      checkRestart({ id, members, get }, restartedLogOf(stored), dataDir, done),
     );
+    if (refusal !== undefined) return { kind: "failed", why: refusal.message, isLogLost: true };
+    const snapshot = yield* receive(deps, source);
+    if (snapshot !== undefined && snapshot.metadata.index >= logStartOf(stored))
+      return yield* install(deps, snapshot, source);
+    const why = `the snapshot of ${idToHex(source.id)} did not arrive`;
+    if (transfers === MAX_TRANSFERS) return { kind: "failed", why };
+    logger.warn("repeating the transfer for the repair", { reason: why });
+    yield* pause(deps);
   }
+}
 
-  #transfer(source: RepairState & PeerAddress): void {
-    const { id, files, logger } = this.#deps;
-    const from = idToHex(source.id);
-    const failed = (): void => {
-      const why = `the snapshot of ${from} did not arrive`;
-      if (++this.#transfers === MAX_TRANSFERS) return this.#done({ kind: "failed", why });
-      logger.warn("repeating the transfer for the repair", { reason: why });
-      this.#retry();
-    };
-    logger.info("requesting a snapshot for the repair", { "source-member-id": from, "size-bytes": source.sizeBytes });
-    files.makeRoom(source.sizeBytes, () => {
-      let isOver = false;
-      const cancel = files.receive(source.id, (snapshot) => {
-        isOver = true;
-        if (snapshot === undefined || snapshot.metadata.index < this.#logStart) failed();
-        else this.#install(snapshot, source);
-      });
-      post(this.#deps, source, { path: SNAPSHOT_REQUEST_PATH, to: idToHex(id) }, (isAccepted) => {
-        if (isAccepted || isOver) return;
-        cancel();
-        failed();
-      });
-    });
+/** Searches until there is a source, waiting cannot help, or `PATIENCE` has passed since the first search failed. */
+function* awaitSource(deps: RepairDeps, seeds: Seeds): Task<Found> {
+  const { id, clusterId, history, stored, get, now, electionMs, logger } = deps;
+  const label = { clusterId, memberId: id, history };
+  let sinceMs: number | undefined;
+  let loggedWhy: string | undefined;
+  for (;;) {
+    const found = yield* findSource({ id, clusterId, label, get, seeds, minIndex: logStartOf(stored) });
+    if (found.kind === "source") return found;
+    sinceMs ??= now();
+    if (found.isFinal || now() - sinceMs >= PATIENCE * electionMs) return found;
+    if (found.why !== loggedWhy) logger.warn("waiting for a member to repair from", { reason: found.why });
+    loggedWhy = found.why;
+    yield* pause(deps);
   }
+}
 
-  /** The log comes before the backend, which must never be ahead of it. */
-  #install(snapshot: Snapshot, source: RepairState): void {
-    const { stored, log, files } = this.#deps;
-    const { metadata } = snapshot;
-    const hardState = hardStateWith(stored, metadata, source.term);
-    const install = (): void =>
-      files.install(metadata, () => this.#done({ kind: "repaired", source: source.id, index: metadata.index }));
-    files.setAside(() => {
-      if (hardState === undefined) install();
-      else log.saveSnapshot(snapshot, () => log.save(hardState, [], true, install));
+/** Returns the snapshot once it is durable, or undefined if the source refuses or the transfer fails. */
+function* receive(deps: RepairDeps, source: RepairState & PeerAddress): Task<Snapshot | undefined> {
+  const { id, files, logger } = deps;
+  const from = idToHex(source.id);
+  logger.info("requesting a snapshot for the repair", { "source-member-id": from, "size-bytes": source.sizeBytes });
+  yield* wait((done) => files.makeRoom(source.sizeBytes, done));
+  return yield* wait<Snapshot | undefined>((done) => {
+    // The snapshot travels separately, so it can arrive although the response to the request is lost.
+    let isOver = false;
+    const cancel = files.receive(source.id, (snapshot) => {
+      isOver = true;
+      done(snapshot);
     });
+    post(deps, source, { path: SNAPSHOT_REQUEST_PATH, to: idToHex(id) }, (isAccepted) => {
+      if (isAccepted || isOver) return;
+      cancel();
+      done(undefined);
+    });
+  });
+}
+
+/** The log is written before the backend, which must never be ahead of it. */
+function* install({ stored, log, files }: RepairDeps, snapshot: Snapshot, source: RepairState): Task<RepairEnd> {
+  const { metadata } = snapshot;
+  const hardState = hardStateWith(stored, metadata, source.term);
+  yield* wait((done) => files.setAside(done));
+  if (hardState !== undefined) {
+    yield* wait((done) => log.saveSnapshot(snapshot, done));
+    yield* wait((done) => log.save(hardState, [], true, done));
   }
+  yield* wait((done) => files.install(metadata, done));
+  return { kind: "repaired", source: source.id, index: metadata.index };
+}
+
+function pause({ timers, electionMs }: RepairDeps): Task<void> {
+  return wait((wake) => timers.after(RETRY * electionMs, wake));
+}
+
+/** A backend from before this index would leave a gap before the first entry of the log. */
+function logStartOf({ snapshot }: StoredLog): number {
+  return snapshot?.metadata.index ?? 0;
 }

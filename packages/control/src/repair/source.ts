@@ -3,9 +3,9 @@
  * members would then be repaired in turn. So a source must either agree with a majority of the voters, or be the best
  * that is left: every other member agrees with it or reports that its own data is bad.
  */
-import { idToHex } from "@quorate/base";
+import { idToHex, type Task, wait } from "@quorate/base";
 import { LONGEST_HASH_MS, requestMatchingHash, requestPeerHash } from "../corruption/peer-hash.ts";
-import { gather } from "../gather.ts";
+import { gather, waitForAll } from "../gather.ts";
 import { describeHistory } from "../history/record.ts";
 import type { PeerAddress } from "../peer-request.ts";
 import {
@@ -66,22 +66,23 @@ export function askPeers(asker: Asker, peers: readonly ListedMember[], done: (re
   );
 }
 
-export function findSource(search: Search, done: (found: Found) => void): void {
-  gather<readonly string[], StateReply>(
-    search.seeds,
-    (peerUrls, replied) => requestState(search, { peerUrls }, replied),
-    (replies) => {
-      // The member that is furthest ahead has the newest membership.
-      const [newest] = replies.filter(isHealthy).sort((a, b) => b.storedIndex - a.storedIndex);
-      if (newest === undefined) {
-        return done(noSource(search, replies));
-      }
-      const others = newest.members.filter(({ id }) => id !== search.id);
-      askPeers(search, others, (peers) =>
-        tryCandidates(search, peers, candidatesOf(consulted(peers), search.minIndex), done),
-      );
-    },
+/** Learns the membership from the seeds, and then compares each candidate's hash with those of the other members. */
+export function* findSource(search: Search): Task<Found> {
+  const replies = yield* waitForAll<readonly string[], StateReply>(search.seeds, (peerUrls, replied) =>
+    requestState(search, { peerUrls }, replied),
   );
+  // The member that is furthest ahead has the newest membership.
+  const [newest] = replies.filter(isHealthy).sort((a, b) => b.storedIndex - a.storedIndex);
+  if (newest === undefined) return noSource(search, replies);
+  const others = newest.members.filter(({ id }) => id !== search.id);
+  const peers = yield* wait<PeerState[]>((done) => askPeers(search, others, done));
+  const candidates = mayHaveSource(peers) ? candidatesOf(consulted(peers), search.minIndex) : [];
+  for (const source of candidates) {
+    const opinions = yield* wait<PeerOpinion[]>((done) => collectOpinions(search, source, consulted(peers), done));
+    if (isTrusted(opinions)) return { kind: "source", source, peers };
+  }
+  const states = peers.map(({ id, reply }) => `${idToHex(id)}: ${typeof reply === "object" ? reply.health : reply}`);
+  return { kind: "none", why: `no majority confirms any member's data (${states.join(", ")})`, isFinal: false };
 }
 
 function noSource({ label }: Search, replies: readonly StateReply[]): Found {
@@ -108,22 +109,6 @@ function candidatesOf(peers: readonly PeerState[], minIndex: number): (RepairSta
   return peers
     .flatMap(({ reply, peerUrls }) => (isHealthy(reply) && reply.storedIndex >= minIndex ? { ...reply, peerUrls } : []))
     .sort((a, b) => a.storedIndex - b.storedIndex);
-}
-
-function tryCandidates(
-  search: Search,
-  peers: readonly PeerState[],
-  [source, ...rest]: readonly (RepairState & PeerAddress)[],
-  done: (found: Found) => void,
-): void {
-  if (source === undefined || !mayHaveSource(peers)) {
-    const states = peers.map(({ id, reply }) => `${idToHex(id)}: ${typeof reply === "object" ? reply.health : reply}`);
-    return done({ kind: "none", why: `no majority confirms any member's data (${states.join(", ")})`, isFinal: false });
-  }
-  collectOpinions(search, source, consulted(peers), (opinions) => {
-    if (isTrusted(opinions)) done({ kind: "source", source, peers });
-    else tryCandidates(search, peers, rest, done);
-  });
 }
 
 function collectOpinions(

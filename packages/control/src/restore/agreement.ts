@@ -11,12 +11,12 @@
  * The coordinator's install is the commit. A plan dies with the process that made it, so a directory that was staged
  * long ago is used only to take part in a cluster that runs.
  */
-import { idToHex, type Random } from "@quorate/base";
+import { idToHex, type Random, runTask, type Task, wait } from "@quorate/base";
 import { isStarted } from "@quorate/machine";
-import { gather } from "../gather.ts";
+import { waitForAll } from "../gather.ts";
 import { findCluster } from "../join/founding.ts";
 import type { JoinRuntime } from "../join/ports.ts";
-import { retrier } from "../join/retry.ts";
+import { retryPause } from "../join/retry.ts";
 import type { PeerAddress } from "../peer-request.ts";
 import { type BackupPoint, describePoint, isSamePoint, mayFollow, type RestorePlan, startRevisionOf } from "./plan.ts";
 import {
@@ -75,21 +75,28 @@ export class RestoreAgreement {
   }
 
   decide(done: (verdict: RestoreVerdict) => void): void {
+    runTask(this.#decide(), done);
+  }
+
+  *#decide(): Task<RestoreVerdict> {
+    const pause = retryPause(this.#deps, "waiting for the other members or the backup");
+    for (;;) {
+      const step = yield* this.#poll();
+      if (typeof step === "string") return step;
+      yield* pause(step.waitsFor);
+    }
+  }
+
+  *#poll(): Task<Step> {
     const { call } = this.#deps;
-    const take = (step: Step): void => (typeof step === "string" ? done(step) : retry(step.waitsFor));
-    const round = (): void =>
-      gather<PeerAddress, PeerView>(
-        this.#peers,
-        (peer, viewed) => viewPeer(this.#deps, peer, viewed),
-        (views) => {
-          for (const view of views) if (view.kind === "empty" || isBlank(view)) this.#unconfirmed.delete(view.peer);
-          if (isAwaited(views, this.#worker.staged?.memberId)) return done("install");
-          if (call === undefined) return take(this.#withoutJoin(views));
-          findCluster(call, (ids) => take(ids === undefined ? this.#withoutCluster(views) : this.#beside(ids, views)));
-        },
-      );
-    const retry = retrier(this.#deps, "waiting for the other members or the backup", round);
-    round();
+    const views = yield* waitForAll<PeerAddress, PeerView>(this.#peers, (peer, done) =>
+      viewPeer(this.#deps, peer, done),
+    );
+    for (const view of views) if (view.kind === "empty" || isBlank(view)) this.#unconfirmed.delete(view.peer);
+    if (isAwaited(views, this.#worker.staged?.memberId)) return "install";
+    if (call === undefined) return this.#withoutJoin(views);
+    const ids = yield* wait<readonly bigint[] | undefined>((done) => findCluster(call, done));
+    return ids === undefined ? this.#withoutCluster(views) : this.#beside(ids, views);
   }
 
   /** The endpoints of --join serve a cluster with these members. */
