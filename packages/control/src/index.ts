@@ -5,14 +5,14 @@ export {
   currentHistories,
   LATE_UPLOAD_MS,
   type Lineage,
+  type LogObservation,
   lineageFromJson,
   lineageToJson,
   type SavedHistory,
-  type Sighting,
   sourceOf,
   standingOf,
 } from "./backup/lineage.ts";
-export { beginAfter, type ObservedCluster, Succession, type WriterVerdict } from "./backup/succession.ts";
+export { beginAfter, type ObservedCluster, WriterAdmission, type WriterVerdict } from "./backup/writer-admission.ts";
 export { Controller } from "./controller.ts";
 export { CorruptionChecker } from "./corruption/checker.ts";
 export { DIGESTS_PATH, type DigestReport, digestReportOf } from "./corruption/digest-report.ts";

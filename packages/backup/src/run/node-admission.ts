@@ -65,7 +65,7 @@ export function describeRefusal(refusal: Refusal, newest: Catalog): string {
       return `this cluster is a fork, and is not saved: the cluster of history ${refusal.original} has answered since this copy was made; ${advice}`;
     case "dismissed":
       return `this cluster is a fork, and is not saved: the backup was given to another cluster; ${advice}`;
-    case "stranger":
+    case "unrelated":
       return `Check the endpoints. If the cluster has moved, ${advice}.`;
     case "empty":
       return `The cluster seems to have started without its data. Restore it. To keep it as it is, ${advice}.`;

@@ -12,8 +12,8 @@ import {
   beginAfter,
   currentHistories,
   type ObservedCluster,
-  Succession,
   standingOf,
+  WriterAdmission,
   type WriterVerdict,
 } from "@quorate/control";
 import { type Encryption, encryptionFor } from "../age/node-keys.ts";
@@ -126,7 +126,7 @@ class Backup implements RunningBackup {
   readonly #options: Omit<HistoryOptions, "mayDelete"> & { readonly segmentIntervalMs: number };
   readonly #root: OpenStore;
   readonly #encryption: Encryption | undefined;
-  readonly #succession: Succession;
+  readonly #admission: WriterAdmission;
   readonly #takeOver: string | undefined;
   readonly #waitsIfRefused: boolean;
   readonly #test: RestoreTest | undefined;
@@ -167,7 +167,10 @@ class Backup implements RunningBackup {
     this.#encryption = encryption;
     this.#takeOver = options.takeOver;
     this.#waitsIfRefused = options.waitsIfRefused === true;
-    this.#succession = new Succession({ writeIntervalMs: this.#options.flushIntervalMs, takeOver: options.takeOver });
+    this.#admission = new WriterAdmission({
+      writeIntervalMs: this.#options.flushIntervalMs,
+      takeOver: options.takeOver,
+    });
     this.#test = verify && new RestoreTest(verify, { client, report, current: () => this.#current?.currentCatalog });
     this.opened = once(this.#events, "change");
     this.done = this.#run();
@@ -225,7 +228,7 @@ class Backup implements RunningBackup {
     // The listing is stale after a wait for the cluster.
     if (this.#opening.total > failures) return this.#decide();
     this.#hasJudged = true;
-    const verdict = this.#succession.judge(cluster, histories, now().wallMs);
+    const verdict = this.#admission.judge(cluster, histories, now().wallMs);
     const named = (name: string | undefined): Found | undefined =>
       found.find(({ catalog }) => catalog.history === name);
     const begin = (next: Beginning, reason: string): Step => {
@@ -344,8 +347,8 @@ class Backup implements RunningBackup {
       await backup.done;
     } catch (error) {
       const history = writer.catalog?.history ?? "";
-      if (backup.hasFollowed) this.#succession.followed(history);
-      if (hasCode(error, "OtherHistory")) this.#succession.diverged(history);
+      if (backup.hasFollowed) this.#admission.followed(history);
+      if (hasCode(error, "OtherHistory")) this.#admission.diverged(history);
       else if (!hasCode(error, "Replaced")) throw error;
       this.#ending = messageOf(error);
       this.#leaveHistory();

@@ -31,13 +31,13 @@ export async function findLatest(
 export async function restorePlan(request: MemberRestore, log: Log): Promise<Ids> {
   const { location, identityFile, plan, cluster, dataDir } = request;
   const histories = await openBackups(location, { identityFile });
-  const sighting = sourceOf(plan.history, histories, Date.now());
+  const observation = sourceOf(plan.history, histories, Date.now());
   const catalog = histories.find(({ history }) => history === plan.history);
   const snapshot = catalog?.snapshots.find(({ name }) => name === plan.snapshot);
   if (catalog === undefined || snapshot === undefined) throw new Error(`${location} lacks ${plan.snapshot}`);
   const out = loggedOutput(log);
   // In what was saved after the plan was made, members would find different users and TTLs.
-  const source = Source.pinned(catalog, snapshot, { revision: plan.revision, sighting }, out);
+  const source = Source.pinned(catalog, snapshot, { revision: plan.revision, observation }, out);
   const savedMs = savedMsOf(catalog, source);
   log("warn", `restoring the state of ${formatTime(savedMs)}, which is ${formatAge(savedMs, Date.now())} old`);
   const member = { file: "", savedMs, dataDir, walDir: undefined, cluster, skipHashCheck: false };

@@ -1,5 +1,5 @@
 /** The command line of `quorate snapshot`, with etcdutl's flags, defaults, errors and exit codes. Does no I/O. */
-import type { Sighting } from "@quorate/control";
+import type { LogObservation } from "@quorate/control";
 import {
   type Command,
   type EarlyExit,
@@ -31,7 +31,7 @@ export type RestoreRequest = {
   /** The time of the restored state, for the history record. */
   readonly savedMs?: number;
   /** A cluster that is restored from a backup remembers this. */
-  readonly source?: Sighting | undefined;
+  readonly source?: LogObservation | undefined;
 };
 
 export type SnapshotCommand =

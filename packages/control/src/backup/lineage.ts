@@ -7,7 +7,7 @@ import { idFromHex, idToHex } from "@quorate/base";
 import { fieldsOf, wholeOf } from "../repair/json-fields.ts";
 
 /** Says how far the log of a history had come when somebody listed it. */
-export type Sighting = {
+export type LogObservation = {
   readonly history: string;
   /** When its cluster had last answered its writer, by the writer's clock. */
   readonly answeredMs: number;
@@ -15,7 +15,7 @@ export type Sighting = {
   readonly seenMs: number;
 };
 
-export type Replaced = Sighting & {
+export type ReplacedHistory = LogObservation & {
   readonly historyId: bigint | undefined;
   /** An operator has ended the history with --take-over, so it never becomes current again. */
   readonly isDismissed: boolean;
@@ -25,7 +25,7 @@ export type Lineage = {
   /** Names the history that this one continues. */
   readonly parent: string | undefined;
   /** Includes what the parent had replaced, so that this outlasts the retention. The oldest is first. */
-  readonly replaced: readonly Replaced[];
+  readonly replaced: readonly ReplacedHistory[];
 };
 
 /** Describes one history of a location. In every list of them the newest is first. */
@@ -55,18 +55,22 @@ export type Standing = "sole" | "contested" | "ended";
 /** What a writer still uploads after the loss of its cluster extends the log by less than this. */
 export const LATE_UPLOAD_MS = 30_000;
 
-export function sightingOf({ history, answeredMs }: SavedHistory, seenMs: number): Sighting {
+export function observeLog({ history, answeredMs }: SavedHistory, seenMs: number): LogObservation {
   return { history, answeredMs, seenMs };
 }
 
 /**
- * Whether a log that now ends at `answeredMs` shows an answer from after the sighting. Two clocks are compared only if
+ * Whether a log that now ends at `answeredMs` shows an answer from after the observation. Two clocks are compared only if
  * the log has grown so little that a late upload could explain it.
  */
-export function hasAnsweredSince(sighting: Sighting, answeredMs: number, lateMs: number = LATE_UPLOAD_MS): boolean {
+export function hasAnsweredSince(
+  observation: LogObservation,
+  answeredMs: number,
+  lateMs: number = LATE_UPLOAD_MS,
+): boolean {
   if (answeredMs === 0) return false;
-  if (Math.abs(answeredMs - sighting.answeredMs) > lateMs) return true;
-  return sighting.answeredMs <= sighting.seenMs && sighting.seenMs < answeredMs;
+  if (Math.abs(answeredMs - observation.answeredMs) > lateMs) return true;
+  return observation.answeredMs <= observation.seenMs && observation.seenMs < answeredMs;
 }
 
 /** Returns the histories that nothing has replaced. The location is in doubt if there are several. */
@@ -76,7 +80,7 @@ export function currentHistories<H extends SavedHistory>(histories: readonly H[]
 
 export function standingOf(own: string, histories: readonly SavedHistory[]): Standing {
   const counted = histories.filter(({ history, lastRevision }) => lastRevision > 0 || history === own);
-  if (isDismissed(own, histories) || precedesUnrecorded(own, counted)) return "ended";
+  if (isDismissed(own, histories) || isReplacedImplicitly(own, counted)) return "ended";
   return notReplaced(counted).every(({ history }) => history === own) ? "sole" : "contested";
 }
 
@@ -108,16 +112,20 @@ export function chooseForRestore<H extends SavedHistory>(histories: readonly H[]
 }
 
 /** Returns what a restored cluster remembers: the current history whose place it would take. */
-export function sourceOf(restored: string, histories: readonly SavedHistory[], nowMs: number): Sighting | undefined {
+export function sourceOf(
+  restored: string,
+  histories: readonly SavedHistory[],
+  nowMs: number,
+): LogObservation | undefined {
   const current = currentHistories(histories);
   const descends = (one: SavedHistory): boolean =>
     ancestryOf(one, histories).some(({ history }) => history === restored);
   const original = current.findLast(descends) ?? current[0];
-  return original && sightingOf(original, nowMs);
+  return original && observeLog(original, nowMs);
 }
 
 /** Returns all records of replaced histories, the oldest first. */
-export function replacedIn(histories: readonly SavedHistory[]): Replaced[] {
+export function replacedIn(histories: readonly SavedHistory[]): ReplacedHistory[] {
   return histories.toReversed().flatMap(({ lineage }) => lineage?.replaced ?? []);
 }
 
@@ -129,21 +137,21 @@ function notReplaced<H extends SavedHistory>(histories: readonly H[]): H[] {
   const records = replacedIn(histories);
   const isReplaced = ({ history, answeredMs }: H): boolean =>
     records.some((one) => one.history === history && (one.isDismissed || !hasAnsweredSince(one, answeredMs)));
-  return histories.filter((one) => !isReplaced(one) && !precedesUnrecorded(one.history, histories));
+  return histories.filter((one) => !isReplaced(one) && !isReplacedImplicitly(one.history, histories));
 }
 
 /**
  * Whether a later history has no lineage, and so replaces this one. One that has lost its lineage may be a drill's,
  * so it does not replace a history that was saved beside it.
  */
-function precedesUnrecorded(name: string, histories: readonly SavedHistory[]): boolean {
+function isReplacedImplicitly(name: string, histories: readonly SavedHistory[]): boolean {
   const at = histories.findIndex(({ history }) => history === name);
   const replaces = ({ lineage, isAnonymous, firstSavedMs = Infinity }: SavedHistory): boolean =>
     lineage === undefined && !(isAnonymous === true && histories[at]!.answeredMs > firstSavedMs);
   return at > 0 && histories.slice(0, at).some(replaces);
 }
 
-export function sightingFromJson(json: unknown): Sighting | undefined {
+export function observationFromJson(json: unknown): LogObservation | undefined {
   const { history, answeredMs, seenMs } = fieldsOf(json);
   if (typeof history !== "string" || !/^\w{1,32}$/.test(history)) return undefined;
   return { history, answeredMs: wholeOf(answeredMs), seenMs: wholeOf(seenMs) };
@@ -158,9 +166,9 @@ export function lineageToJson({ parent, replaced }: Lineage): object {
 export function lineageFromJson(json: unknown): Lineage {
   const { parent, replaced } = fieldsOf(json);
   const records = (Array.isArray(replaced) ? replaced : []).flatMap((one: unknown) => {
-    const [sighting, fields] = [sightingFromJson(one), fieldsOf(one)];
+    const [observation, fields] = [observationFromJson(one), fieldsOf(one)];
     const historyId = idFromHex(String(fields["historyId"]));
-    return sighting === undefined ? [] : { ...sighting, historyId, isDismissed: fields["isDismissed"] === true };
+    return observation === undefined ? [] : { ...observation, historyId, isDismissed: fields["isDismissed"] === true };
   });
   return { parent: typeof parent === "string" ? parent : undefined, replaced: records };
 }

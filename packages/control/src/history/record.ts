@@ -1,7 +1,7 @@
 /** What a data directory knows about the history that it holds, and the JSON of that. See docs/adr/0008. */
 import { crc32c, idFromHex, idToHex } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
-import { type Sighting, sightingFromJson } from "../backup/lineage.ts";
+import { type LogObservation, observationFromJson } from "../backup/lineage.ts";
 import { fieldsOf, textsOf, wholeOf } from "../repair/json-fields.ts";
 
 /** `upgrade`: the cluster was already running, with etcd or an earlier release. */
@@ -18,7 +18,7 @@ export type Beginning = {
   /** The time of the state that --restore-from restored, in milliseconds since 1970. */
   readonly savedMs?: number | undefined;
   /** Says which backup a restore came from, and how far that had come. */
-  readonly source?: Sighting | undefined;
+  readonly source?: LogObservation | undefined;
   /** An upgrade drew the ID, on a log that showed no restore. The same data may have had another ID before. */
   readonly isContinued?: true | undefined;
 };
@@ -62,7 +62,7 @@ export function historyFromJson(json: unknown): HistoryRecord | undefined {
   const origin = ORIGINS.find((known) => known === fields["origin"]);
   const since = String(fields["since"]);
   if (origin === undefined || !/^[\d:.TZ+-]{1,40}$/.test(since)) return undefined;
-  const source = sightingFromJson(fields["source"]);
+  const source = observationFromJson(fields["source"]);
   const savedMs = wholeOf(fields["savedMs"]);
   const begun = {
     origin,

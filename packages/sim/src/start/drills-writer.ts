@@ -1,6 +1,12 @@
 /** A model of `backup run` for the drills. Control makes every decision; the files and the locks are modelled. */
 import type { Prng } from "@quorate/base";
-import { type ObservedCluster, type SavedHistory, Succession, standingOf, type WriterVerdict } from "@quorate/control";
+import {
+  type ObservedCluster,
+  type SavedHistory,
+  standingOf,
+  WriterAdmission,
+  type WriterVerdict,
+} from "@quorate/control";
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -36,7 +42,7 @@ export class DrillWriter {
   readonly skewMs: number;
   readonly #location: DrillLocation;
   /** Is undefined while the process is down. */
-  #succession: Succession | undefined;
+  #admission: WriterAdmission | undefined;
   #held: DrillHistory | undefined;
   #pending: { readonly revision: number; readonly atMs: number } | undefined;
 
@@ -47,20 +53,20 @@ export class DrillWriter {
   }
 
   start(): void {
-    this.#succession ??= new Succession({ writeIntervalMs: WRITE_INTERVAL_MS, takeOver: this.takeOver });
+    this.#admission ??= new WriterAdmission({ writeIntervalMs: WRITE_INTERVAL_MS, takeOver: this.takeOver });
   }
 
   /** A killed writer leaves its lock behind, and loses what it has not uploaded. */
   stop(isKilled: boolean): void {
     if (!isKilled) this.#leave();
-    this.#succession = this.#held = this.#pending = undefined;
+    this.#admission = this.#held = this.#pending = undefined;
   }
 
   /** Does the work of one write interval. An answer is uploaded one interval later, even if the cluster is gone. */
   step(): void {
-    const [succession, held, location] = [this.#succession, this.#held, this.#location];
-    if (succession === undefined) return;
-    if (held === undefined) return this.#decide(succession);
+    const [admission, held, location] = [this.#admission, this.#held, this.#location];
+    if (admission === undefined) return;
+    if (held === undefined) return this.#decide(admission);
     if (held.holder !== this || held.cluster !== this.cluster || !location.histories.includes(held))
       return this.#leave();
     const wasInterrupted = this.#pending === undefined;
@@ -69,7 +75,7 @@ export class DrillWriter {
       // The first answer after an interruption does not wait for the interval.
       if (wasInterrupted) location.upload(held, this.cluster.revision, location.nowMs, this.skewMs);
       this.#pending = { revision: this.cluster.revision, atMs: location.nowMs };
-      succession.followed(held.history);
+      admission.followed(held.history);
     }
     const standing = standingOf(held.history, location.histories);
     if (standing === "ended") return this.#leave();
@@ -77,10 +83,10 @@ export class DrillWriter {
     if (standing === "sole" && coversRetention) location.removeBefore(held);
   }
 
-  #decide(succession: Succession): void {
+  #decide(admission: WriterAdmission): void {
     const { histories, nowMs } = this.#location;
     if (!this.cluster.isUp) return;
-    const verdict = succession.judge({ ...this.cluster }, histories, nowMs + this.skewMs);
+    const verdict = admission.judge({ ...this.cluster }, histories, nowMs + this.skewMs);
     if (verdict.kind !== "continue" && verdict.kind !== "begin") return this.#location.refused(this, verdict);
     const name = verdict.kind === "begin" ? verdict.awaits : verdict.history;
     const locked = histories.find(({ history }) => history === name);

@@ -69,7 +69,7 @@ function createMember(source: Source, request: Request, rows: MemberRows, out: P
   return restoreSnapshot(
     {
       ...request,
-      source: source.sighting,
+      source: source.observation,
       file: source.snapshotFile,
       skipHashCheck: true,
       cluster: { ...cluster, initialClusterToken },

@@ -17,7 +17,7 @@ import {
   withoutFiles,
 } from "@quorate/backup";
 import { assert, formatBytes, hasCode } from "@quorate/base";
-import { type Sighting, sourceOf } from "@quorate/control";
+import { type LogObservation, sourceOf } from "@quorate/control";
 import { Failure, usageError } from "../../ctl/failure.ts";
 import type { Output } from "../../ctl/output.ts";
 import { identityFileOf, type ReadFlags } from "../flags.ts";
@@ -31,16 +31,20 @@ export type Target = { readonly revision: number | undefined; readonly time: Mom
 
 export type FetchOptions = { readonly tempDirs: readonly string[]; readonly skipHashCheck?: boolean };
 
-type Details = { readonly sighting: Sighting | undefined; readonly timeMs?: number; readonly endsAtRevision?: boolean };
+type Details = {
+  readonly observation: LogObservation | undefined;
+  readonly timeMs?: number;
+  readonly endsAtRevision?: boolean;
+};
 
-type Pin = { readonly revision: number; readonly sighting: Sighting | undefined };
+type Pin = { readonly revision: number; readonly observation: LogObservation | undefined };
 
 export class Source {
   readonly plan: RestorePlan;
   /** The value of --time. */
   readonly timeMs: number | undefined;
   /** A restored cluster remembers this, so that the backup can tell whether it is a fork. */
-  readonly sighting: Sighting | undefined;
+  readonly observation: LogObservation | undefined;
   readonly #catalog: Catalog;
   readonly #out: Notes;
   readonly #endsAtRevision: boolean;
@@ -50,11 +54,11 @@ export class Source {
     catalog: Catalog,
     plan: RestorePlan,
     out: Notes,
-    { sighting, timeMs, endsAtRevision = false }: Details,
+    { observation, timeMs, endsAtRevision = false }: Details,
   ) {
     this.#endsAtRevision = endsAtRevision;
     this.plan = plan;
-    this.sighting = sighting;
+    this.observation = observation;
     this.timeMs = timeMs;
     this.#catalog = catalog;
     this.#out = out;
@@ -67,24 +71,24 @@ export class Source {
     const histories = await openBackups(location, { identityFile: identityFileOf(flags) });
     const catalog = chooseHistory(location, histories, flags.history ?? defaultHistory(histories, time?.ms));
     if (histories.length > 1) out.note(describeChoice(catalog, histories));
-    const sighting = sourceOf(catalog.history, histories, Date.now());
+    const observation = sourceOf(catalog.history, histories, Date.now());
     if (time === undefined) {
       const plan = planRestore(catalog, revision ?? newestRevision(catalog));
       if (revision === undefined)
         out.note(`The newest revision is ${plan.revision}, as of ${formatTime(catalog.ranges.at(-1)!.toMs)}.`);
-      return new Source(catalog, plan, out, { sighting });
+      return new Source(catalog, plan, out, { observation });
     }
     const found = await revisionAt(catalog, time.ms);
     const caveat = found.isExact ? "" : "; writes were in progress, and those of the 2 s before may be missing";
     out.note(`${formatTime(time.ms)} is revision ${found.revision}${caveat}.`);
     const plan = use === "keys" ? planRestore(catalog, found.revision) : planAsOf(catalog, found.revision, time.ms);
-    return new Source(catalog, plan, out, { sighting, timeMs: time.ms });
+    return new Source(catalog, plan, out, { observation, timeMs: time.ms });
   }
 
   /** Sees nothing after the revision and the snapshot, so it is the same however the backup has grown. */
-  static pinned(catalog: Catalog, snapshot: Snapshot, { revision, sighting }: Pin, out: Notes): Source {
+  static pinned(catalog: Catalog, snapshot: Snapshot, { revision, observation }: Pin, out: Notes): Source {
     const earlier = withoutSnapshots(catalog, catalog.snapshots.slice(catalog.snapshots.indexOf(snapshot) + 1));
-    return new Source(earlier, planRestore(earlier, revision), out, { sighting, endsAtRevision: true });
+    return new Source(earlier, planRestore(earlier, revision), out, { observation, endsAtRevision: true });
   }
 
   /** The snapshots with the revision of the plan's, oldest first. Users, roles and leases change without a revision. */

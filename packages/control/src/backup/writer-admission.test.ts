@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { currentHistories, type SavedHistory } from "./lineage.ts";
-import { type ObservedCluster, Succession } from "./succession.ts";
+import { type ObservedCluster, WriterAdmission } from "./writer-admission.ts";
 
 const NOW_MS = 1_000_000;
 const SAVED: SavedHistory = {
@@ -18,21 +18,21 @@ const OTHER = { clusterId: 2n, revision: 60, peerUrls: ["http://c:2380"] };
 const OWN = { ...OTHER, clusterId: 1n, historyId: 7n, revision: 90, hasStartedEmpty: true };
 const [RESTORED, EMPTY] = [false, true].map((hasStartedEmpty) => ({ historyId: 8n, hasStartedEmpty }));
 
-const writer = (takeOver?: string): Succession => new Succession({ writeIntervalMs: 4_000, takeOver });
+const writer = (takeOver?: string): WriterAdmission => new WriterAdmission({ writeIntervalMs: 4_000, takeOver });
 const from = (answeredMs: number, seenMs: number) => ({ ...RESTORED, source: { history: "a", answeredMs, seenMs } });
 
 /** Returns the verdict, or if a history `new` begins, the histories that are current then. */
-function outcome(cluster: Partial<ObservedCluster>, histories = [SAVED], succession = writer()): string {
-  const verdict = succession.judge({ ...OTHER, ...cluster }, histories, NOW_MS);
+function outcome(cluster: Partial<ObservedCluster>, histories = [SAVED], admission = writer()): string {
+  const verdict = admission.judge({ ...OTHER, ...cluster }, histories, NOW_MS);
   if (verdict.kind !== "begin") return verdict.kind;
   const current = currentHistories([{ ...SAVED, history: "new", lineage: verdict.lineage }, ...histories]);
   return current.map(({ history }) => history).join();
 }
 
-describe("control/backup/succession", () => {
+describe("control/backup/writer-admission", () => {
   const cases: [string, Partial<ObservedCluster>, string][] = [
     ["the saved cluster", OWN, "continue"],
-    ["another cluster, even a restored one", { ...RESTORED }, "stranger"],
+    ["another cluster, even a restored one", { ...RESTORED }, "unrelated"],
     ["a restore with the same cluster ID", { clusterId: 1n, ...RESTORED }, "new"],
     ["a restore on one of the same machines", { peerUrls: ["http://b:2380"], ...RESTORED }, "new"],
     ["a snapshot that was restored beside production", { clusterId: 1n, ...RESTORED, copiedMs: 899_000 }, "fork"],
@@ -54,25 +54,25 @@ describe("control/backup/succession", () => {
   });
 
   it("still refuses an empty etcd after it has overtaken the backup", () => {
-    const succession = writer();
+    const admission = writer();
     const clusters = [{ revision: 1 }, { revision: 60 }, { revision: 500 }, from(900_000, 950_000)];
-    const outcomes = clusters.map((cluster) => outcome({ clusterId: 1n, ...cluster }, [SAVED], succession));
+    const outcomes = clusters.map((cluster) => outcome({ clusterId: 1n, ...cluster }, [SAVED], admission));
     assert.deepEqual(outcomes, ["empty", "empty", "empty", "new"]);
   });
 
   it("compares no clocks for a restore at the endpoints that it has followed", () => {
     for (const cluster of [{ ...RESTORED, revision: 5, copiedMs: 1 }, from(895_000, 899_000)]) {
-      const succession = writer();
-      succession.followed("a");
-      assert.equal(outcome(cluster, [SAVED], succession), "new");
+      const admission = writer();
+      admission.followed("a");
+      assert.equal(outcome(cluster, [SAVED], admission), "new");
     }
   });
 
   it("recognizes a fork of etcd or of the volumes when the original answers meanwhile", () => {
     for (const cluster of [{ clusterId: 1n }, { ...OWN, revision: 60 }]) {
-      const succession = writer();
-      assert.equal(outcome(cluster, [SAVED], succession), "new");
-      assert.equal(outcome({ ...cluster, revision: 500 }, [{ ...SAVED, answeredMs: NOW_MS + 1 }], succession), "fork");
+      const admission = writer();
+      assert.equal(outcome(cluster, [SAVED], admission), "new");
+      assert.equal(outcome({ ...cluster, revision: 500 }, [{ ...SAVED, answeredMs: NOW_MS + 1 }], admission), "fork");
     }
   });
 
@@ -91,13 +91,13 @@ describe("control/backup/succession", () => {
   it("replaces an anonymous history only with a cluster that has its last change", () => {
     const histories = [{ ...SAVED, clusterId: 0n, historyId: undefined, peerUrls: undefined, isAnonymous: true }];
     const outcomes = [{ ...OWN, matches: "a" }, OWN, OTHER].map((cluster) => outcome(cluster, histories));
-    assert.deepEqual(outcomes, ["new", "new,a", "stranger"]);
+    assert.deepEqual(outcomes, ["new", "new,a", "unrelated"]);
   });
 
   it("obeys --take-over only while it names the newest history", () => {
     assert.deepEqual(
       ["a", "earlier"].map((name) => outcome({}, [SAVED], writer(name))),
-      ["new", "stranger"],
+      ["new", "unrelated"],
     );
   });
 });

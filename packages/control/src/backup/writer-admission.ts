@@ -8,11 +8,11 @@ import {
   isDismissed,
   LATE_UPLOAD_MS,
   type Lineage,
-  type Replaced,
+  type LogObservation,
+  observeLog,
+  type ReplacedHistory,
   replacedIn,
   type SavedHistory,
-  type Sighting,
-  sightingOf,
   standingOf,
 } from "./lineage.ts";
 
@@ -28,7 +28,7 @@ export type ObservedCluster = {
   /** Says when it was restored or forced, by a member's clock. */
   readonly copiedMs?: number | undefined;
   /** A cluster that was restored from a backup has this. */
-  readonly source?: Sighting | undefined;
+  readonly source?: LogObservation | undefined;
   /** Names an anonymous history whose last saved change the cluster has. */
   readonly matches?: string | undefined;
 };
@@ -39,9 +39,9 @@ export type WriterVerdict =
   | { readonly kind: "begin"; readonly lineage: Lineage; readonly awaits: string | undefined }
   /** The cluster is a copy, and the cluster of the history `original` has answered since. */
   | { readonly kind: "fork"; readonly original: string }
-  | { readonly kind: "dismissed" | "stranger" | "empty" };
+  | { readonly kind: "dismissed" | "unrelated" | "empty" };
 
-export type SuccessionOptions = {
+export type WriterAdmissionOptions = {
   readonly writeIntervalMs: number;
   /** The value of --take-over counts only while it names the newest history, so it works once. */
   readonly takeOver?: string | undefined;
@@ -59,25 +59,25 @@ type Situation = {
 };
 
 /** Holds what one writer process has learned about the cluster at its endpoints. */
-export class Succession {
-  readonly #options: SuccessionOptions;
+export class WriterAdmission {
+  readonly #options: WriterAdmissionOptions;
   #cluster: ObservedCluster | undefined;
   /** The cluster has the IDs of these histories, but not their data. */
   readonly #diverged = new Set<string>();
   /** Stands in for the source of a copy that has none. */
-  #firstSighting: Sighting | undefined;
+  #firstObservation: LogObservation | undefined;
   #followed: string | undefined;
   /** The cluster was refused as empty. Its writes will raise its revision, but that does not bring its data back. */
   #wasEmpty = false;
 
-  constructor(options: SuccessionOptions) {
+  constructor(options: WriterAdmissionOptions) {
     this.#options = options;
   }
 
   /** Notes that this process has saved changes to the history. */
   followed(history: string): void {
     this.#followed = history;
-    this.#firstSighting = undefined;
+    this.#firstObservation = undefined;
   }
 
   /** Notes that the cluster turned out not to continue the history's log. */
@@ -87,57 +87,68 @@ export class Succession {
 
   /** @param histories There is at least one. */
   judge(cluster: ObservedCluster, histories: readonly SavedHistory[], nowMs: number): WriterVerdict {
+    // The endpoints now lead to another cluster, so the findings about the last one no longer apply.
     if (this.#cluster !== undefined && !hasSameIds(cluster, this.#cluster)) {
       this.#diverged.clear();
       this.#wasEmpty = false;
-      this.#firstSighting = undefined;
+      this.#firstObservation = undefined;
     }
     this.#cluster = cluster;
     const situation = { cluster, histories, nowMs };
     const candidates = histories.filter((one) => mayBeOwn(cluster, one));
+    // Revisions never go back, so a cluster that is behind a history with its IDs has other data.
     for (const one of candidates) if (cluster.revision < one.lastRevision) this.#diverged.add(one.history);
     const own = candidates.find(({ history }) => !this.#diverged.has(history));
     if (this.#options.takeOver === histories[0]?.history) return takeOver(own, situation);
     if (own !== undefined && own === candidates[0]) return resume(own, situation);
-    const verdict = this.#judgeNewcomer(candidates[0], situation);
+    const verdict = this.#judgeWithoutHistory(candidates[0], situation);
     // If a copy with the same IDs has begun a history, the original looks like a fork of that copy.
     return verdict.kind === "fork" && own !== undefined ? resume(own, situation) : verdict;
   }
 
-  /** @param namesake The newest history with the cluster's IDs, which the cluster does not continue. */
-  #judgeNewcomer(namesake: SavedHistory | undefined, situation: Situation): WriterVerdict {
+  /** @param withSameIds The newest history with the cluster's IDs, which the cluster does not continue. */
+  #judgeWithoutHistory(withSameIds: SavedHistory | undefined, situation: Situation): WriterVerdict {
     const { cluster, histories } = situation;
     const { historyId, source } = cluster;
     // A copy of the volumes has the original's record, which says nothing about when it was copied.
-    if (historyId !== undefined && namesake?.historyId === historyId) return this.#judgeByWatching(namesake, situation);
+    if (historyId !== undefined && withSameIds?.historyId === historyId)
+      return this.#judgeByWatching(withSameIds, situation);
     const records = replacedIn(histories);
+    // The cluster was replaced, and has returned after the retention removed its history.
     const removed = records.findLast((one) => historyId !== undefined && one.historyId === historyId);
     if (removed !== undefined) return isDismissed(removed.history, histories) ? { kind: "dismissed" } : BEGIN_BESIDE;
     const isFromHere = [...histories, ...records].some(({ history }) => history === source?.history);
-    return source !== undefined && isFromHere ? this.#judgeCopy(source, situation) : this.#judgeUnknown(situation);
+    return source !== undefined && isFromHere
+      ? this.#judgeCopy(source, situation)
+      : this.#judgeWithoutSource(situation);
   }
 
   /** Judges an etcd, a forced cluster, or one that was restored from a snapshot or from another location. */
-  #judgeUnknown(situation: Situation): WriterVerdict {
+  #judgeWithoutSource(situation: Situation): WriterVerdict {
     const { cluster, histories } = situation;
     const current = currentHistories(histories);
     const related = (one: SavedHistory): boolean => isRelated(cluster, one);
     const followed = current.find(({ history }) => history === this.#followed);
     const original = followed ?? current.findLast(related) ?? current[0] ?? histories[0]!;
+    // Nothing says whose history that is, so the cluster is saved without replacing it.
     if (original.isAnonymous === true && cluster.revision >= original.lastRevision) return BEGIN_BESIDE;
-    if (this.#followed === undefined && !histories.some(related)) return { kind: "stranger" };
+    // A cluster that shares no ID, peer URL or endpoint with the backup was probably reached by mistake.
+    if (this.#followed === undefined && !histories.some(related)) return { kind: "unrelated" };
     this.#wasEmpty = hasLostItsData(situation, this.#wasEmpty);
     if (this.#wasEmpty) return { kind: "empty" };
-    const isOutlived = followed === undefined && original.answeredMs > (cluster.copiedMs ?? Infinity);
-    return isOutlived ? { kind: "fork", original: original.history } : this.#judgeByWatching(original, situation);
+    // If the original still ran after this copy was made, the copy is a drill and not a recovery. That compares two
+    // clocks, which a process can avoid if it has itself seen the copy take the original's place.
+    const originalRanAfterCopy = cluster.copiedMs !== undefined && original.answeredMs > cluster.copiedMs;
+    if (followed === undefined && originalRanAfterCopy) return { kind: "fork", original: original.history };
+    return this.#judgeByWatching(original, situation);
   }
 
   #judgeByWatching(original: SavedHistory, situation: Situation): WriterVerdict {
-    this.#firstSighting ??= sightingOf(original, situation.nowMs);
-    return this.#judgeCopy(this.#firstSighting, situation);
+    this.#firstObservation ??= observeLog(original, situation.nowMs);
+    return this.#judgeCopy(this.#firstObservation, situation);
   }
 
-  #judgeCopy(source: Sighting, { histories, nowMs }: Situation): WriterVerdict {
+  #judgeCopy(source: LogObservation, { histories, nowMs }: Situation): WriterVerdict {
     const name = source.history;
     if (isDismissed(name, histories)) return { kind: "dismissed" };
     const known = [...histories, ...replacedIn(histories).reverse()].filter(({ history }) => history === name);
@@ -145,9 +156,9 @@ export class Succession {
     // The original may have moved on to another history, as it does for new recipients.
     const latest = histories.find(({ historyId }) => id !== undefined && historyId === id);
     // If this process has seen the copy take the original's place, a late upload was its own, whatever the clocks say.
-    const sighting = this.#followed === name ? { ...source, seenMs: Infinity } : source;
+    const observation = this.#followed === name ? { ...source, seenMs: Infinity } : source;
     const lateMs = LATE_UPLOAD_MS + this.#options.writeIntervalMs;
-    const isFork = [known[0], latest].some((one) => hasAnsweredSince(sighting, one?.answeredMs ?? 0, lateMs));
+    const isFork = [known[0], latest].some((one) => hasAnsweredSince(observation, one?.answeredMs ?? 0, lateMs));
     if (isFork) return { kind: "fork", original: name };
     const original = histories.find(({ history }) => history === name);
     return original === undefined ? BEGIN_BESIDE : beginAfter(original, nowMs);
@@ -175,8 +186,8 @@ function takeOver(own: SavedHistory | undefined, { cluster, histories, nowMs }: 
   return { kind: "begin", lineage: { parent: own?.history ?? cluster.source?.history, replaced }, awaits: undefined };
 }
 
-function recordOf(history: SavedHistory, nowMs: number): Replaced {
-  return { ...sightingOf(history, nowMs), historyId: history.historyId, isDismissed: false };
+function recordOf(history: SavedHistory, nowMs: number): ReplacedHistory {
+  return { ...observeLog(history, nowMs), historyId: history.historyId, isDismissed: false };
 }
 
 function mayBeOwn(cluster: ObservedCluster, saved: SavedHistory): boolean {
