@@ -6,7 +6,7 @@
  * coordinator nor a clock, and a claim ends with its process. A voter that does not respond may be defragmenting, so
  * it blocks the others. Nobody waits for a learner, because a slow one delays no quorum.
  */
-import { idToHex, messageOf } from "@quorate/base";
+import { assert, idToHex, messageOf } from "@quorate/base";
 import { type DefragOptions, DefragPolicy } from "./defrag-policy.ts";
 import { parseStatus } from "./member-status.ts";
 import type { BackendPort, ClusterPort, Runtime } from "./ports.ts";
@@ -47,6 +47,7 @@ export class Defragmenter {
     const { backend, cluster } = this.#deps;
     if (backend.spareDiskBytes() < COPY_MARGIN * backend.size().sizeInUseBytes)
       return this.#postpone("not enough disk space for a copy of the database");
+    assert(this.#waiting.length === 0, "manual requests wait only during an automatic run");
     this.#state = "claiming";
     // The list of members must be at least as new as the claim. A member that is added later knows this one, and sees
     // the claim.
@@ -88,6 +89,7 @@ export class Defragmenter {
 
   /** Reads the membership again after each response, because a learner may be promoted meanwhile. */
   #checkPeers(asked: readonly bigint[]): void {
+    assert(this.#state === "claiming", "the claim is shown while the peers are asked");
     const id = this.#deps.cluster.peers().find((peer) => !peer.isLearner && !asked.includes(peer.id))?.id;
     if (!this.#isDue()) this.#state = "idle";
     else if (id === undefined) this.#run();
@@ -102,6 +104,7 @@ export class Defragmenter {
   }
 
   #postpone(reason: string): void {
+    assert(this.#state !== "running", "a running defragmentation keeps its claim");
     const { now, random, logger } = this.#deps;
     this.#state = "idle";
     this.#retryAtMs = now() + RETRY_MS + random.below(2 * RETRY_MS);
@@ -111,6 +114,7 @@ export class Defragmenter {
 
   #run(): void {
     const { backend, logger, now } = this.#deps;
+    assert(this.#manualRuns === 0, "an automatic defragmentation does not start during a manual one");
     this.#state = "running";
     this.#loggedObstacle = undefined;
     logger.info("starting automatic defragmentation", this.#sizeFields());
@@ -130,6 +134,7 @@ export class Defragmenter {
   }
 
   #finish(outcome: "succeeded" | "failed"): void {
+    assert(this.#state === "running", "only a running defragmentation finishes");
     this.counts[outcome]++;
     this.#state = "idle";
     for (const run of this.#waiting.splice(0)) run();

@@ -2,6 +2,7 @@
  * The level of one kind of memory. A sample includes garbage, so it is an upper bound: any sample may lower the level,
  * but only one taken after a full collection may raise it.
  */
+import { assert } from "@quorate/base";
 import { MEMORY_LEVELS, type MemoryLevel } from "./member-status.ts";
 import type { MemoryUsage } from "./ports.ts";
 
@@ -36,6 +37,7 @@ export class MemoryBudget {
   #credit: { readonly fromBytes: number; readonly toBytes: number } | undefined;
 
   constructor(thresholds: Thresholds) {
+    assert(thresholds.high < thresholds.exhausted, "the warning comes before the refusal");
     this.#thresholds = thresholds;
   }
 

@@ -2,6 +2,7 @@
  * Decides which marks go into the log, and when. A mark waits until the log has its revision: otherwise it could name
  * a revision that a restored cluster later uses for another change.
  */
+import { assert } from "@quorate/base";
 import type { Mark } from "../folder/block.ts";
 
 /** While the log is far behind, further marks are dropped, and their times cannot be restored. */
@@ -37,6 +38,7 @@ export class MarkQueue<M extends Mark = Mark> {
     }
     if (this.#skipped !== undefined && (isFinal || revision > this.#skipped.revision)) {
       marks.push(this.#skipped);
+      assert(this.#skipped.revision === this.#written?.revision, "only a mark that repeats a revision is left out");
       [this.#written, this.#skipped] = [this.#skipped, undefined];
     }
     return { marks, newest: reached.at(-1) };

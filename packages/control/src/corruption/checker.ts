@@ -7,7 +7,7 @@
  * A read replica runs the same checks for itself alone, and never raises the alarm.
  */
 import { hashKv, isReplica } from "@quorate/api";
-import { type Cancel, idToHex, messageOf } from "@quorate/base";
+import { assert, type Cancel, idToHex, messageOf } from "@quorate/base";
 import type { HashResult } from "@quorate/mvcc";
 import type { RepairMonitor } from "../repair/monitor.ts";
 import { refer } from "../repair/referral.ts";
@@ -171,6 +171,7 @@ export class CorruptionChecker {
   /** @param revision At which the blamed members can repeat the comparison. */
   #blame(blamed: readonly bigint[], comparison: Comparison, revision: number, done: () => void): void {
     const { server, get, logger } = this.#deps;
+    assert(blamed.length > 0, "a mismatch blames a member or the whole cluster");
     const repair = this.#repair;
     const alarm = (): void => raiseAlarms(this.#deps, blamed, comparison, done);
     if (repair?.mode !== "all" || blamed.includes(WHOLE_CLUSTER) || this.#mixed.kinds.isMixed) return alarm();

@@ -5,7 +5,7 @@
  * alike: fresh ones, at a revision above every compaction. A mismatch counts only when it is found twice.
  */
 import { type HashKvResult, hashKv } from "@quorate/api";
-import { type Cancel, messageOf } from "@quorate/base";
+import { assert, type Cancel, messageOf } from "@quorate/base";
 import { AlarmType } from "@quorate/proto";
 import { type CheckerDeps, compareHashes, describeMismatch, type Mismatch, raiseAlarms } from "./comparison.ts";
 import { PeerKinds } from "./peer-kinds.ts";
@@ -141,6 +141,7 @@ export class MixedChecker {
   }
 
   #retry(last: MemberHashes, attempt: number): void {
+    assert(attempt <= MAX_ATTEMPTS, "a round has a limited number of comparisons");
     if (attempt < MAX_ATTEMPTS) return this.#after(RETRY_MS, () => this.#confirm(last, attempt + 1));
     this.checkSoon();
     this.#endRound();

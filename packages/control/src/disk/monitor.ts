@@ -1,5 +1,5 @@
 /** Measures the free space of a member's directories, off the request path, and logs changes of its level. */
-import { messageOf } from "@quorate/base";
+import { assert, messageOf } from "@quorate/base";
 import { gather } from "../gather.ts";
 import type { Log } from "../ports.ts";
 
@@ -57,6 +57,7 @@ export class DiskMonitor {
       this.#deps.dirs,
       (dir, measured) => this.#measureDir(dir, measured),
       () => {
+        assert(this.#isMeasuring, "a measurement ends once");
         const before = this.level;
         this.#isMeasuring = false;
         this.#fullest = [...this.#latest.values()].sort((a, b) => a.freeBytes - b.freeBytes)[0];

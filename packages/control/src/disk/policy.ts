@@ -3,6 +3,7 @@
  * transfers leadership while it still can, and with a full disk it leaves clients and peers until there is space. If no
  * majority has space, clients would be no better off elsewhere, so every member stays and refuses to add data.
  */
+import { assert } from "@quorate/base";
 import type { DiskSpace } from "@quorate/member";
 import type { DiskLevel } from "./monitor.ts";
 
@@ -54,6 +55,7 @@ export class DiskPolicy {
   }
 
   #stepAside(level: "low" | "full"): void {
+    assert(this.#state !== "enough", "a member knows that its disk is low before it steps aside");
     if (level === "low") this.#finish("low", false);
     else if (this.#deps.isLeader()) this.#finish("full", true);
     else if (this.#state === "away") this.#finish("away", false);
@@ -62,6 +64,10 @@ export class DiskPolicy {
 
   #finish(state: DiskSpace, refusesGrowth: boolean): void {
     this.#isActing = false;
+    assert(
+      !refusesGrowth || state === "low" || state === "full",
+      "only a member that stays without space refuses growth",
+    );
     this.#refusesGrowth = refusesGrowth;
     if (state !== this.#state) this.#enter(state);
   }

@@ -7,7 +7,7 @@
  * two claims the later one surveys the earlier one's member. That either has its ID by then, or one of the two yields.
  */
 import type { EtcdServer, HistoryView } from "@quorate/api";
-import { type Cancel, idToHex, type StartError, type Timers } from "@quorate/base";
+import { assert, type Cancel, idToHex, type StartError, type Timers } from "@quorate/base";
 import { type ClusterMember, isStarted } from "@quorate/machine";
 import { isBlankLog } from "../lost-disk/guard.ts";
 import { type LogBounds, startsInTermOne } from "../lost-disk/peer-acks.ts";
@@ -82,7 +82,7 @@ export class HistoryKeeper implements HistoryView {
   /** Changes when a member publishes itself or reconnects, or a leader appears for a claim. */
   #situation = 0;
   /** The ID, or the kind of record, that each peer showed last. */
-  readonly #heard = new Map<bigint, string>();
+  readonly #peerLabels = new Map<bigint, string>();
   #hasServed = false;
   #loggedConflict = "";
   #isSuperseded = false;
@@ -198,8 +198,8 @@ export class HistoryKeeper implements HistoryView {
       respond({ status: 200, body: formatReport({ ...report, hasLeader: this.#hasLeader, peerUrls }) });
       this.#note(request.label);
     };
-    if (server.raft.lead === 0n || !this.#looksStrange(request)) return reply(false);
-    server.confirmRead((failure) => reply(failure === undefined && this.#looksStrange(request)));
+    if (server.raft.lead === 0n || !this.#hasServedElsewhere(request)) return reply(false);
+    server.confirmRead((failure) => reply(failure === undefined && this.#hasServedElsewhere(request)));
   }
 
   /**
@@ -222,7 +222,7 @@ export class HistoryKeeper implements HistoryView {
   }
 
   /** A member without an ID has served according to its own data, but not according to this member's. */
-  #looksStrange({ label, hasServed }: HistoryRequest): boolean {
+  #hasServedElsewhere({ label, hasServed }: HistoryRequest): boolean {
     const { history, clusterId } = this.#label;
     if (!hasServed || label.clusterId !== clusterId || label.history.kind === "known") return false;
     // Old versions of etcd left attributes out of the backend.
@@ -235,8 +235,8 @@ export class HistoryKeeper implements HistoryView {
   /** A peer that shows a new label is surveyed at once. */
   #note({ memberId, history }: HistoryLabel): void {
     const state = history.kind === "known" ? idToHex(history.id) : history.kind;
-    if (this.#heard.get(memberId) === state || !this.#members.some(({ id }) => id === memberId)) return;
-    this.#heard.set(memberId, state);
+    if (this.#peerLabels.get(memberId) === state || !this.#members.some(({ id }) => id === memberId)) return;
+    this.#peerLabels.set(memberId, state);
     this.#hurry();
     this.#tick();
   }
@@ -285,6 +285,7 @@ export class HistoryKeeper implements HistoryView {
     const { server, get } = this.#deps;
     const isClaiming = this.#lacksId && server.raft.lead !== 0n && hasServed(this.#surveyor);
     const round = { isClaiming, isPoll: server.now() < this.#dueMs };
+    assert(this.#round === undefined, "one survey runs at a time");
     this.#round = round;
     this.#dueMs = Number.POSITIVE_INFINITY;
     const ask = (): void => {
@@ -300,6 +301,7 @@ export class HistoryKeeper implements HistoryView {
 
   #endRound({ isClaiming, isPoll }: Round, replies: readonly HistoryReply[]): void {
     if (this.#cancel === undefined) return;
+    assert(this.#round !== undefined, "only a survey in progress ends");
     const foreign = foreignPeers(this.#label, replies);
     const refusal = refusalOf(this.#surveyor, replies);
     if (refusal !== undefined) {
@@ -323,6 +325,7 @@ export class HistoryKeeper implements HistoryView {
 
   #endClaim(replies: readonly HistoryReply[]): void {
     const { server, logger } = this.#deps;
+    assert(this.#lacksId, "a member never replaces its history ID");
     const known = replies.flatMap(({ peer, report }) =>
       typeof report === "object" && report.label.history.kind === "known" ? { peer, ...report.label.history } : [],
     );
@@ -358,7 +361,7 @@ export class HistoryKeeper implements HistoryView {
     return replies.every((reply) => holds(reply) || reply.report === "unsupported" || !isStarted(reply.peer));
   }
 
-  #set(history: HistoryRecord): void {
+  #set(history: KnownHistory): void {
     this.#label = { ...this.#label, history };
     this.#header = formatLabel(this.#label);
   }
@@ -367,6 +370,7 @@ export class HistoryKeeper implements HistoryView {
   #save(): void {
     const { history } = this.#label;
     if (this.#isSaving || history === this.#stored) return;
+    assert(history.kind === "known", "a running member saves only records that have an ID");
     this.#isSaving = true;
     this.#deps.save(history, (isSaved) => {
       this.#isSaving = false;

@@ -6,7 +6,7 @@
  */
 
 import { NO_REPLICA_SUPPORT } from "@quorate/api";
-import { type Cancel, idToHex, runTask, StartError, type Task, wait } from "@quorate/base";
+import { assert, type Cancel, idToHex, runTask, StartError, type Task, wait } from "@quorate/base";
 import { type ClusterMember, newMember } from "@quorate/machine";
 import { ClusterService, type Member } from "@quorate/proto";
 import { waitForAll } from "../gather.ts";
@@ -130,6 +130,7 @@ class Join {
   }
 
   *#remove({ member: { id, peerUrls, isLearner }, why }: Extract<JoinStep, { readonly kind: "remove" }>): Attempt {
+    assert(why !== "abandoned" || isLearner, "only a learner is removed as abandoned");
     const who = why === "abandoned" ? "the learner of an abandoned join" : "the member that this one replaces";
     const { error } = yield* callCluster(this.#deps, ClusterService.memberRemove, { ID: id });
     if (error !== undefined) return yield* this.#callFailed(`${who} is not removed yet`, error);

@@ -4,7 +4,7 @@
  * voter. The lease is not meant to expire: the time that it has used up tells for how long that process has been dead.
  * A new leader may restart that time, which only delays a removal.
  */
-import type { Cancel } from "@quorate/base";
+import { assert, type Cancel } from "@quorate/base";
 import { LeaseService } from "@quorate/proto";
 import { type CallError, isDenied, type JoinRuntime } from "./ports.ts";
 
@@ -54,6 +54,7 @@ export function holdLearnerLease(memberId: bigint, deps: JoinRuntime): HeldLease
   };
   const renew = (): void => {
     if (!isHeld) return;
+    assert(!isCalling, "one call for the lease runs at a time");
     isCalling = true;
     deps.call(LeaseService.leaseKeepAlive, { ID: leaseIdOf(memberId) }, (result) => {
       if (result.error !== undefined) next(isDenied(result.error) ? REFUSED_PAUSE_MS : RENEW_MS);

@@ -2,6 +2,7 @@
  * Chooses the next step that shrinks a set of numbered members, such as the pods of a StatefulSet. It keeps no record
  * of earlier steps, so an interrupted run continues wherever the cluster is. It never removes a member of another name.
  */
+import { assert } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
 
 type Listed = Pick<ClusterMember, "id" | "name" | "peerUrls" | "isLearner" | "isReplica">;
@@ -68,6 +69,7 @@ export function nextShrinkStep<M extends Listed>(set: MemberSet, view: ShrinkVie
   const voters = members.filter((one) => one !== member && !one.isLearner);
   if (2 * voters.filter(({ id }) => healthy.has(id)).length <= voters.length)
     return { kind: "refuse", reason: "too few of the other voters are healthy for a quorum" };
+  assert(member.id !== leader, "the leadership moves before its member is removed");
   return { kind: "remove", member, through: first };
 }
 

@@ -66,8 +66,7 @@ export class DelayMeter {
   };
   #tickedMs: number | undefined;
   /** The commit index at an earlier tick, and the time of that tick. */
-  #applyGoal = 0;
-  #applyGoalMs = 0;
+  #applyGoal = { index: 0, sinceMs: 0 };
 
   constructor(options: Pick<LeaderPolicyOptions, "tickMs" | "slotMs" | "floorsMs">) {
     this.#options = options;
@@ -101,12 +100,9 @@ export class DelayMeter {
     if (work.logWaitMs >= floorsMs.wal) wal.raise(work.logWaitMs);
     const commitMs = nowMs - (work.commitStartedMs ?? nowMs);
     if (commitMs >= floorsMs.commit) commit.raise(commitMs);
-    if (work.appliedIndex >= this.#applyGoal) {
-      this.#applyGoal = work.commitIndex;
-      this.#applyGoalMs = nowMs;
-    }
+    if (work.appliedIndex >= this.#applyGoal.index) this.#applyGoal = { index: work.commitIndex, sinceMs: nowMs };
     apply.add(0, 1);
-    apply.raise(nowMs - this.#applyGoalMs);
+    apply.raise(nowMs - this.#applyGoal.sinceMs);
     return Math.floor(nowMs / slotMs) > Math.floor(beforeMs / slotMs);
   }
 

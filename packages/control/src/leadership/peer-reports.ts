@@ -1,4 +1,5 @@
 /** Requests the reports of the other voters, one request at a time for each, and keeps the last response. */
+import { assert } from "@quorate/base";
 import type { LeaderPolicyDeps } from "./ports.ts";
 import { type LeadershipReport, parseReport } from "./report.ts";
 
@@ -84,6 +85,7 @@ export class PeerReports {
   #request(id: bigint, peer: PeerState, activeSince: number): void {
     const { member, requestStatus, onResponse } = this.#deps;
     const { term } = member.raft;
+    assert(peer.requestedMs !== undefined, "a request is marked as open before it is sent");
     const requestedMs = member.now();
     requestStatus(id, (response) => {
       peer.requestedMs = undefined;

@@ -5,7 +5,7 @@
  * Every member measures itself, and asks its peers only while its own delays are above a floor. Only the leader
  * decides. It also asks each voter once in a term, which tells it the priorities and the transfers before its time.
  */
-import { idToHex } from "@quorate/base";
+import { assert, idToHex } from "@quorate/base";
 import { DelayMeter } from "./delay-meter.ts";
 import type { LeaderPolicyOptions } from "./options.ts";
 import { PeerReports } from "./peer-reports.ts";
@@ -42,9 +42,8 @@ export class LeaderPolicy {
   /** The term in which this member leads, since when, and whether it was slow then. */
   #tenure: { readonly term: number; readonly sinceMs: number; readonly wasSlow: boolean } | undefined;
   #attempt: Attempt | undefined;
-  /** The commit index at the end of the last slot, and of the one before. */
-  #slotIndex = 0;
-  #settledIndex = 0;
+  /** The commit index at the end of the last slot, and of the one before. A target must have reached the earlier one. */
+  #committed = { lastSlot: 0, slotBefore: 0 };
   #isStopped = false;
 
   constructor(options: LeaderPolicyOptions, deps: LeaderPolicyDeps) {
@@ -119,8 +118,7 @@ export class LeaderPolicy {
   #endSlot(nowMs: number): void {
     const { isLeader, term, commitIndex } = this.#deps.member.raft;
     this.meter.closeSlot(nowMs);
-    this.#settledIndex = this.#slotIndex;
-    this.#slotIndex = commitIndex;
+    this.#committed = { lastSlot: commitIndex, slotBefore: this.#committed.lastSlot };
     if (!isLeader) this.#tenure = undefined;
     else if (this.#tenure?.term !== term) this.#tenure = { term, sinceMs: nowMs, wasSlow: this.#finding !== undefined };
     this.#peers.updateVoters();
@@ -164,7 +162,7 @@ export class LeaderPolicy {
       priority: this.priority,
       voters: member.raft.confState.voters,
       reaches: this.#stableVoters(),
-      settledIndex: this.#settledIndex,
+      settledIndex: this.#committed.slotBefore,
       // A short stall of a healthy leader must not make a slow member look as good.
       delaysMs: this.#finding === undefined ? this.meter.sustained : this.meter.recent,
       floorsMs: this.#options.floorsMs,
@@ -183,6 +181,9 @@ export class LeaderPolicy {
     const failed = this.#attempt;
     const target = targets.find((id) => id !== failed?.target) ?? targets[0];
     if (target === undefined) return;
+    assert(member.raft.isLeader, "only the leader starts a transfer");
+    assert(target !== member.memberId, "a leader does not transfer to itself");
+    assert(failed?.untilMs !== Number.POSITIVE_INFINITY, "one transfer runs at a time");
     const number = (failed?.number ?? 0) + 1;
     const attempt = { reason, target, term: member.raft.term, number, untilMs: Number.POSITIVE_INFINITY };
     this.#attempt = attempt;

@@ -3,7 +3,7 @@
  * from an earlier run. Asking at the start is not enough: after a power failure all members come up together, and one
  * whose disk was wiped would vote. Messages wait for the round trip.
  */
-import type { StartError } from "@quorate/base";
+import { assert, type StartError } from "@quorate/base";
 import type { Message } from "@quorate/proto";
 
 /** For all senders together. Further messages are dropped, as a network might drop them. */
@@ -45,10 +45,12 @@ export class BlankLogGate {
 
   #check(id: bigint, queue: (() => void)[]): void {
     const { check, mayHavePublished, onRefused } = this.#deps;
+    assert(!this.#senders.has(id), "each sender is checked once");
     this.#senders.set(id, queue);
     check(id, (refusal) => {
       const isRefused = refusal !== undefined && !mayHavePublished();
       this.#senders.set(id, isRefused ? "refused" : "accepted");
+      assert(this.#waiting >= queue.length, "every waiting message is counted");
       this.#waiting -= queue.length;
       if (isRefused) onRefused(refusal);
       else for (const deliver of queue) deliver();

@@ -5,7 +5,7 @@
  * alarm again.
  */
 import type { EtcdServer } from "@quorate/api";
-import { type Cancel, idToHex, type Timers } from "@quorate/base";
+import { assert, type Cancel, idToHex, type Timers } from "@quorate/base";
 import { type ClusterMember, isStarted } from "@quorate/machine";
 import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
 import { gather } from "../gather.ts";
@@ -113,6 +113,7 @@ export class NoSpaceDisarmer {
         else requestSpace(member.id, (response) => done({ member, reply: parseSpaceReply(response) }));
       },
       (replies) => {
+        assert(this.#isPolling, "a poll ends once");
         this.#isPolling = false;
         this.#decide(replies);
       },
@@ -140,6 +141,7 @@ export class NoSpaceDisarmer {
     this.#clearSinceMs ??= nowMs;
     const recent = this.#disarmedAtMs.filter((atMs) => nowMs - atMs < RECENT_MS);
     if (nowMs - this.#clearSinceMs < this.#settleMs * 2 ** recent.length) return;
+    assert(server.raft.isLeader, "only the leader disarms the alarm");
     this.#disarmedAtMs = [...recent, nowMs].slice(-MAX_DOUBLINGS);
     this.#clearSinceMs = undefined;
     for (const { member } of ended) this.#disarm(member.id);

@@ -3,7 +3,7 @@
  * those of the others. The repair itself is in procedure.ts.
  */
 import type { EtcdServer } from "@quorate/api";
-import { type Cancel, type HostBackend, idFromHex, idToHex, messageOf } from "@quorate/base";
+import { assert, type Cancel, type HostBackend, idFromHex, idToHex, messageOf } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
 import { AlarmType, decodeUtf8, type Message } from "@quorate/proto";
 import { type CheckerDeps, type Comparison, describeMismatch, hashTogether } from "../corruption/comparison.ts";
@@ -92,6 +92,7 @@ export class RepairMonitor {
   /** Repeats an incomplete comparison: the member that asked for it may still be starting. */
   #check(revision: number, attempt: number): void {
     const { server, logger } = this.#deps;
+    assert(this.mode === "all", "only a member that repairs divergence checks itself");
     const { machine, timers, limits } = server;
     if (this.#isStopped) return;
     const finish = (isComplete: boolean, next = revision): void => {
@@ -190,6 +191,7 @@ export class RepairMonitor {
 
   #begin(request: RepairRequest, error?: unknown): void {
     if (this.#hasBegun || this.#isStopped) return;
+    assert(this.mode !== "off", "no repair begins while repairs are off");
     this.#hasBegun = true;
     this.#deps.begin(request, error);
   }

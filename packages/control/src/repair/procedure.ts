@@ -6,7 +6,7 @@
  * The caller has recorded the repair as pending, and clears that afterwards. So after a crash at any step the whole
  * procedure runs again. Unless its space is needed, the old backend stays until a complete snapshot is on disk.
  */
-import { idToHex, runTask, type StartError, type Task, type Timers, wait } from "@quorate/base";
+import { assert, idToHex, runTask, type StartError, type Task, type Timers, wait } from "@quorate/base";
 import type { Snapshot, SnapshotMetadata } from "@quorate/proto";
 import type { DurableLog } from "@quorate/raft";
 import type { HistoryRecord } from "../history/record.ts";
@@ -135,9 +135,11 @@ function* receive(deps: RepairDeps, source: RepairState & PeerAddress): Task<Sna
 /** The log is written before the backend, which must never be ahead of it. */
 function* install({ stored, log, files }: RepairDeps, snapshot: Snapshot, source: RepairState): Task<RepairEnd> {
   const { metadata } = snapshot;
+  assert(metadata.index >= logStartOf(stored), "the new backend leaves no gap before the log");
   const hardState = hardStateWith(stored, metadata, source.term);
   yield* wait((done) => files.setAside(done));
   if (hardState !== undefined) {
+    assert(hardState.term >= stored.hardState.term, "a repair never lowers the term");
     yield* wait((done) => log.saveSnapshot(snapshot, done));
     yield* wait((done) => log.save(hardState, [], true, done));
   }

@@ -11,7 +11,7 @@
  * The coordinator's install is the commit. A plan dies with the process that made it, so a directory that was staged
  * long ago is used only to take part in a cluster that runs.
  */
-import { idToHex, type Random, runTask, type Task, wait } from "@quorate/base";
+import { assert, idToHex, type Random, runTask, type Task, wait } from "@quorate/base";
 import { isStarted } from "@quorate/machine";
 import { waitForAll } from "../gather.ts";
 import { findCluster } from "../join/founding.ts";
@@ -55,9 +55,8 @@ export class RestoreAgreement {
   readonly #peers: readonly PeerAddress[];
   /** The peers that may hold a vote of this member under the id of its flags. As in `Founding`, it only shrinks. */
   readonly #unconfirmed: Set<PeerAddress>;
-  /** The coordinator's current attempt, and its plan once all have listed the backup. */
-  #attempt: string | undefined;
-  #plan: RestorePlan | undefined;
+  /** Only the coordinator has an attempt. It gets its plan once all have listed the backup, and then keeps it. */
+  #attempt: { readonly id: string; readonly plan?: RestorePlan } | undefined;
   /** Another attempt that finds the same point continues with this plan, and with what is staged for it. */
   #lastPlan: RestorePlan | undefined;
 
@@ -71,7 +70,7 @@ export class RestoreAgreement {
   /** Handles a GET on the peer port. Returns the body of a 200, or undefined for a 503. */
   serve(path: string): string | undefined {
     if (path !== restorePath(this.#deps.clusterId, this.#deps.id)) return undefined;
-    return formatReport({ attempt: this.#attempt, plan: this.#plan, ...this.#worker.report });
+    return formatReport({ attempt: this.#attempt?.id, plan: this.#attempt?.plan, ...this.#worker.report });
   }
 
   decide(done: (verdict: RestoreVerdict) => void): void {
@@ -146,11 +145,11 @@ export class RestoreAgreement {
   #coordinate(others: readonly EmptyPeer[]): Step {
     const problems = [this.#worker.report, ...others.map(({ report }) => report)].map(({ problem }) => problem);
     // The retention may have removed a file of the plan.
-    if (this.#plan !== undefined && problems.some((one) => one?.attempt === this.#attempt)) this.#abandonAttempt();
-    this.#attempt ??= this.#drawId();
-    return this.#plan === undefined
-      ? this.#choose(this.#attempt, others)
-      : this.#commit(this.#attempt, this.#plan, others);
+    const hasFailed = problems.some((one) => one?.attempt === this.#attempt?.id);
+    if (this.#attempt?.plan !== undefined && hasFailed) this.#attempt = undefined;
+    this.#attempt ??= { id: this.#drawId() };
+    const { id, plan } = this.#attempt;
+    return plan === undefined ? this.#choose(id, others) : this.#commit(id, plan, others);
   }
 
   /** The coordinator lists last. A backup only grows, so a member that saw more, or something else, reads another. */
@@ -164,13 +163,15 @@ export class RestoreAgreement {
     if (differing !== undefined) {
       const theirs = `${describePeer(differing.peer)} finds ${describePoint(differing.report.listing?.point)}`;
       this.#worker.fail(attempt, `finds ${describePoint(point)}, but ${theirs}; all need the same --restore-from`);
-      this.#abandonAttempt();
+      this.#attempt = undefined;
       return { waitsFor: this.#worker.status };
     }
     if (point === undefined) return "bootstrap";
-    this.#plan = this.#planFor(point);
-    this.#lastPlan = this.#plan;
-    return this.#commit(attempt, this.#plan, others);
+    assert(this.#attempt?.plan === undefined, "an attempt has one plan");
+    const plan = this.#planFor(point);
+    this.#attempt = { id: attempt, plan };
+    this.#lastPlan = plan;
+    return this.#commit(attempt, plan, others);
   }
 
   #planFor(point: BackupPoint): RestorePlan {
@@ -181,6 +182,7 @@ export class RestoreAgreement {
   #commit(attempt: string, plan: RestorePlan, others: readonly EmptyPeer[]): Step {
     const staged = this.#worker.stage(attempt, plan);
     if (staged === undefined) return { waitsFor: this.#worker.status };
+    assert(staged.planId === plan.id, "the coordinator installs only the plan that it has announced");
     const late = others.filter(({ report }) => report.staged?.planId !== plan.id);
     if (late.length > 0) return waitFor(late);
     const differing = others.find(({ report }) => report.staged?.clusterId !== idToHex(staged.clusterId));
@@ -188,11 +190,6 @@ export class RestoreAgreement {
     return {
       waitsFor: `${describePeer(differing.peer)} has restored other data; all need the same version of Quorate`,
     };
-  }
-
-  #abandonAttempt(): void {
-    this.#attempt = undefined;
-    this.#plan = undefined;
   }
 
   #drawId(): string {

@@ -1,5 +1,5 @@
 /** A member's own work on the backup: one listing or restore at a time, with a growing pause after each failure. */
-import { idToHex } from "@quorate/base";
+import { assert, idToHex } from "@quorate/base";
 import type { Runtime } from "../ports.ts";
 import { type BackupPoint, describePoint, type RestorePlan, type Staged } from "./plan.ts";
 import type { Listing, Problem, RestoreReport } from "./report.ts";
@@ -52,7 +52,7 @@ export class RestoreWorker {
     if (this.#listing?.attempt === attempt) return this.#listing;
     if (!this.#begin("is listing the backup")) return undefined;
     this.#deps.findLatest((result) => {
-      this.#doing = undefined;
+      this.#end();
       if (result.error !== undefined) return this.fail(attempt, `cannot use the backup: ${result.error}`);
       this.#listing = { attempt, point: result.value };
       this.#problem = undefined;
@@ -66,7 +66,7 @@ export class RestoreWorker {
     if (!this.#begin(`is restoring ${describePoint(plan)}`)) return undefined;
     this.#staged = undefined;
     this.#deps.stage(plan, (result) => {
-      this.#doing = undefined;
+      this.#end();
       if (result.error !== undefined) return this.fail(attempt, `cannot restore the backup: ${result.error}`);
       this.#staged = result.value;
       this.#problem = undefined;
@@ -85,5 +85,10 @@ export class RestoreWorker {
     if (this.#doing !== undefined || this.#deps.now() < this.#notBeforeMs) return false;
     this.#doing = doing;
     return true;
+  }
+
+  #end(): void {
+    assert(this.#doing !== undefined, "only work in progress ends");
+    this.#doing = undefined;
   }
 }

@@ -3,7 +3,9 @@
  * been no leader for a while. Later it closes only if it is far behind while a majority of the voters is current.
  * A member that keeps up sends no request for this. docs/adr/0015 gives the reasons.
  */
+
 import type { RaftView, ServingState } from "@quorate/api";
+import { assert } from "@quorate/base";
 import type { Confirmed, LeaderPosition } from "@quorate/host";
 import { type ClusterMember, isStarted } from "@quorate/machine";
 import { requestTimeoutMs } from "@quorate/member";
@@ -20,7 +22,7 @@ const MAX_BACKOFF_ELECTIONS = 64;
 /** After this many election timeouts of serving, earlier closings no longer count. */
 const FORGET_ELECTIONS = 600;
 /** A closed member opens after this many surveys in a row without a majority, since one may meet a lost request. */
-const MAX_MISSES = 2;
+const MAX_FAILED_SURVEYS = 2;
 
 export type ServingOptions = {
   /** The interval at which `tick` is called. */
@@ -46,31 +48,54 @@ export type ServingDeps = {
   readonly logger: Log;
 };
 
+/** The state, and what is forgotten when it changes. */
+type CurrentState = {
+  readonly state: ServingState;
+  readonly enteredAt: number;
+  /** Surveys in a row that found no serving majority. It is 0 unless the state is "behind". */
+  failedSurveys: number;
+};
+
+type StartProgress = {
+  /** The member has applied a read index and published itself. From then on it is "serving" or "behind". */
+  isOver: boolean;
+  /** For how many ticks of its start the member has had a leader. A long time without one resets it. */
+  ticksWithLeader: number;
+  /** A read index has been applied, so the member has all that was committed before it started. */
+  hasAppliedRead: boolean;
+};
+
+/** A kind of request of which at most one is in progress. */
+type Requests = {
+  /** The last request has no result yet. */
+  isPending: boolean;
+  /** The tick at which the last request was sent. It is negative before the first. */
+  sentAt: number;
+};
+
+type Reads = Requests & {
+  /** Since this tick every read index has been applied promptly. A late or failed read clears it, as closing does. */
+  promptSince: number | undefined;
+};
+
 export class ServingPolicy {
   readonly #options: ServingOptions;
   readonly #deps: ServingDeps;
   readonly #limits: LagLimits;
   readonly #meter: LagMeter;
-  #state: ServingState = "starting";
-  /** Time is counted in ticks, so a pause of this process does not count. */
+  /** The number of ticks so far. All times are in ticks, so a pause of this process does not count. */
   #now = 0;
-  #enteredAt = 0;
+  #current: CurrentState = { state: "starting", enteredAt: 0, failedSurveys: 0 };
+  readonly #start: StartProgress = { isOver: false, ticksWithLeader: 0, hasAppliedRead: false };
+  readonly #reads: Reads = { isPending: false, sentAt: -1, promptSince: undefined };
+  readonly #surveys: Requests = { isPending: false, sentAt: Number.NEGATIVE_INFINITY };
+  /** The last tick at which the member knew a leader, or 0. */
   #leaderSeenAt = 0;
-  /** For how many ticks of its start the member has had a leader. */
-  #ticksWithLeader = 0;
-  /** The start is over: the member has applied a read index and published itself. */
-  #hasStarted = false;
-  /** The member was current at some time since its start, so it knows the users and their permissions. */
+  /** The member has been "serving" at some time since its start, so it knows the users and their permissions. */
   #hasServed = false;
-  #hasAppliedRead = false;
-  #readAskedAt = -1;
-  #isReading = false;
-  /** Since when every read index has been applied promptly. */
-  #promptSince: number | undefined;
-  #isSurveying = false;
-  #surveyedAt = Number.NEGATIVE_INFINITY;
-  #misses = 0;
+  /** How long the member must keep up before it opens, and serve before it closes. It is 0 until lag first closes it. */
   #backoffTicks = 0;
+  /** The member is shutting down, and the state no longer changes. */
   #isStopped = false;
 
   constructor(options: ServingOptions, deps: ServingDeps) {
@@ -82,12 +107,12 @@ export class ServingPolicy {
   }
 
   get state(): ServingState {
-    return this.#state;
+    return this.#current.state;
   }
 
   /** Whether the member serves keys. */
   get isOpen(): boolean {
-    return this.#state === "serving" || this.#state === "leaderless";
+    return this.state === "serving" || this.state === "leaderless";
   }
 
   /** Whether the member serves no keys because it lacks data, and not because its disk is full. */
@@ -97,14 +122,14 @@ export class ServingPolicy {
 
   /** A member that has closed because it lags still keeps its clients' leases alive. */
   get forwardsRenewals(): boolean {
-    return this.#state === "behind" && this.#hasServed && !this.#deps.isAway();
+    return this.state === "behind" && this.#hasServed && !this.#deps.isAway();
   }
 
   /** A member is unavailable while it asks whether it may close, so two members never count on each other. */
   get report(): ServingReport {
     const { lag } = this.#meter;
-    const isLeaving = this.#isStopped || this.#isSurveying || lag === "far";
-    if (this.#state !== "serving" || this.#isLeaderless || isLeaving) return "unavailable";
+    const isLeaving = this.#isStopped || this.#surveys.isPending || lag === "far";
+    if (this.state !== "serving" || this.#isLeaderless || isLeaving) return "unavailable";
     return lag === "none" ? "current" : "lagging";
   }
 
@@ -115,22 +140,22 @@ export class ServingPolicy {
     if (this.#hasLeader) this.#leaderSeenAt = this.#now;
     this.#meter.tick(member.raft, leaderPosition);
     if (isAway()) this.#stayAway();
-    else if (!this.#hasStarted) this.#tickStart();
-    else if (this.#state === "behind") this.#tickBehind();
+    else if (!this.#start.isOver) this.#tickStart();
+    else if (this.state === "behind") this.#tickBehind();
     else if (this.#wantsToClose) this.#survey(["current"], (hasMajority) => hasMajority && this.#close());
   }
 
   /** Call it after each step of the member. It ends the start without waiting for a tick. */
   afterStep(): void {
-    if (this.#hasStarted || this.#isStopped || !this.#hasLeader || this.#deps.isAway()) return;
+    if (this.#start.isOver || this.#isStopped || !this.#hasLeader || this.#deps.isAway()) return;
     const { isPublished, isLeader } = this.#deps.member.raft;
-    const isCurrent = this.#promptSince !== undefined || isLeader;
+    const isCurrent = this.#reads.promptSince !== undefined || isLeader;
     this.#leaderSeenAt = this.#now;
-    if (this.#state === "leaderless") this.#enter("waiting", "waiting for a read index from the leader");
-    if (!this.#hasAppliedRead || !isCurrent) this.#read();
-    if (!this.#hasAppliedRead || !isPublished) return;
+    if (this.state === "leaderless") this.#enter("waiting", "waiting for a read index from the leader");
+    if (!this.#start.hasAppliedRead || !isCurrent) this.#read();
+    if (!this.#start.hasAppliedRead || !isPublished) return;
     // A member that applies its reads late is from now on treated like one that has fallen behind.
-    this.#hasStarted = isCurrent || this.#state === "behind";
+    this.#start.isOver = isCurrent || this.state === "behind";
     if (isCurrent) this.#enter("serving", "caught up with the leader; serving clients");
   }
 
@@ -156,16 +181,16 @@ export class ServingPolicy {
 
   get #wantsToClose(): boolean {
     const isFollower = this.#hasLeader && !this.#deps.member.raft.isLeader;
-    return this.#meter.lag === "far" && isFollower && this.#now - this.#enteredAt >= this.#backoffTicks;
+    return this.#meter.lag === "far" && isFollower && this.#now - this.#current.enteredAt >= this.#backoffTicks;
   }
 
   #tickStart(): void {
     const { isLeader, appliedIndex, commitIndex } = this.#deps.member.raft;
     if (this.#hasLeader) {
-      const takesLong = ++this.#ticksWithLeader >= this.#limits.farTicks || this.#meter.lag === "far";
+      const takesLong = ++this.#start.ticksWithLeader >= this.#limits.farTicks || this.#meter.lag === "far";
       if (takesLong && !isLeader) this.#enter("behind", "catching up with the leader; refusing clients until then");
     } else if (this.#isLeaderless && appliedIndex >= commitIndex) {
-      this.#ticksWithLeader = 0;
+      this.#start.ticksWithLeader = 0;
       if (this.#hasEverCaughtUp)
         this.#enter("leaderless", "there is no leader; accepting clients, although the data may be old");
       else this.#enter("waiting", "there is no leader, and this member has never caught up; serving no keys");
@@ -173,67 +198,71 @@ export class ServingPolicy {
   }
 
   #tickBehind(): void {
-    const isCalm = this.#promptSince !== undefined && this.#now - this.#promptSince >= this.#backoffTicks;
-    if (isCalm || this.#deps.member.raft.isLeader) return this.#enter("serving", "caught up; serving clients again");
+    const { promptSince } = this.#reads;
+    const hasKeptUp = promptSince !== undefined && this.#now - promptSince >= this.#backoffTicks;
+    if (hasKeptUp || this.#deps.member.raft.isLeader) return this.#enter("serving", "caught up; serving clients again");
     this.#read();
     this.#survey(["current", "lagging"], (hasMajority) => {
-      this.#misses = hasMajority ? 0 : this.#misses + 1;
-      if (this.#misses >= MAX_MISSES && !this.#deps.isAway())
+      assert(this.state === "behind", "failed surveys count only while the member is behind");
+      this.#current.failedSurveys = hasMajority ? 0 : this.#current.failedSurveys + 1;
+      if (this.#current.failedSurveys >= MAX_FAILED_SURVEYS && !this.#deps.isAway())
         this.#enter("serving", "too few other voters are current; serving clients again");
     });
   }
 
   #stayAway(): void {
-    this.#promptSince = undefined;
+    this.#reads.promptSince = undefined;
     this.#enter("behind", "refusing clients until the disk has space and this member has caught up");
   }
 
   #close(): void {
+    assert(this.state === "serving", "only a serving member closes because of lag");
     if (!this.#wantsToClose) return;
     const { electionTicks } = this.#options;
-    const isFirst = this.#backoffTicks === 0 || this.#now - this.#enteredAt >= FORGET_ELECTIONS * electionTicks;
+    const isFirst = this.#backoffTicks === 0 || this.#now - this.#current.enteredAt >= FORGET_ELECTIONS * electionTicks;
     const doubled = Math.min(2 * this.#backoffTicks, MAX_BACKOFF_ELECTIONS * electionTicks);
     this.#backoffTicks = isFirst ? electionTicks : doubled;
-    this.#promptSince = undefined;
+    this.#reads.promptSince = undefined;
     this.#enter("behind", "far behind the leader; sending clients to the other members");
   }
 
   /** Asks for a read index, at most once in a tick, and notes whether it is applied promptly. */
   #read(): void {
     // The round trips of a distant member are no lag.
-    const isLate = (): boolean => this.#now - this.#readAskedAt > this.#limits.nearTicks && this.#meter.lag !== "none";
-    if (isLate()) this.#promptSince = undefined;
-    if (this.#isReading || this.#readAskedAt === this.#now || !this.#hasLeader) return;
-    this.#isReading = true;
-    this.#readAskedAt = this.#now;
+    const isLate = (): boolean => this.#now - this.#reads.sentAt > this.#limits.nearTicks && this.#meter.lag !== "none";
+    if (isLate()) this.#reads.promptSince = undefined;
+    if (this.#reads.isPending || this.#reads.sentAt === this.#now || !this.#hasLeader) return;
+    this.#reads.isPending = true;
+    this.#reads.sentAt = this.#now;
     this.#deps.member.confirmRead((failure) => {
-      this.#isReading = false;
-      this.#hasAppliedRead ||= failure === undefined;
-      this.#promptSince = failure !== undefined || isLate() ? undefined : (this.#promptSince ?? this.#now);
+      this.#reads.isPending = false;
+      this.#start.hasAppliedRead ||= failure === undefined;
+      this.#reads.promptSince = failure !== undefined || isLate() ? undefined : (this.#reads.promptSince ?? this.#now);
     });
   }
 
   /** Asks the other voters, at most once in an election timeout. The result is dropped if the state has changed. */
   #survey(accepted: readonly ServingReport[], done: (hasMajority: boolean) => void): void {
-    if (this.#isSurveying || this.#now - this.#surveyedAt < this.#options.electionTicks) return;
+    if (this.#surveys.isPending || this.#now - this.#surveys.sentAt < this.#options.electionTicks) return;
     const { member, requestStatus } = this.#deps;
-    const state = this.#state;
-    this.#isSurveying = true;
-    this.#surveyedAt = this.#now;
+    const state = this.state;
+    this.#surveys.isPending = true;
+    this.#surveys.sentAt = this.#now;
     const { voters } = member.raft.confState;
     askMajority({ memberId: member.memberId, voters, accepted, requestStatus }, (hasMajority) => {
-      this.#isSurveying = false;
-      if (this.#state === state && !this.#isStopped) done(hasMajority);
+      assert(this.#surveys.isPending, "a survey has one result");
+      this.#surveys.isPending = false;
+      if (this.state === state && !this.#isStopped) done(hasMajority);
     });
   }
 
   #enter(state: ServingState, why: string): void {
-    if (state === this.#state) return;
+    if (state === this.state) return;
+    assert(!this.#start.isOver || state === "serving" || state === "behind", "a started member is serving or behind");
+    assert(state !== "serving" || this.#start.hasAppliedRead, "a member applies a read index before it is serving");
     const { logger, member, onChange } = this.#deps;
-    this.#state = state;
+    this.#current = { state, enteredAt: this.#now, failedSurveys: 0 };
     this.#hasServed ||= state === "serving";
-    this.#enteredAt = this.#now;
-    this.#misses = 0;
     logger[state === "serving" ? "info" : "warn"](why, { "applied-index": member.raft.appliedIndex });
     onChange(state);
   }

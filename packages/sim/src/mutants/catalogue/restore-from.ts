@@ -43,7 +43,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
     bug: "The coordinator kept a plan whose snapshot the retention had removed.",
     expects: "C32 restore stalls",
     module: "control/dist/restore/agreement.js",
-    find: "problems.some((one) => one?.attempt === this.#attempt)",
+    find: "problems.some((one) => one?.attempt === this.#attempt?.id)",
     replace: "false",
     hint,
     firstSeed: 25,

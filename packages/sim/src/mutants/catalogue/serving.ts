@@ -17,7 +17,7 @@ export const SERVING_MUTANTS: readonly Mutant[] = [
     bug: "A member that had started without a leader continued to serve old data when one appeared.",
     expects: "C33 old data",
     module: POLICY,
-    find: 'if (this.#state === "leaderless")',
+    find: 'if (this.state === "leaderless")',
     replace: "if (false)",
   },
   {
