@@ -35,9 +35,13 @@ export class Controller {
   readonly #peers: PeerMemory;
   readonly #timers: ControllerDeps["timers"];
   readonly #cluster: ControllerDeps["cluster"];
+  /** At the last tick, this member or another voter had exhausted its memory. */
   #isMemoryLow = false;
+  /** The applied index at the last regular sample of the memory, or -1 before the first. */
   #sampledIndex = -1;
+  /** Ticks that have skipped their sample since then. It stays below `IDLE_SAMPLE_TICKS`. */
   #idleTicks = 0;
+  /** Cancels the timer. It is undefined before `start`. */
   #cancel: Cancel | undefined;
 
   constructor({ guardsMemory, autoDefrag }: ControllerOptions, deps: ControllerDeps) {

@@ -1,6 +1,11 @@
 /**
- * Decides whether defragmenting the backend is worthwhile: much of the file is free, and writes are not about to reuse
- * that space.
+ * Decides whether defragmenting the backend is worthwhile. A compaction frees pages but does not shrink the file. A
+ * threshold on the free space alone would copy the database after every compaction, although steady writes are about to
+ * reuse those pages.
+ *
+ * So once enough is free, the policy observes how fast the used size grows. A defragmentation is due only if, at that
+ * rate, enough will still be free at the end of `horizonMs`. While writes are refused for lack of space, less is enough
+ * and the rate is ignored.
  */
 import type { BackendSize } from "./ports.ts";
 
@@ -41,8 +46,11 @@ export class DefragPolicy {
   readonly #options: DefragOptions;
   /** Much of the file has been free without interruption since this sample. */
   #baseline: TimedSize | undefined;
+  /** The sizes right after the last successful defragmentation. */
   #lastResult: TimedSize | undefined;
+  /** Failed defragmentations since the last successful one. */
   #failures = 0;
+  /** The end of the pause after the last failure. Nothing is due before it. */
   #notBeforeMs = 0;
 
   constructor(options: DefragOptions) {

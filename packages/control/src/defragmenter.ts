@@ -1,10 +1,19 @@
 /**
- * Runs this member's defragmentations, and starts automatic ones on one voter at a time.
+ * Runs this member's defragmentations, and starts automatic ones on one voter at a time. A defragmentation slows its
+ * member down. All members have the same data, so if each decided alone, all would start together and delay the quorum.
  *
- * A member first shows a claim in its status, then reads the status of every other voter, and starts only if none
- * shows a claim. Of two voters, the one that claims later always sees the other's claim. This needs neither a
- * coordinator nor a clock, and a claim ends with its process. A voter that does not respond may be defragmenting, so
- * it blocks the others. Nobody waits for a learner, because a slow one delays no quorum.
+ * A member first shows a claim in its status, then reads the status of every other voter, and starts only if none shows
+ * a claim. Of two voters, the one that claims later always sees the other's claim. This needs neither a coordinator nor
+ * a clock, and a claim ends with its process. A voter that does not respond may be defragmenting, so it blocks the
+ * others. Nobody waits for a learner, because a slow one delays no quorum.
+ *
+ *     from      to        when
+ *     idle      claiming  A defragmentation is due, and the disk has space for a copy.
+ *     claiming  idle      There is no leader, a voter is silent or has a claim, or it is no longer due.
+ *     claiming  running   Every other voter has responded without a claim.
+ *     running   idle      The defragmentation has succeeded or failed.
+ *
+ * An operator's defragmentation asks no peer and leaves the state alone, but shows a claim while it runs.
  */
 import { assert, idToHex, messageOf } from "@quorate/base";
 import { type DefragOptions, DefragPolicy } from "./defrag-policy.ts";
@@ -24,12 +33,17 @@ export class Defragmenter {
   /** Notified when an automatic run has succeeded. */
   onDefragmented: (() => void) | undefined = undefined;
   readonly #deps: DefragmenterDeps;
+  /** Says when a run is due. It is undefined if automatic runs are off, and after `stop`. */
   #policy: DefragPolicy | undefined;
+  /** The state of the automatic run. Peers see a claim in every state but "idle". */
   #state: "idle" | "claiming" | "running" = "idle";
+  /** After a postponement, no claim is made before this time. */
   #retryAtMs = 0;
+  /** The reason of the last postponement since the last run, so that it is not logged twice in a row. */
   #loggedObstacle: string | undefined;
+  /** Operators' defragmentations in progress. It is 0 while the state is "running". */
   #manualRuns = 0;
-  /** Manual requests that wait for the automatic run; at most one for each Defragment call. */
+  /** Operators' requests that wait for the automatic run. It is empty unless the state is "running". */
   readonly #waiting: (() => void)[] = [];
 
   /** @param options undefined turns automatic defragmentation off. */

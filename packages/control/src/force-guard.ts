@@ -1,6 +1,13 @@
 /**
- * Decides whether --force-new-cluster may proceed. It is for a lost quorum; anywhere else it evicts healthy members or
- * splits the cluster. The check only reads: the member's log, and /members of its peers, which etcd serves too.
+ * Decides whether --force-new-cluster may proceed. The flag is for a lost quorum; anywhere else it evicts healthy
+ * members or splits the cluster. Its presence does not prove that an operator wants this, because it is easily left in
+ * a unit file. So the start is refused in two cases:
+ *
+ * - A majority of the voters, counting this member, responds. The member asks the peers in its log, and then the
+ *   members that those list.
+ * - The previous start had the flag too, and voters have been added since it took effect.
+ *
+ * The check only reads: the member's log, and /members of its peers, which etcd serves too.
  */
 import { idFromHex, idToHex, StartError } from "@quorate/base";
 import { type ClusterMember, newMember, parseMembers } from "@quorate/machine";

@@ -1,7 +1,11 @@
 /**
- * Keeps several members that all have --force-new-cluster from becoming several clusters. A member first shows a claim
- * on its peer port, and continues only if no peer shows a claim or already runs a forced cluster. Of two members that
- * reach each other, the one that claims later sees the other. Both may be refused.
+ * Keeps several members that all have --force-new-cluster from becoming several clusters, as would happen if the flag
+ * is put into a shared manifest. Looking for running peers is not enough, because members that start together do not
+ * serve yet.
+ *
+ * So a member first shows a claim on its peer port (the caller does that), and continues only if it finds no rival: a
+ * peer that shows a claim or already runs a forced cluster. Of two members that reach each other, the one that claims
+ * later sees the other. Both may be refused.
  *
  *     GET /quorate/forcing/CLUSTER/MEMBER   200 while that member is starting with the flag
  */
@@ -65,6 +69,7 @@ function* findForced({ label, members, get }: RivalSearch): Task<StartError | un
   return rival && refusal(rival, `has already forced a new cluster. ${advice}`);
 }
 
+/** Whether the peer runs a cluster that was forced from this one, and that this member is not already part of. */
 function hasForced(own: HistoryLabel, { report }: HistoryReply): boolean {
   if (typeof report !== "object" || report.label.clusterId !== own.clusterId) return false;
   const { history } = report.label;

@@ -1,6 +1,9 @@
 /**
  * Transfers leadership before a member stops, so that clients do not wait for an election and no proposal is lost.
  * Proposals that arrive during the transfer are held by the member.
+ *
+ * Stopping right after the transfer would still lose the proposals that peers forward until they learn of the new
+ * leader. So the member stays until a heartbeat interval has passed without one.
  */
 import { idToHex, type Timers } from "@quorate/base";
 import type { Runtime } from "./ports.ts";

@@ -1,6 +1,13 @@
 /**
- * The level of one kind of memory. A sample includes garbage, so it is an upper bound: any sample may lower the level,
- * but only one taken after a full collection may raise it.
+ * Decides the level of one kind of memory, so that a member refuses new data before it runs out. Comparing each sample
+ * with a threshold would refuse writes because of garbage. A sample is only an upper bound: any sample may lower the
+ * level, but only one taken after a full collection may raise it.
+ *
+ *     level      is entered when                   is left for a lower one when
+ *     high       the usage reaches its threshold   the usage is `HYSTERESIS` below that
+ *     exhausted  the usage reaches its threshold   the same, or the data has shrunk, or freeing it needs a write
+ *
+ * Otherwise the level is "ok", as it always is while the data takes only a small part of the memory.
  */
 import { assert } from "@quorate/base";
 import { MEMORY_LEVELS, type MemoryLevel } from "./member-status.ts";
@@ -29,9 +36,11 @@ const MAX_CREDIT = 0.05;
 
 export class MemoryBudget {
   readonly #thresholds: Thresholds;
+  /** The current level. Only `measure` raises it. */
   #level: MemoryLevel = "ok";
   /** The usage after the last collection, or when the level last fell. */
   #measured: MemoryUsage | undefined;
+  /** With at most this much data the level is not "exhausted". It is 0 until the first refusal under this limit. */
   #shrunkBytes = 0;
   /** Nothing is refused while the data stays in this range. It falls below it when the tombstones are freed. */
   #credit: { readonly fromBytes: number; readonly toBytes: number } | undefined;

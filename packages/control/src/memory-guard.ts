@@ -1,6 +1,7 @@
 /**
- * Watches this member's memory: samples it, decides when a full collection is worth its pause, and logs changes of the
- * level.
+ * Watches this member's memory, so that it can refuse new data instead of being killed. Only a full garbage collection
+ * shows how much is really in use, but it pauses the member. So the guard takes cheap samples, and collects only if a
+ * sample suggests a higher level, or now and then while writes are refused. It logs changes of the level.
  */
 import type { MemoryLevel } from "./member-status.ts";
 import { MemoryBudget, rank } from "./memory-budget.ts";
@@ -31,6 +32,7 @@ export class MemoryGuard {
    * background.
    */
   #collected: MemorySample | undefined;
+  /** While the memory is exhausted, the next collection waits until this time. */
   #recheckAtMs = 0;
 
   constructor(memory: MemoryPort, runtime: GuardRuntime) {

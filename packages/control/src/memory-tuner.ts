@@ -2,6 +2,11 @@
  * Makes a process's memory follow its load. V8 and the C allocator keep whatever a burst once needed, and under any
  * steady load V8 grows its young generation to the maximum. So they may grow only at a peak. At other times garbage is
  * collected and free pages are returned, each when enough has gathered to be worth it.
+ *
+ *     from      to        when
+ *     (start)   peak      The tuner is created.
+ *     peak      ordinary  `CALM_MS` have passed since the process was last busy for `PEAK_TICKS` in a row.
+ *     ordinary  peak      The process has been busy for `PEAK_TICKS` in a row.
  */
 
 export type Pace = "peak" | "ordinary";
@@ -48,17 +53,27 @@ const RELEASE_MS = 60_000;
 
 export class MemoryTuner {
   readonly #memory: TunedMemory;
+  /** The pace that the runtime was last given. It is undefined only during construction. */
   #pace: Pace | undefined;
+  /** The clock and the CPU time at the last tick. */
   #last: { readonly nowMs: number; readonly cpuMs: number };
+  /** Ticks in a row in which the process used at least `BUSY_SHARE` of a core. */
   #busyTicks = 0;
+  /** When the peak ends, unless the process is busy again. */
   #calmAtMs = 0;
+  /** The memory is not examined again before this time. */
   #checkAtMs = 0;
+  /** When free pages are released even without growth. A collection sets it to 0. */
   #releaseAtMs = 0;
-  /** The least sizes since the last collection and the last release. Infinity right after them; 0 after a peak. */
+  /**
+   * The smallest heap since the last collection. It is infinite right after one, and 0 after a peak, which forces one.
+   */
   #leastHeapBytes = 0;
+  /** The least resident size since free pages were last released. It is infinite right after that. */
   #leastResidentBytes = 0;
   /** The least resident size since a still heap was shrunk. A size from the middle of a burst would be too high. */
   #restingBytes = 0;
+  /** The last time that the heap had changed by `STILL_BYTES`, and its size then. */
   #heapMoved: { readonly toBytes: number; readonly atMs: number };
 
   constructor(memory: TunedMemory, nowMs: number) {

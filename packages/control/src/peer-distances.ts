@@ -33,8 +33,11 @@ export type PeerDistancesDeps = {
 export class PeerDistances {
   readonly #deps: PeerDistancesDeps;
   readonly #leastMs: number;
+  /** The round trip of a URL that has no measurement. It is at most `MAX_MEASURED_MS`. */
   #assumedMs = 0;
+  /** The round trip of each URL, at most `MAX_MEASURED_MS`. The map is emptied when it reaches `MAX_URLS`. */
   readonly #measuredMs = new Map<string, number>();
+  /** The URLs with a measurement in progress. Each has at most one. */
   readonly #measuring = new Set<string>();
 
   constructor(electionMs: number, deps: PeerDistancesDeps) {

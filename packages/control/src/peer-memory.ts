@@ -17,16 +17,22 @@ const UNSUPPORTED_POLL_MS = 10_000;
 const EXPIRY_MS = 15_000;
 
 type PeerState = {
+  /**
+   * The level that the peer last reported. It is "ok" before the first report, and once a silent peer's has expired.
+   */
   level: MemoryLevel;
+  /** When the peer last reported its level. */
   respondedAtMs: number;
+  /** The earliest time of the next poll. It is infinite while a request is open, so there is only one. */
   pollAtMs: number;
-  /** This member's applied index at the last poll. */
+  /** This member's applied index at the last poll, or -1 before the first. */
   polledIndex: number;
 };
 
 export class PeerMemory {
   readonly #cluster: ClusterPort;
   readonly #runtime: Runtime;
+  /** Has one entry for each other voter, as of the last tick. */
   #voters = new Map<bigint, PeerState>();
 
   constructor(cluster: ClusterPort, runtime: Runtime) {

@@ -1,4 +1,9 @@
-/** Counts the failures of one task, and decides when it is repeated and what is logged. Times are monotonic. */
+/**
+ * Counts the failures of one task of a backup, and decides when it is repeated and what is logged. A task can do some
+ * work and fail again at once, so resetting the back-off at each success would flood the cluster and the log. A
+ * sequence of failures therefore ends only if the task has worked and `RECOVERY_MS` have passed since the last one.
+ * Times are monotonic.
+ */
 import { messageOf } from "@quorate/base";
 import { NEVER } from "./clock.ts";
 
@@ -16,16 +21,27 @@ export class StallError extends Error {}
 
 export class TaskFailures {
   readonly #maxRetryMs: number;
+  /** All failures so far. It is never reset. */
   #total = 0;
+  /** The failures of the current sequence. Each doubles the pause before the next attempt. */
   #inSequence = 0;
+  /** Failures with a `StallError` since the task last worked. */
   #stalls = 0;
+  /** The task has worked at least once. */
   #hasWorked = false;
+  /** The task has failed, and has not worked since. */
   #isFailing = false;
+  /** The time of the last failure. */
   #failedMs = NEVER;
+  /** When the current interval of `REPORT_INTERVAL_MS` began. */
   #reportedMs = NEVER;
+  /** The causes that were logged in that interval. There are at most `MAX_CAUSES`. */
   readonly #reportedCauses = new Set<string>();
+  /** A failure has been logged since the task last worked. It implies `#isFailing`. */
   #isReported = false;
+  /** The time of the last interruption. */
   #interruptedMs = NEVER;
+  /** The task was interrupted, and has not worked since. */
   #isInterrupted = false;
 
   constructor(maxRetryMs: number) {

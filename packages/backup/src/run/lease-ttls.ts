@@ -1,6 +1,9 @@
 /**
  * Finds the granted TTLs of leases. Events have only a lease's id, and a restore must grant the lease again. A put is
  * left without a TTL only if the cluster has said that its lease has ended.
+ *
+ * A lookup for each put would repeat the cluster's write load, and a late one may find the lease gone. So a lookup
+ * starts when the change arrives, and later puts with the same lease share it.
  */
 import { crc32c } from "@quorate/base";
 import type { Change, ChangeEvent } from "../folder/block.ts";
@@ -20,16 +23,20 @@ const MAX_CACHED = 100_000;
 
 export class LeaseTtls {
   readonly #grantedTtl: GrantedTtl;
+  /** The lookup of each lease. There are at most `MAX_CACHED`. */
   readonly #cached = new Map<bigint, Lookup>();
   /**
    * A client may grant an id again with another TTL, but the revocation deletes the keys first. So a lease stays cached
    * only while one key, given by its checksum, is known to be attached to it.
    */
   readonly #leaseOfKey = new Map<number, bigint>();
+  /** The lookup for each requested put with a lease. It outlasts the lease's entry in `#cached`. */
   readonly #ofEvent = new WeakMap<ChangeEvent, Lookup>();
   /** The last lookup of each of `MAX_IN_FLIGHT` sequences. */
   readonly #lanes: Lookup[] = [];
+  /** The number of lookups so far, which selects the next one's sequence in `#lanes`. */
   #started = 0;
+  /** The first failure. All lookups that have not been sent by then end with it. */
   #error: Error | undefined;
 
   constructor(grantedTtl: GrantedTtl) {

@@ -1,6 +1,10 @@
 /**
- * Decides which marks go into the log, and when. A mark waits until the log has its revision: otherwise it could name
- * a revision that a restored cluster later uses for another change.
+ * Decides which marks go into the change log, and when. A mark says that the cluster was at a revision at a certain
+ * time, which a restore by time needs.
+ *
+ * Writing each mark at once would be wrong: it could name a revision that is never saved, and that a restored cluster
+ * later uses for another change. So a mark waits until the log has its revision. Of the marks of an idle cluster, only
+ * the first, the last and one in each `IDLE_INTERVAL_MS` are written.
  */
 import { assert } from "@quorate/base";
 import type { Mark } from "../folder/block.ts";
@@ -14,9 +18,11 @@ export const IDLE_INTERVAL_MS = 5_000;
 export type DueMarks<M> = { readonly marks: readonly Mark[]; readonly newest: M | undefined };
 
 export class MarkQueue<M extends Mark = Mark> {
+  /** The marks that `take` has not reached yet, oldest first. There are at most `MAX_WAITING`. */
   readonly #waiting: M[] = [];
+  /** The last mark that `take` has returned for writing. */
   #written: Mark | undefined;
-  /** The latest mark that was left out. It is written after all if the next one has another revision. */
+  /** The latest mark that was left out. It has the revision of `#written`, and is written when the revision changes. */
   #skipped: Mark | undefined;
 
   add(mark: M): void {

@@ -1,4 +1,11 @@
-/** Decides which files the retention removes. A wrong clock may delay that, and cannot go below the floor. */
+/**
+ * Decides which files the retention removes. Removing all files above a certain age would fail twice: a restore needs
+ * the last snapshot before its time, and an outage or a jump of the clock would make every file look old.
+ *
+ * So the base, the oldest snapshot that stays, is the earlier of two: the last one before the retention window, and the
+ * floor, which is found from the distances between snapshots without the current time. Only files that no restore from
+ * the base on needs are removed.
+ */
 import type { Catalog } from "../folder/catalog.ts";
 import type { Segment, Snapshot } from "../folder/names.ts";
 

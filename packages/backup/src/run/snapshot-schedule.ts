@@ -1,4 +1,12 @@
-/** Decides when a snapshot is due, and which time its name gets. */
+/**
+ * Decides when a snapshot is due, and which time its name gets. A fixed interval is not enough, because the change log
+ * can have gaps and does not contain users and roles. The first of these reasons that applies is given:
+ *
+ *     missing   The end of the log cannot be restored, or the last snapshot's file is gone.
+ *     interval  The interval has passed on the monotonic clock.
+ *     clock     The wall clock was set back to well before the last snapshot.
+ *     auth      Users or roles have changed. These snapshots have a rate limit.
+ */
 import type { Snapshot } from "../folder/names.ts";
 import type { AuthState } from "../folder/summary.ts";
 import { type Instant, monotonicOf, NEVER } from "./clock.ts";
@@ -24,12 +32,17 @@ const CLOCK_STEP_MS = 60_000;
 
 export class SnapshotSchedule {
   readonly #intervalMs: number;
+  /** The file name of the last snapshot. It is undefined while there is none. */
   #lastName: string | undefined;
+  /** When the last snapshot was taken. */
   #last: Instant;
   /** What the last snapshot holds, and what the cluster reported before it: members of etcd may count differently. */
   #savedAuth: readonly (AuthState | undefined)[];
+  /** The last monotonic time at which the saved users and roles are known to have been the cluster's. */
   #authSavedMs: number;
+  /** The cluster's last reported auth state. It is settled if the report before it was the same. */
   #observed: { readonly auth: AuthState; readonly sentMs: number; readonly isSettled: boolean } | undefined;
+  /** When the last saved snapshot with the reason "auth" became due. */
   #authSnapshotMs = NEVER;
   /** When the whole of `AUTH_BURST` is available again. */
   #authRefilledMs = NEVER;

@@ -1,12 +1,23 @@
 /**
- * Decides which of the histories at a backup's location is the current one. A history records which ones it has
- * replaced, and when their clusters had last answered. One whose cluster answers after that is current again, and the
- * location is then in doubt. See docs/adr/0012.
+ * Decides which history at a backup's location a restore uses. A history is the snapshots and the change log that a
+ * writer (`quorate backup run`) has saved from one cluster. A restored cluster begins another one beside it.
+ *
+ * Taking the newest history would be wrong: it may come from a drill, a copy that was restored as a test while the
+ * original kept running. Only the original's log tells a drill from a recovery, because the log of a running cluster
+ * grows even while it is idle. So each new history has a lineage, which names the histories that it replaces and
+ * records where their logs ended.
+ *
+ *     a history is  if
+ *     dismissed     an operator has ended it with --take-over. This is final.
+ *     replaced      a lineage names it and its log has not grown since, or a later history has no lineage.
+ *     current       it has data, and is neither of these. A replaced history whose log grows is current again.
+ *
+ * If several histories are current, the location is in doubt, and an operator must choose. See docs/adr/0012.
  */
 import { idFromHex, idToHex } from "@quorate/base";
 import { fieldsOf, wholeOf } from "../repair/json-fields.ts";
 
-/** Says how far the log of a history had come when somebody listed it. */
+/** Says where the log of a history ended when it was listed. The field names are stored in JSON and sent to peers. */
 export type LogObservation = {
   readonly history: string;
   /** When its cluster had last answered its writer, by the writer's clock. */
@@ -15,6 +26,7 @@ export type LogObservation = {
   readonly seenMs: number;
 };
 
+/** The record, in a lineage, of a history and of the end of its log at the time when it was replaced. */
 export type ReplacedHistory = LogObservation & {
   readonly historyId: bigint | undefined;
   /** An operator has ended the history with --take-over, so it never becomes current again. */
@@ -37,7 +49,7 @@ export type SavedHistory = {
   readonly peerUrls?: readonly string[] | undefined;
   /** A first history has none, nor has one that 0.2.0 began. Such a history replaces all before it. */
   readonly lineage?: Lineage | undefined;
-  /** The record of its cluster is lost. */
+  /** The file that says which cluster the history belongs to is lost, and its lineage with it. */
   readonly isAnonymous?: boolean | undefined;
   /** Gives the oldest revision that can be restored, if there is one. */
   readonly firstRevision: number | undefined;
@@ -78,6 +90,7 @@ export function currentHistories<H extends SavedHistory>(histories: readonly H[]
   return notReplaced(histories.filter(({ lastRevision }) => lastRevision > 0));
 }
 
+/** Tells the writer of the history `own` whether others are current too. Its own counts even while it has no data. */
 export function standingOf(own: string, histories: readonly SavedHistory[]): Standing {
   const counted = histories.filter(({ history, lastRevision }) => lastRevision > 0 || history === own);
   if (isDismissed(own, histories) || isReplacedImplicitly(own, counted)) return "ended";

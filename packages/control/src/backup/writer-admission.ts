@@ -1,6 +1,22 @@
 /**
- * Decides what a backup's writer may do with the cluster at its endpoints, before it takes a lock. A recovery uses the
- * current history, so a fork, a stranger or a cluster that has lost its data must not begin one. See docs/adr/0012.
+ * Decides whether a backup's writer may save the cluster at its endpoints, and into which history. A history is the
+ * snapshots and the change log of one cluster. A recovery restores the current history (lineage.ts), so a test copy, an
+ * unrelated cluster or one that has lost its data must not replace it.
+ *
+ * Comparing IDs is not enough: a copy that was restored for a drill can have the same flags, URLs and cluster ID as one
+ * that was restored after a disaster. They differ only in whether the original still runs. So a restored cluster
+ * remembers its source, which is where the original's log ended at the time of the restore, and the writer checks
+ * whether that log has grown since. For a copy without a source, it uses its own first observation of the log.
+ *
+ *     verdict    the cluster
+ *     continue   has the IDs of a history, and as far as is known its data.
+ *     begin      gets a new history: its original is silent or unknown, its own has ended, or --take-over says so.
+ *     fork       is refused: it is a copy, and its original has run since.
+ *     dismissed  is refused: --take-over has given the location to another cluster.
+ *     unrelated  is refused: nothing connects it with any history here.
+ *     empty      is refused: it has started again without its data.
+ *
+ * The writer asks before it takes the history's lock, and again afterwards. See docs/adr/0012.
  */
 import {
   currentHistories,
@@ -61,11 +77,13 @@ type Situation = {
 /** Holds what one writer process has learned about the cluster at its endpoints. */
 export class WriterAdmission {
   readonly #options: WriterAdmissionOptions;
+  /** The cluster at the last call of `judge`. If its IDs change, all findings except `#followed` are reset. */
   #cluster: ObservedCluster | undefined;
   /** The cluster has the IDs of these histories, but not their data. */
   readonly #diverged = new Set<string>();
-  /** Stands in for the source of a copy that has none. */
+  /** Where the original's log ended when this process first saw a copy that has no source. */
   #firstObservation: LogObservation | undefined;
+  /** The history to which this process has last saved changes. Its cluster was at these endpoints then. */
   #followed: string | undefined;
   /** The cluster was refused as empty. Its writes will raise its revision, but that does not bring its data back. */
   #wasEmpty = false;
@@ -106,7 +124,7 @@ export class WriterAdmission {
     return verdict.kind === "fork" && own !== undefined ? resume(own, situation) : verdict;
   }
 
-  /** @param withSameIds The newest history with the cluster's IDs, which the cluster does not continue. */
+  /** Judges a cluster that does not continue `withSameIds`, the newest history with its IDs, or has no such history. */
   #judgeWithoutHistory(withSameIds: SavedHistory | undefined, situation: Situation): WriterVerdict {
     const { cluster, histories } = situation;
     const { historyId, source } = cluster;
@@ -143,11 +161,13 @@ export class WriterAdmission {
     return this.#judgeByWatching(original, situation);
   }
 
+  /** Judges a copy of unknown age. It is a fork if the original's log grows from now on. */
   #judgeByWatching(original: SavedHistory, situation: Situation): WriterVerdict {
     this.#firstObservation ??= observeLog(original, situation.nowMs);
     return this.#judgeCopy(this.#firstObservation, situation);
   }
 
+  /** A copy replaces its original, unless the original's log has grown since `source` was observed. */
   #judgeCopy(source: LogObservation, { histories, nowMs }: Situation): WriterVerdict {
     const name = source.history;
     if (isDismissed(name, histories)) return { kind: "dismissed" };
@@ -171,6 +191,7 @@ export function beginAfter(parent: SavedHistory, nowMs: number): Extract<WriterV
   return { kind: "begin", lineage: { parent: parent.history, replaced }, awaits: parent.history };
 }
 
+/** Continues the cluster's own history, or begins a successor if that history cannot take more changes. */
 function resume(own: SavedHistory, { cluster, histories, nowMs }: Situation): WriterVerdict {
   if (isDismissed(own.history, histories)) return { kind: "dismissed" };
   // The lock of a history that 0.2.0 has replaced is also that of its replacement, so it may never become free.
@@ -190,6 +211,7 @@ function recordOf(history: SavedHistory, nowMs: number): ReplacedHistory {
   return { ...observeLog(history, nowMs), historyId: history.historyId, isDismissed: false };
 }
 
+/** A restored cluster never continues the history that it was restored from, even if it has the same IDs. */
 function mayBeOwn(cluster: ObservedCluster, saved: SavedHistory): boolean {
   if (cluster.source?.history === saved.history) return false;
   return saved.isAnonymous === true ? cluster.matches === saved.history : hasSameIds(cluster, saved);
@@ -205,7 +227,7 @@ function isRelated({ clusterId, peerUrls }: ObservedCluster, saved: SavedHistory
   return (clusterId !== 0n && saved.clusterId === clusterId) || peerUrls.some((url) => saved.peerUrls?.includes(url));
 }
 
-/** etcd does not say how it began. If it is before all that the backup has, it was not restored from it. */
+/** etcd does not report how it began. If its revision is below all that the backup can restore, it was not restored. */
 function hasLostItsData({ cluster, histories }: Situation, wasEmpty: boolean): boolean {
   const firsts = histories.flatMap(({ firstRevision }) => firstRevision ?? []);
   return firsts.length > 0 && (cluster.hasStartedEmpty ?? (wasEmpty || cluster.revision < Math.min(...firsts)));

@@ -1,10 +1,15 @@
 /**
- * etcd's periodic and compaction hash checks. The leader compares a hash of its data with those of its peers at the
- * same revision, and blames every member that differs from the majority, itself included. Such a member repairs itself
- * if it can. Otherwise the CORRUPT alarm stops all writes until an operator has replaced it. After compactions, members
- * compare their digests instead if all have them, so that a compaction need not read every row.
+ * Finds members whose data differs from the others'. Raft ensures only that the logs are equal, so a bug or a bad disk
+ * can change a member's data unnoticed. A leader cannot take its own data as the standard, since that may be the wrong
+ * one.
  *
- * A read replica runs the same checks for itself alone, and never raises the alarm.
+ * So, as in etcd's periodic and compaction hash checks, the leader compares the members' hashes at one revision, and
+ * blames every member that differs from the majority, itself included. Such a member repairs itself if it can.
+ * Otherwise the CORRUPT alarm stops all writes until an operator has replaced it.
+ *
+ * - After compactions, members compare digests if all have them, so that a compaction need not read every row.
+ * - If some members run etcd, the Quorate member with the lowest ID checks, and mixed-checker.ts confirms a mismatch.
+ * - A read replica runs the same checks for itself alone, and never raises the alarm.
  */
 import { hashKv, isReplica } from "@quorate/api";
 import { assert, type Cancel, idToHex, messageOf } from "@quorate/base";
@@ -39,8 +44,11 @@ export class CorruptionChecker {
   readonly #deps: CheckerDeps;
   readonly #mixed: MixedChecker;
   readonly #repair: CorruptionCheckerOptions["repair"];
+  /** Cancels the timer of each kind of check that is turned on. */
   readonly #timers: Cancel[] = [];
+  /** A check of either kind is in progress. One that becomes due meanwhile is skipped. */
   #isChecking = false;
+  /** After `stop`, the responses of peers are dropped. */
   #isStopped = false;
   /** Compactions up to this revision need no more comparing. */
   #comparedRevision = 0;

@@ -1,6 +1,10 @@
 /**
- * Compares the digests of the members' compactions, which takes one small request to each peer. A different digest is
- * only a suspicion: all members then compute etcd's hash, and only that can lead to a repair or an alarm.
+ * Compares the members' data after each compaction. etcd's hash reads every row, which is too slow to repeat that often
+ * in a large database. So members compare digests, the checksums that each store records for its compactions, which
+ * takes one small request to each peer.
+ *
+ * A different digest is only a suspicion. All members then compute etcd's hash, and only that can lead to a repair or
+ * an alarm. If the hashes are equal, the same differences are not examined again.
  */
 import { idToHex, messageOf } from "@quorate/base";
 import { AlarmType } from "@quorate/proto";

@@ -3,6 +3,12 @@
  * own checks are off by default, and it runs often, so that a divergence cannot grow. One Quorate member does it at a
  * time. A false alarm would stop the writes of a healthy cluster, so it uses only hashes that all versions compute
  * alike: fresh ones, at a revision above every compaction. A mismatch counts only when it is found twice.
+ *
+ *     step     next     when
+ *     poll     check    The cluster needs a comparison, one is due, and it is this member's turn.
+ *     check    confirm  The hashes differ. Otherwise the round ends, and polling continues.
+ *     confirm  confirm  The result is inconclusive, up to `MAX_ATTEMPTS`.
+ *     confirm  poll     The mismatch is gone, the CORRUPT alarm has been proposed, or the attempts are used up.
  */
 import { type HashKvResult, hashKv } from "@quorate/api";
 import { assert, type Cancel, messageOf } from "@quorate/base";
@@ -36,8 +42,11 @@ export class MixedChecker {
   readonly #deps: CheckerDeps;
   readonly #pace: MixedPace;
   readonly #polled: () => void;
+  /** Cancels the latest timer. The steps run one after another, so at most one timer is pending. */
   #cancel: Cancel | undefined;
+  /** After `stop`, no timer is set. */
   #isStopped = false;
+  /** No round compares before this time. It is 0 if the next poll should compare. */
   #dueMs = 0;
   /**
    * The revision to compare next: the latest at the time of the last comparison. Every member that keeps up has it by

@@ -17,11 +17,15 @@ type Known = {
   readonly id: bigint;
   readonly kind: MemberKind;
   readonly hasDigests: boolean;
+  /** When the connection began on which the peer was identified. */
   readonly activeSince: number;
 };
 
 export class PeerKinds {
   readonly #deps: CheckerDeps;
+  /**
+   * The peers that had been identified at the last refresh. A peer that is down keeps its entry until it is removed.
+   */
   #known: readonly Known[] = [];
 
   constructor(deps: CheckerDeps) {

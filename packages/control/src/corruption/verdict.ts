@@ -1,4 +1,8 @@
-/** Decides from the members' hashes at one revision whose data is corrupt. */
+/**
+ * Decides from the members' hashes at one revision whose data is corrupt.
+ * A mismatch alone does not show which side is wrong, and the leader can be wrong like any other member. So a hash
+ * counts as right only if a majority of all voters has it, where voters that gave no hash count against it.
+ */
 import type { Peer } from "../ports.ts";
 
 /** By member id. */

@@ -27,9 +27,11 @@ export class DiskGuard {
   readonly monitor: DiskMonitor;
   readonly #deps: DiskGuardDeps;
   readonly #policy: DiskPolicy;
+  /** The responses to the last poll, by member ID. A member that did not respond has undefined. */
   #responses: ReadonlyMap<bigint, PeerVersion | undefined> = new Map();
   /** At the last poll a peer was low on space, and the reachable voters with space were no majority. */
   #isClusterLow = false;
+  /** Cancels the timer. It is undefined before `start`. */
   #cancel: Cancel | undefined;
 
   constructor(deps: DiskGuardDeps) {

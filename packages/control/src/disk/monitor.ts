@@ -1,4 +1,12 @@
-/** Measures the free space of a member's directories, off the request path, and logs changes of its level. */
+/**
+ * Measures the free space of a member's directories, so that the member can act before a write fails. It runs off the
+ * request path. With a single threshold the level would change with every file that comes and goes, so a level is left
+ * only well above the threshold at which it was entered.
+ *
+ *     level   entered below  left from
+ *     low     `lowBytes`     1.25 times `lowBytes`
+ *     full    16 MiB         32 MiB
+ */
 import { assert, messageOf } from "@quorate/base";
 import { gather } from "../gather.ts";
 import type { Log } from "../ports.ts";
@@ -25,9 +33,13 @@ type Measurement = { readonly dir: string; readonly level: DiskLevel; readonly f
 
 export class DiskMonitor {
   readonly #deps: DiskMonitorDeps;
+  /** The last measurement of each directory. One that could not be measured has no entry. */
   readonly #latest = new Map<string, Measurement>();
+  /** The directories for which a failure has been logged, which happens once for each. */
   readonly #unreadable = new Set<string>();
+  /** The entry of `#latest` with the least free space, as of the last complete measurement. */
   #fullest: Measurement | undefined;
+  /** A measurement is in progress. At most one is, so a hung file system does not pile up calls. */
   #isMeasuring = false;
 
   constructor(deps: DiskMonitorDeps) {

@@ -1,7 +1,17 @@
 /**
- * What a member does when its disk fills up. While a majority of voters has space, that is the member's own problem: it
- * transfers leadership while it still can, and with a full disk it leaves clients and peers until there is space. If no
- * majority has space, clients would be no better off elsewhere, so every member stays and refuses to add data.
+ * Decides what a member does when its disk fills up. Refusing writes at once would let one small disk stop a healthy
+ * cluster. Always stepping aside would leave no member when all disks fill together. So a member that is short of space
+ * first asks whether a majority of the voters has space, and if so, tries to transfer its leadership.
+ *
+ *     measured  a majority has space      next state  effect
+ *     enough    (not asked)               enough      none
+ *     low       yes                       low         It keeps serving.
+ *     full      yes                       away        It leaves clients and peers.
+ *     full      yes, but it still leads   full        It refuses requests that add data.
+ *     low       no                        low         It refuses requests that add data.
+ *     full      no                        full        It refuses requests that add data.
+ *
+ * These transitions apply in every state. A member that leaves "away" accepts clients again.
  */
 import { assert } from "@quorate/base";
 import type { DiskSpace } from "@quorate/member";
@@ -22,8 +32,11 @@ type DiskPolicyDeps = DiskActions & { readonly checkMajority: (done: (hasSpace: 
 
 export class DiskPolicy {
   readonly #deps: DiskPolicyDeps;
+  /** The state that the member was last given through `onState`. */
   #state: DiskSpace = "enough";
+  /** The result of the last completed update. It is true only in the states "low" and "full". */
   #refusesGrowth = false;
+  /** An update is waiting for the peers, for a transfer, or for the clients' calls to end. */
   #isActing = false;
 
   constructor(deps: DiskPolicyDeps) {

@@ -1,10 +1,23 @@
 /**
- * Owns the history record of a running member: gets it an ID, notes which peers have stored that ID, and refuses peers
- * of another history. It surveys its peers when something has changed, and while it has no leader.
+ * Owns the history record of a running member. A history is the life of a cluster's data from one empty start, restore
+ * or forced start to the next. Members of different histories must not mix, because raft takes entries with the same
+ * index and term for equal. The cluster ID cannot tell them apart, since the same flags give the same ID. So each
+ * history has a random ID.
  *
- * A member takes or draws an ID only in a claim: a linearizable read, then a survey of the members as of that read.
- * It draws one only if every member that has ever served replies that it has none. Only such a member claims, so of
- * two claims the later one surveys the earlier one's member. That either has its ID by then, or one of the two yields.
+ * The keeper gets that ID, notes which peers have stored it, and refuses peers of another history. It surveys its
+ * peers, which means that it exchanges records with them, when something has changed and while it has no leader.
+ *
+ * A member takes or draws an ID only in a claim: a linearizable read, then a survey of the members as of that read. It
+ * draws one only if every member that has ever served replies that it has none. Only such a member claims, so of two
+ * claims the later one surveys the earlier one's member. That either has its ID by then, or one of the two yields.
+ *
+ *     the ID is  from when                                     it is shown to
+ *     missing    the start, if the record has none             nobody
+ *     known      a claim has taken it from a peer or drawn it  peers
+ *     stored     the record is on this member's disk           peers, which now count this member as a holder
+ *     confirmed  a majority of the voters has stored it        peers and clients
+ *
+ * A running member only moves down this table. See docs/adr/0008.
  */
 import type { EtcdServer, HistoryView } from "@quorate/api";
 import { assert, type Cancel, idToHex, type StartError, type Timers } from "@quorate/base";
@@ -68,26 +81,37 @@ export class HistoryKeeper implements HistoryView {
   readonly #deps: HistoryKeeperDeps;
   /** A restore by etcd's tools leaves no record, and shows only in the log. */
   readonly #hasRestoredLog: boolean;
+  /** This member's IDs and its current record. Once the record has a history ID, that ID never changes. */
   #label: HistoryLabel;
+  /** Always `formatLabel(#label)`. It is kept because every request to a peer carries it. */
   #header: string;
   /** The record as it is on disk. */
   #stored: HistoryRecord;
+  /** A write of the record is in progress. At most one is, so an older record never overwrites a newer one. */
   #isSaving = false;
+  /** The survey in progress. There is at most one. */
   #round: Round | undefined;
+  /** A majority of the voters has been seen to store the ID. It stays true when the membership changes. */
   #isConfirmed = false;
-  /** It cannot show an ID soon: a claim has failed, a peer cannot store one, or its own disk cannot. */
+  /** The member cannot show an ID soon: a claim has failed, a peer cannot store one, or its own disk cannot. */
   #hasGivenUp = false;
+  /** When the next survey is due: 0 for at once, and infinity while nothing calls for one. */
   #dueMs = 0;
+  /** The pause before an incomplete survey is repeated, between `TICK_MS` and `MAX_PAUSE_MS`. */
   #pauseMs = TICK_MS;
   /** Changes when a member publishes itself or reconnects, or a leader appears for a claim. */
   #situation = 0;
   /** The ID, or the kind of record, that each peer showed last. */
   readonly #peerLabels = new Map<bigint, string>();
+  /** The member's own data shows that it has published its name and client URLs. It never becomes false again. */
   #hasServed = false;
+  /** The conflict that the last survey found, or "", so that it is not logged twice in a row. */
   #loggedConflict = "";
+  /** Another history has a leader at the URLs of the peers. Only a leader of this member's history clears it. */
   #isSuperseded = false;
   /** When the member last had a leader, or finished a survey. */
   #informedMs = 0;
+  /** Cancels the timer. It is undefined before `start` and after `stop`, when late callbacks do nothing. */
   #cancel: Cancel | undefined;
 
   constructor(record: HistoryRecord, deps: HistoryKeeperDeps) {

@@ -1,6 +1,10 @@
 /**
  * The label that a member puts on every request to a peer, and the rules by which two labels show different histories.
- * Two members of one history never conflict: each rule rests on something that was durable before it was told.
+ * A history is the life of a cluster's data from one empty start, restore or forced start to the next.
+ *
+ * Comparing history IDs is not enough, because a new directory has none yet. If one label lacks the ID, the two still
+ * conflict if they began at different revisions, or if the other member has seen this one store an ID. Two members of
+ * one history never conflict, because each rule uses only facts that were durable before they were sent.
  */
 import { idFromHex, idToHex } from "@quorate/base";
 import { fieldsOf } from "../repair/json-fields.ts";

@@ -1,7 +1,13 @@
 /**
- * The peer endpoint at which members compare their histories, and the verdict on a member that finds others.
+ * The peer endpoint at which members compare their histories, and the verdict on a member that finds another one. A
+ * history is the life of a cluster's data from one empty start, restore or forced start to the next.
  *
  *     POST /quorate/history   HistoryRequest -> HistoryReport
+ *
+ * If every member exited on a conflict, one stray directory could stop a healthy cluster. So a member with data only
+ * refuses those peers, as long as its own history can have a quorum. It exits if too few voters are left for one, or if
+ * their quorum confirms that it never served there. A member with a blank log gives way without counting voters, and so
+ * does a read replica whose cluster has been replaced. See `refusalOf`.
  */
 import { idToHex, StartError } from "@quorate/base";
 import { type ClusterMember, isStarted } from "@quorate/machine";
@@ -34,11 +40,11 @@ export type HistoryReport = {
   readonly label: HistoryLabel;
   readonly name: string;
   readonly dataDir: string;
-  /** Its ID is on its disk. */
+  /** The responder's history ID is on its disk. */
   readonly isStored: boolean;
-  /** It is claiming too, and goes first. */
+  /** The responder is claiming too, and goes first. */
   readonly isBusy: boolean;
-  /** Its quorum has confirmed that the caller never served in its history. */
+  /** The responder's quorum has confirmed that the caller never served in its history. The name is on the wire. */
   readonly isStranger: boolean;
   /** The member is in contact with a leader. Release 0.2.0 does not report this. */
   readonly hasLeader: boolean;

@@ -27,7 +27,7 @@ export type FoundingDeps = JoinRuntime & LostDiskDeps & { readonly clusterId: bi
 
 export class Founding {
   readonly #deps: FoundingDeps;
-  /** The peers that may have data. */
+  /** The peers that have not yet shown that they have no data. The set only shrinks. */
   readonly #unconfirmed: Set<PeerAddress>;
 
   constructor(deps: FoundingDeps) {

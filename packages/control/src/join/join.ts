@@ -1,8 +1,17 @@
 /**
- * Carries out --join for a member without data: removes its predecessor, adds it as a learner, and later promotes it.
- * A read replica is added in the same way, and is not promoted.
- * On the way it removes the learners of joins that were abandoned.
- * It waits while the cluster is unreachable or refuses a change for now, and fails only if waiting cannot help.
+ * Carries out --join for a member without data. That takes up to three membership changes: removing its predecessor
+ * (the member with its name or peer URL), adding it as a learner, and promoting it once it has caught up. A read
+ * replica is not promoted. Learners that abandoned joins have left are removed on the way.
+ *
+ * A fixed sequence of calls would not work, because the process can be killed between two of them, and a call that
+ * failed may still have been applied. So each attempt lists the members, probes them, and lets next-step.ts choose one
+ * step:
+ *
+ *     step    then
+ *     remove  The next attempt follows.
+ *     wait    The next attempt follows after a pause, as it does after a call that failed for now.
+ *     add     `join` ends. The caller starts the member, and calls `finishJoin` for the promotion.
+ *     refuse  `join` fails, because waiting cannot help.
  */
 
 import { NO_REPLICA_SUPPORT } from "@quorate/api";
@@ -65,7 +74,7 @@ class Join {
   readonly #probedSinceMs = new Map<bigint, number>();
   /** When each member last responded. A learner that was started without --join does not renew its lease. */
   readonly #respondedMs = new Map<bigint, number>();
-  /** The ids of the learners in the last list. */
+  /** The IDs of the learners in the last list, joined into one string for comparison. */
   #learners = "";
   /** The last refusal for too many learners. The cluster's --max-learners is not known otherwise. */
   #noRoom: { readonly learners: string; readonly untilMs: number; readonly reason: string } | undefined;

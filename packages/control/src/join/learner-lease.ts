@@ -1,5 +1,8 @@
 /**
- * Marks the learner of a --join with a lease, whose id is derived from the member's. Every version of etcd keeps such a
+ * Lets one --join find out that another was abandoned. A dead learner takes up one of the few places for learners, but
+ * silence alone does not justify its removal: an operator may have added it, and not started it yet.
+ *
+ * So a --join marks its learner with a lease, whose id is derived from the member's. Every version of etcd keeps such a
  * lease, and it has no keys, so revisions and watches are unaffected. The joining process renews it until it is a
  * voter. The lease is not meant to expire: the time that it has used up tells for how long that process has been dead.
  * A new leader may restart that time, which only delays a removal.
@@ -43,9 +46,11 @@ export type HeldLease = {
 
 /** Renews the lease, and grants it if it is missing. */
 export function holdLearnerLease(memberId: bigint, deps: JoinRuntime): HeldLease {
+  /** Renewals continue until `cancel` or `release`. */
   let isHeld = true;
+  /** A renewal or a grant is in progress. At most one is. */
   let isCalling = false;
-  /** A revocation must not overtake a grant. */
+  /** Runs when the last call has ended, because a revocation must not overtake a grant. */
   let afterCall = (): void => {};
   const next = (pauseMs: number): void => {
     isCalling = false;

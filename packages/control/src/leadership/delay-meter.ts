@@ -1,9 +1,10 @@
 /**
- * Measures a member's own delays. It is given durations and ticks, and reads no clock.
+ * Measures a member's own delays in four signals: its event loop, WAL syncs, backend commits and applying entries. It
+ * is given durations and ticks, and reads no clock.
  *
- * Each signal yields one value for each slot in which it had work, and the last ten values are kept. A single stall of
- * the process, however long, is one value. Two figures follow: `sustained`, which seven of the ten reach, is evidence
- * against this member; `recent`, which a quarter of them reach, is what its peers compare themselves with.
+ * A plain average would let one long stall look like lasting slowness. So time is divided into slots. Each signal
+ * yields one value for each slot in which it had work, and the last ten values are kept. A single stall of the process,
+ * however long, is one value.
  */
 import { type Delays, type LeaderPolicyOptions, SIGNALS, type Signal } from "./options.ts";
 
@@ -25,9 +26,13 @@ export type PendingWork = {
 };
 
 class Series {
+  /** The sum of the open slot's durations, each multiplied by its weight. */
   #sum = 0;
+  /** The sum of those weights. It is 0 if nothing has finished in the open slot. */
   #weight = 0;
+  /** The longest wait of unfinished work in the open slot. Without it, a hung disk would yield no value. */
   #atLeastMs = 0;
+  /** The values of closed slots, oldest first. There are at most `KEPT_VALUES`. */
   #values: { readonly slot: number; readonly ms: number }[] = [];
 
   add(ms: number, weight: number): void {
@@ -55,7 +60,9 @@ class Series {
 }
 
 export class DelayMeter {
+  /** The delays that seven of the ten values reach. They are the evidence that this member is slow. */
   sustained: Delays = NO_DELAYS;
+  /** The delays that a quarter of the values reach, which peers compare themselves with. None is below `sustained`. */
   recent: Delays = NO_DELAYS;
   readonly #options: Pick<LeaderPolicyOptions, "tickMs" | "slotMs" | "floorsMs">;
   readonly #series: Readonly<Record<Signal, Series>> = {
@@ -64,8 +71,11 @@ export class DelayMeter {
     commit: new Series(),
     apply: new Series(),
   };
+  /** The time of the last tick. It is undefined before the first. */
   #tickedMs: number | undefined;
-  /** The commit index at an earlier tick, and the time of that tick. */
+  /**
+   * The commit index at an earlier tick, and that tick's time. Its age until it is applied is the delay of applying.
+   */
   #applyGoal = { index: 0, sinceMs: 0 };
 
   constructor(options: Pick<LeaderPolicyOptions, "tickMs" | "slotMs" | "floorsMs">) {

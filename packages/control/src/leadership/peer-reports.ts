@@ -9,8 +9,9 @@ const FRESH_SLOTS = 3;
 const PATIENCE_SLOTS = 2;
 
 type PeerState = {
-  /** When the open request was sent. */
+  /** When the open request was sent. It is undefined while there is none. */
   requestedMs?: number | undefined;
+  /** The last usable response. Its `report` is undefined if the peer runs etcd or an earlier release. */
   last?: {
     readonly report: LeadershipReport | undefined;
     readonly receivedMs: number;
@@ -27,6 +28,7 @@ export type PeerReportsDeps = Pick<LeaderPolicyDeps, "member" | "requestStatus">
 
 export class PeerReports {
   readonly #deps: PeerReportsDeps;
+  /** Has one entry for each other voter, as of the last `updateVoters`. */
   readonly #peers = new Map<bigint, PeerState>();
 
   constructor(deps: PeerReportsDeps) {

@@ -1,9 +1,21 @@
 /**
- * Moves the leadership off a member that is much slower than its peers, and to one with a higher priority. It uses
- * raft's normal transfer and takes no part in elections, so an absent member never blocks one.
+ * Moves the leadership off a member that is much slower than its peers, and to one with a higher priority. Raft keeps a
+ * slow leader as long as its heartbeats arrive, and every write then waits for it. A fixed limit on delays would pass
+ * the leadership around when all members are overloaded, so a member is slow only in comparison with its peers.
  *
- * Every member measures itself, and asks its peers only while its own delays are above a floor. Only the leader
- * decides. It also asks each voter once in a term, which tells it the priorities and the transfers before its time.
+ * Every member measures itself in slots of time, and asks its peers only while its own delays are above a floor. Only
+ * the leader decides. It also asks each voter once in a term, which tells it the priorities and the transfers before
+ * its time. It uses raft's normal transfer and takes no part in elections, so an absent member never blocks one.
+ *
+ *     phase         next          when
+ *     following     settling      The member leads at the end of a slot.
+ *     settling      ready         It has led for `stableMs`.
+ *     ready         transferring  It is slow or a peer is preferred, a target is fit, and recent transfers allow it.
+ *     transferring  pausing       The transfer has returned, and the term is still the same.
+ *     pausing       ready         The pause is over.
+ *     any           following     The term ends. While transferring or pausing, that counts as a finished transfer.
+ *
+ * The phase follows from `#tenure` and `#attempt`. docs/adr/0010 gives the reasons.
  */
 import { assert, idToHex } from "@quorate/base";
 import { DelayMeter } from "./delay-meter.ts";
@@ -25,7 +37,9 @@ type Attempt = {
   readonly term: number;
   /** 1 for the first of its term. */
   readonly number: number;
-  /** Until then a new term counts as its result, and no other transfer starts. */
+  /**
+   * Until then a new term counts as its result, and no other transfer starts. It is infinite while the transfer runs.
+   */
   untilMs: number;
 };
 
@@ -38,12 +52,15 @@ export class LeaderPolicy {
   readonly #deps: LeaderPolicyDeps;
   readonly #peers: PeerReports;
   readonly #history: TransferHistory;
+  /** Why this member is much slower than its peers, as of the last comparison. It is undefined if it is not. */
   #finding: Finding | undefined;
   /** The term in which this member leads, since when, and whether it was slow then. */
   #tenure: { readonly term: number; readonly sinceMs: number; readonly wasSlow: boolean } | undefined;
+  /** The last transfer that this member has started. It is cleared when that term is over. */
   #attempt: Attempt | undefined;
   /** The commit index at the end of the last slot, and of the one before. A target must have reached the earlier one. */
   #committed = { lastSlot: 0, slotBefore: 0 };
+  /** The member is shutting down, so it neither measures nor decides. */
   #isStopped = false;
 
   constructor(options: LeaderPolicyOptions, deps: LeaderPolicyDeps) {

@@ -1,4 +1,8 @@
-/** Compares the delays of members. */
+/**
+ * Decides whether a member is much slower than its peers. A ratio alone would blame a sync of 4 ms beside one of 1 ms,
+ * and a limit alone would blame every member of an overloaded cluster. So a delay must both reach a floor and be
+ * several times the median of the peers.
+ */
 import { type Delays, SIGNALS, type Signal } from "./options.ts";
 
 /** A member is much slower than another if its delay is this many times as long. */

@@ -1,4 +1,10 @@
-/** Chooses the member that takes over from a leader. A member that sends no report, such as etcd, is never chosen. */
+/**
+ * Chooses the member that takes over from a leader. A member that sends no report, such as etcd, is never chosen.
+ *
+ * The fastest or most preferred member is not always a good leader: it may lag, reach too few voters, or be slow in
+ * another way. So such candidates are dropped first, and the rest are ranked by priority and then by the length of
+ * their logs.
+ */
 import { idToHex } from "@quorate/base";
 import type { Delays } from "./options.ts";
 import type { LeadershipReport } from "./report.ts";

@@ -1,7 +1,10 @@
 /**
- * The cluster's recent leadership transfers, and the pauses that follow from them. A member records its own transfers
- * and merges what its peers report, so a new leader continues the back-off of the old one. Elections and hand-overs at
- * a stop are not recorded: a rolling restart must not keep a slow leader in place.
+ * Keeps automatic transfers from passing the leadership around, as they would if the load of leading is what makes a
+ * member slow. A back-off in each member would not do that, because each transfer is decided by another leader.
+ *
+ * So a member records its own transfers and merges what its peers report, and a new leader continues the back-off of
+ * the old one. Elections and hand-overs at a stop are not recorded: a rolling restart must not keep a slow leader in
+ * place.
  */
 import type { LeaderTuning } from "./options.ts";
 
@@ -21,6 +24,9 @@ const MAX_DOUBLINGS = 2;
 
 export class TransferHistory {
   readonly #tuning: LeaderTuning;
+  /**
+   * For each kind, the transfers in a row and the time of the last. An entry may have expired, which `#streak` checks.
+   */
   readonly #streaks: Record<TransferKind, Streak> = { slow: NO_STREAK, priority: NO_STREAK, manual: NO_STREAK };
 
   constructor(tuning: LeaderTuning) {

@@ -2,6 +2,12 @@
  * A member that started with a blank log accepts messages from a peer only after asking it whether it knows the member
  * from an earlier run. Asking at the start is not enough: after a power failure all members come up together, and one
  * whose disk was wiped would vote. Messages wait for the round trip.
+ *
+ *     a sender is  its messages     next state
+ *     unknown      start the check  waiting
+ *     waiting      are queued       refused if it knows this member from an earlier run, and otherwise accepted
+ *     accepted     are delivered    none
+ *     refused      are dropped      none; this member must stop
  */
 import { assert, type StartError } from "@quorate/base";
 import type { Message } from "@quorate/proto";
@@ -25,6 +31,7 @@ export class BlankLogGate {
   readonly #deps: BlankLogGateDeps;
   /** The verdict on each sender, or the deliveries that wait for it. */
   readonly #senders = new Map<bigint, "accepted" | "refused" | (() => void)[]>();
+  /** The total length of the queues in `#senders`. It is at most `MAX_WAITING`. */
   #waiting = 0;
 
   constructor(deps: BlankLogGateDeps) {

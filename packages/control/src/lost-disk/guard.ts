@@ -1,6 +1,10 @@
 /**
- * Lost-disk protection: before a member takes part, it asks its running peers what they know about it, and is refused
- * if its disk has less. If no peer responds, as in a new cluster or after all members were down, the member starts.
+ * Keeps a member whose disk was wiped, or replaced by an old copy, out of its cluster. It could vote twice in a term,
+ * or help to elect a leader that lacks acknowledged writes. Its own disk cannot show the loss, because an empty or old
+ * directory is valid in itself.
+ *
+ * So before a member takes part, it asks its running peers what they know about it, and is refused if its disk has
+ * less. If no peer responds, as in a new cluster or after all members were down, the member starts.
  */
 import { idToHex, REPLACE_MEMBER, StartError } from "@quorate/base";
 import { parseMembers } from "@quorate/machine";

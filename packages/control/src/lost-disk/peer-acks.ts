@@ -48,6 +48,7 @@ const NO_ACKS: Readonly<PeerAcks> = { voteTerm: 0, vote: 0n, acknowledgedTerm: 0
 
 /** Tracks, in memory, the votes, acknowledgements and commit indexes that peers have sent to this member. */
 export class PeerAckTracker {
+  /** What each sender has sent since this process started. Terms and `ledCommit` never decrease. */
   readonly #peers = new Map<bigint, PeerAcks>();
   readonly #log: LogBounds;
   /** Compaction can also leave a log that starts in term 1, but only while the member runs. */

@@ -1,8 +1,18 @@
 /**
- * Disarms the NOSPACE alarm once every voter has been well below its own quota for a while. The leader decides, and
+ * Lets a cluster accept writes again after space has been freed. In etcd the NOSPACE alarm stays until an operator
+ * disarms it. One member cannot decide that from its own size, because each has its own file and quota.
+ *
+ * So the alarm is disarmed once every voter has been well below its own quota for a while. The leader decides, and
  * needs a report from every voter that has ever started. A learner counts only while it responds and an alarm names it.
  * Without an alarm, nothing is sent. A wrong decision is harmless, because the next write that does not fit raises the
  * alarm again.
+ *
+ * Alarms that an operator has raised stay. The log does not say who raised one, so each member judges its own:
+ *
+ *     from    to       when
+ *     none    byHand   An alarm names the member, although it is well below its quota and any request would fit.
+ *     none    byQuota  An alarm names the member otherwise.
+ *     any     none     No alarm names the member.
  */
 import type { EtcdServer } from "@quorate/api";
 import { assert, type Cancel, idToHex, type Timers } from "@quorate/base";
@@ -33,13 +43,17 @@ export class NoSpaceDisarmer {
   readonly #isOn: boolean;
   readonly #settleMs: number;
   readonly #deps: NoSpaceDeps;
-  /** The alarm that names this member. Nothing is known of one that is older than the process. */
+  /** The cause of the alarm that names this member. One that is older than the process counts as "byQuota". */
   #ownAlarm: "none" | "byQuota" | "byHand" = "byQuota";
+  /** A poll is waiting for responses. At most one is. */
   #isPolling = false;
   /** Every poll since then has found no obstacle. */
   #clearSinceMs: number | undefined;
+  /** When this member last disarmed alarms, oldest first. It has at most `MAX_DOUBLINGS` entries. */
   #disarmedAtMs: readonly number[] = [];
+  /** The last logged reason why the current alarm stays, so that it is not logged twice in a row. */
   #loggedObstacle: string | undefined;
+  /** Cancels the timer. It is undefined before `start` and after `stop`, when nothing is disarmed. */
   #cancel: Cancel | undefined;
 
   /** @param isOn The flag --auto-disarm-nospace. */

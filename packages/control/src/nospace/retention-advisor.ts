@@ -1,6 +1,8 @@
 /**
- * Notices that old revisions are filling the quota while nobody compacts them. It reads nothing until the database is
- * half full.
+ * Warns when old revisions are filling the quota while nobody compacts them. The flags alone cannot show that, because
+ * a client or another member may compact, and a large database may hold only current data. So once the database is half
+ * full and no compaction has been seen for two hours, the advisor samples the store, a step at each tick, to estimate
+ * how much of it is old.
  */
 import { messageOf } from "@quorate/base";
 import { HistorySample, type Store } from "@quorate/mvcc";
@@ -23,8 +25,11 @@ const WARNING =
 export class RetentionAdvisor {
   readonly #port: RetentionPort;
   readonly #deps: Deps;
+  /** The highest compacted revision, and when this process first saw it. */
   #compaction = { revision: 0, seenMs: Number.NEGATIVE_INFINITY };
+  /** The estimate in progress, if there is one. */
   #sample: HistorySample | undefined;
+  /** The result of the last estimate, with its time and the used size then. A compaction or enough space clears it. */
   #verdict: { readonly needsRetention: boolean; readonly atMs: number; readonly usedBytes: number } | undefined;
 
   constructor(port: RetentionPort, deps: Deps) {

@@ -1,6 +1,18 @@
 /**
- * A running member's part in repairs: it decides when the member stops for its own, and serves the peer endpoints for
- * those of the others. The repair itself is in procedure.ts.
+ * Decides when a running member stops to have its backend replaced by a peer's, and serves the peer endpoints for the
+ * repairs of others. The repair itself is in procedure.ts.
+ *
+ * A member does not vote during its repair, so stopping at the first sign of damage could cost the quorum. A member
+ * that can still run therefore waits until a source is available and no other voter is repairing. One that a peer
+ * blames for different data first repeats the comparison itself. Peers see its health:
+ *
+ *     from     to         when
+ *     healthy  damaged    The backend reports damage, or a CORRUPT alarm names this member or the whole cluster.
+ *     damaged  healthy    A snapshot from the leader has replaced the damaged data, and no such alarm is left.
+ *     damaged  repairing  The reported damage is fatal, or a source is available and it is this member's turn.
+ *     any      repairing  Its own comparison shows that it differs from a majority.
+ *
+ * Only a healthy member sends snapshots for repairs. The mode says which causes may lead to "repairing".
  */
 import type { EtcdServer } from "@quorate/api";
 import { assert, type Cancel, type HostBackend, idFromHex, idToHex, messageOf } from "@quorate/base";
@@ -41,10 +53,15 @@ export class RepairMonitor {
   readonly #deps: RepairMonitorDeps;
   /** The state in which damage was found. A snapshot from the leader replaces it, and so repairs it too. */
   #damaged: Machine | undefined;
+  /** `deps.begin` has been called. It stays true, because the repaired member gets a new monitor. */
   #hasBegun = false;
+  /** After `stop`, no repair begins and the responses of peers are dropped. */
   #isStopped = false;
+  /** A comparison is in progress, or is waiting to be repeated. Further requests for one are ignored. */
   #isChecking = false;
+  /** Cancels the latest timer for repeating a comparison. */
   #cancelCheck: Cancel | undefined;
+  /** Cancels the latest timer for looking for a source again. */
   #cancelWait: Cancel | undefined;
   /** When each member was last sent a snapshot. */
   readonly #sentMs = new Map<bigint, number>();

@@ -1,7 +1,16 @@
 /**
- * Repairs the backend of a member that has stopped: raft does not run, and only the log is open.
+ * Replaces the damaged backend of a member with a snapshot from a healthy peer, the source. Wiping the directory would
+ * also lose the member's votes and acknowledged entries, so it could not keep its ID. A repair therefore keeps the raft
+ * log. The member has stopped: raft does not run, and only the log is open.
  *
- *     back off -> find a source -> lost-disk check -> receive -> set the old backend aside -> log -> install
+ *     step                           if it fails
+ *     1. back off after a repair
+ *     2. find a source               It is repeated for `PATIENCE` election timeouts, unless waiting cannot help.
+ *     3. check the log with peers    The repair fails, because the log has lost something too.
+ *     4. receive the snapshot        The repair returns to step 2, for up to `MAX_TRANSFERS` transfers.
+ *     5. set the old backend aside
+ *     6. record the snapshot in the log, unless the log has its entry
+ *     7. install the snapshot
  *
  * The caller has recorded the repair as pending, and clears that afterwards. So after a crash at any step the whole
  * procedure runs again. Unless its space is needed, the old backend stays until a complete snapshot is on disk.

@@ -1,12 +1,18 @@
 /**
  * Decides what a member with --restore-from and without data does: install a restored directory, bootstrap an empty
- * cluster, or join. It is a two-phase commit, which the initial member with the lowest id coordinates while all of them
+ * cluster, or join. It cannot simply restore the newest backup. A peer may still have newer data, and members that read
+ * a growing backup at different times would restore different data.
+ *
+ * So the members run a two-phase commit, which the initial member with the lowest ID coordinates while all of them
  * respond that they are empty. Each member polls the others, so it sees their states in order. See docs/adr/0011.
  *
  *     coordinator                          the others
  *     announces an attempt                 list the backup
  *     lists it last, announces a plan      restore the plan into a staged directory, as the coordinator does
  *     installs when all have staged it     install when a running peer lists the member id of their staged directory
+ *
+ * If nobody finds a backup, the members bootstrap. If the listings disagree, or a member cannot restore the plan, the
+ * coordinator begins a new attempt.
  *
  * The coordinator's install is the commit. A plan dies with the process that made it, so a directory that was staged
  * long ago is used only to take part in a cluster that runs.

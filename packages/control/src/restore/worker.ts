@@ -1,4 +1,9 @@
-/** A member's own work on the backup: one listing or restore at a time, with a growing pause after each failure. */
+/**
+ * Does a member's own work on the backup for agreement.ts. A listing or a restore can take long, and the member must
+ * keep polling its peers meanwhile. So `list` and `stage` never wait: they return the result if it is there, and
+ * otherwise start the work, so that a later poll finds it. One piece of work runs at a time, with a growing pause after
+ * each failure.
+ */
 import { assert, idToHex } from "@quorate/base";
 import type { Runtime } from "../ports.ts";
 import { type BackupPoint, describePoint, type RestorePlan, type Staged } from "./plan.ts";
@@ -20,12 +25,20 @@ export type WorkerDeps = Pick<Runtime, "now" | "logger"> & {
 
 export class RestoreWorker {
   readonly #deps: WorkerDeps;
+  /** The last successful listing, which may belong to an earlier attempt. */
   #listing: Listing | undefined;
+  /**
+   * The complete restored directory. It is undefined from the start of a restore, which discards it, until one
+   * succeeds.
+   */
   #staged: Staged | undefined;
+  /** The last failure. The next success clears it. */
   #problem: Problem | undefined;
-  /** The work in progress, for the log. */
+  /** Describes the work in progress, for the log. It is undefined exactly when there is none. */
   #doing: string | undefined;
+  /** The pause after the next failure. It doubles up to `MAX_PAUSE_MS`, and never shrinks. */
   #pauseMs = FIRST_PAUSE_MS;
+  /** The end of the pause after the last failure. No work starts before it. */
   #notBeforeMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: WorkerDeps) {

@@ -1,4 +1,8 @@
-/** Measures for how many ticks a member has known of committed entries that it has not applied. */
+/**
+ * Measures how far a member is behind its leader. A count of unapplied entries means nothing without the rate of
+ * writes, so lag is measured as time. At each tick the meter notes the highest index that is known to be committed, and
+ * drops the notes that the member has applied. The number of notes that remain is the lag in ticks.
+ */
 import type { LeaderPosition } from "@quorate/host";
 
 /** A member that is `far` behind would soon let requests time out. */
@@ -7,9 +11,10 @@ export type Lag = "none" | "near" | "far";
 export type LagLimits = { readonly nearTicks: number; readonly farTicks: number };
 
 export class LagMeter {
+  /** The result of the last tick. */
   lag: Lag = "none";
   readonly #limits: LagLimits;
-  /** What was committed at each of the last ticks, oldest first, as far as it is not applied yet. */
+  /** What was committed at each tick since the oldest that is not applied yet. There are at most `farTicks`. */
   readonly #marks: number[] = [];
 
   constructor(limits: LagLimits) {

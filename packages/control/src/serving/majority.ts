@@ -1,4 +1,8 @@
-/** Asks the other voters whether enough of them can take the clients of a member that is behind. */
+/**
+ * Asks the other voters whether enough of them can take the clients of a member that is behind.
+ * Waiting for all responses would let one dead voter delay the result until its request times out. So the survey ends
+ * as soon as a majority has accepted, or too few voters are left for one. The caller never counts towards the majority.
+ */
 import { latin1FromBytes } from "@quorate/base";
 import type { ClusterPort, PeerResponse } from "../ports.ts";
 import { fieldsOf } from "../repair/json-fields.ts";
@@ -18,6 +22,7 @@ export function askMajority(query: MajorityQuery, done: (hasMajority: boolean) =
   const { memberId, voters, accepted, requestStatus } = query;
   const others = voters.filter((id) => id !== memberId);
   let needed = Math.floor(voters.length / 2) + 1;
+  /** How many more voters may decline. Only one of the two counters can reach its end, so `done` is called once. */
   let spare = others.length - needed;
   if (spare < 0) return done(false);
   for (const id of others) {

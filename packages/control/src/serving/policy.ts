@@ -1,7 +1,32 @@
 /**
- * Decides when a member serves clients. It starts closed, and opens when it has applied a read index, or when there has
- * been no leader for a while. Later it closes only if it is far behind while a majority of the voters is current.
- * A member that keeps up sends no request for this. docs/adr/0015 gives the reasons.
+ * Decides when a member serves clients (is open) and when it does not (is closed). A member that lacks recent writes
+ * looks healthy, but returns old data or lets requests time out. It cannot simply close whenever it lags or has no
+ * leader: overload would then close all followers at once, and nobody could read the data after the loss of a quorum.
+ *
+ * So a member starts closed, and proves that it is current by applying a read index, which is the leader's commit index
+ * at the time of the request. Later, lag closes it only if a survey of the other voters shows that a majority of all
+ * voters is current. A member that keeps up sends no requests. docs/adr/0015 gives the reasons.
+ *
+ *     state       open  meaning
+ *     starting    no    The process has just started.
+ *     waiting     no    The start has found no leader for a while, and the member's data is not fit to serve.
+ *     leaderless  yes   The start has found no leader for a while, and the member serves the data that it has.
+ *     behind      no    The member is catching up, or its disk is full.
+ *     serving     yes   The member has caught up, or too few others can take its clients.
+ *
+ *     from          to          when
+ *     (the start)   serving     It has applied a read index promptly or as the leader, and has published itself.
+ *     (the start)   behind      It follows a leader, and is far behind or has taken half a request timeout.
+ *     (the start)   leaderless  There has been no leader for a while, and it has caught up at some time in the past.
+ *     (the start)   waiting     There has been no leader for a while, and it has never caught up.
+ *     leaderless    waiting     A leader appears.
+ *     serving       behind      It is a follower that is far behind, and a majority is current.
+ *     behind        serving     After the start: it keeps up, it leads, or two surveys in a row find no majority.
+ *     any           behind      It ignores its peers because its disk is full.
+ *
+ * "The start" is any state until `StartProgress.isOver`. A member publishes itself by writing its name and client URLs
+ * to the log. Some members keep up only while they have no clients, so each closing for lag doubles the time that a
+ * member must keep up before it opens, and serve before it closes again.
  */
 
 import type { RaftView, ServingState } from "@quorate/api";
