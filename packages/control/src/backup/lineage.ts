@@ -72,8 +72,8 @@ export function observeLog({ history, answeredMs }: SavedHistory, seenMs: number
 }
 
 /**
- * Whether a log that now ends at `answeredMs` shows an answer from after the observation. Two clocks are compared only if
- * the log has grown so little that a late upload could explain it.
+ * Whether a log that now ends at `answeredMs` shows that its cluster has run since the observation. Two clocks are
+ * compared only if the log has grown so little that a late upload could explain it.
  */
 export function hasAnsweredSince(
   observation: LogObservation,

@@ -227,7 +227,10 @@ function isRelated({ clusterId, peerUrls }: ObservedCluster, saved: SavedHistory
   return (clusterId !== 0n && saved.clusterId === clusterId) || peerUrls.some((url) => saved.peerUrls?.includes(url));
 }
 
-/** etcd does not report how it began. If its revision is below all that the backup can restore, it was not restored. */
+/**
+ * etcd does not report how it began. If its revision is below all that the backup can restore, it has neither kept its
+ * data nor been restored from this backup.
+ */
 function hasLostItsData({ cluster, histories }: Situation, wasEmpty: boolean): boolean {
   const firsts = histories.flatMap(({ firstRevision }) => firstRevision ?? []);
   return firsts.length > 0 && (cluster.hasStartedEmpty ?? (wasEmpty || cluster.revision < Math.min(...firsts)));

@@ -58,7 +58,7 @@ export class LeaderPolicy {
   #tenure: { readonly term: number; readonly sinceMs: number; readonly wasSlow: boolean } | undefined;
   /** The last transfer that this member has started. It is cleared when that term is over. */
   #attempt: Attempt | undefined;
-  /** The commit index at the end of the last slot, and of the one before. A target must have reached the earlier one. */
+  /** The commit index at the end of the last slot, and of the one before, which a target must have reached. */
   #committed = { lastSlot: 0, slotBefore: 0 };
   /** The member is shutting down, so it neither measures nor decides. */
   #isStopped = false;

@@ -110,6 +110,7 @@ export class ServingPolicy {
   readonly #meter: LagMeter;
   /** The number of ticks so far. All times are in ticks, so a pause of this process does not count. */
   #now = 0;
+  /** Only `#enter` replaces it, and never with "starting". */
   #current: CurrentState = { state: "starting", enteredAt: 0, failedSurveys: 0 };
   readonly #start: StartProgress = { isOver: false, ticksWithLeader: 0, hasAppliedRead: false };
   readonly #reads: Reads = { isPending: false, sentAt: -1, promptSince: undefined };
@@ -118,7 +119,7 @@ export class ServingPolicy {
   #leaderSeenAt = 0;
   /** The member has been "serving" at some time since its start, so it knows the users and their permissions. */
   #hasServed = false;
-  /** How long the member must keep up before it opens, and serve before it closes. It is 0 until lag first closes it. */
+  /** How long the member must keep up before it opens, and serve before it closes. It is 0 until lag closes it. */
   #backoffTicks = 0;
   /** The member is shutting down, and the state no longer changes. */
   #isStopped = false;
