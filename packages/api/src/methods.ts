@@ -51,6 +51,7 @@ import {
 import { txnNeedsMemory } from "./gates/memory-gate.ts";
 import { PlainPut } from "./kv/plain-put.ts";
 import { PlainTxn } from "./kv/plain-txn.ts";
+import { isBatch } from "./load/batch.ts";
 
 /**
  * Who may call while auth is enabled. `anybody`: no check. `guest`: anybody without an invalid token. `user`: any
@@ -68,6 +69,8 @@ export type Needs<Req> = {
   readonly describe: (request: Req) => Action;
   /** Which requests are so cheap and frequent that the load counters take only a sample; without it none. */
   readonly isSmall?: (request: Req) => boolean;
+  /** Such requests are sampled from a lower rate on. */
+  readonly isBatch?: (request: Req) => boolean;
   /** Which requests anybody may send, whatever `permission` says; without it none. */
   readonly isPublic?: (request: Req) => boolean;
   /** Which requests a learner serves too; without it none. A client stream that has it is served as a whole. */
@@ -153,6 +156,7 @@ export const METHODS: {
       permission: "keys",
       keys: TXN_ACCESS,
       describe: (txn) => (txn instanceof PlainTxn ? txn.describe() : txnAction(txn)),
+      isBatch: (txn) => isBatch(txn, SMALL_REQUEST_BYTES),
       isSmall: (txn) => txn instanceof PlainTxn && txn.bytes.length <= SMALL_REQUEST_BYTES,
       needsMemory: (txn) => txnNeedsMemory(txn instanceof PlainTxn ? txn.decode() : txn),
       growth: (txn) => (txn instanceof PlainTxn ? txn.cost : txnCost(txn)),

@@ -7,6 +7,8 @@ import type { Account } from "./account.ts";
 export interface LoadMeter {
   /** The weight of the next small request: the number that it stands for, or 0 if it is not counted. */
   sample(): number;
+  /** The same for a transaction with many small operations. */
+  sampleBatch(): number;
   /** A response was sent. @param watched the keys of the watch whose events it holds. */
   sent(account: Account, bytes: number, watched: KeyRange | undefined): void;
   /** A call has ended, or a request of a stream was accepted or refused. */

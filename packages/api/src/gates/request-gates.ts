@@ -60,8 +60,9 @@ export class RequestGates<Req, C extends GatedCall> {
   /** Undefined if nothing needs an account of this request. */
   openAccount(request: Req, { client }: Pick<GatedCall, "client">): Account | undefined {
     const { load, server, identities } = this.#deps;
-    const { isSmall, describe } = this.#needs;
-    const weight = load === undefined ? 0 : isSmall?.(request) ? load.sample() : 1;
+    const { isSmall, isBatch, describe } = this.#needs;
+    let weight = 0;
+    if (load !== undefined) weight = isBatch?.(request) ? load.sampleBatch() : isSmall?.(request) ? load.sample() : 1;
     if (weight === 0 && !this.#accountsForAll) return undefined;
     const account = new Account(this.#method.name, client.origin, describe(request), weight, server.now());
     if (!identities.areAsked) account.user = certificateNameOf(client.credentials);

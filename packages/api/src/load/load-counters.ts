@@ -10,7 +10,7 @@ import type { Status } from "../call/statuses.ts";
 import { addCounts, CALLS, countsMessage, newCounts, READ, ROWS, WATCHED, WRITTEN } from "./counts.ts";
 import { cut, keyMessage, keyName, prefixName, textMessage } from "./names.ts";
 import { Period } from "./period.ts";
-import { type LoadClock, Sampler } from "./sampler.ts";
+import { type LoadClock, type SampleRate, Sampler } from "./sampler.ts";
 import { type Share, sharesOf } from "./shares.ts";
 import { TopTable } from "./top-table.ts";
 
@@ -19,6 +19,8 @@ const PERIOD_MS = 10_000;
 const PERIODS = 6;
 /** A longer response to a watcher is always counted. */
 const SMALL_RESPONSE_BYTES = 16 * 1024;
+/** Counting each key of every batch would take a sixth of a busy member's time. */
+const BATCH_RATE: SampleRate = { samplesPerMs: 0.05, adjustMs: 500 };
 const SLOW_MS = 100;
 /** Their responses without events are only acknowledgements. */
 const CLIENT_STREAMS: ReadonlySet<string> = new Set(["Watch.Watch", "Lease.LeaseKeepAlive"]);
@@ -33,6 +35,7 @@ export class LoadCounters implements LoadMeter {
   readonly #clock: LoadClock;
   readonly #startedMs: number;
   readonly #requests: Sampler;
+  readonly #batches: Sampler;
   readonly #events: Sampler;
   /** By their index modulo `PERIODS`. Each is allocated on first use. */
   readonly #periods: (Period | undefined)[] = Array.from({ length: PERIODS });
@@ -43,11 +46,16 @@ export class LoadCounters implements LoadMeter {
     this.#clock = clock;
     this.#startedMs = clock.now();
     this.#requests = new Sampler(clock);
+    this.#batches = new Sampler(clock, BATCH_RATE);
     this.#events = new Sampler(clock);
   }
 
   sample(): number {
     return this.#requests.next();
+  }
+
+  sampleBatch(): number {
+    return this.#batches.next();
   }
 
   sent(account: Account, bytes: number, watched: KeyRange | undefined): void {

@@ -41,6 +41,24 @@ function column(table: LoadTable | undefined, measure: keyof proto.LoadCounts): 
 }
 
 describe("api/load", () => {
+  for (const [what, last, isSampled] of [
+    ["samples a flood of batches", putOp("/b/last"), true],
+    ["counts every batch that has a range", rangeOp(under("/c/")), false],
+  ] as const)
+    it(what, async (t) => {
+      const lab = new UsersLab(t);
+      const success = [...Array.from({ length: 15 }, (_, i) => putOp(`/b/${i}`)), last];
+      const nested = success.map((op): proto.RequestOp => {
+        return { request: { kind: "requestTxn", value: proto.newTxnRequest({ success: [op] }) } };
+      });
+      const txn = proto.newTxnRequest({ success: nested });
+      await Promise.all(Array.from({ length: 500 }, () => lab.call(KVService.txn, txn)));
+      const load = await loadOf(lab);
+      assert.equal(load.isSampled, isSampled);
+      const calls = column(load.prefixes, "calls")["/b/"]!;
+      assert.ok(Math.abs(calls - 500) <= (isSampled ? 75 : 0), `${calls} calls`);
+    });
+
   it("names the prefixes of Kubernetes and of plain applications", () => {
     for (const marked of [
       ...["/registry/pods/|default/web", "/registry/pods/|", "/registry/|health", "/registry/services/specs/|a/b"],

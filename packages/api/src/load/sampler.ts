@@ -1,5 +1,5 @@
 /**
- * Chooses which of many small events are counted: all of them at ordinary rates, and about a thousand a second above.
+ * Chooses which of many small events are counted: all of them at ordinary rates, and a fixed number a second above.
  * The gaps are random, so that a periodic pattern is not missed. A skipped event costs one decrement. A timer runs only
  * while events are skipped, and ends that within two of its periods after the load has dropped.
  */
@@ -7,16 +7,19 @@ import { type Cancel, Prng, type Timers } from "@quorate/base";
 
 export type LoadClock = { readonly timers: Pick<Timers, "after">; now(): number };
 
-const SAMPLES_PER_MS = 1;
+/** `adjustMs` must be long enough for some tens of samples. */
+export type SampleRate = { readonly samplesPerMs: number; readonly adjustMs: number };
+
+const USUAL_RATE: SampleRate = { samplesPerMs: 1, adjustMs: 100 };
 /** The gap is adjusted after this many samples, so a shorter burst is counted in full. */
 const ADJUST_SAMPLES = 256;
-const ADJUST_MS = 100;
 /** One adjustment multiplies the gap between samples by at most this: a burst says little about the rate. */
 const MAX_GROWTH = 4;
 const MAX_GAP = 10_000;
 
 export class Sampler {
   readonly #clock: LoadClock;
+  readonly #rate: SampleRate;
   readonly #random = new Prng("sampler");
   /** The mean distance between samples, and so the weight of each. */
   #gap = 1;
@@ -27,7 +30,8 @@ export class Sampler {
   #adjustedMs: number;
   #cancelTimer: Cancel | undefined = undefined;
 
-  constructor(clock: LoadClock) {
+  constructor(clock: LoadClock, rate: SampleRate = USUAL_RATE) {
+    this.#rate = rate;
     this.#clock = clock;
     this.#adjustedMs = clock.now();
   }
@@ -46,13 +50,14 @@ export class Sampler {
 
   #adjust(): void {
     const nowMs = this.#clock.now();
-    const excess = this.#samples / (SAMPLES_PER_MS * Math.max(1, nowMs - this.#adjustedMs));
+    const { samplesPerMs, adjustMs } = this.#rate;
+    const excess = this.#samples / (samplesPerMs * Math.max(1, nowMs - this.#adjustedMs));
     this.#gap = Math.min(MAX_GAP, Math.max(1, Math.ceil(this.#gap * Math.min(MAX_GROWTH, excess))));
     this.#samples = 0;
     this.#adjustedMs = nowMs;
     this.#draw();
     this.#cancelTimer?.();
-    this.#cancelTimer = this.#gap === 1 ? undefined : this.#clock.timers.after(ADJUST_MS, () => this.#adjust());
+    this.#cancelTimer = this.#gap === 1 ? undefined : this.#clock.timers.after(adjustMs, () => this.#adjust());
   }
 
   /** A geometric distribution gives every event the same chance, whenever a gap is drawn anew. */
