@@ -69,8 +69,14 @@ function checkOp({ request }: RequestOp, maxOps: number): void {
   }
 }
 
-/** What a list of operations may change: keys put, and intervals deleted. */
-type Changes = { readonly puts: Set<string>; readonly deletes: IntervalTree<KeyRange> };
+/** What a list of operations may change. Most deletions are of single keys, which need no tree. */
+type Changes = {
+  readonly puts: Set<string>;
+  readonly deletedKeys: Set<string>;
+  deletedRanges: IntervalTree<KeyRange> | undefined;
+};
+
+const NO_CHANGES: Readonly<Changes> = { puts: new Set(), deletedKeys: new Set(), deletedRanges: undefined };
 
 /**
  * Collects what one branch changes, and refuses it if the result would depend on the order of operations: a key put
@@ -78,39 +84,44 @@ type Changes = { readonly puts: Set<string>; readonly deletes: IntervalTree<KeyR
  * level, each against the deletes of this level and of its earlier siblings, and the two branches of one may put the
  * same key.
  */
-function collectChanges(ops: readonly RequestOp[]): Changes {
-  const puts = new Set<string>();
-  const deletes = new IntervalTree<KeyRange>();
+function collectChanges(ops: readonly RequestOp[]): Readonly<Changes> {
+  if (ops.length === 0) return NO_CHANGES;
+  const changes: Changes = { puts: new Set(), deletedKeys: new Set(), deletedRanges: undefined };
   for (const { request } of ops) {
-    if (request?.kind === "requestDeleteRange") addDelete(deletes, literalInterval(request.value));
+    if (request?.kind === "requestDeleteRange") addDelete(changes, literalInterval(request.value));
   }
   for (const { request } of ops) {
     if (request?.kind !== "requestTxn") continue;
     const then = collectChanges(request.value.success);
     const otherwise = collectChanges(request.value.failure);
-    for (const key of then.puts) addPut(puts, deletes, key);
-    for (const key of otherwise.puts) if (!then.puts.has(key)) addPut(puts, deletes, key);
-    then.deletes.visitAll((range) => addDelete(deletes, range));
-    otherwise.deletes.visitAll((range) => addDelete(deletes, range));
+    for (const key of then.puts) addPut(changes, key);
+    for (const key of otherwise.puts) if (!then.puts.has(key)) addPut(changes, key);
+    for (const { deletedKeys, deletedRanges } of [then, otherwise]) {
+      for (const key of deletedKeys) changes.deletedKeys.add(key);
+      deletedRanges?.visitAll((range) => addDelete(changes, range));
+    }
   }
   for (const { request } of ops) {
-    if (request?.kind === "requestPut") addPut(puts, deletes, latin1FromBytes(request.value.key));
+    if (request?.kind === "requestPut") addPut(changes, latin1FromBytes(request.value.key));
   }
-  return { puts, deletes };
+  return changes;
 }
 
-function addPut(puts: Set<string>, deletes: IntervalTree<KeyRange>, key: string): void {
-  if (puts.has(key)) throw new MachineError("DuplicateKey");
-  let deleted = false;
-  deletes.stab(key, () => {
-    deleted = true;
+function addPut({ puts, deletedKeys, deletedRanges }: Changes, key: string): void {
+  let isChanged = puts.has(key) || deletedKeys.has(key);
+  deletedRanges?.stab(key, () => {
+    isChanged = true;
   });
-  if (deleted) throw new MachineError("DuplicateKey");
+  if (isChanged) throw new MachineError("DuplicateKey");
   puts.add(key);
 }
 
-function addDelete(deletes: IntervalTree<KeyRange>, range: KeyRange): void {
-  if (!isEmptyRange(range) && deletes.get(range) === undefined) deletes.add(range, range);
+function addDelete(changes: Changes, range: KeyRange): void {
+  if (range.single) changes.deletedKeys.add(range.from);
+  else if (!isEmptyRange(range)) {
+    changes.deletedRanges ??= new IntervalTree();
+    if (changes.deletedRanges.get(range) === undefined) changes.deletedRanges.add(range, range);
+  }
 }
 
 /**
