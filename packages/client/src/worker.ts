@@ -81,8 +81,11 @@ function planOf(scope: Scope, handler: (job: Job) => unknown, options: WorkOptio
   const { sharedLease = false } = options;
   if (typeof sharedLease !== "boolean")
     throw invalidArgument(`sharedLease must be true or false, not ${describe(sharedLease)}`);
-  const jobs = new WeakMap<Claim, Job>();
-  const jobOf = (claim: Claim): Job => jobs.get(claim) ?? jobs.set(claim, new Job(scope, claim)).get(claim)!;
+  const jobOf = (claim: Claim): Job => {
+    const job = claim.publicJob instanceof Job ? claim.publicJob : new Job(scope, claim);
+    claim.publicJob = job;
+    return job;
+  };
   return {
     concurrency,
     attempts: attempts === Number.POSITIVE_INFINITY ? attempts : checkWhole(attempts, "attempts", 1),

@@ -48,6 +48,8 @@ export class Claim {
   readonly guard: Compare;
   /** A worker carries this out instead of acknowledging the job, even if its handler has not waited for it. */
   decision: Decision | undefined;
+  /** The object that the handler gets. */
+  publicJob: object | undefined;
   readonly #mark: Uint8Array;
   readonly #wasDelayed: boolean;
   /** When the value was put under `delayed/`, if it is there. A client of 0.2.1 moves it away even while it runs. */
