@@ -7,9 +7,9 @@ export type Signal = keyof typeof SIGNAL_NUMBERS;
 
 /** Returns a function that ends the handling. A program that has its own listener for a signal stops by itself. */
 export function exitOnUnhandledSignals(): () => void {
-  const exit = (signal: Signal): void => {
+  const exit = (signal: NodeJS.Signals): void => {
     if (process.listeners(signal).every((other) => "isFallback" in other))
-      process.exit(128 + SIGNAL_NUMBERS[signal]);
+      process.exit(128 + (signal === "SIGINT" ? SIGNAL_NUMBERS.SIGINT : SIGNAL_NUMBERS.SIGTERM));
   };
   // The launcher and each program have their own copy of this module.
   const listener = Object.assign(exit, { isFallback: true });
