@@ -156,7 +156,7 @@ export const METHODS: {
       permission: "keys",
       keys: TXN_ACCESS,
       describe: (txn) => (txn instanceof PlainTxn ? txn.describe() : txnAction(txn)),
-      isBatch: (txn) => isBatch(txn, SMALL_REQUEST_BYTES),
+      isBatch,
       isSmall: (txn) => txn instanceof PlainTxn && txn.bytes.length <= SMALL_REQUEST_BYTES,
       needsMemory: (txn) => txnNeedsMemory(txn instanceof PlainTxn ? txn.decode() : txn),
       growth: (txn) => (txn instanceof PlainTxn ? txn.cost : txnCost(txn)),

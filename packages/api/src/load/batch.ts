@@ -3,10 +3,11 @@ import type { RequestOp, TxnRequest } from "@quorate/proto";
 import { PlainTxn } from "../kv/plain-txn.ts";
 
 const MIN_OPERATIONS = 16;
+const MAX_BYTES = 64 * 1024;
 
-export function isBatch(txn: PlainTxn | TxnRequest, maxBytes: number): boolean {
-  if (txn instanceof PlainTxn) return txn.width >= MIN_OPERATIONS && txn.bytes.length <= maxBytes;
-  return txn.success.length >= MIN_OPERATIONS && putBytes(txn) <= maxBytes;
+export function isBatch(txn: PlainTxn | TxnRequest): boolean {
+  if (txn instanceof PlainTxn) return txn.width >= MIN_OPERATIONS && txn.bytes.length <= MAX_BYTES;
+  return txn.success.length >= MIN_OPERATIONS && putBytes(txn) <= MAX_BYTES;
 }
 
 /** It is infinite if the transaction has a range, whose cost is unknown. */
