@@ -1,12 +1,14 @@
 /**
- * Decides whether a backup's writer may save the cluster at its endpoints, and into which history. A history is the
- * snapshots and the change log of one cluster. A recovery restores the current history (lineage.ts), so a test copy, an
- * unrelated cluster or one that has lost its data must not replace it.
+ * Decides whether a writer (`quorate backup run`) may save the cluster at its endpoints, and into which history of its
+ * location (a directory or a bucket). A history is the snapshots and the change log of one cluster. A recovery restores
+ * the current history, so a test copy, an unrelated cluster or one that has lost its data must not replace it. If
+ * several are current, the location is "in doubt", and an operator chooses (lineage.ts).
  *
  * Comparing IDs is not enough: a copy that was restored for a drill can have the same flags, URLs and cluster ID as one
  * that was restored after a disaster. They differ only in whether the original still runs. So a restored cluster
  * remembers its source, which is where the original's log ended at the time of the restore, and the writer checks
- * whether that log has grown since. For a copy without a source, it uses its own first observation of the log.
+ * whether that log has grown since. For a copy without a source, it uses its own first observation of the log. A log
+ * grows for as long as its cluster answers its writer, even if no key changes.
  *
  *     verdict    the cluster
  *     continue   has the IDs of a history, and as far as is known its data.
@@ -15,6 +17,9 @@
  *     dismissed  is refused: --take-over has given the location to another cluster.
  *     unrelated  is refused: nothing connects it with any history here.
  *     empty      is refused: it has started again without its data.
+ *
+ * The first of these cases decides: --take-over; the cluster's own history; a copy of a known cluster's volumes; the
+ * return of a replaced cluster; a source at this location; and last, shared IDs, peer URLs or endpoints.
  *
  * The writer asks before it takes the history's lock, and again afterwards. See docs/adr/0012.
  */
@@ -38,14 +43,14 @@ export type ObservedCluster = {
   /** It must be read after the location was listed. */
   readonly revision: number;
   readonly peerUrls: readonly string[];
-  /** etcd and releases before 0.2.0 report neither of these two. */
+  /** The cluster's own ID for its data, which a restore changes. etcd and releases before 0.2.0 lack these two. */
   readonly historyId?: bigint | undefined;
   readonly hasStartedEmpty?: boolean | undefined;
-  /** Says when it was restored or forced, by a member's clock. */
+  /** Says when it was restored or started with --force-new-cluster, by a member's clock. */
   readonly copiedMs?: number | undefined;
   /** A cluster that was restored from a backup has this. */
   readonly source?: LogObservation | undefined;
-  /** Names an anonymous history whose last saved change the cluster has. */
+  /** Names an anonymous history (one whose IDs are lost) whose last saved change the cluster has. */
   readonly matches?: string | undefined;
 };
 
@@ -63,7 +68,7 @@ export type WriterAdmissionOptions = {
   readonly takeOver?: string | undefined;
 };
 
-/** A history inherits at most this many records. */
+/** A history inherits at most this many records of replaced ones. */
 const MAX_INHERITED = 64;
 /** Such a history replaces nothing, so the cluster is saved and the location is in doubt. */
 const BEGIN_BESIDE: WriterVerdict = { kind: "begin", lineage: { parent: undefined, replaced: [] }, awaits: undefined };
@@ -103,7 +108,7 @@ export class WriterAdmission {
     this.#diverged.add(history);
   }
 
-  /** @param histories There is at least one. */
+  /** @param histories The newest comes first, and there is at least one. */
   judge(cluster: ObservedCluster, histories: readonly SavedHistory[], nowMs: number): WriterVerdict {
     // The endpoints now lead to another cluster, so the findings about the last one no longer apply.
     if (this.#cluster !== undefined && !hasSameIds(cluster, this.#cluster)) {
@@ -128,7 +133,7 @@ export class WriterAdmission {
   #judgeWithoutHistory(withSameIds: SavedHistory | undefined, situation: Situation): WriterVerdict {
     const { cluster, histories } = situation;
     const { historyId, source } = cluster;
-    // A copy of the volumes has the original's record, which says nothing about when it was copied.
+    // A copy of the volumes has the original's history ID, which says nothing about when it was copied.
     if (historyId !== undefined && withSameIds?.historyId === historyId)
       return this.#judgeByWatching(withSameIds, situation);
     const records = replacedIn(histories);
@@ -173,10 +178,11 @@ export class WriterAdmission {
     if (isDismissed(name, histories)) return { kind: "dismissed" };
     const known = [...histories, ...replacedIn(histories).reverse()].filter(({ history }) => history === name);
     const id = known.find(({ historyId }) => historyId !== undefined)?.historyId;
-    // The original may have moved on to another history, as it does for new recipients.
+    // The original may have moved on to another history, as it does for new encryption keys.
     const latest = histories.find(({ historyId }) => id !== undefined && historyId === id);
     // If this process has seen the copy take the original's place, a late upload was its own, whatever the clocks say.
     const observation = this.#followed === name ? { ...source, seenMs: Infinity } : source;
+    // An upload that was under way during the restore does not show that the original still runs.
     const lateMs = LATE_UPLOAD_MS + this.#options.writeIntervalMs;
     const isFork = [known[0], latest].some((one) => hasAnsweredSince(observation, one?.answeredMs ?? 0, lateMs));
     if (isFork) return { kind: "fork", original: name };
@@ -194,7 +200,7 @@ export function beginAfter(parent: SavedHistory, nowMs: number): Extract<WriterV
 /** Continues the cluster's own history, or begins a successor if that history cannot take more changes. */
 function resume(own: SavedHistory, { cluster, histories, nowMs }: Situation): WriterVerdict {
   if (isDismissed(own.history, histories)) return { kind: "dismissed" };
-  // The lock of a history that 0.2.0 has replaced is also that of its replacement, so it may never become free.
+  // The lock of a history that release 0.2.0 has replaced is also that of its replacement, so it may stay taken.
   if (standingOf(own.history, histories) === "ended") return { ...beginAfter(own, nowMs), awaits: undefined };
   if (own.isAnonymous === true) return beginAfter({ ...own, historyId: cluster.historyId }, nowMs);
   return { kind: "continue", history: own.history };

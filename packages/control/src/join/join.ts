@@ -1,7 +1,8 @@
 /**
  * Carries out --join for a member without data. That takes up to three membership changes: removing its predecessor
  * (the member with its name or peer URL), adding it as a learner, and promoting it once it has caught up. A read
- * replica is not promoted. Learners that abandoned joins have left are removed on the way.
+ * replica never votes, so it is not promoted. A predecessor must have been silent for a while. A joining learner renews
+ * an etcd lease; one that has stopped doing so, and does not respond, was abandoned and is removed on the way.
  *
  * A fixed sequence of calls would not work, because the process can be killed between two of them, and a call that
  * failed may still have been applied. So each attempt lists the members, probes them, and lets next-step.ts choose one
@@ -28,7 +29,7 @@ import { type RetryPause, retryPause } from "./retry.ts";
 const NEEDS_ROOT = "--join needs root's rights: set --join-user and ETCD_JOIN_PASSWORD, or --join-cert and --join-key";
 /** Each refused login costs the cluster a password check. */
 const DENIED_PAUSE_MS = 10_000;
-/** Each attempt is a change in the log. While it is pending, raft drops others, such as the removal that makes room. */
+/** Even a refused addition enters the log. Meanwhile raft drops other changes, such as the removal that makes room. */
 const NO_ROOM_PAUSE_MS = 60_000;
 const CATCH_UP_POLL_MS = 100;
 
@@ -154,6 +155,7 @@ class Join {
       return yield* this.#pause(this.#noRoom.reason);
     const { isReplica, peerUrls } = this.#options;
     const own = { peerURLs: [...peerUrls] };
+    // A member that does not know replicas refuses the empty list, instead of adding a plain learner.
     const request = { ...(isReplica ? { peerURLs: [], replica: own } : own), isLearner: true };
     const result = yield* callCluster(this.#deps, ClusterService.memberAdd, request);
     if (result.error !== undefined) return yield* this.#notAdded(result.error);
@@ -161,7 +163,7 @@ class Join {
     if (header === undefined || member === undefined) return refusal("the response to MemberAdd has no ids");
     if (!isReplica) {
       const error = yield* wait<CallError | undefined>((done) => grantLearnerLease(member.ID, this.#deps, done));
-      // The join works without the lease, and tries again later.
+      // The join works without the lease, which `finishJoin` grants later.
       if (error !== undefined) logger.warn("cannot mark this learner as joining yet", { error: error.message });
     }
     const role = isReplica ? "read replica" : "learner";

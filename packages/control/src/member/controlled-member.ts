@@ -1,5 +1,6 @@
 /**
- * A member with all its policies: constructs them, connects them to each other, ticks them and stops them.
+ * A member with all its policies: constructs them, connects them to each other, ticks them and stops them. The
+ * host runs raft and the storage, in steps. A policy watches it and makes one kind of decision.
  *
  * Each policy can be right while the member is wrong, if one is not ticked, reads the wrong neighbour or stops too
  * late. With a wiring of its own, the simulator would not find that. So the server and the simulator both extend this
@@ -7,7 +8,7 @@
  *
  *     startPolicies   begins the host's steps and the policies
  *     tick            once for each heartbeat interval, until `stopHost`
- *     leave           stops offering help to the peers, may hand the leadership over, and ends the clients' streams
+ *     leave           stops offering to lead or to take clients, may hand the leadership over, and ends the streams
  *     stopPolicies    stops the policies that write or read data; raft continues while the process saves its state
  *     stopHost        fails the waiting requests and takes no further step, so that the storage can be closed
  */
@@ -38,6 +39,7 @@ const PEER_LIMITS = { connectMs: 5_000, timeoutMs: 5_000 };
 type Backend = HostBackend & EtcdServer["backend"];
 type Respond = (response: PeerResponse | undefined) => void;
 
+/** `I` is the type of the image of a backend, which a snapshot carries. */
 export abstract class ControlledMember<B extends Backend, I> extends ServedMember<B, I> implements EtcdServer {
   readonly clusterId: bigint;
   readonly version: string;
@@ -46,14 +48,21 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   readonly signedTokens: EtcdServer["signedTokens"];
   /** Runs periodic work with the tick, so that an idle process wakes only once in an interval. */
   readonly housekeeping: TickTimers;
+  /** Refuses writes before the disk is full. */
   readonly diskGuard: DiskGuard;
+  /** Keeps members with other data apart. A repair needs its label even if it is turned off. */
   readonly historyKeeper: HistoryKeeper;
   /** The history keeper, unless it is turned off. */
   readonly history: HistoryKeeper | undefined;
+  /** Guards the memory, defragments, and advises on retention. */
   readonly controller: Controller;
+  /** Moves the leadership to a better member. */
   readonly leadership: LeaderPolicy;
+  /** Refuses clients while the member lags. */
   readonly serving: ServingPolicy;
+  /** Clears the NOSPACE alarm once there is space. */
   readonly noSpace: NoSpaceDisarmer;
+  /** Begins the repair of a damaged backend, and helps peers with theirs. */
   readonly repairMonitor: RepairMonitor;
   /** Notified when a transfer that the member itself began has succeeded. */
   onTransferred: ((target: bigint) => void) | undefined = undefined;
@@ -168,6 +177,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     return this.diskGuard.hasSpace(this.memberId);
   }
 
+  /** On a leader, this is also true if too few other voters have space. */
   get isDiskLow(): boolean {
     return this.diskGuard.refusesGrowth;
   }
@@ -178,6 +188,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
 
   /** What the policies of the peers get from `requestStatus`. */
   get status(): MemberStatus {
+    // A member without the leader policy models a release that reports neither.
     const own = this.#runs("leadership") && { leadership: this.leadership.report(), replicaFormat: REPLICA_FORMAT };
     return { ...this.controller.status, serving: this.serving.report, ...own };
   }
@@ -202,7 +213,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     super.moveLeader(target, confirmed);
   }
 
-  /** Adds the file's name to an error of the backend. */
+  /** A subclass may add the file's name to an error of the backend. */
   protected locate(error: unknown): unknown {
     return error;
   }

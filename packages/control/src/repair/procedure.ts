@@ -4,9 +4,9 @@
  * log. The member has stopped: raft does not run, and only the log is open.
  *
  *     step                           if it fails
- *     1. back off after a repair
+ *     1. wait, after a recent repair
  *     2. find a source               It is repeated for `PATIENCE` election timeouts, unless waiting cannot help.
- *     3. check the log with peers    The repair fails, because the log has lost something too.
+ *     3. check the log with peers    The repair fails, because peers remember votes or entries that the log lacks.
  *     4. receive the snapshot        The repair returns to step 2, for up to `MAX_TRANSFERS` transfers.
  *     5. set the old backend aside
  *     6. record the snapshot in the log, unless the log has its entry
@@ -32,9 +32,9 @@ const PATIENCE = 15;
 const RETRY = 0.5;
 const MAX_TRANSFERS = 5;
 
-/** A call that fails never calls back: the owner of the files ends the repair. */
+/** After an error of the local disk nothing calls back: the owner of the files ends the repair. */
 export type RepairFiles = {
-  /** Frees disk space for a snapshot of this size, if that is needed. */
+  /** Frees disk space for a snapshot of this size, if that is needed. It may delete the old backend. */
   readonly makeRoom: (sizeBytes: number, done: () => void) => void;
   /**
    * Accepts one snapshot from this member and none from others. Calls back once: when its image is durable, or with
@@ -50,6 +50,7 @@ export type RepairFiles = {
 export type RepairDeps = {
   readonly id: bigint;
   readonly clusterId: bigint;
+  /** Identifies the data of its cluster. A source must have the same. */
   readonly history: HistoryRecord;
   /** For messages. */
   readonly dataDir: string;
@@ -127,7 +128,7 @@ function* receive(deps: RepairDeps, source: RepairState & PeerAddress): Task<Sna
   logger.info("requesting a snapshot for the repair", { "source-member-id": from, "size-bytes": source.sizeBytes });
   yield* wait((done) => files.makeRoom(source.sizeBytes, done));
   return yield* wait<Snapshot | undefined>((done) => {
-    // The snapshot travels separately, so it can arrive although the response to the request is lost.
+    // The snapshot travels separately, so it can be complete before the request fails. It is then used.
     let isOver = false;
     const cancel = files.receive(source.id, (snapshot) => {
       isOver = true;
@@ -147,6 +148,7 @@ function* install({ stored, log, files }: RepairDeps, snapshot: Snapshot, source
   assert(metadata.index >= logStartOf(stored), "the new backend leaves no gap before the log");
   const hardState = hardStateWith(stored, metadata, source.term);
   yield* wait((done) => files.setAside(done));
+  // It is undefined if the log has the snapshot's entry.
   if (hardState !== undefined) {
     assert(hardState.term >= stored.hardState.term, "a repair never lowers the term");
     yield* wait((done) => log.saveSnapshot(snapshot, done));

@@ -9,24 +9,27 @@
  *
  *     state       open  meaning
  *     starting    no    The process has just started.
- *     waiting     no    The start has found no leader for a while, and the member's data is not fit to serve.
+ *     waiting     no    It has no leader and has never caught up, or it awaits a read index from a new leader.
  *     leaderless  yes   The start has found no leader for a while, and the member serves the data that it has.
  *     behind      no    The member is catching up, or its disk is full.
  *     serving     yes   The member has caught up, or too few others can take its clients.
  *
+ * Lag is measured as time. A member "keeps up" if it applies read indexes within an eighth of a request timeout, and is
+ * "far behind" at half of one. "The start" is any state until `StartProgress.isOver`.
+ *
  *     from          to          when
- *     (the start)   serving     It has applied a read index promptly or as the leader, and has published itself.
+ *     (the start)   serving     It has applied a read index, keeps up or leads, and has published itself.
  *     (the start)   behind      It follows a leader, and is far behind or has taken half a request timeout.
  *     (the start)   leaderless  There has been no leader for a while, and it has caught up at some time in the past.
  *     (the start)   waiting     There has been no leader for a while, and it has never caught up.
  *     leaderless    waiting     A leader appears.
  *     serving       behind      It is a follower that is far behind, and a majority is current.
- *     behind        serving     After the start: it keeps up, it leads, or two surveys in a row find no majority.
+ *     behind        serving     After the start: it keeps up, it leads, or two surveys find that no majority serves.
  *     any           behind      It ignores its peers because its disk is full.
  *
- * "The start" is any state until `StartProgress.isOver`. A member publishes itself by writing its name and client URLs
- * to the log. Some members keep up only while they have no clients, so each closing for lag doubles the time that a
- * member must keep up before it opens, and serve before it closes again.
+ * A member publishes itself by writing its name and client URLs to the log. Some members keep up only while they have
+ * no clients, so each closing for lag doubles the time that a member must keep up before it opens, and serve before it
+ * closes again.
  */
 
 import type { RaftView, ServingState } from "@quorate/api";
@@ -53,7 +56,7 @@ export type ServingOptions = {
   /** The interval at which `tick` is called. */
   readonly tickMs: number;
   readonly electionTicks: number;
-  /** The history record that the data directory had at this start. */
+  /** Tells whether the data directory began empty, or with data as after a restore. */
   readonly history: HistoryRecord;
 };
 
@@ -117,7 +120,7 @@ export class ServingPolicy {
   readonly #surveys: Requests = { isPending: false, sentAt: Number.NEGATIVE_INFINITY };
   /** The last tick at which the member knew a leader, or 0. */
   #leaderSeenAt = 0;
-  /** The member has been "serving" at some time since its start, so it knows the users and their permissions. */
+  /** The member has been "serving" at some time since its start, so it knows who may renew a lease. */
   #hasServed = false;
   /** How long the member must keep up before it opens, and serve before it closes. It is 0 until lag closes it. */
   #backoffTicks = 0;
