@@ -32,4 +32,27 @@ describe("control/join", () => {
     next();
     assert.deepEqual(additions, [0, 60_000, 70_000]);
   });
+
+  it("does not count the time without a member list as a predecessor's silence", () => {
+    const members = [1n, 2n, 4n].map((ID) => newMember({ ID, name: `m${ID}`, peerURLs: [`http://old${ID}`] }));
+    let [nowMs, next, removedMs] = [0, () => {}, 0];
+    const deps = {
+      now: () => nowMs,
+      timers: {
+        after(ms, run) {
+          [nowMs, next] = [nowMs + ms, run];
+        },
+      },
+      logger: { warn() {} },
+      call(method, _, done) {
+        if (method === ClusterService.memberRemove) removedMs = nowMs;
+        else if (nowMs > 0 && nowMs < 20_000) done({ error: { reason: "Unavailable", message: "no leader" } });
+        else done({ value: { members } });
+      },
+      askVersion: ({ id }, done) => done(id === 4n ? undefined : { server: "3.5.30", cluster: "3.5.0" }),
+    };
+    join({ ...JOINER, replaces: true }, deps, () => assert.fail("it was added"), assert.ifError);
+    while (removedMs === 0 && nowMs < 60_000) next();
+    assert.ok(removedMs >= 24_000, `it was removed after ${removedMs} ms`);
+  });
 });

@@ -71,7 +71,7 @@ class Join {
   readonly #options: JoinOptions;
   readonly #deps: JoinDeps;
   readonly #pause: RetryPause;
-  /** When each member was first probed. A predecessor that responds ends the join, so it has been silent since. */
+  /** Since when each member is being probed. A predecessor that responds ends the join, so it has been silent since. */
   readonly #probedSinceMs = new Map<bigint, number>();
   /** When each member last responded. A learner that was started without --join does not renew its lease. */
   readonly #respondedMs = new Map<bigint, number>();
@@ -95,8 +95,11 @@ class Join {
 
   *#attempt(): Attempt {
     const list = yield* callCluster(this.#deps, ClusterService.memberList, { linearizable: true });
-    if (list.error !== undefined)
+    if (list.error !== undefined) {
+      // Nobody is probed meanwhile, so that time is no evidence of silence.
+      this.#probedSinceMs.clear();
       return yield* this.#callFailed("nothing is changed until a member with a quorum responds", list.error);
+    }
     // Other read replicas have no bearing on a join, and a frozen one would delay each step.
     const members = list.value.members
       .map(fromWire)
