@@ -157,8 +157,11 @@ export function finishOwnJoin(
   if (record === undefined) return;
   const promote = async (core: ClientCore): Promise<void> => {
     const isVoter = await new Promise<boolean>((resolve) => {
-      const cancel = finishJoin(server.member, runtimeOf(core, logger), () => resolve(true));
-      void server.ended.then(cancel).then(() => resolve(false));
+      // The promise would catch an exception in the task's first step, which must stop the member like any other.
+      queueMicrotask(() => {
+        const cancel = finishJoin(server.member, runtimeOf(core, logger), () => resolve(true));
+        void server.ended.then(cancel).then(() => resolve(false));
+      });
     });
     core.pool.close();
     if (isVoter) removeJoinRecord(dir);
