@@ -19,13 +19,10 @@ export { DIGESTS_PATH, type DigestReport, digestReportOf } from "./corruption/di
 export { type InitialCheck, type InitialMismatch, initialCheck } from "./corruption/initial-check.ts";
 export { WHOLE_CLUSTER } from "./corruption/verdict.ts";
 export { DEFAULT_DEFRAG_OPTIONS, type DefragOptions } from "./defrag-policy.ts";
-export { DiskGuard, type DiskGuardDeps } from "./disk/guard.ts";
-export type { DiskMonitor } from "./disk/monitor.ts";
 export { checkForcedStart, IGNORE_QUORUM_FLAG, membersInLog } from "./force-guard.ts";
 export { forceNewCluster, hasStateToForce } from "./force-new-cluster.ts";
 export { checkRivals, forceClaimPath } from "./force-rivals.ts";
 export { gather } from "./gather.ts";
-export { type HandOverDeps, handOver, type StoppingMember } from "./hand-over.ts";
 export { HistoryKeeper } from "./history/keeper.ts";
 export { formatLabel, HISTORY_HEADER, type HistoryLabel } from "./history/label.ts";
 export {
@@ -45,9 +42,8 @@ export { describeNeighbour, withoutNeighbours } from "./join/neighbours.ts";
 export type { JoinRuntime } from "./join/ports.ts";
 export { confirmRemoval, type RemovedMember } from "./join/removal.ts";
 export { type MemberSet, nextShrinkStep, type ShrinkView, shrinkViewOf, surplusOf } from "./join/shrink.ts";
-export { DEFAULT_LEADER_TUNING, type LeaderPolicyOptions, type LeaderTuning } from "./leadership/options.ts";
+export { DEFAULT_LEADER_TUNING, type LeaderTuning } from "./leadership/options.ts";
 export { LeaderPolicy } from "./leadership/policy.ts";
-export type { LeaderPolicyDeps } from "./leadership/ports.ts";
 export { SLOW_CAUSES, type SlowCause, type Slowness } from "./leadership/slowness.ts";
 export { TRANSFER_REASONS, type TransferReason } from "./leadership/transfer-history.ts";
 export { membershipAfter, votersInLog } from "./log-membership.ts";
@@ -67,13 +63,11 @@ export { ControlledMember } from "./member/controlled-member.ts";
 export type { ControlOptions, ControlPorts, HandOverObserver } from "./member/ports.ts";
 export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from "./member-status.ts";
 export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory-tuner.ts";
-export { NoSpaceDisarmer } from "./nospace/disarmer.ts";
 export { SPACE_PATH, type SpaceReport } from "./nospace/space-report.ts";
 export { PeerDistances, type PeerLimits, QUICK_REQUEST } from "./peer-distances.ts";
 export { MISDIRECTED, receptionOf } from "./peer-reception.ts";
 export { type AddressedRequest, type Addressee, type PeerAddress, requestPeer } from "./peer-request.ts";
 export {
-  type ClusterPort,
   MEMORY_KINDS,
   type MemoryPort,
   type MemorySample,
@@ -81,7 +75,7 @@ export {
   type PeerReply,
   type PeerResponse,
 } from "./ports.ts";
-export { divergenceReason, RepairMonitor } from "./repair/monitor.ts";
+export { divergenceReason } from "./repair/monitor.ts";
 export { type RepairDeps, type RepairEnd, type RepairFiles, repairBackend } from "./repair/procedure.ts";
 export {
   isRepairSnapshot,
