@@ -84,7 +84,8 @@ export class Job extends Leased {
 
   /** Delays the job, and does not count this attempt. Rejects with `LockLost` if it was lost. */
   async postpone(delayMs: number, options: CallOptions = {}): Promise<void> {
-    const decision = { note: { attempts: this.attempt - 1 }, delayMs: checkDelay(delayMs, "the delay") };
+    const note = { attempts: this.attempt - 1, error: this.#claim.lastError };
+    const decision = { note, delayMs: checkDelay(delayMs, "the delay") };
     return this.#decide(decision, "the job was postponed", options);
   }
 

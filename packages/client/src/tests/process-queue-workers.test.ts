@@ -136,6 +136,22 @@ forEachTarget("client/queue-workers", (target) => {
         assert.deepEqual(errors, ["invalid"]);
       });
 
+      it("refuses a decision that comes just after the timeout, and keeps that error while postponing", async (t) => {
+        const { queue } = await open(t);
+        await queue.push("a", { id: "a" });
+        const late = [];
+        const handler = async (job) => {
+          if (job.attempt > 1) return job.postpone(3_600_000);
+          await fired(job.signal);
+          late.push(await job.fail("late").catch(({ code }) => code));
+        };
+        const worker = queue.work(handler, { ...mode, timeoutMs: 200, backoff: 0 });
+        await eventually("it is postponed", async () => (await queue.get("a")).delayMs > 0 && late.length > 0);
+        await worker.close();
+        assert.deepEqual(late, ["LockLost"]);
+        assert.match(String(await stateOf(queue, "a")), /^delayed,1,.*did not end within/);
+      });
+
       it("fails only the job that ends its worker", async (t) => {
         const { queue } = await open(t);
         await pushAll(queue, 10);

@@ -39,6 +39,8 @@ export class Claim {
   readonly job: KeyValue;
   /** The first delivery of a job is attempt 1. */
   readonly attempt: number;
+  /** The error of the previous attempt, if that had one. */
+  readonly lastError: string | undefined;
   /** The revision at which the claim was made. */
   readonly token: number;
   /** The job returns to the queue when this ends. */
@@ -70,6 +72,7 @@ export class Claim {
     this.name = free.name;
     this.job = job;
     this.attempt = free.note.attempts + 1;
+    this.lastError = free.note.error;
     this.token = token;
     this.isLeaseShared = isLeaseShared;
     this.session = isLeaseShared ? new SharedSession(queue.rpc.host, bid.lease, () => this.#release()) : bid.lease;
@@ -122,6 +125,8 @@ export class Claim {
     this.#moving = own;
     try {
       if (earlier !== undefined) yield* perform(earlier.raised);
+      // Another move came first, such as the worker's after a timeout.
+      if (this.isMoved) return "no";
       for (let isHeld = true; isHeld && !this.#isOver; ) isHeld = yield* this.#sendMove(move, timeoutMs);
       return this.#applied.move;
     } finally {
