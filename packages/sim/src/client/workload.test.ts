@@ -63,7 +63,7 @@ function runOnce(profile: Profile, hasTrouble: boolean, ms: number, more: Partia
 
 /** Many watchers, and fewer requests. */
 const MANY_WATCHERS = { watchers: 15, rate: 60 };
-const RESET_EVERY_MS = 120;
+const RESET_EVERY_MS = 110;
 /** The workload's client numbers are below this. */
 const FINAL_WRITE_CLIENT = 9_000_000;
 const RUNS = new Map<string, Ran>();
