@@ -22,6 +22,7 @@ image:
   pullSecrets: []
 
 storage:
+  # Raise it in proportion to the quota, which is 2 GiB by default. The same holds for backup.storage.size.
   size: 10Gi
   # The default is the cluster's default class.
   className: ""
@@ -36,7 +37,7 @@ spread:
   zones: preferred
   nodes: preferred
 
-# Members keep this much history. 0 keeps all of it.
+# Members keep this much history, in h, m or s. 0 keeps all of it.
 autoCompactionRetention: 1h
 # Members get these flags too, such as --quota-backend-bytes=4294967296.
 extraArgs: []

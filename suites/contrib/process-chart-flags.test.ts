@@ -37,6 +37,8 @@ const ACCEPTED: readonly object[] = [
 
 const REFUSED: readonly (readonly [object, RegExp])[] = [
   [{ autoCompactionRetention: "1.2.3h" }, /autoCompactionRetention/],
+  [args("--auto-compaction-mode=revision"), /number of revisions/],
+  [env("ETCD_AUTO_COMPACTION_MODE", "revision"), /number of revisions/],
   [{ autoCompactionRetention: "08" }, /autoCompactionRetention/],
   [env("ETCD_AUTO_COMPACTION_RETENTION", "2h"), /conflicts with --auto-compaction-retention/],
   [{ replicas: 1, readReplicas: 1, ...env("ETCD_JOIN", "a:2379") }, /conflicts with --join/],

@@ -59,6 +59,10 @@
     {{- fail (printf "--%s must include port %s, which the services and probes use" $flag (trimPrefix ":" $port)) }}
   {{- end }}
 {{- end }}
+{{- /* A member would start, but never compact. */}}
+{{- if and (eq (get $given "auto-compaction-mode") "revision") (regexMatch "[hms]$" (get $given "auto-compaction-retention")) }}
+  {{- fail "--auto-compaction-mode=revision needs a number of revisions in autoCompactionRetention, such as 10000" }}
+{{- end }}
 {{- $heartbeat := get $given "heartbeat-interval" | default "100" }}
 {{- $election := get $given "election-timeout" | default "1000" }}
 {{- if regexMatch "^[0-9]+$" (print $heartbeat $election) }}

@@ -43,7 +43,7 @@
 {{- range $item := index . 1 }}
   {{- $key := get $item (last $) }}
   {{- if has $key $seen }}
-    {{- fail (printf "a pod would have %s twice: change it in %s" $key (first $)) }}
+    {{- fail (printf "a pod would have %s twice, perhaps once from the chart: remove it from %s" $key (first $)) }}
   {{- end }}
   {{- $seen = append $seen $key }}
 {{- end }}
