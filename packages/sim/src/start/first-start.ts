@@ -56,6 +56,8 @@ class PodSet implements PodSite {
       pod.start();
     }
     this.#awaitVoters("the first start");
+    // Until the commit of the last promotion is stored, a restart needs a majority of the voters before it.
+    this.cluster.queue.runFor(MAX_GAP_MS);
   }
 
   loseVolumes(): void {
