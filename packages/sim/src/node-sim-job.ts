@@ -34,10 +34,14 @@ export function serveJob(runPlan: RunPlan): void {
   });
 }
 
+export function runSealedSeed(seed: number, hint: PlanHint, runPlan: RunPlan): SeedOutcome {
+  return sealed(() => runSeed(seed, hint, { runPlan, newHash: () => new TraceHash() }));
+}
+
 function perform(task: JobTask, runPlan: RunPlan): JobReport {
   if (task.kind === "shrink") return keep(task, runPlan);
   const before = process.cpuUsage();
-  const outcome = sealed(() => runSeed(task.seed, task.hint, { runPlan, newHash: () => new TraceHash() }));
+  const outcome = runSealedSeed(task.seed, task.hint, runPlan);
   const { user, system } = process.cpuUsage(before);
   return { kind: "finished", outcome, cpuMs: (user + system) / 1000 };
 }

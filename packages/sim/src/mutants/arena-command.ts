@@ -1,21 +1,10 @@
-/**
- * The interface between the mutant runner and the processes that run seeds: their command line and their output. The
- * simulator's main file and the raft arena both follow it.
- */
-import type { PlanHint } from "../run/plan-hint.ts";
-
-export type ArenaRun = { readonly from: number; readonly seeds: number; readonly hint: PlanHint | undefined };
+/** What the process of a mutant reports to the runner. */
 
 /** A seed that failed. */
 export type Finding = { readonly seed: number; readonly rule: string; readonly sentence: string };
 
 /** Exit code of a process in which a seed failed; 0: none did. Any other code is an error. */
 export const EXIT_SEED_FAILED = 1;
-
-export function arenaArguments({ from, seeds, hint }: ArenaRun): string[] {
-  const wanted = hint === undefined ? [] : ["--hint", JSON.stringify(hint)];
-  return ["--seeds", `${seeds}`, "--from", `${from}`, "--jobs", "1", "--quiet", "--stop-at-first", ...wanted];
-}
 
 /** Parses a line that reports a failed seed; undefined for any other line. */
 export function findingOf(line: string): Finding | undefined {

@@ -2,8 +2,9 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { arenaArguments, EXIT_SEED_FAILED, type Finding, findingOf, isBrokenPatch } from "./arena-command.ts";
-import type { Arena, Mutant } from "./mutant.ts";
+import { EXIT_SEED_FAILED, type Finding, findingOf, isBrokenPatch } from "./arena-command.ts";
+import type { Mutant } from "./mutant.ts";
+import { findingAt } from "./node-arenas.ts";
 
 export type MutantRunOptions = {
   readonly from: number;
@@ -22,10 +23,7 @@ export type Verdict =
 export type MutantResult = { readonly verdict: Verdict; readonly seconds: number };
 
 const REGISTER = new URL("./node-register-mutant.js", import.meta.url);
-const MAIN: Readonly<Record<Arena, URL>> = {
-  cluster: new URL("../sim-main.js", import.meta.url),
-  raft: new URL("./node-raft-arena-main.js", import.meta.url),
-};
+const MAIN = fileURLToPath(new URL("./node-arena-main.js", import.meta.url));
 /** How much of a process's last output is kept, to explain a broken run. */
 const MAX_KEPT_CHARACTERS = 2_000;
 const MS = 1_000;
@@ -34,22 +32,16 @@ type Ended = { readonly code: number | null; readonly findings: readonly Finding
 
 export async function runMutant(mutant: Mutant, options: MutantRunOptions): Promise<MutantResult> {
   const startedMs = performance.now();
-  const verdict = verdictOf(await runArena(mutant, options, ["--import", REGISTER.href]), options);
-  const problem = verdict.kind === "found" ? await controlProblem(mutant, verdict.finding, options) : undefined;
+  const verdict = verdictOf(await runArena(mutant, options), options);
+  const problem = verdict.kind === "found" ? controlProblem(mutant, verdict.finding) : undefined;
   const seconds = (performance.now() - startedMs) / MS;
   return { verdict: problem === undefined ? verdict : { kind: "broken", problem }, seconds };
 }
 
-/** A seed counts only if it passes without the mutant. No other suite runs it with this hint. */
-async function controlProblem(
-  mutant: Mutant,
-  { seed }: Finding,
-  options: MutantRunOptions,
-): Promise<string | undefined> {
-  const { code, findings, output } = await runArena(mutant, { ...options, from: seed, seeds: 1 }, []);
-  return code === 0
-    ? undefined
-    : `seed ${seed} also fails without the mutant: ${findings[0]?.sentence ?? output.trim()}`;
+/** A seed counts only if it passes without the mutant, as in this process. No other suite runs it with this hint. */
+function controlProblem(mutant: Mutant, { seed }: Finding): string | undefined {
+  const finding = findingAt(seed, mutant);
+  return finding && `seed ${seed} also fails without the mutant: ${finding.sentence}`;
 }
 
 function verdictOf({ code, findings, output }: Ended, { from, seeds }: MutantRunOptions): Verdict {
@@ -61,17 +53,11 @@ function verdictOf({ code, findings, output }: Ended, { from, seeds }: MutantRun
   return { kind: "found", finding, seeds: finding.seed - from + 1 };
 }
 
-function runArena(
-  { name, arena = "cluster", hint }: Mutant,
-  { from, seeds, timeoutSeconds }: MutantRunOptions,
-  nodeFlags: readonly string[],
-): Promise<Ended> {
-  const main = fileURLToPath(MAIN[arena]);
-  const child = spawn(
-    process.execPath,
-    [...nodeFlags, main, ...arenaArguments({ from, seeds, hint: arena === "cluster" ? hint : undefined })],
-    { env: { ...process.env, MUTANT: name }, stdio: ["ignore", "pipe", "pipe"] },
-  );
+function runArena({ name }: Mutant, { from, seeds, timeoutSeconds }: MutantRunOptions): Promise<Ended> {
+  const child = spawn(process.execPath, ["--import", REGISTER.href, MAIN, `${from}`, `${seeds}`], {
+    env: { ...process.env, MUTANT: name },
+    stdio: ["ignore", "pipe", "pipe"],
+  });
   const findings: Finding[] = [];
   let output = "";
   const keep = (text: string): void => {
