@@ -87,6 +87,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     find: "isLocal: false,",
     replace: "isLocal: true,",
     hint: { ...SHORT, only: [], durationMs: 2_000, workload: { profile: "leaseStorm", watchers: 9 } },
+    firstSeed: 15,
   },
   {
     name: "client-view-misses-deletions",

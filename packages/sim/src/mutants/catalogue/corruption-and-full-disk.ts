@@ -18,7 +18,13 @@ export const CORRUPTION_AND_FULL_DISK_MUTANTS: readonly Mutant[] = [
     module: "control/dist/corruption/peer-hash.js",
     find: " && theirs.compactRevision === scope.compactRevision",
     replace: "",
-    hint: { favour: ["crash"], only: [], voters: 3, member: { corruptCheckMs: 500, autoCompactionMs: 2_000 } },
+    hint: {
+      only: [],
+      voters: 3,
+      network: { meanDelayMs: 20 },
+      member: { corruptCheckMs: 300, autoCompactionMs: 500 },
+      workload: { rate: 30, watchers: 0, users: 0 },
+    },
   },
   {
     name: "digest-depends-on-progress",

@@ -43,6 +43,13 @@ export const READ_MUTANTS: readonly Mutant[] = [
     module: "mvcc/dist/range-run.js",
     find: "const at = key.find(this.#rev);",
     replace: "const at = key.find(this.#query.revision > 0 ? this.#rev : key.modMain);",
+    hint: {
+      only: [],
+      voters: 1,
+      durationMs: 5_000,
+      member: { sliceUnits: 1 },
+      workload: { rate: 400, watchers: 0, users: 0 },
+    },
   },
   {
     name: "raft-read-without-quorum",

@@ -68,6 +68,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     module: "api/dist/lock/older-keys-wait.js",
     find: "startRevision: seen + 1,",
     replace: "startRevision: 0,",
+    firstSeed: 14,
   },
   {
     name: "deposed-leader-proclaims",

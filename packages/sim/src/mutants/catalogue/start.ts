@@ -57,6 +57,7 @@ export const START_MUTANTS: readonly Mutant[] = [
     find: "if (!isClaiming || round?.isClaiming !== true)",
     replace: "if (true)",
     hint: { only: [], voters: 5, durationMs: 3_000, member: { keepsHistory: true } },
+    firstSeed: 14,
   },
   {
     name: "bootstraps-without-silent-peers",
