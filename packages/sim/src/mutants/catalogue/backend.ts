@@ -45,6 +45,7 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
       favour: ["partition", "crash"],
       member: { residentLogBytes: 0, snapshotCount: 1000, catchUpEntries: 1000 },
     },
+    firstSeed: 27,
   },
   {
     name: "commits-while-installing",

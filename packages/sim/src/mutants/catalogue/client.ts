@@ -242,6 +242,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     find: "this.#marks++",
     replace: "0",
     hint: { ...recipe("worker"), durationMs: 40_000, workload: { ...recipe("worker").workload, clients: 2 } },
+    firstSeed: 14,
   },
   {
     name: "client-worker-keeps-unknown-claim",
@@ -251,6 +252,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     find: 'error.code === "OutcomeUnknown"',
     replace: 'error.code === "OutcomeUnknown" && !this.#leases.isShared',
     hint: { ...recipe("worker"), favour: ["resetClients"], disk: { meanSyncMs: 30 } },
+    firstSeed: 23,
   },
   {
     name: "client-worker-counts-current-second",

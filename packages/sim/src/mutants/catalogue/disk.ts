@@ -110,7 +110,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     find: "this.#isCommitHeldBack = commit > this.#durableIndex;",
     replace: "this.#isCommitHeldBack = false;",
     hint: { favour: ["crash", "crashInDisk"] },
-    firstSeed: 95,
+    firstSeed: 50,
   },
   {
     name: "snapshot-file-unsynced",
@@ -138,5 +138,6 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     find: "return sum === record.crc ? undefined :",
     replace: "return sum >= 0 ? undefined :",
     hint: { favour: ["damage"] },
+    firstSeed: 91,
   },
 ];

@@ -46,6 +46,7 @@ export const LEADERSHIP_MUTANTS: readonly Mutant[] = [
       },
     ],
     hint: { only: ["slowDisk"], voters: 3, member: { priorities: [0, 0, 1] } },
+    firstSeed: 55,
   },
   {
     name: "target-without-quorum",

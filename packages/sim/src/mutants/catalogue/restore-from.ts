@@ -46,7 +46,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
     find: "problems.some((one) => one?.attempt === this.#attempt?.id)",
     replace: "false",
     hint,
-    firstSeed: 25,
+    firstSeed: 51,
   },
   {
     name: "restore-ignores-other-listings",
@@ -56,6 +56,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
     find: "return earlier === later;",
     replace: "return true;",
     hint,
+    firstSeed: 36,
   },
   {
     name: "join-outlives-its-cluster",
@@ -83,6 +84,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
     find: "Math.abs(answeredMs - observation.answeredMs) > lateMs",
     replace: "false",
     hint,
+    firstSeed: 11,
   },
   {
     name: "late-upload-makes-a-fork",

@@ -28,6 +28,7 @@ export const SERVING_MUTANTS: readonly Mutant[] = [
     find: "return !beganEmpty ||",
     replace: "return true ||",
     hint: { only: ["replace", "partition", "isolate"], member: { keepsHistory: true }, workload: { rate: 10 } },
+    firstSeed: 80,
   },
   {
     name: "leader-sends-clients-away",
