@@ -86,8 +86,8 @@ export const START_MUTANTS: readonly Mutant[] = [
     module: "control/dist/join/shrink.js",
     find: "&& healthy.has(one.id)",
     replace: "",
+    also: [{ module: "control/dist/join/shrink.js", find: ".length <= voters.length", replace: ".length < 0" }],
     hint: { ...QUIET_REPLACEMENTS, favour: ["scale", "crash"] },
-    firstSeed: 8,
   },
   {
     name: "removal-confirmed-by-silence",
