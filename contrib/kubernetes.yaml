@@ -1,6 +1,6 @@
 # Three members and a continuous backup, without TLS. Build the repository's Dockerfile, push the image, put its name
 # into both `image:` lines, and apply this file in any namespace. Clients connect to quorate-client:2379.
-# docs/kubernetes.md describes buckets, auth and scaling. `npm run chart` generates this file from contrib/chart.
+# docs/guides/kubernetes.md describes buckets, auth and scaling. `npm run chart` generates this file from contrib/chart.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -6,7 +6,7 @@ const TESTS = "../../tools/dist/run-tests.js";
 export const SUITES: Catalogue = {
   script: "suite",
   base: import.meta.url,
-  page: "docs/TESTING.md",
+  page: "docs/internals/testing.md",
   entries: {
     artifacts: {
       does: "builds and uses the archive and the images, also as kubeadm's pod",

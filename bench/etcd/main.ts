@@ -1,4 +1,4 @@
-/** `npm run bench -- etcd`: puts the same loads on etcd and on Quorate in turns, and reports ratios. See docs/benchmarks.md. */
+/** `npm run bench -- etcd`: puts the same loads on etcd and on Quorate in turns, and reports ratios. See docs/guides/performance.md. */
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
@@ -74,7 +74,7 @@ async function main(args: string[]): Promise<void> {
   for (const scenario of SCENARIOS) await runRounds(bench, scenario, entrants);
   log([`\n${machineText(machine)}\n`, textTable(run), ...skips].join("\n"));
   if (options.write) {
-    log("\nwritten to docs/benchmarks.md");
+    log("\nwritten to docs/guides/performance.md");
     updateReadme();
   }
   if (options.html !== undefined) log(`\ndrawn in ${options.html}`);

@@ -16,7 +16,7 @@ const complete = mergeResults(
   "a run of all rows",
 );
 
-test("the README has the figures of docs/benchmarks.md", () => {
+test("the README has the figures of docs/guides/performance.md", () => {
   assert.equal(readme, withHeadlines(readme, page), "the README is out of date: npm test -- headlines --rewrite");
 });
 

@@ -1,11 +1,11 @@
-/** The command line of `npm run bench -- etcd`. docs/benchmarks.md explains the flags. */
+/** The command line of `npm run bench -- etcd`. docs/guides/performance.md explains the flags. */
 import { parseArgs } from "node:util";
 import { GROUPS, ROWS, type RowName, rowsNamed } from "./rows.ts";
 import { FULL, QUICK, type Scale } from "./scale.ts";
 import { PlainError } from "./systems.ts";
 
 const ETCD_CHOICES = ["3.7", "recorded", "both"] as const;
-/** Says where etcd 3.5 is measured beside 3.7: nowhere, where docs/benchmarks.md has it as the baseline, or everywhere. */
+/** Says where etcd 3.5 is measured beside 3.7: nowhere, where docs/guides/performance.md has it as the baseline, or everywhere. */
 export type EtcdChoice = (typeof ETCD_CHOICES)[number];
 
 export type Options = {

@@ -1,4 +1,4 @@
-/** Merges the rows of a run into the results of docs/benchmarks.md. Every row refers to a numbered note about the run that measured it. */
+/** Merges the rows of a run into the results of docs/guides/performance.md. Every row refers to a numbered note about the run that measured it. */
 import { GROUPS, type RowName } from "./rows.ts";
 
 const BEGIN = "<!-- results: written by the command below -->";

@@ -1,4 +1,4 @@
-/** The table of a run, for the terminal and for docs/benchmarks.md, and the machine that it ran on. */
+/** The table of a run, for the terminal and for docs/guides/performance.md, and the machine that it ran on. */
 import { execFileSync } from "node:child_process";
 import { closeSync, fdatasyncSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from "node:fs";
 import { cpus, loadavg, release, totalmem } from "node:os";
@@ -10,7 +10,7 @@ import { COLUMNS, mergeResults } from "./page.ts";
 import type { Row } from "./rows.ts";
 import type { Side } from "./sides.ts";
 
-export const PAGE: string = resolve(import.meta.dirname, "../../../docs/benchmarks.md");
+export const PAGE: string = resolve(import.meta.dirname, "../../../docs/guides/performance.md");
 export const README: string = resolve(PAGE, "../../README.md");
 const HEAD = [...COLUMNS, "must", "aim", ""];
 const SYNCS = 200;
@@ -149,7 +149,7 @@ export function currentCommit(): string {
   return git("describe", "--always") + (isDirty ? "-dirty" : "");
 }
 
-/** Replaces the measured rows in docs/benchmarks.md. */
+/** Replaces the measured rows in docs/guides/performance.md. */
 export function writePage(run: Run, commit: string): void {
   const date = run.at.toISOString().slice(0, 10);
   const note = `\`${run.command}\`, ${date}, ${run.names.ours} at ${commit}. ${machineText(run.machine)}.`;
@@ -157,7 +157,7 @@ export function writePage(run: Run, commit: string): void {
   writeFileSync(PAGE, mergeResults(readFileSync(PAGE, "utf8"), rows, note));
 }
 
-/** Rewrites the README's figures from the results in docs/benchmarks.md. */
+/** Rewrites the README's figures from the results in docs/guides/performance.md. */
 export function writeReadme(): void {
   writeFileSync(README, withHeadlines(readFileSync(README, "utf8"), readFileSync(PAGE, "utf8")));
 }

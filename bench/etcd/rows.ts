@@ -208,7 +208,7 @@ const OTHER: readonly Row[] = [
   { name: "start", work: "restart with # keys, until the first read", size: "startKeys", ...MILLIS, must: 2, aim: 0.5 },
 ];
 
-/** More about the load, for the rows that docs/benchmarks.md does not explain. */
+/** More about the load, for the rows that docs/guides/performance.md does not explain. */
 const DETAILS: Partial<Record<RowName, string>> = {
   "fair-list": "three members; a put and a linearizable get in turn; both clients use the leader",
   cold3: "from their 2nd to their 5th second",

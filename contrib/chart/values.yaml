@@ -1,4 +1,4 @@
-# docs/kubernetes.md is the manual. NAME stands for the name of the StatefulSet.
+# docs/guides/kubernetes.md is the manual. NAME stands for the name of the StatefulSet.
 
 # A cluster has 1, 3, 5 or 7 members. Change the number with `helm upgrade`, and not with `kubectl scale`.
 replicas: 3
@@ -115,7 +115,7 @@ backup:
     requests: { cpu: 100m, memory: 256Mi }
     limits: { memory: 1Gi }
 
-# This is the content of a limits file (docs/limits.md).
+# This is the content of a limits file (docs/guides/limits.md).
 limits: {}
 
 audit:
@@ -123,7 +123,7 @@ audit:
   # `stdout` writes to the pod's log, and `volume` to /var/lib/quorate/audit.log.
   output: stdout
   strict: false
-  # This is the content of a policy file (docs/audit.md).
+  # This is the content of a policy file (docs/guides/audit.md).
   policy: {}
 
 networkPolicy:

@@ -113,7 +113,7 @@ async function checkAndAddObject(server: KubeApiserver, names: string[]): Promis
   names.push(name);
 }
 
-/** Runs the commands of docs/migrate.md. */
+/** Runs the commands of docs/guides/migrate.md. */
 async function exportForEtcd({ root, image }: Pod): Promise<void> {
   const { text } = examplesRunBy("suites/artifacts/kubeadm.ts")[0]!;
   const [, outside, inside, command, moves] = /--volume (\S+):(\S+) \S+ (.*?)\n(.*)/s.exec(text)!;

@@ -31,7 +31,7 @@ export async function testPages({ reference, isPatient, isQuick }: Part): Promis
     if (run.failure !== undefined) failures.push({ short: `${relative(ROOT, page)} fails`, whole: run.failure });
   }
   const migration = isQuick ? { count: 0, failures: [], note: "" } : await testMigration({ reference });
-  if (isQuick) leftOut.push("docs/migrate.md");
+  if (isQuick) leftOut.push("docs/guides/migrate.md");
   const missing = leftOut.length === 0 ? "" : `; left out: ${leftOut.join(", ")}`;
   return {
     count: count + migration.count,

@@ -12,8 +12,8 @@ import { type CodeBlock, manualBlocks, spawnNode, tempFolder } from "@quorate/te
 import { ROOT } from "../common/root.ts";
 import { isForShell, PAGES, runPage } from "./run-page.ts";
 
-const SHELL_PAGES = ["README.md", "docs/migrate.md", "docs/replicas.md", ...PAGES.map((path) => relative(ROOT, path))];
-/** What docs/client.md says that its examples leave out. */
+const SHELL_PAGES = ["README.md", "docs/guides/migrate.md", "docs/replicas.md", ...PAGES.map((path) => relative(ROOT, path))];
+/** What docs/guides/client.md says that its examples leave out. */
 const PRELUDE = `import { ClientError, compare, connect, op } from "quorate/client";
 await using db = await connect({ endpoints: ["127.0.0.1:2379"], connectTimeoutMs: 60_000, timeoutMs: 60_000 });
 `;
@@ -72,7 +72,7 @@ describe("suites/manual/examples", () => {
     const source = readFileSync(join(ROOT, "packages/client/src/core/errors.ts"), "utf8");
     const codes = [...source.matchAll(/^ {2}\| "(\w+)"/gm)].map(([, code]) => `\`${code}\``);
     const table =
-      readFileSync(join(ROOT, "docs/client.md"), "utf8")
+      readFileSync(join(ROOT, "docs/guides/client.md"), "utf8")
         .match(/^\| `[^|]*/gm)
         ?.join() ?? "";
     assert.ok(codes.length > 0);

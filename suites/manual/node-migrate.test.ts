@@ -7,7 +7,7 @@ import { testMigration } from "./node-migrate.ts";
 describe("suites/manual/migrate", () => {
   const reference = findReference(undefined);
   const skip = typeof reference === "string" ? reference : false;
-  it("docs/migrate.md works as it is written, and no write is lost", { skip }, async (t) => {
+  it("docs/guides/migrate.md works as it is written, and no write is lost", { skip }, async (t) => {
     if (typeof reference === "string") return;
     const { failures, note } = await testMigration({ reference });
     assert.deepEqual(

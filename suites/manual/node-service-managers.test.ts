@@ -1,5 +1,5 @@
 /**
- * The examples of docs/migrate.md for systemd and Docker. No service manager runs here: each test starts the
+ * The examples of docs/guides/migrate.md for systemd and Docker. No service manager runs here: each test starts the
  * command that the manager would start, in a data directory that etcd has left.
  */
 import assert from "node:assert/strict";

@@ -1,5 +1,5 @@
 /**
- * Runs the section of docs/recover.md about a slow member.
+ * Runs the section of docs/guides/recover.md about a slow member.
  *
  * Runs alone: the starved member counts as slow only while the event loops of its peers are hardly delayed.
  */

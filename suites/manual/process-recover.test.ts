@@ -1,5 +1,5 @@
 /**
- * Runs docs/recover.md. Each test causes the outage of one section, waits for the symptom that the page's table quotes,
+ * Runs docs/guides/recover.md. Each test causes the outage of one section, waits for the symptom that the page's table quotes,
  * runs that section's blocks as they are written, and checks that the cluster serves its data again.
  */
 import assert from "node:assert/strict";

@@ -16,7 +16,7 @@ type Ended = { readonly code: number | null; readonly output: string };
 
 export type PageRun = {
   readonly blocks: number;
-  /** "docs/languages.md:100 (go)" */
+  /** "docs/guides/languages.md:100 (go)" */
   readonly leftOut: readonly string[];
   /** Where it failed, with all output; undefined if every command succeeded. */
   readonly failure: string | undefined;

@@ -24,6 +24,6 @@ describe("suites/upstream/evaluate", () => {
   it("wants a reason for each that fails", () => {
     const { hasPassed, lines } = evaluate(new Map([["TestCtlV3Put", true]]).set("TestWatchC", false), explained);
     assert.equal(hasPassed, false);
-    assert.match(lines.at(-1), /^TestWatchC fails, and docs\/divergence.md does not say why$/);
+    assert.match(lines.at(-1), /^TestWatchC fails, and docs\/reference\/divergence.md does not say why$/);
   });
 });

@@ -41,7 +41,7 @@ export function evaluate(results: ReadonlyMap<string, boolean>, explained: Reado
   const lines = [
     `etcdctl and curl: ${commands.passed} of ${commands.all} pass; wanted: all`,
     `the rest: ${rest.passed} of ${rest.all} pass; wanted: ${WANTED_OF_THE_REST * 100} %`,
-    ...unexplained.map((name) => `${name} fails, and docs/divergence.md does not say why`),
+    ...unexplained.map((name) => `${name} fails, and docs/reference/divergence.md does not say why`),
   ];
   const hasPassed =
     commands.passed === commands.all && rest.passed >= rest.all * WANTED_OF_THE_REST && unexplained.length === 0;

@@ -54,7 +54,7 @@ async function main(): Promise<boolean> {
   try {
     const wanted = new Set([...readBaseline(readFileSync(BASELINE, "utf8")), ...PASSED_BY_UPSTREAM]);
     const names = suite.list(positionals[0] ?? ".").filter((name) => wanted.has(name));
-    const page = readFileSync(join(ROOT, "docs/divergence.md"), "utf8");
+    const page = readFileSync(join(ROOT, "docs/reference/divergence.md"), "utf8");
     const { hasPassed, lines } = evaluate(await runAll(suite, names), readExplained(page));
     for (const line of lines) console.log(line);
     return hasPassed;

@@ -9,7 +9,7 @@ const CONTRIB = join(ROOT, "contrib");
 const CHART = join(CONTRIB, "chart");
 const MANIFEST_HEADER = `# Three members and a continuous backup, without TLS. Build the repository's Dockerfile, push the image, put its name
 # into both \`image:\` lines, and apply this file in any namespace. Clients connect to quorate-client:2379.
-# docs/kubernetes.md describes buckets, auth and scaling. \`npm run chart\` generates this file from contrib/chart.
+# docs/guides/kubernetes.md describes buckets, auth and scaling. \`npm run chart\` generates this file from contrib/chart.
 `;
 const ALERTS_HEADER =
   "# A chart reads only its own files, so `npm run chart` copies contrib/prometheus/alerts.yaml here.\n";

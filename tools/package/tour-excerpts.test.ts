@@ -13,7 +13,7 @@ describe("tools/tour-excerpts", () => {
     const { excerpts, problems } = extractExcerpts(ROOT);
     assert.deepEqual(problems, [], "update the markers in tools/package/tour-excerpts.ts");
     assert.equal(excerpts.length, 28 + 5);
-    const rows = readFileSync(join(ROOT, "docs/walkthrough.md"), "utf8").split("\n");
+    const rows = readFileSync(join(ROOT, "docs/guides/walkthrough.md"), "utf8").split("\n");
     for (const { step, file, lines } of excerpts) {
       assert.ok(rows.find((row) => row.startsWith(`| ${step} |`))?.includes(file), `step ${step} is in ${file}`);
       assert.ok(lines.length >= 2 && lines.length <= MAX_LINES, `step ${step} has ${lines.length} lines`);

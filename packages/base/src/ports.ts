@@ -50,7 +50,7 @@ export type TraceFields = {
 };
 
 /**
- * Trace points on the path of a write (docs/walkthrough.md). Callers check `active` first, so that a point costs one
+ * Trace points on the path of a write (docs/guides/walkthrough.md). Callers check `active` first, so that a point costs one
  * property read if there is no subscriber.
  */
 export interface TracePoints {

@@ -193,7 +193,7 @@ function checkLeader(cluster: Observations): Problem[] {
           },
         ];
   if (members.every(({ state, isReplica }) => state === undefined || isReplica))
-    advice[1] = { text: 'Only if the voters are lost for good: follow "Only replicas are left" in docs/recover.md' };
+    advice[1] = { text: 'Only if the voters are lost for good: follow "Only replicas are left" in docs/guides/recover.md' };
   const summary = `The cluster has no leader and accepts no writes${count}`;
   return [{ code: "NoLeader", severity: "error", summary, advice }];
 }

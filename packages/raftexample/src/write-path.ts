@@ -1,6 +1,6 @@
 /**
  * The 28 steps of the write path, from the leader's HTTP handler to a follower's log, with the trace point of each.
- * docs/walkthrough.md explains them.
+ * docs/guides/walkthrough.md explains them.
  */
 
 /** Where a step happens: on the leader, which receives the request, or on the traced follower. */

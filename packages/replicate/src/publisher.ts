@@ -66,7 +66,7 @@ export class Publisher {
     return restoring instanceof Promise ? restoring.then(restored) : restored();
   }
 
-  /** Publishes committed entries (step 20 of docs/walkthrough.md). */
+  /** Publishes committed entries (step 20 of docs/guides/walkthrough.md). */
   publishEntries(entries: readonly Entry[]): void {
     let batch: CommittedEntry[] = [];
     for (const entry of entries) {

@@ -1,7 +1,7 @@
 /**
  * Generates requests for the differential test. It tracks the server's state closely enough to hit edge cases:
  * revisions around the current and the compacted one, existing keys and leases, matching range bounds. It never
- * generates what crashes etcd 3.5 or loses data there (docs/divergence.md): an unknown sort_target, or a transaction
+ * generates what crashes etcd 3.5 or loses data there (docs/reference/divergence.md): an unknown sort_target, or a transaction
  * that deletes from a key to the end of the keyspace and puts a key in that range. It also avoids requests without one
  * right response: an unknown sort_order (3.5 accepts it, later versions do not), and leases that expire during the
  * test.

@@ -1,4 +1,4 @@
-/** Declares the tests of docs/recover.md: each runs the blocks of one section in a shell, on a cluster of its own. */
+/** Declares the tests of docs/guides/recover.md: each runs the blocks of one section in a shell, on a cluster of its own. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -17,7 +17,7 @@ type Outages = {
   readonly tested: readonly string[];
 };
 
-const LINES = readFileSync(join(ROOT, "docs/recover.md"), "utf8").split("\n");
+const LINES = readFileSync(join(ROOT, "docs/guides/recover.md"), "utf8").split("\n");
 export const SECTIONS: readonly string[] = LINES.filter((line) => line.startsWith("## "));
 const WITHIN_SECONDS = 300;
 

@@ -1,5 +1,5 @@
 /**
- * The format of an audit record: one line of JSON (docs/audit.md). It is built from an account, which holds no value,
+ * The format of an audit record: one line of JSON (docs/guides/audit.md). It is built from an account, which holds no value,
  * password or token. Every put passes here, so the line is concatenated directly.
  */
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";

@@ -155,7 +155,7 @@ describeInBrowser("dashboard/playground", { size: 1 }, (lab) => {
     ] as const) {
       await button(page, language).click();
       await page.locator(".pg-steps a").nth(3).click();
-      const walkthrough = parseWalkthrough(readFileSync(join(ROOT, "docs", file), "utf8"));
+      const walkthrough = parseWalkthrough(readFileSync(join(ROOT, "docs/guides", file), "utf8"));
       for (const { id } of STEPS) {
         const { what, why, where } = walkthrough.find((row) => row.id === id)!;
         const texts = [what, why, where].map((text) => text.replaceAll("`", ""));

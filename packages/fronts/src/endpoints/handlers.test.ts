@@ -522,7 +522,7 @@ describe("fronts/peer-handlers", () => {
 });
 
 describe("fronts/handlers beside a live etcd", () => {
-  // Divergence: etcd refuses HEAD. See docs/divergence.md.
+  // Divergence: etcd refuses HEAD. See docs/reference/divergence.md.
   const methods = ["GET", "POST", "OPTIONS", "DELETE"];
 
   it("answers as etcd does, on all three ports", { skip: skipWithoutEtcd() }, async (t) => {

@@ -244,7 +244,7 @@ function leasesInternalHandler(server: PeerHandledServer): Handler {
   return (request, respond) => {
     if (request.method !== "POST") return respond(methodNotAllowed("POST"));
     const message = decoded(decodeLeaseInternalRequest, request.body)?.leaseTimeToLiveRequest;
-    // Divergence: etcd panics where the inner request is missing. See docs/divergence.md.
+    // Divergence: etcd panics where the inner request is missing. See docs/reference/divergence.md.
     if (message === undefined) return respond(textLine(400, UNREADABLE));
     const { ID, keys: wantsKeys } = message;
     server.leaseTimeToLive(ID, wantsKeys, (result) => {

@@ -1,6 +1,6 @@
 /**
  * The table of what differs between the versions of etcd. Other code asks for a row by name and compares no version
- * numbers. A difference that is missing here on purpose is in docs/divergence.md.
+ * numbers. A difference that is missing here on purpose is in docs/reference/divergence.md.
  */
 import { compareMinor, parseVersion } from "./version.ts";
 

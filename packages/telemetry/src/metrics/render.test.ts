@@ -140,7 +140,7 @@ describe("telemetry/metrics", () => {
   });
 });
 
-/** Metrics of the v2 store, which this server does not have. See docs/divergence.md. */
+/** Metrics of the v2 store, which this server does not have. See docs/reference/divergence.md. */
 const ABSENT: ReadonlySet<string> = new Set(["etcd_debugging_store_reads_total", "etcd_debugging_store_writes_total"]);
 
 /** Name, type and labels of every family: etcd's, except `ABSENT` and the Go runtime's, and one of ours. */

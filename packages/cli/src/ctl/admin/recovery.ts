@@ -139,7 +139,7 @@ function stepsOf(report: Forced, cluster: Observed): Advice[] {
 function replicaStepsOf(report: Forced, cluster: Observed): Advice[] {
   const text =
     `${describe(report.best, cluster).name} is a read replica. Restore the first new voter from its data directory DIR. ` +
-    '"Only replicas are left" in docs/recover.md has N, the other flags and the next steps';
+    '"Only replicas are left" in docs/guides/recover.md has N, the other flags and the next steps';
   const restore = ["quorate", "snapshot", "restore", "DIR/member/snap/db", "--skip-hash-check"];
   return [stopStepOf(report, cluster), { text, flags: [...restore, "--bump-revision", "N", "--mark-compacted"] }];
 }

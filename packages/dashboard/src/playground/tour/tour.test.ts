@@ -13,7 +13,7 @@ import { destinationOf, isRead, routesOf, STEPS, type StepId } from "./steps.ts"
 import { parseWalkthrough } from "./walkthrough.ts";
 
 const pages = ["walkthrough.md", "walkthrough.zh-CN.md"].map((name) =>
-  readFileSync(new URL(`../../../../../docs/${name}`, import.meta.url), "utf8"),
+  readFileSync(new URL(`../../../../../docs/guides/${name}`, import.meta.url), "utf8"),
 );
 const [english, chinese] = pages.map(parseWalkthrough);
 const frames = recordTour();

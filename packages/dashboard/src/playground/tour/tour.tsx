@@ -1,7 +1,7 @@
 /** The guided tour: three opening scenes, then the steps of the walkthrough in order of time. */
 import { useContext, useMemo } from "preact/hooks";
-import english from "../../../../../docs/walkthrough.md";
-import chinese from "../../../../../docs/walkthrough.zh-CN.md";
+import english from "../../../../../docs/guides/walkthrough.md";
+import chinese from "../../../../../docs/guides/walkthrough.zh-CN.md";
 import { Button } from "../../ui/button.tsx";
 import { isScene, type Place } from "../place.ts";
 import { LanguageContext, type TextKey, useText } from "../text/text.ts";
