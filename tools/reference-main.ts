@@ -1,9 +1,8 @@
-/** `npm run reference`: writes docs/reference from the built code. */
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+/** `npm run reference`: writes the generated pages of docs/reference from the built code. */
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { FOLDER, referenceFiles } from "./reference/files.ts";
+import { FOLDER, presentFiles, referenceFiles } from "./reference/files.ts";
 
 const files = referenceFiles();
-rmSync(FOLDER, { recursive: true, force: true });
-mkdirSync(FOLDER);
+for (const name of presentFiles().keys()) rmSync(join(FOLDER, name));
 for (const [name, text] of files) writeFileSync(join(FOLDER, name), text);

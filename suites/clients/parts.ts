@@ -2,7 +2,7 @@
 
 import { allEnded } from "../common/all-ended.ts";
 import type { Part, PartResult } from "../common/part.ts";
-import { testPages } from "../manual/manual.ts";
+import { testLanguages } from "../manual/manual.ts";
 import { testKubernetes } from "./applications/kubernetes.ts";
 import { preparePatroni, testPatroni } from "./applications/patroni.ts";
 import { testClientSuite } from "./client-suite.ts";
@@ -47,7 +47,7 @@ const PARTS: readonly Entry[] = [
   { name: "patroni", lane: "waits", test: testPatroni, prepare: preparePatroni },
   { name: "kubernetes", lane: "alone", test: testKubernetes },
   { name: "jetcd", lane: "alone", test: testJetcd },
-  { name: "manual", lane: "pages", test: testPages },
+  { name: "manual", lane: "pages", test: testLanguages },
   { name: "client", lane: "suite", test: testClientSuite },
 ];
 

@@ -58,7 +58,7 @@ describe("suites/install/node-install", () => {
     const others = paths.filter(
       (path) =>
         !BESIDE.includes(path) &&
-        !/^(bin\/[a-z.]+|contrib\/(prometheus\/)?[a-z.]+|dist\/[a-z-]+\.(c?js|html|script\.js|d\.c?ts|LICENSE)|dist\/ui\/[\w-]+\.[a-z]+|dist\/types\/(.+\.d\.ts|package\.json)|docs\/.+\.(md|png))$/.test(
+        !/^(bin\/[a-z.]+|contrib\/(prometheus\/)?[a-z.]+|dist\/[a-z-]+\.(c?js|html|script\.js|d\.c?ts|LICENSE)|dist\/ui\/[\w-]+\.[a-z]+|dist\/types\/(.+\.d\.ts|package\.json)|docs\/.+\.(md|png|svg))$/.test(
           path,
         ),
     );

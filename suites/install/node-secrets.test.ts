@@ -8,7 +8,8 @@ import { ROOT } from "../common/root.ts";
 import { buildContextOf } from "./build-context.ts";
 
 const FOLDERS = [
-  ...[".", "bin", "contrib", "contrib/prometheus", "dist", "dist/ui", "dist/types", "docs", "docs/reference"],
+  ...[".", "bin", "contrib", "contrib/prometheus", "dist", "dist/ui", "dist/types", "docs"],
+  ...["docs/guides", "docs/images", "docs/reference"],
   ...["packages/raft", "packages/raft/dist", "packages/raft/src", "packages/dashboard/src", "tools"],
 ];
 const inEachFolder = (names: readonly string[]): string[] =>
@@ -34,7 +35,7 @@ const UNKNOWN = inEachFolder(["secret.yaml", "credentials.json"]);
 /** Among the sources, .dockerignore cannot tell a file without an extension from a folder. */
 const WITHOUT_EXTENSION = inEachFolder(["password"]);
 const NOTES = inEachFolder(["notes.md"]);
-const SHIPPED = ["bin/quorate", "contrib/compose.yaml", "docs/operate.md"];
+const SHIPPED = ["bin/quorate", "contrib/compose.yaml", "docs/guides/deploy.md"];
 
 describe("suites/install/node-secrets", () => {
   const checkout = tempFolder();

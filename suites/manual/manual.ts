@@ -1,11 +1,9 @@
-/** The part `manual`: every command of the pages for users, run as written, with the reference's etcdctl. */
+/** The part `manual`: the first programs for other languages, which download their client libraries. */
 import { spawnSync } from "node:child_process";
-import { relative } from "node:path";
-import { tempFolder } from "@quorate/testkit";
+import { findOnPath, tempFolder } from "@quorate/testkit";
 import type { Part, PartResult } from "../common/part.ts";
-import { ROOT } from "../common/root.ts";
-import { testMigration } from "./node-migrate.ts";
-import { PAGES, runPage } from "./run-page.ts";
+import { allDrivers } from "./drivers.ts";
+import { runPage } from "./run-page.ts";
 
 /** The download that each tool needs, tried first: a tool cannot be tested without its registry. */
 const TOOLS: Readonly<Record<string, readonly string[]>> = {
@@ -16,27 +14,17 @@ const TOOLS: Readonly<Record<string, readonly string[]>> = {
 /** They download and compile for minutes. */
 const SLOW_TOOLS = ["mvn", "cargo", "protoc"];
 
-export async function testPages({ reference, isPatient, isQuick }: Part): Promise<PartResult> {
+export async function testLanguages({ isPatient }: Part): Promise<PartResult> {
   const cwd = tempFolder();
-  const wanted = isQuick ? [] : Object.keys(TOOLS);
-  const ready = wanted.filter((tool) => spawnSync(tool, TOOLS[tool], { cwd }).status === 0);
-  const tools = isPatient ? [...ready, ...SLOW_TOOLS] : ready;
-  let count = 0;
-  const failures: { short: string; whole: string }[] = [];
-  const leftOut: string[] = [];
-  for (const page of PAGES) {
-    const run = await runPage(page, reference.etcdctl, tools);
-    count += run.blocks;
-    leftOut.push(...run.leftOut);
-    if (run.failure !== undefined) failures.push({ short: `${relative(ROOT, page)} fails`, whole: run.failure });
-  }
-  const migration = isQuick ? { count: 0, failures: [], note: "" } : await testMigration({ reference });
-  if (isQuick) leftOut.push("docs/guides/migrate.md");
-  const missing = leftOut.length === 0 ? "" : `; left out: ${leftOut.join(", ")}`;
+  const ready = Object.keys(TOOLS).filter((tool) => spawnSync(tool, TOOLS[tool], { cwd }).status === 0);
+  const tools = [...ready, ...SLOW_TOOLS.filter((tool) => isPatient && findOnPath(tool) !== undefined)];
+  const driver = allDrivers().find(({ name }) => name === "guides/languages")!;
+  const { ran, problems, output } = await runPage(driver, tools);
+  const leftOut = [...Object.keys(TOOLS), ...SLOW_TOOLS].filter((tool) => !tools.includes(tool));
   return {
-    count: count + migration.count,
+    count: ran.length,
     unit: "blocks of the manual",
-    failures: [...failures, ...migration.failures],
-    note: `${migration.note ?? ""}${missing}`,
+    failures: problems.map((problem) => ({ short: problem, whole: `${problem}\n${output}` })),
+    note: leftOut.length === 0 ? "" : `; left out: ${leftOut.join(", ")}`,
   };
 }

@@ -5,23 +5,19 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import { before, describe, it } from "node:test";
 import { suiteCluster } from "@quorate/harness";
 import { type CodeBlock, manualBlocks, spawnNode, tempFolder } from "@quorate/testkit";
 import { ROOT } from "../common/root.ts";
-import { isForShell, PAGES, runPage } from "./run-page.ts";
+import { allDrivers } from "./drivers.ts";
+import { isForShell } from "./run-page.ts";
 
-const SHELL_PAGES = ["README.md", "docs/guides/migrate.md", "docs/replicas.md", ...PAGES.map((path) => relative(ROOT, path))];
+const SHELL_PAGES = allDrivers().map(({ page }) => page);
 /** What docs/guides/client.md says that its examples leave out. */
 const PRELUDE = `import { ClientError, compare, connect, op } from "quorate/client";
 await using db = await connect({ endpoints: ["127.0.0.1:2379"], connectTimeoutMs: 60_000, timeoutMs: 60_000 });
 `;
-const README_MEMBER = `ln -s '${join(ROOT, "bin")}' bin
-quorate --listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379 \\
-  --listen-peer-urls http://127.0.0.1:2380 --initial-advertise-peer-urls http://127.0.0.1:2380 \\
-  --initial-cluster default=http://127.0.0.1:2380 > member.log 2>&1 &
-until grep -qs 'ready to serve client requests' member.log; do kill -0 $!; sleep 0.1; done`;
 
 const isTypeScriptExample = ({ language, name, runBy, isOutput }: CodeBlock): boolean =>
   language === "ts" && name === undefined && runBy === undefined && !isOutput;
@@ -51,13 +47,6 @@ describe("suites/manual/examples", () => {
     const args = [join(ROOT, "node_modules/typescript/bin/tsc"), ...flags, ...types];
     const files = examples.map(({ file }) => `${file}.mts`);
     compiled = spawnSync(process.execPath, [...args, ...files], { cwd: folder, encoding: "utf8" });
-  });
-
-  it("adds a read replica as docs/replicas.md says", async () => {
-    const frame = { before: README_MEMBER, after: "" };
-    const { failure, output } = await runPage(join(ROOT, "docs/replicas.md"), "", [], frame);
-    assert.equal(failure, undefined);
-    assert.match(output, /\tr1\tstarted\treplica\t/);
   });
 
   it("runs every code block, or finds `<!-- run by FILE -->` or `<!-- output -->` above it", () => {
@@ -94,13 +83,4 @@ describe("suites/manual/examples", () => {
       assert.deepEqual([(await exited).code, output()], [0, expected]);
     });
   }
-
-  it("runs the README's commands without etcdctl", async () => {
-    const { blocks, failure } = await runPage(join(ROOT, "README.md"), join(ROOT, "bin/quorate"), [], {
-      before: README_MEMBER,
-      after: "",
-    });
-    assert.equal(failure, undefined);
-    assert.ok(blocks > 0);
-  });
 });

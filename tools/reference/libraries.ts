@@ -11,14 +11,14 @@ type Library = { readonly name: string; readonly entry: string; readonly file: s
 
 /** A declaration that several of them have is on the page of the first. */
 export const LIBRARIES: readonly Library[] = [
-  { name: "quorate/client", entry: "client", file: "client.md", guide: "../client.md" },
+  { name: "quorate/client", entry: "client", file: "client.md", guide: "../guides/client.md" },
   {
     name: "quorate/client/fetch",
     entry: "client-fetch",
     file: "client-fetch.md",
-    guide: "../client.md#browsers-and-edge-runtimes",
+    guide: "../guides/client.md#browsers-and-edge-runtimes",
   },
-  { name: "quorate", entry: "index", file: "quorate.md", guide: "../embed.md" },
+  { name: "quorate", entry: "index", file: "quorate.md", guide: "../guides/embed.md" },
   { name: "quorate/raft", entry: "raft", file: "raft.md", guide: "../../packages/raft/README.md" },
   { name: "quorate/replicate", entry: "replicate", file: "replicate.md", guide: "../../packages/replicate/README.md" },
 ];

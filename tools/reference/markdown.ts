@@ -1,9 +1,10 @@
 /** The pieces of the generated pages. */
 
+export const NOTICE = "<!-- Generated from the code by `npm run reference`. Do not edit. -->";
+
 /** @param blocks paragraphs, headings and tables; empty ones are left out. */
 export function page(title: string, blocks: readonly string[]): string {
-  const notice = "<!-- Generated from the code by `npm run reference`. Do not edit. -->";
-  return `${[notice, `# ${title}`, ...blocks.filter((block) => block !== "")].join("\n\n")}\n`;
+  return `${[NOTICE, `# ${title}`, ...blocks.filter((block) => block !== "")].join("\n\n")}\n`;
 }
 
 /** Empty without rows. */

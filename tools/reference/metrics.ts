@@ -13,7 +13,7 @@ export function metricsPage(): string {
   const isOurs = ([name]: readonly string[]): boolean => name?.includes("quorate_") === true;
   return page("Metrics", [
     "A metric with labels appears with its first series, and one of an optional feature when that is enabled. " +
-      "[operate.md](../operate.md#monitoring) says which to watch.",
+      "[The monitoring guide](../guides/monitor.md) says which to watch.",
     "## Member",
     "At `/metrics` of the client URLs and of `--listen-metrics-urls`. Only Quorate has these:",
     table(HEAD, member.filter(isOurs)),

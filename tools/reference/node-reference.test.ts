@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { clientEndpoints } from "@quorate/fronts";
@@ -8,7 +8,7 @@ import { profileHandlers, traceHandlers } from "@quorate/http";
 import { JSON_PATHS } from "@quorate/protojson";
 import { Exposition } from "@quorate/telemetry";
 import { ROOT } from "../tidy/repository.ts";
-import { FOLDER, referenceFiles } from "./files.ts";
+import { presentFiles, referenceFiles } from "./files.ts";
 import { LIBRARIES, libraryPages } from "./libraries.ts";
 import { metricsPage } from "./metrics.ts";
 import { openApi } from "./openapi.ts";
@@ -16,7 +16,7 @@ import { openApi } from "./openapi.ts";
 describe("tools/reference", () => {
   it("is up to date", () => {
     const files = referenceFiles();
-    const present = new Map(readdirSync(FOLDER).map((name) => [name, readFileSync(join(FOLDER, name), "utf8")]));
+    const present = presentFiles();
     const stale = [...new Set([...files.keys(), ...present.keys()])].filter(
       (name) => files.get(name) !== present.get(name),
     );

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { checkPages } from "./docs.ts";
+import { checkMentions, checkPages } from "./docs.ts";
 import { checkFiles } from "./rules.ts";
 import { importsOf, sourceFile } from "./source-file.ts";
 
@@ -221,9 +221,22 @@ describe("tools/tidy", () => {
     );
   });
 
+  it("finds the pages and sections that code names but the manual lacks", () => {
+    const pages = new Map([["docs/A.md", "## A `disk` is full\n```sh\n# Comment\n```\n"]]);
+    const good = ["docs/A.md", "docs/A.md#a-disk-is-full", '"A disk is full" in docs/A.md'];
+    const bad = ["docs/B.md", "docs/A.md#comment", '"Memory" in docs/A.md'];
+    assert.deepEqual(
+      checkMentions("x.ts", [...good, ...bad].join("\n"), pages).map(({ message }) => message),
+      bad.map((mention) => `no such page or section: ${mention}`),
+    );
+  });
+
   it("finds broken links and missing files in pages", () => {
     const pages = new Map([
-      ["README.md", "[a](docs/A.md) [b](docs/B.md)\n[web](https://x.y) [top](#top) `packages/none/x.ts` `bin/run`\n"],
+      [
+        "README.md",
+        "[a](docs/A.md) [b](docs/B.md)\n[web](https://x.y) [top](#top) `packages/none/x.ts` `bin/run`\n## Part\n",
+      ],
       ["docs/A.md", "[up](../README.md#part)\n[self](A.md) [gone](./C.md#x)\n"],
     ]);
     const exists = (path: string): boolean => ["README.md", "docs/A.md", "bin/run"].includes(path);
@@ -231,6 +244,7 @@ describe("tools/tidy", () => {
       checkPages(pages, exists).map(({ path, line, message }) => `${path}:${line}: ${message}`),
       [
         "README.md:1: broken link: docs/B.md",
+        "README.md:2: no such section: #top",
         "README.md:2: no such file: packages/none/x.ts",
         "docs/A.md:2: broken link: ./C.md",
       ],

@@ -5,6 +5,8 @@ import { join } from "node:path";
 export type CodeBlock = {
   /** Of its first line of code. */
   readonly line: number;
+  /** The nearest heading above the block, without its `#` signs. */
+  readonly heading: string;
   readonly language: string;
   /** What follows the language: a file name, or the tools that a shell block needs. */
   readonly name: string | undefined;
@@ -17,22 +19,28 @@ export type CodeBlock = {
 
 const ROOT = join(import.meta.dirname, "../../..");
 const FENCE = /^(<!-- (?:run by (\S+)|output) -->\n)? *```(\w*)(?: (\S+))?\n([\s\S]*?)^ *```$/gm;
-/** Pages for those who work on Quorate. The libraries' READMEs have their own tests. */
-const NOT_THE_MANUAL = ["HACKING.md", "TESTING.md", "benchmarks.md"];
+/** The libraries' READMEs have their own tests. */
+const FOLDERS = ["docs/guides", "docs/reference"];
 
 export function codeBlocksOf(page: string): CodeBlock[] {
   return [...page.matchAll(FENCE)].map(({ 1: comment, 2: runBy, 3: language = "", 4: name, 5: text = "", index }) => {
     const line = page.slice(0, index).split("\n").length + (comment === undefined ? 1 : 2);
-    return { line, language, name, text, runBy, isOutput: comment !== undefined && runBy === undefined };
+    const headings = page
+      .slice(0, index)
+      .replace(FENCE, "")
+      .match(/(?<=^#+ ).*/gm);
+    const heading = headings?.at(-1) ?? "";
+    return { line, heading, language, name, text, runBy, isOutput: comment !== undefined && runBy === undefined };
   });
 }
 
-/** `page` is a path from the repository's root. The folders of docs, such as the reference, are left out. */
+/** `page` is a path from the repository's root. Generated pages are left out. */
 export function manualBlocks(): (CodeBlock & { readonly page: string })[] {
-  const docs = readdirSync(join(ROOT, "docs")).filter((name) => name.endsWith(".md") && !NOT_THE_MANUAL.includes(name));
-  return ["README.md", ...docs.map((name) => `docs/${name}`)].flatMap((page) =>
-    codeBlocksOf(readFileSync(join(ROOT, page), "utf8")).map((block) => ({ ...block, page })),
-  );
+  const files = FOLDERS.flatMap((folder) => readdirSync(join(ROOT, folder)).map((name) => `${folder}/${name}`));
+  return ["README.md", ...files.filter((path) => path.endsWith(".md"))].flatMap((page) => {
+    const text = readFileSync(join(ROOT, page), "utf8");
+    return text.startsWith("<!-- Generated") ? [] : codeBlocksOf(text).map((block) => ({ ...block, page }));
+  });
 }
 
 export function examplesRunBy(file: string): ReturnType<typeof manualBlocks> {

@@ -1,0 +1,2 @@
+# The programs start their own members.
+rest
