@@ -1,5 +1,6 @@
 # Alerts on Quorate's own metrics; add this file to `rule_files`. Scrape every member, and the address that
 # `quorate backup run` gets in --listen-metrics. Leaders, quotas and latencies have etcd's metrics, so use etcd's alerts too.
+# docs/guides/deploy.md has a configuration, and docs/reference/monitoring.md says what to do about each alert.
 groups:
   - name: quorate-members
     rules:

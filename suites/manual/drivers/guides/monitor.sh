@@ -1,0 +1,7 @@
+# Runs the guide against one member that has had a few requests.
+substitute 10.0.0.1 127.0.0.1
+one_member --listen-metrics-urls http://127.0.0.1:2381
+quorate put shop/orders/1 new
+quorate get shop/orders/ --prefix
+rest
+quorate top --once | grep shop/orders/1
