@@ -1,4 +1,5 @@
 # The functions that every driver of a page can use. ROOT is the checkout, and PAGE is the page's file.
+# DEV_PORT is the first of six free ports, for `quorate dev`.
 # With `# Needs: bucket`, BUCKET is the URL of an empty bucket, and the AWS variables are set for it.
 
 # A busy machine must not fail a command of the page.

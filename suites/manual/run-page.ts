@@ -10,6 +10,7 @@ import {
   codeBlocksOf,
   findEtcdProgram,
   freePort,
+  freePortRange,
   removeFolder,
   startS3,
   tempFolder,
@@ -48,7 +49,8 @@ export async function runPage(driver: Driver, tools: readonly string[] = []): Pr
     const [BLOCKS, PAGE] = [join(folder, "blocks"), join(ROOT, driver.page)];
     const script = await prepare(driver, blocks, BLOCKS);
     const etcdctl = driver.needs.includes("etcd") ? findEtcdProgram("etcdctl") : undefined;
-    const variables = { ...(s3 && { ...s3.env, BUCKET: s3.url }), BLOCKS, PAGE, ROOT };
+    const DEV_PORT = String(await freePortRange(6));
+    const variables = { ...(s3 && { ...s3.env, BUCKET: s3.url }), BLOCKS, PAGE, ROOT, DEV_PORT };
     const { code, output } = await runShell(script, folder, etcdctl === undefined ? [] : [dirname(etcdctl)], variables);
     const ran = blocks.filter(({ line }) => existsSync(join(BLOCKS, `${line}.ran`)));
     const problems = ran.flatMap((block) => wrongOutput(block, output, BLOCKS).map((text) => `${driver.page}:${text}`));

@@ -30,7 +30,7 @@ export {
   skipWithoutEtcd,
 } from "./node-etcd-lines.ts";
 export { hideExtraCas } from "./node-extra-cas.ts";
-export { canListen, freePort } from "./node-free-port.ts";
+export { canListen, freePort, freePortRange } from "./node-free-port.ts";
 export { fuzz } from "./node-fuzz.ts";
 export { type Reply, request, waitUntil } from "./node-http-probe.ts";
 export { skipWithoutLinux } from "./node-linux.ts";

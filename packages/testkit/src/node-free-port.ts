@@ -20,6 +20,16 @@ export async function freePort(): Promise<number> {
   return (await ports.next()).value;
 }
 
+/** Returns the first of `count` consecutive free ports. */
+export async function freePortRange(count: number): Promise<number> {
+  let first = await freePort();
+  for (let length = 1; length < count; length++) {
+    const port = await freePort();
+    if (port !== first + length) [first, length] = [port, 0];
+  }
+  return first;
+}
+
 export async function canListen(port: number): Promise<boolean> {
   const server = await tryListen(port);
   if (server !== undefined) await new Promise((closed) => server.close(closed));

@@ -6,17 +6,15 @@ import { createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { runQuorate, SERVER_MAIN } from "@quorate/harness";
-import { canListen, freePort, type Spawned, spawnLogged, spawnNode, tempFolder, waitUntil } from "@quorate/testkit";
-
-/** The first of `count` consecutive free ports. */
-async function freeRun(count: number): Promise<number> {
-  let first = await freePort();
-  for (let length = 1; length < count; length++) {
-    const port = await freePort();
-    if (port !== first + length) [first, length] = [port, 0];
-  }
-  return first;
-}
+import {
+  canListen,
+  freePortRange,
+  type Spawned,
+  spawnLogged,
+  spawnNode,
+  tempFolder,
+  waitUntil,
+} from "@quorate/testkit";
 
 function dev(t: TestContext, dir: string, ...flags: string[]): Spawned {
   const spawned = spawnNode([SERVER_MAIN, "dev", dir, ...flags], join(tempFolder(), "dev.log"));
@@ -45,7 +43,7 @@ function tryOut(text: string, wanted: RegExp): string {
 
 describe("cli/process-dev", () => {
   it("starts a cluster whose suggested commands work, stops it on Ctrl-C, and keeps its data", async (t) => {
-    const [dir, port] = [join(tempFolder(), "data"), await freeRun(4)];
+    const [dir, port] = [join(tempFolder(), "data"), await freePortRange(4)];
     const first = dev(t, dir, "--members=2", `--port=${port}`);
     assert.match(tryOut(await welcome(first), /./), /^OK\nhello, quorummember-1\t.*\nmember-2\t[\s\S]*No problems/);
     await refuses(dev(t, dir), new RegExp(`port ${port} is in use: .* running already`));
@@ -64,7 +62,7 @@ describe("cli/process-dev", () => {
   });
 
   it("starts read replicas, and starts them again beside an added one", async (t) => {
-    const [dir, port] = [join(tempFolder(), "data"), await freeRun(6)];
+    const [dir, port] = [join(tempFolder(), "data"), await freePortRange(6)];
     const first = dev(t, dir, "--members=1", "--replicas=1", `--port=${port}`);
     const before = tryOut(await welcome(first), /export|status/);
     await first.stop("SIGTERM");
@@ -76,7 +74,7 @@ describe("cli/process-dev", () => {
   });
 
   it("replaces a replica whose directory is gone, and continues without one that is removed", async (t) => {
-    const [dir, port] = [join(tempFolder(), "data"), await freeRun(4)];
+    const [dir, port] = [join(tempFolder(), "data"), await freePortRange(4)];
     const first = dev(t, dir, "--members=1", "--replicas=1", `--port=${port}`);
     await welcome(first);
     await first.stop("SIGTERM");
@@ -92,7 +90,7 @@ describe("cli/process-dev", () => {
 
   it("suggests its own path if npm started it outside the checkout", async (t) => {
     const cwd = tempFolder();
-    const command = [process.execPath, SERVER_MAIN, "dev", "--members=1", `--port=${await freeRun(2)}`];
+    const command = [process.execPath, SERVER_MAIN, "dev", "--members=1", `--port=${await freePortRange(2)}`];
     const spawned = spawnLogged(command, join(cwd, "dev.log"), { cwd, env: { ...process.env, npm_command: "exec" } });
     t.after(() => spawned.stop("SIGTERM"));
     const text = await welcome(spawned);
@@ -101,7 +99,7 @@ describe("cli/process-dev", () => {
   });
 
   it("names a port that is in use, and creates nothing", async (t) => {
-    const [dir, port] = [join(tempFolder(), "data"), await freeRun(2)];
+    const [dir, port] = [join(tempFolder(), "data"), await freePortRange(2)];
     const server = createServer();
     await new Promise<void>((done) => server.listen(port + 1, "127.0.0.1", done));
     t.after(() => server.close());

@@ -1,4 +1,5 @@
-# `quorate dev` avoids ports that are in use, so the endpoints come from its output.
+# Follows the page in three terminals, with the endpoints that `quorate dev` prints.
+substitute "quorate dev" "quorate dev --port $DEV_PORT"
 background dev "Start a cluster"
 await logs dev "Ctrl-C stops them"
 substitute 127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379 "$(grep -oP 'ETCDCTL_ENDPOINTS=\K\S+' dev.log)"
