@@ -37,7 +37,7 @@ spread:
   zones: preferred
   nodes: preferred
 
-# Members keep this much history, in h, m or s. 0 keeps all of it.
+# Members keep old revisions for this long, in h, m or s. 0 keeps all of them.
 autoCompactionRetention: 1h
 # Members get these flags too, such as --quota-backend-bytes=4294967296.
 extraArgs: []

@@ -81,7 +81,7 @@ export class Client extends Keyspace {
     return this.#closing !== undefined;
   }
 
-  /** Discards the history before `revision`. With `physical`, it resolves only when the space is free for reuse. */
+  /** Discards the revisions before `revision`. With `physical`, it resolves only when the space is free for reuse. */
   async compact(revision: number, options: CallOptions & { readonly physical?: boolean } = {}): Promise<void> {
     checkOptions(options, ["physical"], CALL_OPTIONS);
     const request = {

@@ -193,7 +193,9 @@ function checkLeader(cluster: Observations): Problem[] {
           },
         ];
   if (members.every(({ state, isReplica }) => state === undefined || isReplica))
-    advice[1] = { text: 'Only if the voters are lost for good: follow "Only replicas are left" in docs/guides/recover.md' };
+    advice[1] = {
+      text: 'Only if the voters are lost for good: follow "Only replicas are left" in docs/guides/recover.md',
+    };
   const summary = `The cluster has no leader and accepts no writes${count}`;
   return [{ code: "NoLeader", severity: "error", summary, advice }];
 }
@@ -353,7 +355,7 @@ function checkSpace({ alarms = [], members: all }: Observations): Problem[] {
   const revision = Math.max(0, ...states.map((state) => state.revision));
   // A second compaction at the same revision would fail.
   const hasHistory = states.every(({ compactRevision = 0 }) => compactRevision < revision);
-  const compact = { text: "Discard the history", command: ["compact", `${revision}`, "--physical"] };
+  const compact = { text: "Discard the old revisions", command: ["compact", `${revision}`, "--physical"] };
   const free = [...(hasHistory ? [compact] : []), { text: "Release the space", command: ["defrag", "--cluster"] }];
   const more = { text: "If that is not enough, delete keys and repeat, or raise --quota-backend-bytes on each member" };
   if (!isAlarmed) return [{ code: "NearQuota", severity: "warning", summary: usage, advice: [...free, more] }];
@@ -366,7 +368,7 @@ function checkRetention({ members }: Observations): Problem[] {
   if (!members.some(({ state, isReplica }) => state?.needsRetention && !isReplica)) return [];
   const summary = "The database is over half full, mostly with old revisions, and nothing compacts them";
   const text =
-    "Restart the members one at a time with --auto-compaction-retention=1h, which keeps an hour of history. " +
+    "Restart the members one at a time with --auto-compaction-retention=1h to keep old revisions for an hour. " +
     "A compaction by hand helps only until the database has filled again";
   return [{ code: "NoRetention", severity: "warning", summary, advice: [{ text }] }];
 }

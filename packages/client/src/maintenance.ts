@@ -114,7 +114,7 @@ export class Maintenance {
     });
   }
 
-  /** A hash of the history up to `revision`. It is equal on all members with the same `compactRevision`. */
+  /** A hash of all revisions up to `revision`. It is equal on all members with the same `compactRevision`. */
   async hashKV(options: MemberOptions & { readonly revision?: number | undefined } = {}): Promise<KeyspaceHash> {
     checkOptions(options, ["revision"], MEMBER_OPTIONS);
     const revision = checkWhole(options.revision, "revision", 0) ?? 0;

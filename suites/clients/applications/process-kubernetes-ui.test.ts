@@ -243,7 +243,7 @@ async function readInBrowser(t: TestContext, lab: BrowserLab, flags: string[], c
   assert.doesNotMatch(await page.content(), HIDDEN);
   await page.getByRole("button", { name: "Show the secret" }).click();
   await value.getByText("s3cr3t-two").waitFor();
-  await page.getByRole("link", { name: "History" }).click();
+  await page.getByRole("link", { name: "Versions" }).click();
   await page.getByText("(hidden, changed)").first().waitFor();
   assert.doesNotMatch(await page.content(), HIDDEN);
   // Before its member stops.

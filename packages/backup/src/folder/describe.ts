@@ -19,5 +19,5 @@ export function describeCurrent(current: readonly Catalog[]): string {
 
 /** The remedy comes first, because a member shortens a long message of its peer. */
 export function describeDoubt(current: readonly Catalog[], remedy: string): string {
-  return `the backup is in doubt, because several clusters have written to it; ${remedy}. The histories are ${describeCurrent(current)}`;
+  return `the backup is in doubt, because several clusters have written to it; ${remedy}. The series are ${describeCurrent(current)}`;
 }

@@ -74,7 +74,7 @@ export function chooseHistory(location: string, histories: readonly Catalog[], n
   const found = histories.find(({ history }) => name === undefined || history === name);
   if (found !== undefined) return found;
   const names = histories.map(({ history }) => history).join(", ");
-  throw new BackupError("NotABackup", `${location} has no history ${JSON.stringify(name)}; it has ${names}`);
+  throw new BackupError("NotABackup", `${location} has no series ${JSON.stringify(name)}; it has ${names}`);
 }
 
 /** Reads the catalog of the newest history. @throws BackupError */

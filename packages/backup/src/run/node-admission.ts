@@ -48,7 +48,7 @@ async function hasLastChange(catalog: Catalog, client: Client, stop: AbortSignal
 
 /** Returns why the cluster does not continue the history, if its IDs or its revision show that. */
 export function describeMismatch(cluster: ObservedCluster, saved: Catalog): string | undefined {
-  const other = `${saved.dir} holds the history of another cluster: the cluster`;
+  const other = `${saved.dir} holds the backup of another cluster: the cluster`;
   if (saved.isAnonymous === true) return `${saved.dir} has lost the record of its cluster`;
   if (cluster.clusterId && saved.clusterId && cluster.clusterId !== saved.clusterId)
     return `${other}'s id is ${idToHex(cluster.clusterId)}, not ${idToHex(saved.clusterId)}`;
@@ -62,7 +62,7 @@ export function describeRefusal(refusal: Refusal, newest: Catalog): string {
   const advice = `back it up to a new location, or give this one to it with --take-over ${newest.history}`;
   switch (refusal.kind) {
     case "fork":
-      return `this cluster is a fork, and is not saved: the cluster of history ${refusal.original} has answered since this copy was made; ${advice}`;
+      return `this cluster is a fork, and is not saved: the cluster of series ${refusal.original} has answered since this copy was made; ${advice}`;
     case "dismissed":
       return `this cluster is a fork, and is not saved: the backup was given to another cluster; ${advice}`;
     case "unrelated":

@@ -327,7 +327,7 @@ class Backup implements RunningBackup {
   /** Writes only the identity. The next step continues the new history. */
   async #begin({ cluster, verdict, reason }: Step & { readonly kind: "begin" }, writer: FolderWriter): Promise<void> {
     const { clusterId, historyId, peerUrls, revision } = cluster;
-    this.#options.report(`Beginning a new history in ${writer.dir}, because ${reason}`);
+    this.#options.report(`Beginning a new series in ${writer.dir}, because ${reason}`);
     await this.#retry(() => writer.begin({ clusterId, historyId, peerUrls, lineage: verdict.lineage }, revision));
     await writer.close();
     const nowMs = now().monotonicMs;
@@ -363,7 +363,7 @@ class Backup implements RunningBackup {
     });
     const histories = found.map(({ catalog }) => catalog);
     const standing = standingOf(own?.history ?? "", histories);
-    if (standing === "ended") throw new BackupError("Replaced", `a later history has replaced ${dir}`);
+    if (standing === "ended") throw new BackupError("Replaced", `a later series has replaced ${dir}`);
     if (standing === "contested" && this.#conflict !== "doubt") {
       const current = currentHistories(histories);
       const rivals = histories.filter((one) => one.history === own?.history || current.includes(one));
@@ -398,7 +398,7 @@ class Backup implements RunningBackup {
   async #removeHistoriesBefore(number: number): Promise<void> {
     for (const folder of (await historyFolders(this.#root)).filter((one) => one.number < number).reverse()) {
       const name = await removeHistory(folder, this.#stop.signal);
-      if (name !== undefined) this.#options.report(`Removed the history ${name}, which is older than the retention`);
+      if (name !== undefined) this.#options.report(`Removed the series ${name}, which is older than the retention`);
     }
   }
 

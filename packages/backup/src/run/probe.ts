@@ -107,5 +107,5 @@ export async function checkHistoryId(
 }
 
 export function otherHistory(dir: string, evidence: string): BackupError {
-  return new BackupError("OtherHistory", `${dir} holds the history of another cluster: ${evidence}`);
+  return new BackupError("OtherHistory", `${dir} holds the backup of another cluster: ${evidence}`);
 }

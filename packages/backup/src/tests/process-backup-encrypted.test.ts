@@ -101,7 +101,7 @@ describe("backup/encrypted: running", () => {
     await clear.backup.stop();
     const options = { dir, recipients: [recipient], flushIntervalMs: 50 };
     const { backup, reports } = await runBackup(t, db, options);
-    await reports(/^Beginning a new history in .*history-0002, because .* is not encrypted/);
+    await reports(/^Beginning a new series in .*history-0002, because .* is not encrypted/);
     await backup.saved(await put());
     await backup.stop();
     assert.deepEqual(
@@ -111,7 +111,7 @@ describe("backup/encrypted: running", () => {
     await assert.rejects(runBackup(t, db, { dir }), { code: "BadKey", message: /give --encrypt-to/ });
 
     const expiring = await runBackup(t, db, { ...options, retentionMs: 1, snapshotIntervalMs: 1 });
-    await expiring.reports(/^Removed the history \w{8}/);
+    await expiring.reports(/^Removed the series \w{8}/);
     await until(() => expiring.lines.some((line) => line.startsWith("Removed the files")), "the retention");
     await expiring.backup.stop();
     assert.deepEqual(readdirSync(dir), ["history-0002"]);

@@ -139,12 +139,12 @@ for (const { name, lab, skip } of SERVERS)
         rmSync(dataDir, { recursive: true });
         renameSync(`${dataDir}.old`, dataDir);
       });
-      await reports(/^Beginning a new history .*is at revision \d+, but \d+ has been saved/);
+      await reports(/^Beginning a new series .*is at revision \d+, but \d+ has been saved/);
 
       assert.equal(await put("history", "second"), saved);
       const last = await put("history", "third");
       const later = await runBackup(t, db, { dir: stopped });
-      await later.reports(/^Beginning a new history .*differs from the saved one/);
+      await later.reports(/^Beginning a new series .*differs from the saved one/);
       await Promise.all([backup.saved(last), later.backup.saved(last)]);
       for (const folder of [dir, stopped]) {
         await assertRestores(folder, last);
@@ -176,7 +176,7 @@ for (const { name, lab, skip } of SERVERS)
         await db.compact(await put("history"));
         const names = readdirSync(dir);
         const { backup, reports } = await runBackup(t, db, { dir });
-        await reports(/^Beginning a new history .*history ID is \w+, not \w+/);
+        await reports(/^Beginning a new series .*history ID is \w+, not \w+/);
         await backup.saved(await put("history"));
         await backup.stop();
         assert.deepEqual(readdirSync(dir), [...names, "history-0002"].sort());

@@ -5,7 +5,7 @@ export type ReadFlags = { readonly identity: string | undefined; readonly histor
 
 export const READ_FLAGS: { readonly [Name in keyof ReadFlags]: Flag<string | undefined> } = {
   identity: option("FILE", "the age identity for an encrypted backup; default $QUORATE_BACKUP_IDENTITY", text),
-  history: option("NAME", "an earlier history, as `backup list` names it", text),
+  history: option("NAME", "an earlier series, as `backup list` names it", text),
 };
 
 /** An empty variable counts as none, as Compose and Kubernetes often set it. */

@@ -51,7 +51,7 @@ const ADVICE: { readonly [Code in ClientErrorCode]?: string } = {
   Timeout: "Raise --command-timeout, or check the cluster with `quorate status`.",
   Overloaded: "Try again later.",
   RequestTooLarge: "The members' --max-request-bytes limits a request; the default is 1.5 MiB.",
-  Compacted: "The history before the last compaction is gone. Use a later revision.",
+  Compacted: "The revisions before the last compaction are gone. Use a later revision.",
   FutureRevision: "`quorate status` shows the current revision.",
   NoSpace: "`quorate status` says how to free space.",
   Corrupt: "`quorate status` names the damaged member.",
@@ -76,8 +76,14 @@ const EXIT_CODES: { readonly [Code in ClientErrorCode]?: number } = {
 export function failureOf(error: unknown): Failure {
   if (error instanceof Failure) return error;
   if (!(error instanceof ClientError)) return new Failure(messageOf(error));
-  const advice = [...new Set([error.code, error.reason])].flatMap((code) => ADVICE[code] ?? []);
-  return new Failure([error.message, ...advice].join("\n"), EXIT_CODES[error.code]);
+  return new Failure([error.message, ...adviceFor(error)].join("\n"), EXIT_CODES[error.code]);
+}
+
+function adviceFor({ code, reason, message }: ClientError): string[] {
+  // A full prefix has the same code as a full database, but `quorate status` shows no problem then.
+  if (code === "NoSpace" && message.includes("prefix quota exceeded"))
+    return ["Delete keys under the rule's prefix, or raise its quota in the members' --limits file."];
+  return [...new Set([code, reason])].flatMap((one) => ADVICE[one] ?? []);
 }
 
 export function hasCode(error: unknown, code: ClientErrorCode): error is ClientError {

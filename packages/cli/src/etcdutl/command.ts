@@ -16,7 +16,7 @@ const ETCDUTL: Command = {
     ["etcdutl snapshot restore FILE [flags]", "Create a new member's data directory from a snapshot."],
     ["etcdutl snapshot status FILE [flags]", "Print a snapshot's hash, revision, number of keys and size."],
     ["etcdutl defrag --data-dir DIR", "Release the free space in a stopped member's database."],
-    ["etcdutl hashkv PATH [flags]", "Print the hash of the keys' history."],
+    ["etcdutl hashkv PATH [flags]", "Print the hash of all stored revisions."],
     ["etcdutl version", "Print the etcd version that this program stands for."],
   ],
 };
@@ -31,7 +31,7 @@ const DEFRAG: Command = {
 
 const HASHKV: Command = {
   name: "etcdutl hashkv",
-  about: ["Prints the hash of the keys' history. PATH is a snapshot, a data directory, or member/snap/db in one."],
+  about: ["Prints the hash of all stored revisions. PATH is a snapshot, a data directory, or member/snap/db in one."],
   usage: [["etcdutl hashkv PATH [flags]"]],
   sections: [["Flags", [flag("uint", "rev", "0", "hash up to this revision; 0 is the latest"), WRITE_OUT]]],
   hidden: [LOCK_TIMEOUT],

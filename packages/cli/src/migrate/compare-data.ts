@@ -43,7 +43,7 @@ async function compareOnce(members: readonly MemberClient[]): Promise<Comparison
   const distinct = (values: readonly number[]): number => new Set(values).size;
   const all = [...hashes.values()];
   if (distinct(all.map((one) => one.compactRevision)) > 1) {
-    return { kind: "failed", error: "the history is being compacted" };
+    return { kind: "failed", error: "old revisions are being compacted" };
   }
   const isEqual = distinct(all.map(({ hash }) => hash)) <= 1;
   if (!isEqual && (await isEmpty(members, revision))) return { kind: "empty" };

@@ -30,8 +30,8 @@ export function choosePoint(
         warn(`${dir} has lost its backup.json, so it is unknown which cluster wrote it`);
       return { history, snapshot: snapshot.name, revision, highestRevision };
     }
-    if (!hasJustBegun(catalog)) throw new Error(`the snapshots of history ${history} are missing from ${dir}`);
-    warn(`history ${history} in ${dir} has no snapshot, so its changes cannot be restored`);
+    if (!hasJustBegun(catalog)) throw new Error(`the snapshots of series ${history} are missing from ${dir}`);
+    warn(`series ${history} in ${dir} has no snapshot, so its changes cannot be restored`);
   }
   if (highestRevision === FIRST_REVISION) return undefined;
   throw new Error(`${histories[0]!.dir} has changes but no snapshot; to start an empty cluster, use a new location`);
@@ -45,9 +45,7 @@ function candidatesOf(histories: readonly Catalog[], name: string | undefined): 
   if (choice.kind === "doubt")
     throw new Error(describeDoubt(choice.current, "choose with --restore-history on all members"));
   const current = describeCurrent(choice.current) || "none";
-  throw new Error(
-    `--restore-history ${name} is not a current history: remove or correct it. The backup has ${current}`,
-  );
+  throw new Error(`--restore-history ${name} is not a current series: remove or correct it. The backup has ${current}`);
 }
 
 function hasJustBegun({ segments, foreign }: Catalog): boolean {

@@ -50,7 +50,7 @@ describe("cli/restore-from/choose-point", () => {
     const segments = newest!.segments.map((segment) => ({ ...segment, toMs: segment.toMs + 2 * 3_600_000 }));
     assert.throws(
       () => choosePoint([{ ...newest!, segments }, older!], () => {}),
-      /snapshots of history \w+ are missing/,
+      /snapshots of series \w+ are missing/,
     );
   });
 

@@ -181,7 +181,7 @@ describe("cli/process-backup-exact: size", () => {
     assert.equal((await db.put("next", "1")).revision, revision + 1);
     assert.deepEqual([own.hash, own.compactRevision], [source.hash, revision]);
     assert.deepEqual(await detachedKeys(db), []);
-    assert.match(err, new RegExp(`history before revision ${revision} \\(9.4 MB\\) is compacted`));
+    assert.match(err, new RegExp(`revisions before ${revision} \\(9.4 MB\\) are compacted`));
   });
 
   it("keeps the history on request, in a cluster of its own", async (t) => {

@@ -122,7 +122,7 @@ describe("cli/process-backup", () => {
     assert.match(refused.err, /log in with --user/);
     const other = await ctl.run("backup", "run", "--to", dir);
     assert.equal(other.code, 4);
-    assert.match(other.err, /holds the history of another cluster: the cluster's id is/);
+    assert.match(other.err, /holds the backup of another cluster: the cluster's id is/);
   });
 
   it("does not take a restore with --bump-revision for a gap, although the cluster's id is the same", async (t) => {
@@ -147,8 +147,8 @@ describe("cli/process-backup", () => {
     const identity = join(copy, "backup.json");
     writeFileSync(identity, readFileSync(identity, "utf8").replace(/,"historyId":"\w+"/, ""));
     for (const [folder, evidence] of [
-      [dir, /new history .* the cluster's history ID is \w+, not \w+/],
-      [copy, /new history .* its revision has jumped from 1 to 1000000/],
+      [dir, /new series .* the cluster's history ID is \w+, not \w+/],
+      [copy, /new series .* its revision has jumped from 1 to 1000000/],
     ] as const) {
       const running = run(folder);
       await running.shows(evidence);

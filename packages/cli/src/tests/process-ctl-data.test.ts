@@ -126,7 +126,7 @@ describe("cli/process-ctl-data", () => {
     const rest = `${first + 1}\tPUT\th\t2\n${first + 3}\tDELETE\th\t\n`;
     assert.deepEqual(await ctl.run("history", "h"), ok(`${first}\tPUT\th\t1\n${rest}`));
     await db.compact(first + 2);
-    const err = `The history before revision ${first + 2} has been compacted.\n`;
+    const err = `The versions before revision ${first + 2} have been compacted.\n`;
     assert.deepEqual(await ctl.run("history", "h"), { code: 0, out: rest, err });
     assert.equal((await ctl.run("history", "never")).code, 1);
   });

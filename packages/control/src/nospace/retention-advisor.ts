@@ -68,7 +68,7 @@ export class RetentionAdvisor {
       return estimate && estimate.obsoleteBytes > Math.max(estimate.currentBytes, MIN_OBSOLETE_PART * usedBytes);
     } catch (error) {
       // Damage is a matter for the store's scan and for the repair.
-      this.#deps.logger.debug("cannot estimate the size of the history", { error: messageOf(error) });
+      this.#deps.logger.debug("cannot estimate the size of the old revisions", { error: messageOf(error) });
       return false;
     }
   }

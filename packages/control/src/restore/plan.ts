@@ -50,5 +50,5 @@ export function mayFollow(earlier: BackupPoint | undefined, later: BackupPoint |
 }
 
 export function describePoint(point: BackupPoint | undefined): string {
-  return point === undefined ? "no backup" : `revision ${point.revision} of history ${point.history}`;
+  return point === undefined ? "no backup" : `revision ${point.revision} of series ${point.history}`;
 }

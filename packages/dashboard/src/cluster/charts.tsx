@@ -51,7 +51,7 @@ function Lacking({ report, ids, untilSeconds }: NonNullable<History["lacking"]> 
   if (names.length === 0) return null;
   return (
     <p class="muted small">
-      Before {formatClock(untilSeconds)} the charts lack <bdi>{names.join(", ")}</bdi>: a member keeps no history with{" "}
+      Before {formatClock(untilSeconds)} the charts lack <bdi>{names.join(", ")}</bdi>: a member keeps no samples with{" "}
       <code>--dashboard=off</code>, or in an older release.
     </p>
   );

@@ -94,16 +94,17 @@ function Compact({ report, onClose }: Props) {
   const [text, setText] = useState(`${proposedRevision(oldest, current)}`);
   const revision = /^\d+$/.test(text.trim()) ? Number(text) : 0;
   const isValid = revision > oldest && revision <= current;
-  const kept = revision === current ? "no history" : `${plural(current - revision, "revision")} before the current one`;
+  const kept =
+    revision === current ? "no old revisions" : `${plural(current - revision, "revision")} before the current one`;
   const range = `from ${oldest + 1} to ${current}`;
   const run = async (): Promise<void> => {
     await client.compact(revision, { physical: true, ...NO_TIMEOUT });
     toast(`Compacted to revision ${formatCount(revision)}`);
   };
   return (
-    <Confirm title="Compact the history" action="Compact" danger disabled={!isValid} run={run} onClose={onClose}>
+    <Confirm title="Compact old revisions" action="Compact" danger disabled={!isValid} run={run} onClose={onClose}>
       {current <= oldest ? (
-        <p>There is no history to discard: nothing has changed since revision {formatCount(oldest)}.</p>
+        <p>There are no old revisions to discard: nothing has changed since revision {formatCount(oldest)}.</p>
       ) : (
         <Field
           label="Oldest revision to keep"

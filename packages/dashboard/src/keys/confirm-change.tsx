@@ -45,8 +45,8 @@ export function ConfirmChange({ path, state, onState, title, action, value, onDo
       ) : (
         <p>
           This {value === undefined ? "deletes" : "replaces the value of"} <KeyText path={path} />, as written at
-          revision {seen.modRevision} ({formatBytes(seen.value.length)}). The old value stays in the history until the
-          next compaction.
+          revision {seen.modRevision} ({formatBytes(seen.value.length)}). The old value stays readable until the next
+          compaction.
         </p>
       )}
       <DiffView label="The change" before={seen?.value ?? EMPTY_BYTES} after={value ?? EMPTY_BYTES} />

@@ -38,7 +38,7 @@ function VersionsFrom({ start, onRestart, ...props }: VersionsProps) {
   const newer = useNewer(start, state);
   const [chosen, choose] = useState<number>();
   if (pages === undefined && error !== undefined) return <Failure error={error} onRetry={reload} />;
-  if (pages === undefined) return <Loading label={start.entry ? "Loading" : "Searching the history"} />;
+  if (pages === undefined) return <Loading label={start.entry ? "Loading" : "Searching old revisions"} />;
   const versions = [...newer, ...pages.flatMap((page) => page.versions)];
   const { before } = pages.at(-1)!;
   const isBehind = state.entry?.modRevision !== versions[0]?.entry?.modRevision;

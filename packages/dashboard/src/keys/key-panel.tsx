@@ -55,7 +55,7 @@ function ReadableKey({ path }: { readonly path: Key }) {
   const isHistory = route.value.params.get("tab") === "history";
   const tabs = [
     { label: "Value", href: browseHref("key", path), isCurrent: !isHistory },
-    { label: "History", href: browseHref("key", path, "history"), isCurrent: isHistory },
+    { label: "Versions", href: browseHref("key", path, "history"), isCurrent: isHistory },
   ];
   const Part = isHistory ? History : Value;
   return (
@@ -153,7 +153,7 @@ function Missing({ path, mayWrite }: { readonly path: Key; readonly mayWrite: bo
   );
   return (
     <Empty icon="file" title="This key does not exist" action={create}>
-      If it was deleted after the last compaction, its history has its values.
+      If it was deleted after the last compaction, its values are under Versions.
     </Empty>
   );
 }

@@ -58,7 +58,7 @@ describeInBrowser("dashboard/keys/process-decoded", { size: 1 }, (lab) => {
     assert.doesNotMatch(await page.content(), SECRET_TEXTS);
     await page.keyboard.press("Escape");
 
-    await page.getByRole("link", { name: "History" }).click();
+    await page.getByRole("link", { name: "Versions" }).click();
     await isHiddenWith("password: (hidden, changed)");
     assert.equal(await button("Compare as stored").count(), 0);
     await lab.check(page, "secret-history");

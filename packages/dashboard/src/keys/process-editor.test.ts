@@ -220,7 +220,7 @@ describeInBrowser("dashboard/keys/process-editor", { size: 1 }, (lab) => {
     });
     await interceptWrite(page, () => typedMore);
     await button(page, "Save").click();
-    await link(page, "History").click();
+    await link(page, "Versions").click();
     await link(page, "Value").click();
     await typeValue(page, "second");
     respond(true);

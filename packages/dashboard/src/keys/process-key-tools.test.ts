@@ -133,7 +133,7 @@ describeInBrowser("dashboard/keys, its tools", { size: 1 }, (lab) => {
     const page = await lab.open(t, "#/keys/deleted");
     const dialog = page.getByRole("dialog");
     await button(page, "Search").click();
-    await page.getByText(`The history ends at the compaction of revision ${revision}.`).waitFor();
+    await page.getByText(`The search ends at the compaction of revision ${revision}.`).waitFor();
     await button(page.getByRole("row").filter({ hasText: "gone/1" }), "Restore").click();
     await shows(dialog, "of gone/1");
     await button(dialog, "Restore").click();
@@ -162,7 +162,7 @@ describeInBrowser("dashboard/keys, its tools", { size: 1 }, (lab) => {
     await page.getByText("The search has read 5 keys").waitFor();
     assert.deepEqual(await page.getByRole("cell").allTextContents(), ["app/x"]);
     await go(page, "#/keys/deleted?part=gone");
-    await page.getByText("The history ends").waitFor();
+    await page.getByText("The search ends").waitFor();
     assert.deepEqual(
       (await page.getByRole("row").allTextContents()).slice(1).map((text) => text.replace(/\d+/, " ")),
       ["gone/mine Restore", "app/gone "],

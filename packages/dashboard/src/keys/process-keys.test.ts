@@ -370,7 +370,7 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
     await typeValue(page, "by ann");
     await button(page, "Save").click();
     await shows(region(page, "Value"), "by ann");
-    await link(page, "History").click();
+    await link(page, "Versions").click();
     await shows(region(page, "Changes"), "+ by ann");
 
     await go(page, "#/keys?key=secret");

@@ -73,8 +73,8 @@ export function Space({ prefix }: { readonly prefix: Key }) {
             )}
           </Card>
           <p class="muted small">
-            Sizes are those of the keys and their current values; a member's file also holds history and free pages. An
-            estimate assumes that a folder's other keys are as large as its first ones, and can be far off.
+            Sizes are those of the keys and their current values; a member's file also holds old revisions and free
+            pages. An estimate assumes that a folder's other keys are as large as its first ones, and can be far off.
           </p>
         </>
       )}

@@ -102,7 +102,7 @@ export const CLUSTERING = [
   ["strict-reconfig-check", "bool", "true", "Reject membership changes that would lose quorum."],
   ["pre-vote", "bool", "true", "Check that an election can be won before starting it."],
   ["auto-compaction-mode", "word", "periodic", "Retention type: periodic (a duration) or revision (a count)."],
-  ["auto-compaction-retention", "word", "0", "History to keep, in hours, as a duration or a count; 0 is off."],
+  ["auto-compaction-retention", "word", "0", "Old revisions to keep: hours, a duration or a count; 0 keeps all."],
 ] as const;
 
 export const HTTP_ACCESS = [

@@ -28,7 +28,7 @@ export const JOIN: readonly FlagRow[] = [
   ["join-key", "string", "", "Key of --join-cert."],
   ["restore-from", "string", "", "Backup to restore if all initial members are empty: a folder or s3://BUCKET/PREFIX."],
   ["restore-required", "bool", "false", "If --restore-from has no backup, wait instead of starting an empty cluster."],
-  ["restore-history", "string", "", "History that --restore-from restores if two clusters have written to the backup."],
+  ["restore-history", "string", "", "Series that --restore-from restores if two clusters have written to the backup."],
   ["restore-identity", "string", "", "File with the age identity that decrypts the backup of --restore-from."],
 ];
 

@@ -133,7 +133,7 @@ export function lmdbFailure(file: string, doing: string, error: unknown): Storag
 export function unusable(file: string, problem: string): StorageError {
   return new StorageError(
     "Corrupt",
-    `${file} cannot be used: ${problem}; move it aside if the write-ahead log holds the whole history, else ${REMEDY}`,
+    `${file} cannot be used: ${problem}; move it aside if the write-ahead log still holds every write, else ${REMEDY}`,
     { path: file },
   );
 }

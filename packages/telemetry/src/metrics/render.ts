@@ -103,7 +103,7 @@ function writeControlFamilies(
   out.gauge("quorate_memory_raft_log_bytes", "Size of the raft log in memory.", raftLogBytes);
   out.gauge("quorate_memory_level", "This member's memory: 0 ok, 1 high, 2 exhausted.", MEMORY_LEVELS.indexOf(level));
   out.gauge("quorate_memory_refusing_writes", "1 while this member or another voter lacks memory.", Number(isRefusing));
-  out.gauge("quorate_retention_needed", "1 while uncompacted history is filling the quota.", Number(needsRetention));
+  out.gauge("quorate_retention_needed", "1 while old revisions are filling the quota.", Number(needsRetention));
   out.family("quorate_auto_defrag_total", "counter", "Automatic defragmentations by result.");
   out.sample(autoDefrags.succeeded, ["result", "success"]).sample(autoDefrags.failed, ["result", "failure"]);
 }

@@ -21,7 +21,7 @@ export function describeChoice(chosen: Catalog, histories: readonly Catalog[]): 
       (one) =>
         `\n  ${describeHistory(one)}${ancestry.includes(one) ? "" : `, which ${chosen.history} does not continue`}`,
     );
-  return `This is the history ${describeHistory(chosen)}. --history chooses another:${others.join("")}`;
+  return `This is the series ${describeHistory(chosen)}. --history chooses another:${others.join("")}`;
 }
 
 function describeHistory({ history, ranges }: Catalog): string {

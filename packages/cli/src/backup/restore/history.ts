@@ -38,7 +38,7 @@ export function shouldCompact(sizes: HistorySizes, options: HistoryOptions): boo
 
 export function describeCompaction(sizes: HistorySizes, revision: number): string {
   return (
-    `The history before revision ${revision} (${formatBytes(obsoleteBytes(sizes))}) is compacted, because it ` +
-    "may not fit the source's quota. The backup still has it, and --keep-history restores it."
+    `The revisions before ${revision} (${formatBytes(obsoleteBytes(sizes))}) are compacted, because they ` +
+    "may not fit the source's quota. The backup still has them, and --keep-history restores them."
   );
 }

@@ -31,7 +31,7 @@ const PREFIX_FLAGS = {
 };
 
 const HISTORY_FLAGS = {
-  keepHistory: toggle("keep the history before the revision, even if the database may then exceed its old quota"),
+  keepHistory: toggle("keep the older revisions too, even if the database may then exceed its old quota"),
 };
 
 type Own = { readonly keepHistory: boolean; readonly unknownTtl: number };

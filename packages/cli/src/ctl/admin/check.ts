@@ -17,7 +17,7 @@ export const check: Command = {
         load: option("SIZE", "s, m, l or xl: 150 (default), 1000, 8000 or 15000 writes a second", text),
         prefix: option("PREFIX", "an unused prefix for the keys; default /etcdctl-check-perf/", text),
         duration: option("DURATION", "how long to write; default 1m", duration),
-        autoCompact: toggle("discard the history of all keys afterwards"),
+        autoCompact: toggle("discard the old revisions of all keys afterwards"),
         autoDefrag: toggle("defragment the endpoints afterwards"),
       },
       isEtcdctl: true,

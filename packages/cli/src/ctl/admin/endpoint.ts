@@ -25,7 +25,8 @@ export const endpoint: Command = {
       ...COMMON,
       name: "hashkv",
       summary: "print the hash of each endpoint's keys",
-      about: "Prints the hash of the keys' history. Members with the same compactions agree on it at the same --rev.",
+      about:
+        "Prints the hash of all stored revisions. Members with the same compactions agree on it at the same --rev.",
       flags: { ...COMMON.flags, rev: option("N", "hash up to this revision; default the latest", whole) },
     },
   ],

@@ -49,7 +49,7 @@ export const compact: Command = command({
   name: "compact",
   aliases: ["compaction"],
   summary: "discard old revisions",
-  about: "Discards the history before a revision. `quorate status` shows the current one.",
+  about: "Discards the old revisions before the given one. `quorate status` shows the current one.",
   args: "<revision>",
   flags: { physical: toggle("wait until the old revisions are removed from the database") },
   async run(context, [given = ""], { physical }) {

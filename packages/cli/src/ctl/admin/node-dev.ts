@@ -22,7 +22,7 @@ export const dev: Command = command({
     members: option("N", "the number of members; default 3", whole),
     replicas: option("N", "the number of read replicas besides them; a later start can add more", whole),
     port: option("PORT", "the first client port; each member takes two ports from there", whole),
-    autoCompactionRetention: option("TIME", "the history that the members keep, such as 1h; default all", text),
+    autoCompactionRetention: option("TIME", "how long old revisions are kept, such as 1h; default forever", text),
   },
   examples: ["quorate dev", "quorate dev /tmp/scratch --members 1 --port 4000"],
   async run({ out }, [dir], { dataDir, members, replicas, port, autoCompactionRetention }) {

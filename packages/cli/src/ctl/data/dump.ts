@@ -13,7 +13,7 @@ export const dump: Command = command({
   summary: "write keys as JSON Lines",
   about:
     "Writes all keys, or those with a prefix, as they are at one revision. A key with a lease gets the seconds that " +
-    "it has left as its ttl. Users and history are not included: for a backup, use `quorate snapshot save`.",
+    "it has left as its ttl. Users and old revisions are left out: for a backup, use `quorate snapshot save`.",
   args: "[prefix]",
   flags: { prefix: ALWAYS_PREFIX, rev: GET_FLAGS.rev, stripPrefix: toggle("write the keys without the prefix") },
   examples: ["quorate dump config/ > config.jsonl"],

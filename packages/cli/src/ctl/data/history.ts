@@ -37,7 +37,7 @@ export const history: Command = command({
       timeoutMs,
       onEvents: (events) => print(events.map(changeOf)),
       async onCompacted(oldest, kept) {
-        out.note(`The history before revision ${oldest} has been compacted.`);
+        out.note(`The versions before revision ${oldest} have been compacted.`);
         for await (const page of inPages(kept)) {
           const wanted = page.filter(({ modRevision }) => modRevision >= from);
           await print(wanted.map((entry) => ({ type: "put", entry, previous: undefined })));
@@ -45,7 +45,7 @@ export const history: Command = command({
       },
     });
     if (!isComplete) {
-      const problem = `the history may be incomplete: no response within ${timeoutMs / 1000} s`;
+      const problem = `the list of versions may be incomplete: no response within ${timeoutMs / 1000} s`;
       throw new Failure(`${problem}\nRaise --command-timeout, or connect to a member directly.`, EXIT.unavailable);
     }
     if (count === 0 && out.isTerminal) out.note("There are no changes.");

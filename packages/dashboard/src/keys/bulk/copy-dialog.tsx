@@ -31,7 +31,7 @@ const WORDS = {
   rename: {
     action: "Rename",
     verb: "Renamed",
-    effect: "move to a new prefix, each in one step and with its lease. Their history stays at the old names.",
+    effect: "move to a new prefix, each in one step and with its lease. Their earlier versions stay at the old names.",
   },
 } as const;
 

@@ -37,7 +37,7 @@ export function ExportDialog({ prefix, onClose }: { readonly prefix: Key; readon
     } catch (error) {
       if (stopper.signal.aborted) return toast("The export was stopped. No file was saved.", "warn");
       if (!hasCode(error, "Compacted")) throw error;
-      throw new Error("No file was saved, because the history was compacted during the export. Try again.");
+      throw new Error("No file was saved, because its revision was compacted during the export. Try again.");
     } finally {
       setDone(undefined);
     }

@@ -26,7 +26,7 @@ export function Deleted() {
   return (
     <Finder section="deleted" results={(query, key) => <Results key={key} query={query} />}>
       <Empty icon="history" title="Find and restore deleted keys">
-        The search reads the history back to the last compaction, newest first. Keys whose lease has ended are included.
+        The search reads all changes since the last compaction, newest first. Keys whose lease has ended are included.
       </Empty>
     </Finder>
   );
@@ -82,8 +82,8 @@ function Results({ query }: { readonly query: Query }) {
 
 function extentOf({ latest, next, compacted }: DeletedSearch): string {
   if (next !== undefined) return `Searching back from revision ${latest}, now at ${next.revision}.`;
-  if (compacted === undefined) return `Searched the whole history, up to revision ${latest}.`;
-  return `The history ends at the compaction of revision ${compacted}. Only a backup has keys that were deleted earlier.`;
+  if (compacted === undefined) return `Searched all changes, up to revision ${latest}.`;
+  return `The search ends at the compaction of revision ${compacted}. Only a backup has keys that were deleted earlier.`;
 }
 
 function RestoreOne({ deletion, onDone }: { readonly deletion: Deletion; readonly onDone: () => void }) {

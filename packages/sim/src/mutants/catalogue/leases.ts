@@ -75,7 +75,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "renewed-on-a-recent-confirmation",
-    bug: "Once in Quorate: a confirmation of leadership counted for a quarter of an election timeout, in which a leader whose port refused connections was replaced and answered for leases that its successor had revoked or granted.",
+    bug: "A confirmation of leadership counted for a quarter of an election timeout, in which a leader whose port refused connections was replaced and answered for leases that its successor had revoked or granted.",
     expects: "C7 dead lease, lease not found, time to live",
     module: "api/dist/lease/keeper.js",
     find: CONFIRM,
@@ -121,7 +121,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "lease-renewed-on-an-old-clock",
-    bug: "Once in Quorate: a keep-alive between two steps of the member was counted from the step before, so that the lease ended up to a tick too early.",
+    bug: "A keep-alive between two steps of the member was counted from the step before, so that the lease ended up to a tick too early.",
     expects: "C7 early expiry",
     module: "api/dist/lease/keeper.js",
     find: "lessor.advance(this.#server.now()); const results",
@@ -138,7 +138,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "checkpoint-lost-at-restart",
-    bug: "Once in Quorate, related to etcd #13508: a leader that had lost a checkpoint at its start renewed without clearing it, and the next one cut the lease short.",
+    bug: "Related to etcd #13508: a leader that had lost a checkpoint at its start renewed without clearing it, and the next one cut the lease short.",
     expects: "C7 early expiry",
     module: "machine/dist/lease/lessor.js",
     find: "for (const lease of long) lease.mayBeCheckpointed = true;",
