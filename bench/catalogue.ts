@@ -4,7 +4,7 @@ import type { Catalogue } from "@quorate/testkit";
 export const BENCHMARKS: Catalogue = {
   script: "bench",
   base: import.meta.url,
-  page: "docs/guides/performance.md",
+  page: "bench/README.md",
   entries: {
     client: {
       does: "compares the calls per CPU second of quorate/client and etcd3",

@@ -25,10 +25,10 @@ export async function compactAll(client: LabClient): Promise<number> {
   return millisecondsOf(() => client.ok(KVService.compact, { revision, physical: true }, LONG));
 }
 
-/** Overwrites keys all over the store, and times the compaction that removes their old rows. */
+/** Overwrites keys all over the store, and times the compaction that removes their old rows and the writes beside it. */
 export async function compactAgain(
   job: Target & { keys: number; round: number },
-): Promise<{ elapsedMs: number; refused: number }> {
+): Promise<{ elapsedMs: number; p99Ms: number; refused: number }> {
   const { keys, round } = job;
   const connections = new Connections(job);
   const requests = new PutBatches(OBJECT_BYTES);
@@ -36,16 +36,18 @@ export async function compactAgain(
   const overwritten = Array.from({ length: REMOVED_ROWS }, (_, i) => (i * step + round) % keys);
   while (overwritten.length > 0) await connections.call(0, TXN, requests.request(overwritten.splice(0, TXN_PUTS)));
   // Each background write creates a key, so that it leaves no row for a compaction to remove.
-  const writes: Promise<unknown>[] = [];
+  const writes: Promise<number>[] = [];
   const timer = setInterval(() => {
     const request = put(`/created/${round}/${writes.length}`, "x".repeat(VALUE_BYTES));
-    writes.push(connections.call(0, PUT, encodePutRequest(request)));
+    writes.push(millisecondsOf(() => connections.call(0, PUT, encodePutRequest(request))));
   }, 1_000 / BACKGROUND_WRITES_PER_SECOND);
   await delay(LEAD_IN_MS);
+  // The last earlier write counts too, so that even the shortest compaction has one.
+  const firstMeasured = writes.length - 1;
   const elapsedMs = await LabClient.with(job.port, compactAll);
   clearInterval(timer);
-  await Promise.all(writes);
-  return { elapsedMs, refused: connections.refused };
+  const latencies = (await Promise.all(writes)).slice(firstMeasured);
+  return { elapsedMs, p99Ms: percentile(latencies, 0.99), refused: connections.refused };
 }
 
 type EnduranceJob = {

@@ -22,8 +22,9 @@ export function repeatedCompaction(turn: Turn): AsyncGenerator<void, void> {
     turn.log(`    the first compaction took ${(await LabClient.with(cluster.leaderPort, compactAll)).toFixed(0)} ms`);
   };
   return withFilledCluster(turn, { members: 3, flags }, fill, async ({ leaderPort: port }, round) => {
-    const { elapsedMs } = await runLoad(turn, "compactAgain", { port, connections: 1, keys, round });
+    const { elapsedMs, p99Ms } = await runLoad(turn, "compactAgain", { port, connections: 1, keys, round });
     turn.record("recompact", elapsedMs);
+    turn.record("recompact-p99", p99Ms);
     turn.record("recompact-scale", elapsedMs);
   });
 }

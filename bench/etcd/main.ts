@@ -1,4 +1,4 @@
-/** `npm run bench -- etcd`: puts the same loads on etcd and on Quorate in turns, and reports ratios. See docs/guides/performance.md. */
+/** `npm run bench -- etcd`: puts the same loads on etcd and on Quorate in turns, and reports ratios. See bench/README.md. */
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";

@@ -20,21 +20,21 @@ test("the README has the figures of docs/guides/performance.md", () => {
   assert.equal(readme, withHeadlines(readme, page), "the README is out of date: npm test -- headlines --rewrite");
 });
 
-test("a new result changes the README's figures, baseline and rounds", () => {
+test("a new result changes the README's figures and baseline", () => {
   const rows = [
     ["failover", "work", "7.5 (5.0-9.0) ms", "15 ms", "0.50x", "etcd 9", "5"],
-    ["lone3", "work", "2/s", "8/s", "0.25x", "etcd 8", "4"],
+    ["put3", "work", "2000/s", "8000/s", "0.25x", "etcd 8", "4"],
   ];
   const lines = withHeadlines(readme, mergeResults(complete, rows, "a run")).split("\n");
-  assert.ok(lines.includes("| a killed leader | writes resume after 7.5 ms instead of 15 ms | etcd 9 | 5 |"));
-  assert.ok(lines.includes("| one write at a time | 0.25 times the puts | etcd 8 | 4 |"));
+  assert.ok(lines.includes("| pause after the leader is killed | 7.5 ms | 15 ms (9) |"));
+  assert.ok(lines.includes("| writes at the peak | 2,000/s | 8,000/s (8) |"));
 });
 
 test("a result that has been withdrawn cannot be quoted", () => {
-  assert.throws(() => withHeadlines(readme, complete.replace(/^\| kube \|.*\n/m, "")), /--rows kube$/);
+  assert.throws(() => withHeadlines(readme, complete.replace(/^\| get3 \|.*\n/m, "")), /--rows get3$/);
 });
 
 test("a result of fewer than three rounds cannot be quoted, but may be recorded", () => {
-  const hasty = mergeResults(complete, [resultOf("put3", 2), resultOf("anon", 1), resultOf("fill", 1)], "a run");
-  assert.throws(() => withHeadlines(readme, hasty), /needs 3 rounds: .* --rows put3,anon$/);
+  const hasty = mergeResults(complete, [resultOf("put3", 2), resultOf("idle", 1), resultOf("fill", 1)], "a run");
+  assert.throws(() => withHeadlines(readme, hasty), /needs 3 rounds: .* --rows put3,idle$/);
 });

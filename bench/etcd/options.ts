@@ -1,11 +1,11 @@
-/** The command line of `npm run bench -- etcd`. docs/guides/performance.md explains the flags. */
+/** The command line of `npm run bench -- etcd`. bench/README.md explains the flags. */
 import { parseArgs } from "node:util";
 import { GROUPS, ROWS, type RowName, rowsNamed } from "./rows.ts";
 import { FULL, QUICK, type Scale } from "./scale.ts";
 import { PlainError } from "./systems.ts";
 
 const ETCD_CHOICES = ["3.7", "recorded", "both"] as const;
-/** Says where etcd 3.5 is measured beside 3.7: nowhere, where docs/guides/performance.md has it as the baseline, or everywhere. */
+/** Says where etcd 3.5 is measured beside 3.7: nowhere, where the manual has it as the baseline, or everywhere. */
 export type EtcdChoice = (typeof ETCD_CHOICES)[number];
 
 export type Options = {
@@ -78,5 +78,7 @@ function parseRows(list: string | undefined): Set<RowName> {
   const names = list?.split(",") ?? namesOf(GROUPS.filter(({ isOptional }) => !isOptional));
   const unknown = names.find((name) => rowsNamed(name).length === 0);
   if (unknown === undefined) return new Set(names.flatMap(rowsNamed));
-  throw new PlainError(`no row ${unknown}\ngroups: ${namesOf(GROUPS).join(", ")}\nrows: ${namesOf(ROWS).join(", ")}`);
+  throw new PlainError(
+    `no row ${unknown}\ngroups: release, ${namesOf(GROUPS).join(", ")}\nrows: ${namesOf(ROWS).join(", ")}`,
+  );
 }

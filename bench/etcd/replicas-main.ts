@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- replicas` measures what two distant read replicas save the voters, and what a frozen one costs the
- * writes. docs/guides/performance.md has the method and the flags.
+ * writes. bench/README.md has the method and the flags.
  */
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";

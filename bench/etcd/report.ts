@@ -11,7 +11,7 @@ import type { Row } from "./rows.ts";
 import type { Side } from "./sides.ts";
 
 export const PAGE: string = resolve(import.meta.dirname, "../../../docs/guides/performance.md");
-export const README: string = resolve(PAGE, "../../README.md");
+export const README: string = resolve(PAGE, "../../../README.md");
 const HEAD = [...COLUMNS, "must", "aim", ""];
 const SYNCS = 200;
 const SYNC_BYTES = 512;
@@ -144,7 +144,7 @@ export type Run = {
 /** The commit that is checked out. Changed documentation, such as the results of the previous run, does not make it dirty. */
 export function currentCommit(): string {
   const git = (...args: string[]): string =>
-    execFileSync("git", args, { cwd: resolve(PAGE, "../.."), encoding: "utf8" }).trim();
+    execFileSync("git", args, { cwd: resolve(README, ".."), encoding: "utf8" }).trim();
   const isDirty = git("diff", "--name-only", "HEAD", "--", ":!*.md") !== "";
   return git("describe", "--always") + (isDirty ? "-dirty" : "");
 }

@@ -12,6 +12,7 @@ export type RowName =
   | `resume-${"cpu" | "time"}`
   | `list-${"cpu" | "time" | "keys" | "p99"}`
   | "recompact"
+  | "recompact-p99"
   | "recompact-scale"
   | `endure-${"p99" | "compact"}`
   | "fill"
@@ -129,6 +130,7 @@ const DEPLOYED: readonly Row[] = [
 const RECOMPACT = { work: "compaction of 1,000 rows in # GB", size: "compactedGb", ...MILLIS } as const;
 const COMPACTION: readonly Row[] = [
   { name: "recompact", ...RECOMPACT, must: 0.3, aim: 0.05 },
+  { name: "recompact-p99", work: "p99 of a write during that compaction", ...MILLIS },
   { name: "recompact-scale", ...RECOMPACT, against: "tenth", must: 2 },
 ];
 
@@ -147,14 +149,14 @@ const STORE: readonly Row[] = [
 ];
 
 const CLUSTER: readonly Row[] = [
-  { name: "put3", work: "put, 100 connections x 10 streams", ...RATE, must: 4, aim: 5.5 },
+  { name: "put3", work: "put, 1,000 at a time", ...RATE, must: 4, aim: 5.5 },
   { name: "cpu3", work: "the same: CPU per put, all members", ...MICROS, must: 0.4, aim: 0.25 },
   { name: "kube", work: "Kubernetes write of 2 KB, 200 at a time", ...RATE, must: 2.5, aim: 4 },
   { name: "kubecpu", work: "the same: CPU per write, all members", ...MICROS },
   { name: "put10k", work: "put of 10 KB, 100 at a time", ...RATE, must: 1.5, aim: 1.8 },
   { name: "lone3", work: "put, one at a time", ...RATE, must: 1, aim: 1.5 },
   { name: "lat3", work: "the same: p50", ...MICROS, must: 1, aim: 0.8 },
-  { name: "get3", work: "linearizable get right after the puts, 100 x 10", ...RATE, must: 4, aim: 6 },
+  { name: "get3", work: "linearizable get, 1,000 at a time", ...RATE, must: 4, aim: 6 },
   { name: "join", work: "a fourth member catches up with # keys", size: "startKeys", ...MILLIS, must: 0.6, aim: 0.3 },
 ];
 
@@ -208,7 +210,7 @@ const OTHER: readonly Row[] = [
   { name: "start", work: "restart with # keys, until the first read", size: "startKeys", ...MILLIS, must: 2, aim: 0.5 },
 ];
 
-/** More about the load, for the rows that docs/guides/performance.md does not explain. */
+/** More about the load, for the rows that bench/README.md does not explain. */
 const DETAILS: Partial<Record<RowName, string>> = {
   "fair-list": "three members; a put and a linearizable get in turn; both clients use the leader",
   cold3: "from their 2nd to their 5th second",
@@ -247,12 +249,21 @@ export const GROUPS: readonly Group[] = [
 
 export const ROWS: readonly Row[] = GROUPS.flatMap(({ rows }) => rows);
 
+/** `--rows release` selects these rows, which the manual publishes. The others serve work on one part of the code. */
+const RELEASE: readonly RowName[] = [
+  ...(["load-cpu", "load-disk", "load-anon", "load-p99", "quiet-cpu", "lease-cpu", "list-time"] as const),
+  ...(["recompact", "recompact-p99", "anon", "restart", "put3", "kube", "put10k", "lone3", "get3"] as const),
+  ...(["many-fill", "many-anon", "many-restart", "big-fill", "big-restart", "fair-list"] as const),
+  ...(["first", "idle", "failover", "silent", "far", "watch"] as const),
+];
+
 export function rowOf(name: RowName): Row {
   return ROWS.find((row) => row.name === name) as Row;
 }
 
 /** The rows of a group, or the one row of that name. Empty for an unknown name. */
 export function rowsNamed(name: string): RowName[] {
+  if (name === "release") return [...RELEASE];
   const rows = GROUPS.find((group) => group.name === name)?.rows ?? ROWS.filter((row) => row.name === name);
   return rows.map((row) => row.name);
 }

@@ -18,6 +18,7 @@ const BESIDE = [
   "LICENSE",
   "README.md",
   "package.json",
+  "bench/README.md",
   "docs/reference/openapi.json",
   "packages/raft/README.md",
   "packages/replicate/README.md",
