@@ -1,0 +1,2 @@
+# The command needs no member.
+rest
