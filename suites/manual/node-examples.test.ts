@@ -61,7 +61,7 @@ describe("suites/manual/examples", () => {
     const source = readFileSync(join(ROOT, "packages/client/src/core/errors.ts"), "utf8");
     const codes = [...source.matchAll(/^ {2}\| "(\w+)"/gm)].map(([, code]) => `\`${code}\``);
     const table =
-      readFileSync(join(ROOT, "docs/guides/client.md"), "utf8")
+      readFileSync(join(ROOT, "docs/reference/client-behavior.md"), "utf8")
         .match(/^\| `[^|]*/gm)
         ?.join() ?? "";
     assert.ok(codes.length > 0);

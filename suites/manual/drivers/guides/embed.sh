@@ -1,2 +1,3 @@
-# The programs start their own members.
+# The programs start their own members. `node --test` would skip its files if it saw that a test has started it.
+unset NODE_TEST_CONTEXT
 rest

@@ -1,0 +1,13 @@
+# Runs the commands against one member, and changes the watched key from a second terminal.
+one_member
+section Keys
+test -z "$(quorate get --prefix jobs/)"
+
+background watch "React to changes"
+await logs watch Watching
+quorate put config/mode fast
+await grep -qsx fast mode.txt
+stop watch
+
+rest
+complete -p quorate
