@@ -21,7 +21,7 @@ export function commandsPage(): string {
   const tops = [...new Set(listed.map(topOf))];
   const globals = flagRows(cli.GLOBAL_FLAGS, (name) => [code(environmentName("ETCDCTL", name))]);
   return page("Commands", [
-    "[cli.md](../cli.md) has examples and exit codes. Without a command, `quorate` starts a member with [these flags](flags.md).",
+    "[The guide](../guides/cli.md) has examples, and [its reference](cli.md) the exit codes. Without a command, `quorate` starts a member with [these flags](flags.md).",
     tops.map((top) => link(top).replace("`quorate ", "`")).join(", "),
     "## Global flags",
     "They go before or after the command. A flag overrides its variable. The commands whose usage ends in `[flags]` " +

@@ -50,8 +50,8 @@ export type TraceFields = {
 };
 
 /**
- * Trace points on the path of a write (docs/guides/walkthrough.md). Callers check `active` first, so that a point costs one
- * property read if there is no subscriber.
+ * Trace points on the path of a write (docs/guides/walkthrough.md). Callers check `active` first, so that a point costs
+ * one property read if there is no subscriber.
  */
 export interface TracePoints {
   readonly active: boolean;

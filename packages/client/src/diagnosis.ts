@@ -270,7 +270,8 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
     const check = {
       text: `Start it if it is down; if it exits, its log says why. If it is running, read its log and check the path to ${urls}`,
     };
-    const remove = command("Only if its data is lost, remove it, and then add a new member", "remove");
+    const replace = "Only if its data is lost, start it empty with --join ENDPOINTS --replace, or else remove it";
+    const remove = command(replace, "remove");
     const advice = [check, ...remove, ...waitingFor(member, cluster)];
     return [{ code: "MemberUnreachable", severity: "error", summary, advice }];
   }

@@ -1,6 +1,6 @@
 /**
- * The format of an audit record: one line of JSON (docs/guides/audit.md). It is built from an account, which holds no value,
- * password or token. Every put passes here, so the line is concatenated directly.
+ * The format of an audit record: one line of JSON (docs/reference/audit.md). It is built from an account, which holds
+ * no value, password or token. Every put passes here, so the line is concatenated directly.
  */
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import type { OpOutcome, RevokedKeys } from "@quorate/machine";

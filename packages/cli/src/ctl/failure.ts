@@ -60,7 +60,7 @@ const ADVICE: { readonly [Code in ClientErrorCode]?: string } = {
   ClusterMismatch: "Check --endpoints or ETCDCTL_ENDPOINTS. After a restore, stop the old members.",
   AuthFailed: "Check --user and the password, or ETCDCTL_USER and ETCDCTL_PASSWORD.",
   Unauthenticated: "Auth is enabled: log in with --user NAME, or set ETCDCTL_USER.",
-  PermissionDenied: "Log in with --user as a user whose roles allow this.",
+  PermissionDenied: "Log in with --user or --cert as a user whose roles allow this.",
 };
 
 const EXIT_CODES: { readonly [Code in ClientErrorCode]?: number } = {

@@ -1,4 +1,4 @@
-/** Converts the tree of a limits file into rules (docs/guides/limits.md). Each function throws a `RuleError`. */
+/** Converts the tree of a limits file into rules (docs/reference/limits.md). Each function throws a `RuleError`. */
 import { type LimitRule, newRate, parseNetwork, type Quota, type Rate } from "@quorate/api";
 import { parseGoDuration, quote } from "@quorate/flags";
 import {

@@ -1,6 +1,6 @@
 /**
- * The steps of docs/guides/walkthrough.md in order of time: which trace point reports each, which way the request takes in it,
- * and in which form it arrives.
+ * The steps of docs/guides/walkthrough.md in order of time: which trace point reports each, which way the request
+ * takes in it, and in which form it arrives.
  */
 import { BEFORE_READY } from "../model/running-member.ts";
 import type { Part } from "./layout.ts";

@@ -1,6 +1,6 @@
 /**
- * Reads the steps of docs/guides/walkthrough.md and of its translation. The build puts both pages into the playground, so
- * they are the only source of the tour's text.
+ * Reads the steps of docs/guides/walkthrough.md and of its translation. The build puts both pages into the playground,
+ * so they are the only source of the tour's text.
  */
 import type { StepId } from "./steps.ts";
 
