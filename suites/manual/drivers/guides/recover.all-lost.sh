@@ -1,0 +1,28 @@
+# Loses all members twice: they restore an encrypted bucket by themselves, and then get an earlier revision by hand.
+# Needs: bucket age
+OUTAGE="All members are lost"
+source "$ROOT/suites/manual/drivers/guides/outages.bash"
+
+lose() { crash m1 m2 m3; rm -r data; shows "No member responds"; }
+boot
+back_up
+substitute s3://my-bucket/production "$BACKUP"
+substitute /etc/quorate/key.txt key.txt
+lose
+symptom logs status "No member responds"
+for name in m1 m2 m3; do on "$name" "$OUTAGE"; done
+await quorate status
+test "$(quorate get config/mode)" = wrong
+serves
+
+lose
+bump=$(( ($(date +%s) - 1767225600) * 1000000 - GOOD ))
+for name in m1 m2 m3; do
+  quorate backup restore "$BACKUP" --identity key.txt --revision "$GOOD" --bump-revision "$bump" --mark-compacted \
+    --name "$name" --data-dir "data/$name" --initial-cluster "$CLUSTER" \
+    --initial-advertise-peer-urls "http://127.0.0.1:${PEER[$name]}"
+  start "$name"
+done
+await quorate status
+test "$(quorate get config/mode)" = fast
+serves
