@@ -17,6 +17,8 @@ export type Driver = {
   readonly script: string;
   /** These come from a line such as `# Needs: etcd bucket`. */
   readonly needs: readonly Need[];
+  /** The line `# Builds on: PAGE` names a further page, whose blocks the driver finds in `$BLOCKS/base`. */
+  readonly basePage: string | undefined;
 };
 
 type Need = "etcd" | "bucket" | "age" | "mount" | "alone";
@@ -39,7 +41,7 @@ export function allDrivers(): Driver[] {
     const needs = /^# Needs: (.*)/m.exec(script)?.[1]?.split(" ") ?? [];
     if (!needs.every(isNeed)) throw new Error(`the driver ${name} has an unknown need: ${needs.join(" ")}`);
     const page = name === "README" ? "README.md" : `docs/${name.split(".")[0]}.md`;
-    return { name, page, script, needs };
+    return { name, page, script, needs, basePage: /^# Builds on: (.*)/m.exec(script)?.[1] };
   });
 }
 

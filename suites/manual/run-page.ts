@@ -19,6 +19,7 @@ import { ROOT } from "../common/root.ts";
 import type { Driver } from "./drivers.ts";
 import { runShell } from "./shell.ts";
 import { missingLines, parseTranscript } from "./transcript.ts";
+import { stripVTControlCharacters } from "node:util";
 
 export type PageRun = {
   /** These are the first lines of the blocks that the driver has run. */
@@ -66,12 +67,17 @@ export async function runPage(driver: Driver, tools: readonly string[] = []): Pr
 async function prepare(driver: Driver, blocks: readonly CodeBlock[], folder: string): Promise<string> {
   const main = `${readFileSync(join(ROOT, "suites/manual/prelude.sh"), "utf8")}\n${driver.script}`;
   const ports = new Map<string, number>();
-  const allText = [main, ...blocks.map(({ text }) => text)].join("\n");
+  const baseBlocks = driver.basePage === undefined ? [] : shellBlocksOf(driver.basePage, []);
+  const allText = [main, ...[...blocks, ...baseBlocks].map(({ text }) => text)].join("\n");
   for (const port of new Set(allText.match(PORTS))) ports.set(port, await freePort());
   const onFreePorts = (text: string): string => text.replace(PORTS, (port) => String(ports.get(port)));
-  mkdirSync(folder);
-  for (const block of blocks) writeFileSync(join(folder, `${block.line}.sh`), onFreePorts(scriptOf(block)));
-  writeFileSync(join(folder, "index"), blocks.map(({ line, heading }) => `${line}\t${heading}\n`).join(""));
+  const write = (dir: string, some: readonly CodeBlock[]): void => {
+    mkdirSync(dir);
+    for (const block of some) writeFileSync(join(dir, `${block.line}.sh`), onFreePorts(scriptOf(block)));
+    writeFileSync(join(dir, "index"), some.map(({ line, heading }) => `${line}\t${heading}\n`).join(""));
+  };
+  write(folder, blocks);
+  write(join(folder, "base"), baseBlocks);
   return onFreePorts(main);
 }
 
@@ -93,6 +99,6 @@ function wrongOutput({ language, line, text }: CodeBlock, output: string, folder
     .split(`--- line ${line}\n`)
     .slice(1)
     .map((part) => part.split(/--- (?:end|line \d+)\n/)[0]);
-  const printed = [...parts, existsSync(log) ? readFileSync(log, "utf8") : ""].join("\n");
+  const printed = [...parts, existsSync(log) ? stripVTControlCharacters(readFileSync(log, "utf8")) : ""].join("\n");
   return missingLines(parseTranscript(text).shown, printed).map((shown) => `${line} did not print: ${shown}`);
 }

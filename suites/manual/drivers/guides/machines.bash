@@ -18,25 +18,10 @@ use_machines() {
     s/IP:10\./IP:127.0.0.1,&/; s/\b10\.0\.0\./127.0.0./g' "$BLOCKS"/*.sh
 }
 
-# borrow_deployment CLIENT-PORT PEER-PORT METRICS-PORT lets the driver of another page run the blocks of the deployment
-# guide, with `deployment COMMAND...`.
-borrow_deployment() {
-  mkdir "$WORK/deployment"
-  sed "s/\b2379\b/$1/g; s/\b2380\b/$2/g; s/\b2381\b/$3/g" "$ROOT/docs/guides/deploy.md" | awk -v to="$WORK/deployment" '
-    /^```$/ { if (file) print "END-OF-FILE" > script; script = ""; next }
-    /^```/ {
-      script = to "/" NR ".sh"; isConsole = $1 == "```console"; file = $2
-      print NR "\t" heading > (to "/index")
-      if (file) print "cat > " file " <<\\END-OF-FILE" > script
-      next
-    }
-    script { if (!isConsole || sub(/^\$ /, "")) print > script; next }
-    sub(/^#+ /, "") { heading = $0 }'
-  deployment use_machines
-}
+# `deployment COMMAND...` runs blocks of the deployment guide, in a driver that builds on that page.
 # The output goes to a log, because its line numbers would be mistaken for those of the page under test.
 deployment() {
-  local BLOCKS=$WORK/deployment
+  local BLOCKS=$BLOCKS/base
   "$@" > "$WORK/deployment.log"
 }
 

@@ -1,7 +1,8 @@
 # Builds the cluster of the deployment guide, and replaces m3 twice: on its own machine, and then on a new one.
+# Builds on: docs/guides/deploy.md
 source "$ROOT/suites/manual/drivers/guides/machines.bash"
 use_machines
-borrow_deployment 2379 2380 2381
+deployment use_machines
 deployment deploy_cluster
 quorate put kept yes
 

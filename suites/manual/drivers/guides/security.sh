@@ -1,6 +1,7 @@
 # Runs the guide with the CA of the deployment guide, and checks that a renewal and a revocation need no restart.
+# Builds on: docs/guides/deploy.md
 source "$ROOT/suites/manual/drivers/guides/machines.bash"
-borrow_deployment 2379 2380 2381
+deployment use_machines
 deployment block "Create the certificates" 1
 deployment block "Create the certificates" 2
 
