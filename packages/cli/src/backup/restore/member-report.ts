@@ -15,6 +15,8 @@ export type MemberReport = {
   readonly peers: readonly Snapshot[];
   /** The value of --time. */
   readonly timeMs: number | undefined;
+  /** See `Source.seriesFlag`. */
+  readonly seriesFlag: string;
   readonly contents: Contents;
   /** The snapshot after the plan's. */
   readonly next: { readonly snapshot: Snapshot; readonly auth: AuthState | undefined } | undefined;
@@ -75,8 +77,8 @@ function savedBytes({ plan: { snapshot }, sizes, isCompacted }: MemberReport): n
 }
 
 /** A revision alone chooses the last snapshot up to it, which --time may have excluded. */
-function sameFlags({ plan, timeMs, next, options }: MemberReport): string {
+function sameFlags({ plan, timeMs, seriesFlag, next, options }: MemberReport): string {
   const needsTime = timeMs !== undefined && (next === undefined || next.snapshot.revision <= plan.revision);
   const target = needsTime ? `--time ${formatTime(timeMs)}` : `--revision ${plan.revision}`;
-  return options.keepHistory ? `${target} --keep-history` : target;
+  return `${target}${seriesFlag}${options.keepHistory ? " --keep-history" : ""}`;
 }

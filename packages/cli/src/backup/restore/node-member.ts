@@ -41,11 +41,12 @@ export async function restoreMember(source: Source, request: Request, out: Print
     });
     const rows = new MemberRows(source, { ...request, current, isCompacted, bytes: sizes.changeBytes });
     const restored = await createMember(source, request, rows, out);
-    const { plan, peers, timeMs } = source;
+    const { plan, peers, timeMs, seriesFlag } = source;
     const report = {
       plan,
       peers,
       timeMs,
+      seriesFlag,
       contents,
       next: await readNext(source),
       sizes,

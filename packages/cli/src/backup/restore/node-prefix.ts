@@ -32,6 +32,7 @@ export type PrefixOptions = Policy & {
 type Counts = Record<Action, number>;
 type Work = {
   readonly db: Client;
+  readonly source: Source;
   readonly revision: number;
   readonly saved: SavedPrefix;
   readonly leases: PrefixLeases;
@@ -48,7 +49,7 @@ export async function restorePrefix(context: Context, source: Source, options: P
   await source.fetch({ tempDirs: dirs, skipHashCheck: options.skipHashCheck });
   const saved = new SavedPrefix(encodeUtf8(options.prefix), dirs);
   const leases = new PrefixLeases(db, (lease) => saved.ttlOf(lease) ?? options.unknownTtl);
-  const work = { db, revision: source.plan.revision, saved, leases, writes: new Spool(dirs) };
+  const work = { db, source, revision: source.plan.revision, saved, leases, writes: new Spool(dirs) };
   try {
     await work.saved.read(source).finally(() => source.close());
     const counts = await preview(work, options, out);
@@ -98,7 +99,7 @@ function list({ action, key: name }: Step, out: Output): void {
 }
 
 function summarize(
-  { revision, saved }: Work,
+  { source, revision, saved }: Work,
   counts: Counts,
   { prefix, onlyMissing }: PrefixOptions,
   out: Output,
@@ -113,8 +114,10 @@ function summarize(
   );
   const kept = onlyMissing ? "changed or created since" : "that the backup does not have; --delete-new deletes them";
   if (keep > 0) out.note(`Keeping ${counted(keep, "key")} ${kept}.`);
-  if (create === 0 && lastDeletion !== undefined)
-    out.note(`The last deletion up to then was revision ${lastDeletion}: --revision ${lastDeletion - 1} is before it.`);
+  if (create === 0 && lastDeletion !== undefined && source.canRestore(lastDeletion - 1)) {
+    const flags = `--revision ${lastDeletion - 1}${source.seriesFlag}`;
+    out.note(`The last deletion up to then was revision ${lastDeletion}: ${flags} is before it.`);
+  }
 }
 
 async function planLeases({ saved, leases }: Work, { unknownTtl }: PrefixOptions, out: Output): Promise<void> {
@@ -128,7 +131,7 @@ async function planLeases({ saved, leases }: Work, { unknownTtl }: PrefixOptions
 }
 
 async function write(work: Work, total: number, { out, interruption }: Context): Promise<number> {
-  const { db, revision, saved, leases, writes } = work;
+  const { db, source, revision, saved, leases, writes } = work;
   let [written, skipped] = [0, 0];
   const onOutcome = (step: KeyRecord, outcome: Outcome): void => {
     leases.done(step);
@@ -149,12 +152,12 @@ async function write(work: Work, total: number, { out, interruption }: Context):
     });
   } catch (error) {
     const { message, exitCode } = failureOf(error);
-    const advice = `Wrote ${state()}. Running the command again with --revision ${revision} completes it.`;
+    const advice = `Wrote ${state()}. Running the command again with --revision ${revision}${source.seriesFlag} completes it.`;
     // A closed output has the code 0, and no failure may look as if nothing had changed.
     throw new Failure(`${message || "interrupted"}\n${advice}`, exitCode <= EXIT.usage ? EXIT.failed : exitCode);
   }
   out.result({ written, skipped }, `Wrote ${state()}.`);
-  const again = `For a new preview, run the command again with --revision ${revision}.`;
+  const again = `For a new preview, run the command again with --revision ${revision}${source.seriesFlag}.`;
   if (skipped > 0) out.note(`Skipped ${counted(skipped, "key")}. ${again}`);
   if (leases.lost > 0) out.note(`${counted(leases.lost, "lease")} ended meanwhile, so keys may be missing. ${again}`);
   return skipped + leases.lost === 0 ? 0 : EXIT.no;

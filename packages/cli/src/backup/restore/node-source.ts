@@ -34,6 +34,7 @@ export type FetchOptions = { readonly tempDirs: readonly string[]; readonly skip
 type Details = {
   readonly observation: LogObservation | undefined;
   readonly timeMs?: number;
+  readonly seriesFlag?: string;
   readonly endsAtRevision?: boolean;
 };
 
@@ -45,6 +46,11 @@ export class Source {
   readonly timeMs: number | undefined;
   /** A restored cluster remembers this, so that the backup can tell whether it is a fork. */
   readonly observation: LogObservation | undefined;
+  /**
+   * Advice appends this to `--revision N`, which alone could choose other data from a later series of the backup.
+   * It is empty for the default series.
+   */
+  readonly seriesFlag: string;
   readonly #catalog: Catalog;
   readonly #out: Notes;
   readonly #endsAtRevision: boolean;
@@ -54,12 +60,13 @@ export class Source {
     catalog: Catalog,
     plan: RestorePlan,
     out: Notes,
-    { observation, timeMs, endsAtRevision = false }: Details,
+    { observation, timeMs, seriesFlag = "", endsAtRevision = false }: Details,
   ) {
     this.#endsAtRevision = endsAtRevision;
     this.plan = plan;
     this.observation = observation;
     this.timeMs = timeMs;
+    this.seriesFlag = seriesFlag;
     this.#catalog = catalog;
     this.#out = out;
   }
@@ -72,23 +79,32 @@ export class Source {
     const catalog = chooseHistory(location, histories, flags.history ?? defaultHistory(histories, time?.ms));
     if (histories.length > 1) out.note(describeChoice(catalog, histories));
     const observation = sourceOf(catalog.history, histories, Date.now());
+    const isDefault = flags.history === undefined && catalog.history === defaultHistory(histories, undefined);
+    const seriesFlag = isDefault || histories.length === 1 ? "" : ` --history ${catalog.history}`;
     if (time === undefined) {
       const plan = planRestore(catalog, revision ?? newestRevision(catalog));
       if (revision === undefined)
         out.note(`The newest revision is ${plan.revision}, as of ${formatTime(catalog.ranges.at(-1)!.toMs)}.`);
-      return new Source(catalog, plan, out, { observation });
+      return new Source(catalog, plan, out, { observation, seriesFlag });
     }
     const found = await revisionAt(catalog, time.ms);
     const caveat = found.isExact ? "" : "; writes were in progress, and those of the 2 s before may be missing";
     out.note(`${formatTime(time.ms)} is revision ${found.revision}${caveat}.`);
-    const plan = use === "keys" ? planRestore(catalog, found.revision) : planAsOf(catalog, found.revision, time.ms);
-    return new Source(catalog, plan, out, { observation, timeMs: time.ms });
+    if (seriesFlag !== "")
+      out.note(`To choose that revision by its number, give --revision ${found.revision}${seriesFlag}.`);
+    const plan =
+      use === "keys" ? planRestore(catalog, found.revision) : planAsOf(catalog, found.revision, time.ms, seriesFlag);
+    return new Source(catalog, plan, out, { observation, timeMs: time.ms, seriesFlag });
   }
 
   /** Sees nothing after the revision and the snapshot, so it is the same however the backup has grown. */
   static pinned(catalog: Catalog, snapshot: Snapshot, { revision, observation }: Pin, out: Notes): Source {
     const earlier = withoutSnapshots(catalog, catalog.snapshots.slice(catalog.snapshots.indexOf(snapshot) + 1));
     return new Source(earlier, planRestore(earlier, revision), out, { observation, endsAtRevision: true });
+  }
+
+  canRestore(revision: number): boolean {
+    return canRestore(this.#catalog, revision);
   }
 
   /** The snapshots with the revision of the plan's, oldest first. Users, roles and leases change without a revision. */
@@ -185,7 +201,7 @@ export class Source {
 }
 
 /** A later snapshot may have the same revision, but later users, leases and alarms. */
-function planAsOf(catalog: Catalog, revision: number, timeMs: number): RestorePlan {
+function planAsOf(catalog: Catalog, revision: number, timeMs: number, seriesFlag: string): RestorePlan {
   const { snapshot } = planRestore(catalog, revision);
   const earlier = withoutSnapshots(
     catalog,
@@ -194,7 +210,7 @@ function planAsOf(catalog: Catalog, revision: number, timeMs: number): RestorePl
   if (canRestore(earlier, revision)) return planRestore(earlier, revision);
   throw new Failure(
     `no snapshot from before ${formatTime(timeMs)} leads to revision ${revision}, so the users of that time are not known\n` +
-      `--revision ${revision} restores the same keys with the users of ${formatTime(snapshot.timeMs)}.`,
+      `--revision ${revision}${seriesFlag} restores the same keys with the users of ${formatTime(snapshot.timeMs)}.`,
   );
 }
 
