@@ -55,7 +55,7 @@ export function bcastAppend(r: Raft): void {
   if (r.config.trace.active) {
     r.config.trace.emit("raft.bcastAppend", r.id, { term: r.term, index: r.log.lastIndex() });
   }
-  for (const peer of r.tracker.peers) if (peer.id !== r.id) maybeSendAppend(r, peer, true);
+  for (const peer of r.tracker.peers) if (peer.id !== r.id) sendAppend(r, peer);
 }
 
 /** Sends each peer as many of its missing entries as flow control allows. */
