@@ -256,7 +256,9 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
       ? [{ text, command: ["member", verb, idToHex(member.id)] }]
       : [];
   if (state === undefined && endpoint === undefined) {
-    const start = { text: `Start it with --initial-cluster-state existing and the peer URL ${peerUrls.join(",")}` };
+    const start = {
+      text: `If it is joining, wait, or read its log. Otherwise start it with --initial-cluster-state existing and the peer URL ${peerUrls.join(",")}`,
+    };
     const advice = [
       start,
       ...command("Or, if it was added by mistake, remove it", "remove"),

@@ -59,7 +59,8 @@ function textOf({ canGo, direction, members, findings, steps }: Report): string 
   const lines = findings.map(({ mark, about, text }) => `${mark.padEnd(4)}  ${about.padEnd(width)}  ${text}\n`);
   const commands = steps.map(({ title, commands }) => `# ${title}\n${commands.map((line) => `${line}\n`).join("")}`);
   const how =
-    "Start each member as it was started before: the same user, the same ETCD_ variables, the same service manager.\n";
+    "Start each member as it was started before: the same user, the same ETCD_ variables, the same service manager.\n" +
+    "Under systemd, stop the unit that runs the member now, whatever its name, and put the new command into it.\n";
   const way = direction === "to-quorate" ? "to Quorate" : "back to etcd";
   const marked = (mark: Mark): Finding[] => findings.filter((finding) => finding.mark === mark);
   const stops = marked("stop").map(({ about, text }) => `  ${about}: ${text}\n`);

@@ -28,7 +28,7 @@ make_mistake
 section "Check that it works"
 
 substitute "24h ago" "$yesterday"
-substitute "--revision 4711" "--revision $good"
+substitute 2026-03-01T14:30:10.125Z "$yesterday"
 section "Restore some keys"
 test "$(quorate get config/region)" = eu
 
@@ -53,3 +53,12 @@ test "$after" -gt $((last + 1000000))
 await is_saved "$after"
 restores_good "$yesterday"
 stop backup
+
+# A hint must not recommend a revision from before the backup began.
+quorate put gone/key 1
+quorate del gone/key
+BACKUP=later
+quorate backup run --to later > later.log 2>&1 &
+await logs later "Saved a snapshot"
+quorate backup restore later --prefix gone/ --dry-run > hint.log 2>&1
+if logs hint "is before it"; then false; fi

@@ -55,17 +55,19 @@ scp() {
 # The unit UNIT of machine N is the process UNIT-N, with its output in UNIT-N.log.
 systemctl() {
   local unit=$MACHINE/etc/systemd/system/${!#}.service process=${!#}-${MACHINE##*/} file variables
-  case "$1 $2" in
+  case "$1 ${2:-}" in
+    "daemon-reload ") return ;;
+    restart\ *) stop "$process" ;;
     stop\ *) stop "$process"; return ;;
     start\ * | "enable --now") ;;
     *) echo "systemctl $* is not simulated" >&2; return 1 ;;
   esac
   file=$(unit_setting "$unit" EnvironmentFile)
-  mapfile -t variables < <(unit_setting "$unit" Environment; test -z "$file" || grep '^[^#]' "$MACHINE${file#-}")
+  mapfile -t variables < <(unit_setting "$unit" Environment; test -z "$file" || grep -s '^[^#]' "$MACHINE${file#-}")
   mkdir -p -m "$(unit_setting "$unit" StateDirectoryMode)" "$MACHINE/var/lib/$(unit_setting "$unit" StateDirectory)"
   : > "$WORK/$process.log"
   (
-    unset "${!ETCDCTL_@}"
+    unset "${!ETCDCTL_@}" AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY
     exec env "${variables[@]}" "$MACHINE"/usr/local/bin/$(unit_setting "$unit" ExecStart)
   ) >> "$WORK/$process.log" 2>&1 &
   PID[$process]=$!

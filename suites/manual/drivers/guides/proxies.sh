@@ -4,7 +4,7 @@ one_member
 listens() { (: < "/dev/tcp/127.0.0.1/$1") 2> /dev/null; }
 background gateway "The gateway"
 background proxy "The gRPC proxy"
-await listens 32379
+await listens 52379
 await listens 42379
 rest
 stop gateway proxy

@@ -7,10 +7,17 @@ lose() { crash m1 m2 m3; rm -r data; shows "No member responds"; }
 boot
 back_up
 substitute s3://my-bucket/production "$BACKUP"
-substitute /etc/quorate/key.txt key.txt
+substitute /etc/quorate/ ./
+substitute "-g quorate" "-g $(id -g)"
+substitute your-key-id "$AWS_ACCESS_KEY_ID"
+substitute your-secret "$AWS_SECRET_ACCESS_KEY"
+substitute https://s3.example.com "$AWS_ENDPOINT_URL_S3"
 lose
 symptom logs status "No member responds"
-for name in m1 m2 m3; do on "$name" "$OUTAGE"; done
+for name in m1 m2 m3; do
+  on "$name" "$OUTAGE" 1
+  AWS_ACCESS_KEY_ID= AWS_SECRET_ACCESS_KEY= on "$name" "$OUTAGE" 2
+done
 await quorate status
 test "$(quorate get config/mode)" = wrong
 serves
