@@ -272,7 +272,7 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
     const check = {
       text: `Start it if it is down; if it exits, its log says why. If it is running, read its log and check the path to ${urls}`,
     };
-    const replace = "Only if its data is lost, start it empty with --join ENDPOINTS --replace, or else remove it";
+    const replace = "Only if its data is lost or damaged, start it empty with --join ENDPOINTS --replace, or remove it";
     const remove = command(replace, "remove");
     const advice = [check, ...remove, ...waitingFor(member, cluster)];
     return [{ code: "MemberUnreachable", severity: "error", summary, advice }];

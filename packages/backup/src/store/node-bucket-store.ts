@@ -122,7 +122,11 @@ class BucketStore implements OpenStore {
   async removeUnfinished(): Promise<void> {
     const command = new ListMultipartUploadsCommand({ Bucket: this.#connection.bucket, Prefix: this.#prefix });
     const { Uploads = [] } = await this.#send("list the uploads of", "", (client, options) =>
-      client.send(command, options),
+      client.send(command, options).catch((error: Error) => {
+        // Some services, such as rclone, report an empty list as this error.
+        if (error.name === "NoSuchUpload") return { Uploads: [] };
+        throw error;
+      }),
     );
     for (const { Key = "", UploadId } of Uploads) {
       const name = Key.slice(this.#prefix.length);

@@ -20,6 +20,7 @@ quorate auth enable
 background plain "Start the backup" 4
 await logs plain "Saved a snapshot"
 stop plain
+if logs plain "cannot list the uploads"; then false; fi
 
 block "Encrypt the backup" 1
 background encrypted "Encrypt the backup" 2

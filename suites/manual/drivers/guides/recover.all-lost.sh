@@ -16,6 +16,7 @@ lose
 symptom logs status "No member responds"
 for name in m1 m2 m3; do
   on "$name" "$OUTAGE" 1
+  echo ETCD_RESTORE_IDENTITY=key.txt >> "$name.env"
   AWS_ACCESS_KEY_ID= AWS_SECRET_ACCESS_KEY= on "$name" "$OUTAGE" 2
 done
 await quorate status
