@@ -6,7 +6,7 @@ const TESTS = "../../tools/dist/run-tests.js";
 export const SUITES: Catalogue = {
   script: "suite",
   base: import.meta.url,
-  page: "docs/internals/testing.md",
+  page: "docs/internals/TESTING.md",
   entries: {
     artifacts: {
       does: "builds and uses the archive and the images, also as kubeadm's pod",
@@ -57,7 +57,7 @@ export const SUITES: Catalogue = {
     manual: {
       does: "runs the commands and programs of the manual",
       needs: ".ci/install system conda etcd",
-      takes: "4 min",
+      takes: "6 min",
       run: [TESTS, "suites/manual/"],
     },
     mixed: {

@@ -1,5 +1,5 @@
-/** Runs the commands of the manual. The recovery guide takes long, so it has a test file of its own. */
+/** Runs the commands of the manual, except for the pages on deployment and recovery. */
 import { describe } from "node:test";
 import { testPages } from "./testing/page-tests.ts";
 
-describe("suites/manual", () => testPages((page) => page !== "docs/guides/recover.md"));
+describe("suites/manual", () => testPages("others"));

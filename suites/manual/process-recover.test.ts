@@ -5,4 +5,4 @@
 import { describe } from "node:test";
 import { testPages } from "./testing/page-tests.ts";
 
-describe("suites/manual/recover", () => testPages((page) => page === "docs/guides/recover.md"));
+describe("suites/manual/recover", () => testPages("recovery"));

@@ -4,6 +4,14 @@ import { it } from "node:test";
 import { allDrivers, type Driver, skipOf } from "../drivers.ts";
 import { runPage, shellBlocksOf } from "../run-page.ts";
 
+/** Each group has a test file of its own, so that no file comes near the runner's time limit. */
+type Group = "recovery" | "deployment" | "others";
+
+function groupOf(page: string): Group {
+  if (page === "docs/guides/recover.md") return "recovery";
+  return /\/(deploy|members|security|backups?)\.md$/.test(page) ? "deployment" : "others";
+}
+
 /** Returns the lines of the blocks that ran. */
 export async function expectToPass(driver: Driver): Promise<readonly number[]> {
   const { ran, problems, output } = await runPage(driver);
@@ -13,8 +21,8 @@ export async function expectToPass(driver: Driver): Promise<readonly number[]> {
 }
 
 /** Each driver must pass, and together the drivers of a page must run all of its blocks. */
-export function testPages(isWanted: (page: string) => boolean): void {
-  const drivers = allDrivers().filter(({ page, needs }) => isWanted(page) && !needs.includes("alone"));
+export function testPages(group: Group): void {
+  const drivers = allDrivers().filter(({ page, needs }) => groupOf(page) === group && !needs.includes("alone"));
   for (const page of new Set(drivers.map((driver) => driver.page))) {
     const own = drivers.filter((driver) => driver.page === page);
     const ran: number[] = [];

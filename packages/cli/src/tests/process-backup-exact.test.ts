@@ -197,7 +197,7 @@ describe("cli/process-backup-exact: size", () => {
         backend.put("alarm", encodeAlarmMember({ memberID: 1n, alarm }), new Uint8Array());
     });
     const { err } = await copy.run(`--revision=${first}`, newDir());
-    assert.match(err, /NOSPACE.*raise the quota.*CORRUPT.*may be wrong.*is compacted/s);
+    assert.match(err, /NOSPACE.*raise the quota.*CORRUPT.*may be wrong.*are compacted/s);
   });
 
   it("warns if the data takes more space than it did in etcd", { skip: ETCD.skip }, async (t) => {
