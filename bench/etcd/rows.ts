@@ -252,8 +252,8 @@ export const ROWS: readonly Row[] = GROUPS.flatMap(({ rows }) => rows);
 /** `--rows release` selects these rows, which the manual publishes. The others serve work on one part of the code. */
 const RELEASE: readonly RowName[] = [
   ...(["load-cpu", "load-disk", "load-anon", "load-p99", "quiet-cpu", "lease-cpu", "list-time"] as const),
-  ...(["recompact", "recompact-p99", "anon", "restart", "put3", "kube", "put10k", "lone3", "get3"] as const),
-  ...(["many-fill", "many-anon", "many-restart", "big-fill", "big-restart", "fair-list"] as const),
+  ...(["recompact", "recompact-p99", "anon", "restart", "put3", "kube", "lone3", "get3"] as const),
+  ...(["many-fill", "many-anon", "many-restart", "big-fill", "big-restart"] as const),
   ...(["first", "idle", "failover", "silent", "far", "watch"] as const),
 ];
 

@@ -5,6 +5,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
 import {
   type CodeBlock,
   codeBlocksOf,
@@ -19,7 +20,6 @@ import { ROOT } from "../common/root.ts";
 import type { Driver } from "./drivers.ts";
 import { runShell } from "./shell.ts";
 import { missingLines, parseTranscript } from "./transcript.ts";
-import { stripVTControlCharacters } from "node:util";
 
 export type PageRun = {
   /** These are the first lines of the blocks that the driver has run. */
