@@ -153,4 +153,7 @@ async function downgrade(scene: Scene, side: Side): Promise<void> {
     });
   await set(DowngradeAction.ENABLE, true);
   await set(DowngradeAction.CANCEL, false);
+  // The leader may have lowered the cluster version already, and must raise it again. A Quorate member that started
+  // before then would report the lower version, and keep the cluster there.
+  await agreeOnVersion(scene);
 }
