@@ -253,7 +253,7 @@ export const ROWS: readonly Row[] = GROUPS.flatMap(({ rows }) => rows);
 const RELEASE: readonly RowName[] = [
   ...(["load-cpu", "load-disk", "load-anon", "load-p99", "quiet-cpu", "lease-cpu", "list-time"] as const),
   ...(["recompact", "recompact-p99", "anon", "restart", "put3", "kube", "lone3", "get3"] as const),
-  ...(["many-fill", "many-anon", "many-restart", "big-fill", "big-restart"] as const),
+  ...(["many-fill", "many-anon", "many-restart"] as const),
   ...(["first", "idle", "failover", "silent", "far", "watch"] as const),
 ];
 
