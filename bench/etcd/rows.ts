@@ -102,7 +102,7 @@ function everydayRows(prefix: EverydayPrefix, remark: string): Row[] {
     },
     { name: `${prefix}load-disk`, work: "written to the device under that load", ...MEMORY, must: 1, aim: 0.5 },
     { name: `${prefix}load-anon`, work: "anonymous memory under that load", ...MEMORY, must: 1.5, aim: 0.9 },
-    { name: `${prefix}load-p99`, work: "p99 of a write under that load", ...MILLIS, must: 1.2, aim: 0.7 },
+    { name: `${prefix}load-p99`, work: "p99 of a write at 150 writes/s", ...MILLIS, must: 1.2, aim: 0.7 },
     {
       name: `${prefix}quiet-cpu`,
       work: "CPU in # quiet seconds",
@@ -127,7 +127,7 @@ const DEPLOYED: readonly Row[] = [
   { name: "list-cpu", work: "CPU during these lists", ...CORE_SHARE },
 ];
 
-const RECOMPACT = { work: "compaction of 1,000 rows in # GB", size: "compactedGb", ...MILLIS } as const;
+const RECOMPACT = { work: "compaction of 1,000 old versions in # GB", size: "compactedGb", ...MILLIS } as const;
 const COMPACTION: readonly Row[] = [
   { name: "recompact", ...RECOMPACT, must: 0.3, aim: 0.05 },
   { name: "recompact-p99", work: "p99 of a write during that compaction", ...MILLIS },
@@ -185,7 +185,7 @@ const FAIR: readonly Row[] = [
 const COLD: readonly Row[] = [
   { name: "cold3", work: "put on new members, 100 x 10", ...RATE, must: 3, aim: 4 },
   { name: "first", work: "put, one at a time, in the first second: p50", ...MICROS, must: 1, aim: 0.8 },
-  { name: "idle", work: "resident memory of a new leader", ...MEMORY, mustBe: 60 },
+  { name: "idle", work: "resident memory of the leader, with no data", ...MEMORY, mustBe: 60 },
   { name: "failover", work: "leader killed, until a write is acknowledged", ...MILLIS, mustBe: 1_000 },
   { name: "silent", work: "leader silent, until a write is acknowledged", ...MILLIS },
 ];
@@ -235,7 +235,7 @@ export const GROUPS: readonly Group[] = [
   { name: "everyday", title: "Three members on an ordinary day", rows: everydayRows("", "") },
   { name: "everyday-slow", title: "The same day with slow syncs", rows: everydayRows("slow-", ", syncs of 2 ms") },
   { name: "deployed", title: "Three members with mutual TLS", rows: DEPLOYED },
-  { name: "compaction", title: "A repeated compaction, under 100 writes a second", rows: COMPACTION },
+  { name: "compaction", title: "A repeated compaction, while clients write 100 keys a second", rows: COMPACTION },
   { name: "store", title: "One member with a large store", rows: STORE },
   { name: "cluster", title: "Three warm members", rows: CLUSTER },
   { name: "steady", title: "Steady state", rows: STEADY },
@@ -243,7 +243,7 @@ export const GROUPS: readonly Group[] = [
   { name: "big", title: "Scale: many bytes", rows: scaleRows("big", "# GB", "scaleGb"), isOptional: true },
   { name: "endurance", title: "A large store, compacted every minute", rows: ENDURANCE, isOptional: true },
   { name: "fair", title: "One small call at a time, beside a heavy client", rows: FAIR },
-  { name: "cold", title: "Three new members", rows: COLD },
+  { name: "cold", title: "Three members that have just started", rows: COLD },
   { name: "other", title: "Other loads", rows: OTHER },
 ];
 
@@ -253,7 +253,8 @@ export const ROWS: readonly Row[] = GROUPS.flatMap(({ rows }) => rows);
 const RELEASE: readonly RowName[] = [
   ...(["load-cpu", "load-disk", "load-anon", "load-p99", "quiet-cpu", "lease-cpu", "list-time"] as const),
   ...(["recompact", "recompact-p99", "anon", "restart", "put3", "kube", "lone3", "get3"] as const),
-  ...(["many-fill", "many-anon", "many-restart"] as const),
+  ...(["slow-load-p99", "join", "steady-rate", "fair-list"] as const),
+  ...(["many-fill", "many-anon", "many-restart", "big-fill", "big-restart"] as const),
   ...(["first", "idle", "failover", "silent", "far", "watch"] as const),
 ];
 
