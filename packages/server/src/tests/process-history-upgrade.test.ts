@@ -7,6 +7,7 @@ import { ETCD_RELEASES, haveEqualHashes, LabCluster, LabMember, startFailoverLoa
 import { release } from "../testing/node-release.ts";
 
 const PROGRAMS = [
+  { ...release("c39030b"), name: "0.3.0", hasId: true },
   { ...release("f6a19aa"), name: "0.2.1", hasId: true },
   { ...release("44280a5"), name: "0.2.0", hasId: true },
   { ...release("a8dc89d"), name: "a release without history IDs", hasId: false },
