@@ -29,6 +29,8 @@ export type ServicesDeps = AuthDeps &
     readonly newSha256: () => Digest;
     /** False: grpc.health says NOT_SERVING for as long as a defragmentation lasts (etcd: StopGRPCServiceOnDefrag). */
     readonly isServingWhileDefragmenting: boolean;
+    /** Called when a defragmentation changes the status that grpc.health reports. */
+    readonly onHealthChanged?: (isServing: boolean) => void;
     /** Seconds since 1970. */
     readonly unixSeconds: () => number;
     /** From 0 up to 1. */
@@ -37,12 +39,13 @@ export type ServicesDeps = AuthDeps &
 
 export class Services {
   readonly keeper: LeaseKeeper;
-  readonly health: HealthService = new HealthService();
+  readonly health: HealthService;
   readonly pump: WatchPump;
   readonly #registry: MethodRegistry;
 
   constructor(registry: MethodRegistry, server: EtcdServer, deps: ServicesDeps) {
     this.#registry = registry;
+    this.health = new HealthService(deps.onHealthChanged);
     this.keeper = new LeaseKeeper(server);
     this.pump = new WatchPump(server);
     new KvService(server, server.limits.readPace).register(registry);

@@ -21,6 +21,12 @@ export class HealthService {
   #isShutDown = false;
   /** The open watches, which the open calls bound. */
   readonly #watches = new Set<WatchCall>();
+  readonly #onChanged: ((isServing: boolean) => void) | undefined;
+
+  /** @param onChanged is called when `setServing` changes the status. */
+  constructor(onChanged?: (isServing: boolean) => void) {
+    this.#onChanged = onChanged;
+  }
 
   register(registry: MethodRegistry): void {
     registry
@@ -40,7 +46,10 @@ export class HealthService {
 
   /** Sets the status. It is NOT_SERVING during a defragmentation, if so configured, and always after `shutDown`. */
   setServing(isServing: boolean): void {
-    if (!this.#isShutDown) this.#set(isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
+    const status = isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
+    if (this.#isShutDown || status === this.#status) return;
+    this.#set(status);
+    this.#onChanged?.(isServing);
   }
 
   /** This member stops serving. */

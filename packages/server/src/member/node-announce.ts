@@ -32,9 +32,17 @@ export function announceStart(
     const attributes = { "local-member-attributes": `{Name:${config.name} ClientURLs:[${clientUrls.join(" ")}]}` };
     logger.info("published local member to cluster through raft", { ...id, ...attributes, ...cluster });
     logger.info("ready to serve client requests");
+    announceHealth(logger, true);
     onReady();
   }, POLL_MS);
   const work = warmUp();
   member.slice(() => work.next().done === true).catch((error) => logger.warn(`warming up failed: ${messageOf(error)}`));
   return timer;
+}
+
+/** Logs the status of grpc.health as etcd does. Testcontainers for Node waits for `"status":"SERVING"` in the log. */
+export function announceHealth(logger: StructuredLogger, isServing: boolean): void {
+  const line = "grpc service status changed";
+  if (isServing) logger.info(line, { service: "", status: "SERVING" });
+  else logger.warn(line, { service: "", status: "NOT_SERVING", reason: "defrag is active" });
 }

@@ -17,6 +17,7 @@ import { MemberLimits } from "../limits/node-open-limits.ts";
 import { type CallObserverDeps, callObserver } from "../metrics/call-observer.ts";
 import { CallTrace } from "../metrics/call-trace.ts";
 import { TracedCalls } from "../tracing/traced-calls.ts";
+import { announceHealth } from "./node-announce.ts";
 import { handledMember, promotionCounter } from "./node-handled-member.ts";
 import type { MemberServer } from "./node-member-server.ts";
 import { type OpenInspectorDeps, openInspector } from "./node-open-inspector.ts";
@@ -68,6 +69,7 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
     ruleFiles: () => ({ limits: limiter?.fileReport(), auditPolicy: policy?.fileReport() }),
     onPromotion: promotionCounter(metrics),
     isServingWhileDefragmenting: !featureGates.StopGRPCServiceOnDefrag,
+    onHealthChanged: (isServing) => announceHealth(logger, isServing),
     sha1,
     newSha256,
     passwords,
