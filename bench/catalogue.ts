@@ -20,7 +20,7 @@ export const BENCHMARKS: Catalogue = {
     etcd: {
       does: "puts the same loads on etcd and Quorate; --rows selects some",
       needs: "h2load, and .ci/install etcd",
-      takes: "2 h",
+      takes: "2 h 40 min",
       run: ["etcd/main.js"],
     },
     flags: {

@@ -9,6 +9,7 @@ import { kubernetes, steady, steadyRate } from "./kubernetes.ts";
 import { largeStore, manyBytes, manyKeys, newMember, restartedStore, start } from "./large-store.ts";
 import { longValues } from "./long-values.ts";
 import { neighbours } from "./neighbours.ts";
+import { atRest } from "./rest.ts";
 import { type RowName, rowsNamed } from "./rows.ts";
 import { loop, memory, one, three } from "./scenarios.ts";
 import { secured } from "./secured.ts";
@@ -43,6 +44,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: "users and TLS", rows: ["tput", "uput", "uget"], kind: "each round", run: secured },
   { name: "new members", rows: ["idle", "first", "failover"], kind: "each round", run: fresh },
   { name: "a silent leader", rows: ["silent"], kind: "each round", run: silentLeader },
+  { name: "at rest", rows: rowsNamed("rest"), kind: "each round", run: atRest },
   { name: "mutual TLS", rows: rowsNamed("deployed"), kind: "prepared", run: deployed },
   { name: "a heavy neighbour", rows: rowsNamed("fair"), kind: "each round", run: neighbours },
   { name: "long values", rows: ["put10k", "put1m"], kind: "each round", run: longValues },

@@ -29,6 +29,8 @@ test("unknown rows and bad numbers are refused", () => {
     "--warm-up=-1",
     "--load-seconds=0",
     "--quiet-seconds=0",
+    "--rest-seconds=0",
+    "--settle-seconds=59",
     "--deployed-seconds=4",
     "--minutes=0",
   ])

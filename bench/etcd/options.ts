@@ -27,6 +27,8 @@ const NUMBERS = {
   seconds: TEXT,
   "load-seconds": TEXT,
   "quiet-seconds": TEXT,
+  "rest-seconds": TEXT,
+  "settle-seconds": TEXT,
   "deployed-seconds": TEXT,
   keys: TEXT,
   objects: TEXT,
@@ -58,11 +60,15 @@ export function parseOptions(args: string[]): Options {
     everydayWarmUpSeconds: number("warm-up", 0) ?? defaults.everydayWarmUpSeconds,
     loadSeconds: number("load-seconds", 1) ?? defaults.loadSeconds,
     quietSeconds: number("quiet-seconds", 1) ?? defaults.quietSeconds,
+    restSeconds: number("rest-seconds", 1) ?? defaults.restSeconds,
+    settleSeconds: number("settle-seconds", 1) ?? defaults.settleSeconds,
     steadyObjects: number("objects", 1, "whole number") ?? defaults.steadyObjects,
     deployedWarmUpSeconds: number("warm-up", 0) ?? defaults.deployedWarmUpSeconds,
     deployedSeconds: number("deployed-seconds", 5) ?? defaults.deployedSeconds,
     minutes: number("minutes", 0.1) ?? defaults.minutes,
   };
+  if (scale.settleSeconds < scale.restSeconds)
+    throw new PlainError(`--settle-seconds takes a number of at least ${scale.restSeconds}, which is --rest-seconds`);
   const { also, write, list, html } = values;
   return { rows: parseRows(values.rows), scale, etcd: parseEtcd(values.etcd), also, write, list, html };
 }

@@ -36,6 +36,7 @@ export type RowName =
   | "cold3"
   | "first"
   | "idle"
+  | `rest-${"first" | "settled"}`
   | "failover"
   | "silent"
   | "sget3"
@@ -84,6 +85,7 @@ export type Group = {
 const RATE = { unit: "/s", isMoreBetter: true };
 const SHARE = { unit: "%", isMoreBetter: true };
 const CORE_SHARE = { unit: "%", isMoreBetter: false };
+const CPU_RATE = { unit: "ms/s", isMoreBetter: false };
 const MICROS = { unit: "us", isMoreBetter: false };
 const MILLIS = { unit: "ms", isMoreBetter: false };
 const SECONDS = { unit: "s", isMoreBetter: false };
@@ -190,6 +192,11 @@ const COLD: readonly Row[] = [
   { name: "silent", work: "leader silent, until a write is acknowledged", ...MILLIS },
 ];
 
+const REST: readonly Row[] = [
+  { name: "rest-first", work: "CPU in the first # s after the start", size: "restSeconds", ...CPU_RATE },
+  { name: "rest-settled", work: "CPU after # idle seconds", size: "settleSeconds", ...CPU_RATE },
+];
+
 const OTHER: readonly Row[] = [
   { name: "sget3", work: "serializable get, 100 x 10", ...RATE, must: 2, aim: 5 },
   { name: "p99", work: "put at half of etcd's peak rate: p99", ...MICROS, must: 1, aim: 0.5 },
@@ -244,6 +251,7 @@ export const GROUPS: readonly Group[] = [
   { name: "endurance", title: "A large store, compacted every minute", rows: ENDURANCE, isOptional: true },
   { name: "fair", title: "One small call at a time, beside a heavy client", rows: FAIR },
   { name: "cold", title: "Three members that have just started", rows: COLD },
+  { name: "rest", title: "Three members without requests", rows: REST },
   { name: "other", title: "Other loads", rows: OTHER },
 ];
 
@@ -252,6 +260,7 @@ export const ROWS: readonly Row[] = GROUPS.flatMap(({ rows }) => rows);
 /** `--rows release` selects these rows, which the manual publishes. The others serve work on one part of the code. */
 const RELEASE: readonly RowName[] = [
   ...(["load-cpu", "load-disk", "load-anon", "load-p99", "quiet-cpu", "lease-cpu", "list-time"] as const),
+  ...(["rest-first", "rest-settled"] as const),
   ...(["recompact", "recompact-p99", "anon", "restart", "put3", "kube", "lone3", "get3"] as const),
   ...(["slow-load-p99", "join", "steady-rate", "fair-list"] as const),
   ...(["many-fill", "many-anon", "many-restart", "big-fill", "big-restart"] as const),

@@ -16,6 +16,10 @@ export type Scale = {
   readonly everydayWarmUpSeconds: number;
   readonly loadSeconds: number;
   readonly quietSeconds: number;
+  /** The length of each of the two periods of the group `rest`. */
+  readonly restSeconds: number;
+  /** Its second period begins this long after the first one began. It is at least `restSeconds`. */
+  readonly settleSeconds: number;
   readonly scaleKeys: number;
   /** The group `big` stores this volume of values, in units of 10^9 bytes. */
   readonly scaleGb: number;
@@ -45,6 +49,8 @@ export const FULL: Scale = {
   everydayWarmUpSeconds: 30,
   loadSeconds: 60,
   quietSeconds: 40,
+  restSeconds: 60,
+  settleSeconds: 300,
   scaleKeys: 20_000_000,
   scaleGb: 30,
   deployedWarmUpSeconds: 5,
@@ -71,6 +77,8 @@ export const QUICK: Scale = {
   everydayWarmUpSeconds: 1,
   loadSeconds: 4,
   quietSeconds: 3,
+  restSeconds: 2,
+  settleSeconds: 4,
   scaleKeys: 1_000_000,
   scaleGb: 1,
   deployedWarmUpSeconds: 0.5,
