@@ -3,6 +3,11 @@
 /** The one empty byte array; never written to because it has no bytes. */
 export const EMPTY_BYTES: Uint8Array = new Uint8Array(0);
 
+/** Unlike `instanceof`, this also accepts an array of another realm, as test runners with jsdom or a sandbox make them. */
+export function isBytes(value: unknown): value is Uint8Array {
+  return ArrayBuffer.isView(value) && (value as Uint8Array)[Symbol.toStringTag] === "Uint8Array";
+}
+
 /** Order of two byte strings as unsigned bytes, a prefix before its extensions: negative, zero or positive. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const n = Math.min(a.length, b.length);

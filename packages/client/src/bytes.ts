@@ -1,5 +1,5 @@
 /** Keys, values and ranges as users give them, checked and turned into the bytes of a request. */
-import { prefixEnd } from "@quorate/base";
+import { isBytes, prefixEnd } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
 import { invalidArgument } from "./core/errors.ts";
 import type { Interval } from "./core/requests.ts";
@@ -95,11 +95,6 @@ export function checkOptions(options: object, ...known: readonly (readonly strin
     if (known.some((names) => names.includes(name))) continue;
     throw invalidArgument(`unknown option ${JSON.stringify(name)}; the options are ${known.flat().join(", ")}`);
   }
-}
-
-/** Also true for an array of another realm, such as a test runner's sandbox. */
-export function isBytes(value: unknown): value is Uint8Array {
-  return ArrayBuffer.isView(value) && (value as Uint8Array)[Symbol.toStringTag] === "Uint8Array";
 }
 
 export function describe(value: unknown): string {

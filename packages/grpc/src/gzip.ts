@@ -1,4 +1,5 @@
 /** The pure part of message compression: the port that the host provides, and a call's compressed responses. */
+import { isBytes } from "@quorate/base";
 import type { HeaderField } from "./hpack/header-field.ts";
 import type { Sender } from "./http2/sender.ts";
 import type { Stream } from "./http2/stream.ts";
@@ -33,7 +34,7 @@ export class GzipResponses<C> {
 
   /** Bytes that are still to be compressed. */
   get queuedBytes(): number {
-    return this.#waiting.reduce((sum, item) => sum + (item instanceof Uint8Array ? item.length : 0), 0);
+    return this.#waiting.reduce((sum, item) => sum + (isBytes(item) ? item.length : 0), 0);
   }
 
   put(item: Uint8Array | readonly HeaderField[]): void {
@@ -44,7 +45,7 @@ export class GzipResponses<C> {
   #next(): void {
     const [item] = this.#waiting;
     if (this.#stream.isClosed) this.#end();
-    else if (item instanceof Uint8Array) this.#compress(item);
+    else if (isBytes(item)) this.#compress(item);
     else if (item !== undefined) {
       this.#sender.end(this.#stream, item);
       this.#end();

@@ -2,6 +2,7 @@
  * Buffers the requests of a call that cannot be delivered as they arrive: messages that span frames, wait for a paused
  * handler, or are compressed. Most calls never need one.
  */
+import { isBytes } from "@quorate/base";
 import type { Gzip } from "./gzip.ts";
 import { MessageReader, type MessageReaderOptions } from "./message-reader.ts";
 import { type Status, StatusCode } from "./status.ts";
@@ -121,7 +122,7 @@ export class Inbox {
     gzip.inflate(bytes, maxMessageBytes, (result) => {
       this.#isInflating = false;
       if (this.#recipient.isFinished) return;
-      if (result instanceof Uint8Array) this.#recipient.takeMessage(result, false);
+      if (isBytes(result)) this.#recipient.takeMessage(result, false);
       else this.#recipient.refuse(result);
       this.#goOn();
     });

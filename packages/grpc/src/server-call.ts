@@ -5,7 +5,7 @@
  *     handler --respond/end/fail--> finished
  *     client RST, deadline, connection lost --> cancelled (onCancel) --> finished
  */
-import { assert } from "@quorate/base";
+import { assert, isBytes } from "@quorate/base";
 import type { CallContext, Exchange } from "./call-context.ts";
 import { type Deadline, newDeadline } from "./deadlines.ts";
 import { GZIP, GzipResponses } from "./gzip.ts";
@@ -362,7 +362,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     const { gzip, maxReceiveBytes } = this.#context;
     gzip.inflate(bytes, maxReceiveBytes, (result) => {
       if (this.#finished) return this.settle();
-      if (!(result instanceof Uint8Array)) return this.fail(result.code, result.message);
+      if (!isBytes(result)) return this.fail(result.code, result.message);
       this.#holdRequest(result.length);
       this.#handle(result);
     });

@@ -3,6 +3,7 @@
  * once such a value is in the log it is replicated to every member. A TypeError means a bug in the caller; retrying
  * does not help.
  */
+import { isBytes } from "@quorate/base";
 import type { ConfChangeSingle, ConfChangeV2, Message } from "@quorate/proto";
 import type { ConfChangeAny } from "./conf-change.ts";
 
@@ -59,9 +60,4 @@ export function describeGiven(value: unknown): string {
   if (typeof value === "string") return `the string ${JSON.stringify(value.slice(0, 40))}`;
   if (typeof value !== "object") return `the ${typeof value} ${String(value).slice(0, 40)}`;
   return `an object of class ${value.constructor?.name ?? "null"}`;
-}
-
-function isBytes(value: unknown): value is Uint8Array {
-  // A Uint8Array from another realm, such as a test runner's sandbox, fails `instanceof`.
-  return value instanceof Uint8Array || Object.prototype.toString.call(value) === "[object Uint8Array]";
 }

@@ -1,9 +1,9 @@
 /** Requests to peers: agents, certificates, deadlines, and the meaning of a response's status. */
 import * as http from "node:http";
-import * as https from "node:https";
+import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { domainToASCII, urlToHttpOptions } from "node:url";
-import { parseMemberUrl } from "@quorate/base";
+import { isBytes, parseMemberUrl } from "@quorate/base";
 import { type Credentials, certificatesIn, clientOptions, lookup } from "@quorate/tls";
 import { RafthttpError } from "./errors.ts";
 import { DialCauses, type OnUnreachable } from "./node-dial-causes.ts";
@@ -90,7 +90,7 @@ function placeOf(url: string): http.RequestOptions {
 /** TLS connections. Each uses the certificates that were current when it was opened, for as long as it works. */
 class SecureDials {
   readonly #tls: Partial<TlsOptions>;
-  readonly #agent: https.Agent;
+  readonly #agent: HttpsAgent;
   #credentials: Credentials | undefined;
   #options: ConnectionOptions;
   #renewals = 0;
@@ -100,12 +100,12 @@ class SecureDials {
     this.#credentials = tls.renewed?.dialling();
     this.#options = dialOptionsOf({ ...tls, ...this.#credentials }, this.#renewals);
     // A resumed session would not verify the server's certificate again.
-    this.#agent = new https.Agent({ keepAlive: true, noDelay: true, maxCachedSessions: 0, ...this.#options });
+    this.#agent = new HttpsAgent({ keepAlive: true, noDelay: true, maxCachedSessions: 0, ...this.#options });
   }
 
   open(url: string, options: http.RequestOptions, own: boolean): http.ClientRequest {
     this.#renew();
-    const request = https.request({
+    const request = httpsRequest({
       // Recent versions of Node do not reuse the connection of a request that has its own `checkServerIdentity`.
       ...(own && this.#options),
       ...placeOf(url),
@@ -196,7 +196,7 @@ export function exchange(
         if (!outgoing.writableEnded) outgoing.destroy();
       });
     });
-    if (body === undefined || body instanceof Uint8Array) outgoing.end(body);
+    if (body === undefined || isBytes(body)) outgoing.end(body);
     else writeAll(outgoing, body, request.onWritten).catch((error: unknown) => outgoing.destroy(error as Error));
   });
 }

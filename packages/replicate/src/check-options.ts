@@ -1,5 +1,5 @@
 /** Validates the options of a replica and of its calls. Each function throws ReplicaError `BadOption`. */
-import { parseMemberUrl, warnOfUnknownOptions } from "@quorate/base";
+import { isBytes, parseMemberUrl, warnOfUnknownOptions } from "@quorate/base";
 import type { Conditions } from "./command-codec.ts";
 import { ReplicaError } from "./errors.ts";
 import type { CallOptions, ProposeOptions, ReplicaOptions } from "./replica.ts";
@@ -52,7 +52,7 @@ export function addressOf(url: string): { readonly host: string; readonly port: 
 }
 
 export function checkCommand(command: unknown): asserts command is Uint8Array {
-  if (!(command instanceof Uint8Array)) {
+  if (!isBytes(command)) {
     throw bad(`a command is a Uint8Array, such as Buffer.from(text) makes, not ${nameOf(command)}`);
   }
   if (command.length > MAX_COMMAND_BYTES) {

@@ -3,7 +3,7 @@
  * are part of each snapshot, so a retry is recognized anywhere. Results are kept if they can be serialized and fit a
  * budget.
  */
-import { base64Decode, base64Encode, messageOf } from "@quorate/base";
+import { base64Decode, base64Encode, isBytes, messageOf } from "@quorate/base";
 import { type Codec, isJsonData } from "./codec.ts";
 import { Rejection, ReplicaError } from "./errors.ts";
 import type { Outcome } from "./proposals.ts";
@@ -107,7 +107,7 @@ export class CommandIds<Result> {
     const { value } = outcome;
     if (this.#codec.encodeResult !== undefined) return ["encoded", base64Encode(this.#codec.encodeResult(value))];
     if (value === undefined) return ["none"];
-    if (value instanceof Uint8Array) return ["bytes", base64Encode(value)];
+    if (isBytes(value)) return ["bytes", base64Encode(value)];
     return isJsonData(value) ? ["json", value] : undefined;
   }
 

@@ -1,5 +1,5 @@
 /** Streams a machine's state as chunks: from the result of `snapshot()` into a storage, and back into one array. */
-import { concatBytes } from "@quorate/base";
+import { concatBytes, isBytes } from "@quorate/base";
 import { nameOf } from "./check-options.ts";
 import { ReplicaError } from "./errors.ts";
 import type { StateSink, StateStore } from "./ports.ts";
@@ -11,7 +11,7 @@ export function chunksOf(state: unknown): AsyncIterable<Uint8Array> {
   if (typeof (state as Partial<PromiseLike<unknown>> | undefined)?.then === "function")
     return awaited(Promise.resolve(state).then(chunksOf));
   // A copy, because the machine may change its array while the state is saved.
-  if (state instanceof Uint8Array) return oneChunk(new Uint8Array(state));
+  if (isBytes(state)) return oneChunk(new Uint8Array(state));
   const source =
     typeof state === "object" ? (state as Partial<AsyncIterable<unknown> & Iterable<unknown>> | null) : null;
   const iterator = source?.[Symbol.asyncIterator]?.() ?? source?.[Symbol.iterator]?.();
@@ -34,7 +34,7 @@ async function* continued(
 ): AsyncGenerator<Uint8Array> {
   try {
     for (let next = await first; !next.done; next = await iterator.next()) {
-      if (next.value instanceof Uint8Array) yield next.value;
+      if (isBytes(next.value)) yield next.value;
       else throw new ReplicaError("BadMachine", `a snapshot's chunk is a Uint8Array, not ${nameOf(next.value)}`);
     }
   } finally {
