@@ -4,8 +4,8 @@
  */
 import type { Server as Http1Server } from "node:http";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
-import { TLSSocket, type TlsOptions } from "node:tls";
-import { Acceptor, type HandshakeOptions, handshakeOf } from "@quorate/tls";
+import type { TlsOptions } from "node:tls";
+import { Acceptor, type HandshakeOptions, handshakeOf, isTlsSocket } from "@quorate/tls";
 import type { Exchange } from "./call-context.ts";
 import type { HttpHandler } from "./http-exchange.ts";
 import type { HttpStreams } from "./http-stream.ts";
@@ -222,7 +222,7 @@ export class GrpcServer {
   /** Waits for the bytes that tell HTTP/2 from HTTP/1.1. */
   #sniff(socket: Socket): void {
     const { http1 } = this.#options;
-    const isAgreed = http1 === undefined || (socket instanceof TLSSocket && socket.alpnProtocol === "h2");
+    const isAgreed = http1 === undefined || (isTlsSocket(socket) && socket.alpnProtocol === "h2");
     let seen: Buffer = Buffer.alloc(0);
     const timer = setTimeout(() => socket.destroy(), this.#limits.handshakeTimeoutMs).unref();
     const settle = (): void => {

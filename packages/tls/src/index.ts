@@ -38,6 +38,7 @@ export {
 } from "./node-context.ts";
 export { descriptorBudget } from "./node-descriptors.ts";
 export type { HandshakeOptions } from "./node-handshake.ts";
+export { isTlsSocket } from "./node-is-tls.ts";
 export { certificatesFault, type KeyPair, readKeyPair } from "./node-key-pair.ts";
 export { RenewedFiles } from "./node-renewed-files.ts";
 export { selfSignedPair } from "./node-self-signed.ts";

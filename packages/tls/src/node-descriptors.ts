@@ -1,9 +1,9 @@
 /** Counts the accepted connections of all ports against the limit of open files. Like the limit, it is per process. */
 import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
-import { TLSSocket } from "node:tls";
 import { Admission } from "./admission.ts";
 import { type DescriptorShares, descriptorShares } from "./descriptor-shares.ts";
+import { isTlsSocket } from "./node-is-tls.ts";
 
 export type PortKind = "client" | "peer";
 
@@ -23,7 +23,7 @@ class DescriptorBudget {
    */
   admit(socket: Socket, kind: PortKind, connectionsOfPort: number): boolean {
     // One server may hand a connection to another, as it is or wrapped in TLS.
-    if (this.#pools.has(socket) || socket instanceof TLSSocket) return true;
+    if (this.#pools.has(socket) || isTlsSocket(socket)) return true;
     const usesSpare = !this.#clients.hasCapacity && connectionsOfPort <= QUIET_PORT_CONNECTIONS;
     const forClients = usesSpare ? this.#spare : this.#clients;
     const pool = kind === "peer" ? this.#peers : forClients;

@@ -1,7 +1,6 @@
 /** Describes the remote end of a connection: its address and its certificate's name. */
 import type { Socket } from "node:net";
-import { TLSSocket } from "node:tls";
-import { commonNameOf } from "@quorate/tls";
+import { commonNameOf, isTlsSocket } from "@quorate/tls";
 
 /** The remote end of a connection. */
 export type GrpcPeer = {
@@ -22,7 +21,7 @@ export function grpcPeerOf(socket: Socket): GrpcPeer {
 
 /** An unverified certificate identifies nobody. */
 function describePeer(socket: Socket): GrpcPeer {
-  const isVerified = socket instanceof TLSSocket && socket.authorized;
+  const isVerified = isTlsSocket(socket) && socket.authorized;
   const commonName = isVerified ? commonNameOf(socket.getPeerCertificate().subject) || undefined : undefined;
   return { commonName, address: socket.remoteAddress, port: socket.remotePort };
 }
