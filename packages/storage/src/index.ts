@@ -5,6 +5,7 @@ export {
   BackendMaintenance as BackendDesk,
   StoppedError,
 } from "./backend/backend-maintenance.ts";
+export type { LmdbBackendOptions } from "./backend/backend-options.ts";
 export type { BackendStats } from "./backend/backend-protocol.ts";
 export { locateDamage, locateLoadFailure } from "./backend/damage-errors.ts";
 export type { HashIgnores } from "./backend/image-content.ts";
@@ -36,7 +37,6 @@ export { exportClosedBackend } from "./backend/node-image-job.ts";
 export {
   type Defragmented,
   type LmdbBackend,
-  type LmdbBackendOptions,
   openLmdbBackend,
 } from "./backend/node-lmdb-backend.ts";
 export { PinnedPages } from "./backend/node-pinned-pages.ts";
@@ -66,6 +66,7 @@ export { startThread } from "./node-start-thread.ts";
 export { type StorageThreadOptions, startStorageThread } from "./node-storage-thread.ts";
 export { type LogSource, openLogSource, readStoredLog, type StoredLog } from "./node-stored-log.ts";
 export { threadArgv } from "./node-thread-argv.ts";
+export { allowThreadsToCollect } from "./node-thread-garbage.ts";
 export type { BackendObserver, LogObserver } from "./observer.ts";
 export {
   encodeIndexedImage,

@@ -40,6 +40,13 @@ export function createNodeDisk(awaitRoom: AwaitRoom = () => false): Disk {
   };
 }
 
+/** The file system without syncs, for data that need not survive a crash of the machine. */
+export function createUnsyncedDisk(): Disk {
+  const disk = createNodeDisk();
+  const skip = (): void => {};
+  return { ...disk, open: (path, mode) => ({ ...disk.open(path, mode), sync: skip, datasync: skip }), syncDir: skip };
+}
+
 function openFile(path: string, fd: number, awaitRoom: AwaitRoom): DiskFile {
   return {
     path,

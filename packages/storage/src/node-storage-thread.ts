@@ -1,6 +1,5 @@
 /** The owner's side of the storage thread: starts it, passes on requests and replies, and settles promises. */
 
-import type { Worker } from "node:worker_threads";
 import type { Cancel, Logger } from "@quorate/base";
 import { AppendSlot } from "./append-slot.ts";
 import type { DataDir } from "./data-dir.ts";
@@ -9,7 +8,8 @@ import { StorageError, type StorageErrorCode } from "./errors.ts";
 import { LogRequests } from "./log-requests.ts";
 import type { Restored } from "./member-storage.ts";
 import { useNativeCrc32c } from "./node-crc32c.ts";
-import { startThread } from "./node-start-thread.ts";
+import { serveLogUnsynced } from "./node-log-server.ts";
+import { startInline, startThread, type Thread } from "./node-start-thread.ts";
 import type { LogObserver } from "./observer.ts";
 import type { DoneReply, StorageReply, StorageRequest, StorageThreadInit } from "./storage-protocol.ts";
 import { SEGMENT_SIZE_BYTES } from "./wal/segment.ts";
@@ -27,6 +27,8 @@ export type StorageThreadOptions = WalOptions & {
   /** A write that finds the disk full waits until there is space, or for `endWaits`, instead of failing. */
   readonly waitsForRoom?: boolean;
   readonly observer?: LogObserver;
+  /** The data is thrown away with the process. It is written on the calling thread, and never synced. */
+  readonly isDisposable?: boolean | undefined;
 };
 
 /** Opens or starts a member's storage on a thread of its own. @throws StorageError as MemberStorage does. */
@@ -44,16 +46,17 @@ export function startStorageThread(options: StorageThreadOptions): Promise<Durab
     signal,
     slot: new AppendSlot().memory,
   };
-  const worker = startThread(new URL("./node-storage-worker-main.js", import.meta.url), {
-    workerData: init,
-  });
+  const worker = options.isDisposable
+    ? startInline((port) => serveLogUnsynced(port, init))
+    : startThread(new URL("./node-storage-worker-main.js", import.meta.url), { workerData: init });
   return new StorageThread(worker, init, options).opened();
 }
 
 class StorageThread {
-  readonly #worker: Worker;
+  readonly #worker: Thread;
   readonly #signal: Int32Array<SharedArrayBuffer>;
-  readonly #slot: AppendSlot;
+  /** Undefined without a thread of its own, where nothing sleeps on the signal and only messages arrive. */
+  readonly #slot: AppendSlot | undefined;
   readonly #wake = (): void => void Atomics.notify(this.#signal, 0);
   readonly #logger: Logger;
   readonly #observer: LogObserver | undefined;
@@ -64,10 +67,11 @@ class StorageThread {
   #settleOpened: { resolve: (restored: Restored) => void; reject: (error: StorageError) => void } | undefined;
   #stats: WalStats = { fsyncs: 0, bytes: 0, entries: 0, saves: 0 };
 
-  constructor(worker: Worker, { signal, slot }: StorageThreadInit, { logger, dir, observer }: StorageThreadOptions) {
+  constructor(worker: Thread, { signal, slot }: StorageThreadInit, options: StorageThreadOptions) {
+    const { logger, dir, observer, isDisposable } = options;
     this.#worker = worker;
     this.#signal = signal;
-    this.#slot = new AppendSlot(slot);
+    this.#slot = isDisposable ? undefined : new AppendSlot(slot);
     this.#logger = logger;
     this.#observer = observer;
     const failure = (code: StorageErrorCode, message: string, cause?: Error): StorageError =>
@@ -83,7 +87,7 @@ class StorageThread {
     // It may fail before it is awaited; a later await still gets the error.
     this.#opened.catch(() => {});
     worker.on("message", (reply: StorageReply) => this.#take(reply));
-    worker.on("error", (error) =>
+    worker.on("error", (error: Error) =>
       this.#fail(failure("IoFailed", `the storage thread failed: ${error.message}`, error)),
     );
     this.#exited = new Promise((resolve) => worker.once("exit", resolve));
@@ -115,7 +119,7 @@ class StorageThread {
 
   #post(request: StorageRequest): void {
     if (request.kind === "append") {
-      if (!this.#slot.offer(request)) {
+      if (!this.#slot?.offer(request)) {
         const bytes = transferable(request.batch.bytes);
         this.#worker.postMessage({ ...request, batch: { ...request.batch, bytes } }, [bytes.buffer as ArrayBuffer]);
       }

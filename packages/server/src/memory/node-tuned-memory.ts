@@ -1,6 +1,7 @@
 /** Connects the memory tuner to this process. It affects all of the process, so embedded members do not use it. */
 import { getHeapStatistics } from "node:v8";
 import { MemoryTuner, TUNER_TICK_MS } from "@quorate/control";
+import { allowThreadsToCollect } from "@quorate/storage";
 import { openAllocator } from "./node-allocator.ts";
 import { openHeap } from "./node-heap.ts";
 import { anonymousBytes } from "./node-memory.ts";
@@ -8,6 +9,7 @@ import { anonymousBytes } from "./node-memory.ts";
 /** Runs until the process exits. Call it before threads are started. */
 export function tuneMemory(): void {
   const [heap, allocator] = [openHeap(), openAllocator()];
+  if (heap !== undefined) allowThreadsToCollect();
   const tuner = new MemoryTuner(
     {
       cpuMs() {

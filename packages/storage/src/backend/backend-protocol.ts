@@ -9,6 +9,8 @@ export type BackendWriterInit = {
   readonly mapSizeBytes: number;
   /** A backend to copy into a new file first, without its free pages. "opened" is sent when all rows are there. */
   readonly copyOf?: CopySource;
+  /** The data is thrown away with the process. The writer runs on its owner's thread, and does not sync commits. */
+  readonly isDisposable?: boolean | undefined;
 };
 
 /** The file's statistics after a commit. */

@@ -12,6 +12,10 @@ export class BlockPool {
   /** The fewest spare blocks since the last `trim`. */
   #unneeded = 0;
 
+  get hasSpare(): boolean {
+    return this.#spare.length > 0;
+  }
+
   /** A block of at least `bytes`, with any content. */
   take(bytes: number): Block {
     if (bytes > BLOCK_BYTES) return new Uint8Array(bytes);

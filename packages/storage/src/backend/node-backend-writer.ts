@@ -70,11 +70,11 @@ export class BackendWriter {
   }
 
   /** Opens the file, and makes it first where there is none. @throws StorageError */
-  static async open(file: string, mapSizeBytes: number): Promise<BackendWriter> {
-    if (!inspectLmdbFile(file)) await createLmdbFile(file, mapSizeBytes);
+  static async open(file: string, mapSizeBytes: number, skipsSyncs = false): Promise<BackendWriter> {
+    if (!inspectLmdbFile(file)) await createLmdbFile(file, mapSizeBytes, skipsSyncs);
     const verified = verifyAtOpen(file);
     const mapPlan = { wantedBytes: mapSizeBytes, freeAddressBytes: freeAddressBytes() };
-    const lmdb = openLmdbFile({ file, mapSizeBytes, readOnly: false, rows: storedRows });
+    const lmdb = openLmdbFile({ file, mapSizeBytes, readOnly: false, rows: storedRows, skipsSyncs });
     lmdb.root.readerCheck();
     return new BackendWriter(file, mapPlan, lmdb, verified);
   }

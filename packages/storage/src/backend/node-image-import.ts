@@ -16,8 +16,9 @@ import { unreachable } from "@quorate/base";
 import { StorageError } from "../errors.ts";
 import { renameDurably } from "../node-files.ts";
 import { startThread } from "../node-start-thread.ts";
+import type { LmdbBackendOptions } from "./backend-options.ts";
 import type { Imported, ImportOptions, ImportProgress, ImportReply } from "./import-protocol.ts";
-import { type LmdbBackend, type LmdbBackendOptions, openLmdbBackend } from "./node-lmdb-backend.ts";
+import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 import { inspectLmdbFile, lmdbFailure } from "./node-lmdb-file.ts";
 
 /** The temporary file of an import while the backend at `file` is in use. It is removed at a start. */

@@ -21,7 +21,7 @@ import {
 import { LOCK_NAME } from "../data-dir.ts";
 import { StorageError } from "../errors.ts";
 import { type DataDirLock, lockDataDir } from "../node-lock.ts";
-import type { BackendObserver } from "../observer.ts";
+import type { LmdbBackendOptions } from "./backend-options.ts";
 import type { BackendStats } from "./backend-protocol.ts";
 import { ChangeBuffer } from "./change-buffer.ts";
 import type { Chunk } from "./change-log.ts";
@@ -40,30 +40,17 @@ import {
 import { ImageJob } from "./node-image-job.ts";
 import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./node-lmdb-file.ts";
 import { LmdbReader } from "./node-lmdb-reader.ts";
+import { PoolTrimmer } from "./node-pool-trimmer.ts";
 import { SnapshotPins } from "./node-snapshot-pins.ts";
 import { type Committed, type WriterEvents, WriterThread } from "./node-writer-thread.ts";
 import { overlaid, visitRows } from "./row-cursor.ts";
 
 /** The limit of concurrent images and hashes; each has its own thread. */
 const MAX_IMAGE_JOBS = 4;
-/** Buffer memory that was not needed for this long is freed. */
-const TRIM_MS = 1_000;
 /** Beyond this share of the map snapshots expire, oldest first, because they keep free pages from being reused. */
 const SNAPSHOT_ROOM = 0.75;
 /** The verification rests this many times as long as it runs; less after a crash, when reads are slow until it ends. */
 const REST_FACTOR = { afterStop: 9, afterCrash: 1 } as const;
-
-export type LmdbBackendOptions = {
-  /** Path of the file; its directory exists and belongs to this backend. */
-  readonly file: string;
-  /** From `mapSizeForQuota`. More is mapped for more data, and less if address space is short. */
-  readonly mapSizeBytes: number;
-  /** Called after each finished commit. */
-  readonly onCommitted?: (position: AppliedPosition) => void;
-  readonly observer?: BackendObserver;
-  /** Called once, when the backend can no longer be trusted. */
-  readonly onFailure: (error: StorageError) => void;
-};
 
 /** Opens the backend, and makes it where there is none. @throws StorageError `Locked`, `Corrupt`, `IoFailed` */
 export async function openLmdbBackend(options: LmdbBackendOptions): Promise<LmdbBackend> {
@@ -90,7 +77,7 @@ class LmdbBackend implements HostBackend {
   readonly #hasCrashed: boolean;
   #writer: WriterThread;
   readonly #buffer = new ChangeBuffer();
-  readonly #trimTimer = setInterval(() => this.#buffer.pool.trim(), TRIM_MS).unref();
+  readonly #trimmer = new PoolTrimmer(this.#buffer.pool);
   readonly #snapshots: SnapshotPins;
   /** In the order in which they began. */
   readonly #jobs = new Set<ImageJob>();
@@ -118,9 +105,9 @@ class LmdbBackend implements HostBackend {
     this.#hasCrashed = hasCrashed;
     this.#options = options;
     this.#lock = lock;
-    const { file, mapSizeBytes } = options;
+    const { file, mapSizeBytes, isDisposable } = options;
     this.#snapshots = new SnapshotPins(file);
-    this.#writer = new WriterThread({ file, mapSizeBytes }, this.#events);
+    this.#writer = new WriterThread({ file, mapSizeBytes, isDisposable }, this.#events);
   }
 
   async opened(): Promise<this> {
@@ -344,7 +331,6 @@ class LmdbBackend implements HostBackend {
   }
 
   async #close(): Promise<void> {
-    clearInterval(this.#trimTimer);
     this.#defragmentation?.work.abort("the backend is closed");
     this.#snapshots.closeAll();
     await Promise.all(Array.from(this.#jobs, (job) => job.close()));
@@ -367,6 +353,7 @@ class LmdbBackend implements HostBackend {
     this.#buffer.overlay.dropSealed();
     if (this.#defragmentation === undefined) this.#buffer.log.recycle(chunks);
     else this.#defragmentation.work.keep(chunks);
+    this.#trimmer.trimLater();
     this.#stats = stats;
     this.#options.observer?.committed(seconds);
     this.#committed = position;
@@ -445,7 +432,10 @@ class LmdbBackend implements HostBackend {
         this.#afterSwitch = undefined;
         this.#release();
       },
-      recycle: (chunks) => this.#buffer.log.recycle(chunks),
+      recycle: (chunks) => {
+        this.#buffer.log.recycle(chunks);
+        this.#trimmer.trimLater();
+      },
       switchTo: ({ writer, reader, stats, oldFile }) => {
         const old = this.#users();
         writer.events = this.#events;

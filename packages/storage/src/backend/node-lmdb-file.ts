@@ -14,7 +14,7 @@ import { HEADER_AREA_BYTES, type LmdbHeader, parseLmdbHeader } from "./lmdb-head
 import { LmdbPages } from "./lmdb-pages.ts";
 import { firstMapBytes } from "./map-size.ts";
 import { freeAddressBytes } from "./node-address-space.ts";
-import { type LmdbRoot, type LmdbTable, openLmdb } from "./node-lmdb.ts";
+import { asBinary, type LmdbRoot, type LmdbTable, openLmdb } from "./node-lmdb.ts";
 import { attempt, checkCanOpen } from "./node-lmdb-preflight.ts";
 
 /** LMDB's limit on keys for pages of 4 KiB. User keys never are LMDB keys. */
@@ -43,6 +43,8 @@ export type OpenOptions = {
   readonly mapSizeBytes: number;
   readonly readOnly: boolean;
   readonly rows: RowReader;
+  /** Only for data that need not survive a crash of the machine. */
+  readonly skipsSyncs?: boolean;
 };
 
 /** Opens a file that exists. @throws StorageError where it is not ours. */
@@ -51,28 +53,28 @@ export function openLmdbFile(options: OpenOptions): LmdbFile {
 }
 
 /** Makes an empty file with all buckets, durably. */
-export function createLmdbFile(file: string, mapSizeBytes: number): Promise<void> {
+export function createLmdbFile(file: string, mapSizeBytes: number, skipsSyncs = false): Promise<void> {
   const fresh = `${file}.tmp`;
   removeLmdbFile(fresh);
-  const { root } = openTables({ file: fresh, mapSizeBytes, readOnly: false, rows: storedRows }, true);
+  const { root } = openTables({ file: fresh, mapSizeBytes, readOnly: false, rows: storedRows, skipsSyncs }, true);
   const digests = BUCKETS.map(() => new Digest());
   root.transactionSync(() => putDigests(root, digests));
-  return root.close().then(() => putInPlace(fresh, file));
+  return root.close().then(() => putInPlace(fresh, file, skipsSyncs ? () => {} : syncPathNow));
 }
 
 /** Stores the digests that are known, by bucket number, with the transaction that is running. */
 export function putDigests(root: LmdbRoot, digests: readonly (Digest | undefined)[]): void {
   const transaction = BigInt(root.getWriteTxnId());
   for (const [bucket, digest] of digests.entries())
-    if (digest !== undefined) root.putSync(DIGEST_KEYS[bucket]!, encodeDigest(digest, transaction));
+    if (digest !== undefined) root.putSync(DIGEST_KEYS[bucket]!, asBinary(encodeDigest(digest, transaction)));
 }
 
 /** Durably renames a complete, closed file over `file`. After a crash it is the old or the new one. */
-export function putInPlace(fresh: string, file: string): void {
+export function putInPlace(fresh: string, file: string, sync: (path: string) => void = syncPathNow): void {
   rmSync(`${fresh}-lock`, { force: true });
-  syncPathNow(fresh);
+  sync(fresh);
   renameSync(fresh, file);
-  syncPathNow(dirname(file));
+  sync(dirname(file));
 }
 
 /** Removes a file that nobody has open, if it is there. */
@@ -138,7 +140,8 @@ export function unusable(file: string, problem: string): StorageError {
   );
 }
 
-function openTables({ file, mapSizeBytes, readOnly, rows }: OpenOptions, create: boolean): LmdbFile {
+function openTables(options: OpenOptions, create: boolean): LmdbFile {
+  const { file, mapSizeBytes, readOnly, rows, skipsSyncs = false } = options;
   // Readers join the environment that the writer has opened, and with it its map.
   const plan = { wantedBytes: mapSizeBytes, freeAddressBytes: readOnly ? 0 : freeAddressBytes() };
   const mapSize = firstMapBytes(plan, create || readOnly ? 0 : readHeader(file).usedBytes);
@@ -154,7 +157,7 @@ function openTables({ file, mapSizeBytes, readOnly, rows }: OpenOptions, create:
     // A commit is visible only when it is on the disk; after a failed sync nothing of it is.
     overlappingSync: false,
     safeRestore: true,
-    noSync: false,
+    noSync: skipsSyncs,
     noMetaSync: false,
     mapAsync: false,
     // A stray pointer or a full disk must not reach the file through the map.

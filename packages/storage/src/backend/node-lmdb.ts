@@ -3,7 +3,7 @@
  * module and leave out what we need. Only synchronous calls: its asynchronous writes have their own threads, queues and
  * rejections.
  */
-import { createRequire } from "node:module";
+import { requireLmdb } from "./node-lmdb-package.ts";
 
 /** A read transaction that is kept. */
 export type Transaction = {
@@ -95,16 +95,24 @@ export type LmdbOptions = {
   readonly keyEncoding: "binary";
 };
 
-type LmdbModule = { readonly open: (options: LmdbOptions) => LmdbRoot };
+type LmdbModule = {
+  readonly open: (options: LmdbOptions) => LmdbRoot;
+  readonly asBinary: (value: Uint8Array) => Uint8Array;
+};
 
-const require = createRequire(import.meta.url);
+const lmdb = loadLmdb();
 
-export const openLmdb: (options: LmdbOptions) => LmdbRoot = loadLmdb().open;
+export const openLmdb: LmdbModule["open"] = lmdb.open;
+/**
+ * Wraps a value for `putSync` of the root, and for nothing else. Without it the library checks the value with
+ * `instanceof`, which fails in the realms of test runners.
+ */
+export const asBinary: LmdbModule["asBinary"] = lmdb.asBinary;
 
 /** The system's loader names only the first symbol version that it misses, so the error gets the real requirement. */
 function loadLmdb(): LmdbModule {
   try {
-    return require("lmdb");
+    return requireLmdb() as LmdbModule;
   } catch (error) {
     if (error instanceof Error && /\b(GLIBC|GLIBCXX|CXXABI)_[\d.]+' not found/.test(error.message)) {
       error.message =

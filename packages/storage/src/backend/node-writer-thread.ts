@@ -1,12 +1,12 @@
 /** The owner's side of a writer thread. It fails at most once, and then it has ended. */
 
-import type { Worker } from "node:worker_threads";
 import { unreachable } from "@quorate/base";
 import { StorageError } from "../errors.ts";
-import { startThread } from "../node-start-thread.ts";
+import { startInline, startThread, type Thread } from "../node-start-thread.ts";
 import type { BackendReply, BackendRequest, BackendStats, BackendWriterInit } from "./backend-protocol.ts";
 import type { Chunk } from "./change-log.ts";
 import { lmdbFailure } from "./node-lmdb-file.ts";
+import { serveWriter } from "./node-writer-server.ts";
 
 export type Committed = BackendReply & { readonly kind: "committed" };
 
@@ -28,7 +28,7 @@ export class WriterThread {
   /** Whether all of the file has been verified. */
   isVerified = false;
   readonly #file: string;
-  readonly #worker: Worker;
+  readonly #worker: Thread;
   #settleOpen: { resolve: (stats: BackendStats) => void; reject: (error: StorageError) => void } | undefined;
   #verified: Promise<void> | undefined;
   #settleVerified: (() => void) | undefined;
@@ -41,9 +41,9 @@ export class WriterThread {
     this.whenOpen = new Promise((resolve, reject) => {
       this.#settleOpen = { resolve, reject };
     });
-    this.#worker = startThread(new URL("./node-backend-worker-main.js", import.meta.url), {
-      workerData: init,
-    });
+    this.#worker = init.isDisposable
+      ? startInline((port) => serveWriter(port, init))
+      : startThread(new URL("./node-backend-worker-main.js", import.meta.url), { workerData: init });
     this.#worker.on("message", (reply: BackendReply) => this.#take(reply));
     this.#worker.on("error", (error) => this.#fail(lmdbFailure(init.file, "writing to", error)));
     this.whenClosed = new Promise((resolve) => {

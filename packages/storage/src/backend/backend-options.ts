@@ -1,0 +1,18 @@
+/** What the owner of an LMDB backend gives it: its file, and the callbacks for its commits and its failure. */
+import type { AppliedPosition } from "@quorate/base";
+import type { StorageError } from "../errors.ts";
+import type { BackendObserver } from "../observer.ts";
+
+export type LmdbBackendOptions = {
+  /** Path of the file; its directory exists and belongs to this backend. */
+  readonly file: string;
+  /** From `mapSizeForQuota`. More is mapped for more data, and less if address space is short. */
+  readonly mapSizeBytes: number;
+  /** Called after each finished commit. */
+  readonly onCommitted?: (position: AppliedPosition) => void;
+  readonly observer?: BackendObserver;
+  /** The data is thrown away with the process. Commits run on the calling thread, and are not synced. */
+  readonly isDisposable?: boolean | undefined;
+  /** Called once, when the backend can no longer be trusted. */
+  readonly onFailure: (error: StorageError) => void;
+};

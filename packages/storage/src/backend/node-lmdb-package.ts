@@ -1,0 +1,55 @@
+/**
+ * Loads the `lmdb` package cheaply, and also in a program that imitates a browser. While it loads, some globals and
+ * modules are replaced. All of them are put back, because a program that embeds a member may use them too.
+ */
+import { createRequire } from "node:module";
+import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
+
+type Restore = () => void;
+
+const require = createRequire(import.meta.url);
+/** Names the path of this installation's addon, which a thread inherits from the thread that starts it. */
+const ADDON_PATH = `quorate:lmdb-addon:${new URL(".", import.meta.url)}`;
+
+export function requireLmdb(): unknown {
+  const fromLmdb = createRequire(require.resolve("lmdb"));
+  const restorers = [hideDocument(), deferMsgpackr(fromLmdb), skipAddonSearch(fromLmdb)];
+  try {
+    const lmdb = require("lmdb") as { readonly nativeAddon: unknown };
+    const isAddon = (path: string): boolean =>
+      path.endsWith(".node") && require.cache[path]?.exports === lmdb.nativeAddon;
+    setEnvironmentData(ADDON_PATH, Object.keys(require.cache).find(isAddon) ?? "");
+    return lmdb;
+  } finally {
+    for (const restore of restorers) restore?.();
+  }
+}
+
+/** If there is a global `document`, as under jsdom, the package looks for its addon at the URL of that page. */
+function hideDocument(): Restore | undefined {
+  const descriptor = Object.getOwnPropertyDescriptor(globalThis, "document");
+  if (descriptor === undefined || !Reflect.deleteProperty(globalThis, "document")) return undefined;
+  return () => void Object.defineProperty(globalThis, "document", descriptor);
+}
+
+/** Half of the loading time goes to the default encoder, which we never use. Its stand-in loads it on first use. */
+function deferMsgpackr(fromLmdb: NodeJS.Require): Restore | undefined {
+  function Encoder(options: unknown): unknown {
+    return new (fromLmdb("msgpackr").Encoder)(options);
+  }
+  return standIn(fromLmdb.resolve("msgpackr"), { Encoder });
+}
+
+/** The search for the addon loads a dozen modules to tell glibc from musl, so only the first thread searches. */
+function skipAddonSearch(fromLmdb: NodeJS.Require): Restore | undefined {
+  const path = getEnvironmentData(ADDON_PATH);
+  if (typeof path !== "string" || path === "") return undefined;
+  return standIn(fromLmdb.resolve("node-gyp-build-optional-packages"), () => fromLmdb(path));
+}
+
+/** Makes `require` return `exports` for a module that has not been loaded yet. */
+function standIn(path: string, exports: unknown): Restore | undefined {
+  if (require.cache[path] !== undefined) return undefined;
+  require.cache[path] = { id: path, filename: path, loaded: true, exports } as NodeJS.Module;
+  return () => void delete require.cache[path];
+}

@@ -1,0 +1,24 @@
+/** Frees the buffer memory that is no longer needed. It has a timer only while the pool has spare blocks. */
+import type { BlockPool } from "./block-pool.ts";
+
+/** A block that was not needed for this long is freed. */
+const TRIM_MS = 1_000;
+
+export class PoolTrimmer {
+  readonly #pool: BlockPool;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(pool: BlockPool) {
+    this.#pool = pool;
+  }
+
+  /** Call it after blocks were given back to the pool. It continues until none is left. */
+  trimLater(): void {
+    if (this.#timer !== undefined || !this.#pool.hasSpare) return;
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined;
+      this.#pool.trim();
+      this.trimLater();
+    }, TRIM_MS).unref();
+  }
+}
