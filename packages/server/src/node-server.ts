@@ -88,6 +88,7 @@ type OpenDeps = {
   readonly lock: DataDirLock;
   readonly peerTls: PeerTls | undefined;
   readonly claimed?: ServerDeps["claimed"];
+  readonly isDisposable?: ServerDeps["isDisposable"];
   readonly journal: RepairJournal;
   readonly audit?: AuditLog | undefined;
   readonly onLeader: () => void;
@@ -205,6 +206,7 @@ class QuorateServer implements RunningServer {
   #backendOptions(): MemberServerOptions["backend"] {
     return {
       quotaBytes: this.#options.quotaBackendBytes,
+      isDisposable: this.#deps.isDisposable,
       maxLearners: this.#options.maxLearners,
       lessor: { ...lessorOptionsOf(this.#options), counts: this.#metrics.lease },
       storeCounts: this.#metrics.mvcc,

@@ -25,6 +25,8 @@ export type RunningServer = {
 };
 
 export type ServerDeps = {
+  /** The data is thrown away with the process. The member then starts no threads for its writes, and syncs none. */
+  readonly isDisposable?: boolean | undefined;
   readonly logger: StructuredLogger;
   /** Called once the etcd version that this member advertises is known. */
   readonly claimed?: (version: string) => void;

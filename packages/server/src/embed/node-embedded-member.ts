@@ -84,6 +84,8 @@ export class HostedMember implements EmbeddedMember {
   readonly #config: Config;
   readonly #logger: StructuredLogger;
   readonly #isTemporary: boolean;
+  /** No data outlives this process, and no member outside it relies on this one. */
+  readonly #isDisposable: boolean;
   readonly #removeData: () => void;
   readonly #wrapDialer: ServerDeps["wrapDialer"];
   readonly #clients: OwnedClients;
@@ -119,6 +121,9 @@ export class HostedMember implements EmbeddedMember {
       folder.remove();
       throw error;
     }
+    const { walDir, join, discovery } = this.#config;
+    const isAlone = flags["initial-cluster"] === undefined && join === undefined && discovery === undefined;
+    this.#isDisposable = this.#isTemporary && walDir === undefined && isAlone;
     const level = log === undefined ? "fatal" : this.#config.log.level;
     this.#logger = createLogger(
       { level, format: "json" },
@@ -175,7 +180,8 @@ export class HostedMember implements EmbeddedMember {
     this.#isClosed = false;
     // The previous server holds the ports and the directory until it has exited.
     await this.#ended;
-    const server = await startServer(this.#config, { logger: this.#logger, wrapDialer: this.#wrapDialer });
+    const deps = { logger: this.#logger, wrapDialer: this.#wrapDialer, isDisposable: this.#isDisposable };
+    const server = await startServer(this.#config, deps);
     this.#server = server;
     this.#exit = undefined;
     this.#ended = server.ended.then((end) => {

@@ -41,6 +41,7 @@ import { restoreMachine } from "./node-restore-machine.ts";
 
 export type BackendOptions = MachineOptions & {
   readonly quotaBytes: number;
+  readonly isDisposable?: boolean | undefined;
   readonly logger?: StructuredLogger;
   readonly observer: BackendObserver;
   readonly onCommitted: () => void;
@@ -56,9 +57,9 @@ export async function openState(
   options: BackendOptions,
   receivedCheckpoint?: string,
 ): Promise<OpenedState> {
-  const { onCommitted, onFailure, observer } = options;
+  const { onCommitted, onFailure, observer, isDisposable } = options;
   const mapSizeBytes = mapBytes(options.quotaBytes);
-  const backend = await openLmdbBackend({ file, mapSizeBytes, observer, onCommitted, onFailure });
+  const backend = await openLmdbBackend({ file, mapSizeBytes, observer, onCommitted, onFailure, isDisposable });
   try {
     return { backend, machine: await restoreMachine(backend, options, receivedCheckpoint) };
   } catch (error) {
@@ -102,14 +103,14 @@ export type OpenedMember = {
 
 /** @throws StorageError, StartError `BadData`, `BadCluster`, with nothing left open. */
 export async function openMember(options: OpenOptions): Promise<OpenedMember> {
-  const { first, dir, logger, keepSegments, keepSnapshots, logObserver: observer } = options;
+  const { first, dir, logger, keepSegments, keepSnapshots, logObserver: observer, isDisposable } = options;
   const { id, clusterId } = first ?? { id: 0n, clusterId: 0n };
   const metadata = encodeWalMetadata(newWalMetadata({ nodeId: id, clusterId }));
   // Opened in parallel with the WAL, to shorten a restart. Nothing is written to it until the WAL has been read.
   const opening = openExisting(options);
   let storage: DurableStorage;
   try {
-    const log = { dir, metadata, logger, keepSegments, keepSnapshots, observer, waitsForRoom: true };
+    const log = { dir, metadata, logger, keepSegments, keepSnapshots, observer, isDisposable, waitsForRoom: true };
     storage = await startStorageThread(log);
   } catch (error) {
     await opening.then(
