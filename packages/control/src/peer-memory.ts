@@ -35,25 +35,35 @@ export class PeerMemory {
   /** Has one entry for each other voter, as of the last tick. */
   #voters = new Map<bigint, PeerState>();
 
+  /** The applied index at which `#voters` was built. The membership changes only with that index. */
+  #votersIndex = -1;
+
   constructor(cluster: ClusterPort, runtime: Runtime) {
     this.#cluster = cluster;
     this.#runtime = runtime;
   }
 
   get isAnyExhausted(): boolean {
-    return [...this.#voters.values()].some(({ level }) => level === "exhausted");
+    for (const { level } of this.#voters.values()) if (level === "exhausted") return true;
+    return false;
   }
 
   tick(): void {
-    const voters = this.#cluster.peers().filter(({ isLearner }) => !isLearner);
-    this.#voters = new Map(voters.map(({ id }) => [id, this.#voters.get(id) ?? newPeerState()]));
     const index = this.#cluster.appliedIndex();
+    if (index !== this.#votersIndex) this.#updateVoters(index);
+    const nowMs = this.#runtime.now();
     for (const [id, peer] of this.#voters) {
-      if (!isDue(peer, index, this.#runtime.now())) continue;
+      if (!isDue(peer, index, nowMs)) continue;
       peer.polledIndex = index;
       peer.pollAtMs = Number.POSITIVE_INFINITY;
       this.#cluster.requestStatus(id, (response) => this.#record(id, peer, parseStatus(response)));
     }
+  }
+
+  #updateVoters(index: number): void {
+    const voters = this.#cluster.peers().filter(({ isLearner }) => !isLearner);
+    this.#voters = new Map(voters.map(({ id }) => [id, this.#voters.get(id) ?? newPeerState()]));
+    this.#votersIndex = index;
   }
 
   #record(id: bigint, peer: PeerState, status: MemberStatus | undefined): void {

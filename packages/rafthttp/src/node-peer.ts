@@ -4,7 +4,7 @@
  * member that is not known yet.
  */
 import type { ServerResponse } from "node:http";
-import { type Logger, messageOf, RingQueue, type TracePoints } from "@quorate/base";
+import { type Logger, messageOf, RingQueue, type Timers, type TracePoints } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
 import { RafthttpError } from "./errors.ts";
 import type { Identity } from "./headers.ts";
@@ -35,6 +35,7 @@ export type PeerDeps = {
   readonly logger: Logger;
   readonly trace: TracePoints;
   readonly observer: PeerObserver;
+  readonly timers: Pick<Timers, "every">;
   readonly onRemoved: (error: RafthttpError) => void;
   readonly onActive: (id: bigint) => void;
 };
@@ -189,8 +190,9 @@ export class Peer {
   }
 
   #createWriter(kind: StreamKind): StreamWriter {
-    const { identity, limits, trace } = this.#deps;
+    const { identity, limits, trace, timers } = this.#deps;
     return new StreamWriter({
+      timers,
       localId: identity.id,
       limits,
       stats: this.stats,
@@ -246,8 +248,9 @@ export class Peer {
   }
 
   #createProber(): Prober {
-    const { dialer, limits, logger, observer } = this.#deps;
+    const { dialer, limits, logger, observer, timers } = this.#deps;
     return new Prober({
+      timers,
       peerName: this.#name,
       picker: this.#picker,
       dialer,

@@ -1,5 +1,5 @@
 /** Asks a peer for its time every few seconds, which shows the round trip and the drift of its clock. */
-import { type Logger, messageOf } from "@quorate/base";
+import { type Cancel, type Logger, messageOf, type Timers } from "@quorate/base";
 import { Header } from "./headers.ts";
 import { type Dialer, exchange } from "./node-request.ts";
 import type { Limits, PeerStats } from "./options.ts";
@@ -20,22 +20,23 @@ export type ProberDeps = {
   readonly dialer: Dialer;
   readonly limits: Limits;
   readonly stats: PeerStats;
+  readonly timers: Pick<Timers, "every">;
   readonly onRoundTrip: (seconds: number) => void;
   readonly logger: Logger;
 };
 
 export class Prober {
   readonly #deps: ProberDeps;
-  readonly #timer: NodeJS.Timeout;
+  readonly #cancel: Cancel;
   #toldMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: ProberDeps) {
     this.#deps = deps;
-    this.#timer = setInterval(() => this.#probe(), deps.limits.probeMs).unref();
+    this.#cancel = deps.timers.every(deps.limits.probeMs, () => this.#probe());
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    this.#cancel();
   }
 
   #probe(): void {

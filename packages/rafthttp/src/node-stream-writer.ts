@@ -5,7 +5,7 @@
  */
 import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
-import { RingQueue, type TracePoints } from "@quorate/base";
+import { type Cancel, RingQueue, type Timers, type TracePoints } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
 import type { StreamEncoder } from "./message-codec.ts";
 import type { Limits, PeerStats } from "./options.ts";
@@ -15,6 +15,7 @@ export type StreamWriterDeps = {
   readonly localId: bigint;
   readonly limits: Limits;
   readonly stats: PeerStats;
+  readonly timers: Pick<Timers, "every">;
   readonly trace: TracePoints;
   readonly createEncoder: () => StreamEncoder;
   readonly onAttached: () => void;
@@ -33,7 +34,7 @@ export class StreamWriter {
   readonly #out = new OutputBuffer();
   #response: ServerResponse | undefined;
   #encoder: StreamEncoder;
-  #heartbeat: NodeJS.Timeout | undefined;
+  #cancelHeartbeats: Cancel | undefined;
   #scheduled = false;
   /** Since when the socket is blocked and the peer silent; undefined while the socket accepts data. */
   #blockedAt: number | undefined;
@@ -63,7 +64,7 @@ export class StreamWriter {
     response.on("close", gone);
     response.on("error", gone);
     bodyOf(response).on("drain", () => this.#unblock(response));
-    this.#heartbeat = setInterval(() => this.#beat(), this.#deps.limits.linkHeartbeatMs).unref();
+    this.#cancelHeartbeats = this.#deps.timers.every(this.#deps.limits.linkHeartbeatMs, () => this.#beat());
     this.#deps.onAttached();
   }
 
@@ -163,7 +164,7 @@ export class StreamWriter {
     const response = this.#response;
     if (response === undefined) return;
     this.#response = undefined;
-    clearInterval(this.#heartbeat);
+    this.#cancelHeartbeats?.();
     const lost = this.#queue.drain().length;
     this.#deps.stats.dropped += lost;
     const wasBlocked = this.#blockedAt !== undefined;

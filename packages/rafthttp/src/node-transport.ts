@@ -181,6 +181,7 @@ export class Transport {
       logger: this.#deps.logger,
       trace: this.#deps.trace ?? silentTrace,
       observer: this.#deps.observer ?? silentObserver,
+      timers: this.#deps.timers ?? ownTimers,
       onRemoved: this.#deps.onRemoved,
       onActive: (active) => {
         for (const resolve of this.#activeWaiters.get(active) ?? []) resolve();
@@ -190,6 +191,13 @@ export class Transport {
     return new Peer(id, urls, deps, withStreams);
   }
 }
+
+const ownTimers: PeerDeps["timers"] = {
+  every(ms, wake) {
+    const timer = setInterval(wake, ms).unref();
+    return () => clearInterval(timer);
+  },
+};
 
 /** Higher ids address a member's local threads, whose messages raft trusts as reports of completed work. */
 const FIRST_LOCAL_ADDRESS = UINT64_MAX - 1n;

@@ -1,5 +1,5 @@
 /** The transport's options with their defaults, and its ports to raft, snapshots and time. */
-import type { Logger, TracePoints } from "@quorate/base";
+import type { Logger, Timers, TracePoints } from "@quorate/base";
 import type { Message } from "@quorate/proto";
 import type { RafthttpError } from "./errors.ts";
 import type { Identity } from "./headers.ts";
@@ -99,6 +99,8 @@ export type TransportDeps = {
   readonly logger: Logger;
   readonly trace?: TracePoints;
   readonly observer?: PeerObserver;
+  /** Runs the probes and the heartbeats of the streams. By default each has a timer of its own. */
+  readonly timers?: Pick<Timers, "every">;
   /** This member was removed from the cluster: the process decides how to stop. */
   readonly onRemoved: (error: RafthttpError) => void;
 };

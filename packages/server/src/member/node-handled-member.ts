@@ -46,7 +46,7 @@ export function handledMember(
   options: HandledOptions,
 ): HandledServer {
   const sources = metricsSourcesOf(server, services, options);
-  const reader = new ProcessReader();
+  const reader = new ProcessReader({ ticks: { timers: server.housekeeping, tickMs: server.tickMs } });
   const countPromotion = promotionCounter(metrics);
   const { reportsStorageVersion, reportsHashRevision } = memberBehavior(server.version);
   const cluster = (): MemberServer["machine"]["parts"]["cluster"] => server.machine.parts.cluster;

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { messageOf } from "@quorate/base";
+import { messageOf, type Timers } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
 import { CheckpointPolicy, type ScanStep, writeCheckpoint } from "@quorate/mvcc";
 import type { LmdbBackend } from "@quorate/storage";
@@ -48,6 +48,7 @@ export type IndexCheckpointsDeps = {
   readonly compare: () => void;
   /** Whether the disk can take this many more bytes. */
   readonly hasSpace: (bytes: number) => boolean;
+  readonly timers: Pick<Timers, "after">;
   readonly logger: StructuredLogger;
 };
 
@@ -217,7 +218,17 @@ export class IndexCheckpoints {
 
   /** Resolves to false when the member stops. */
   #rest(ms: number): Promise<boolean> {
-    return sleep(ms, true, { signal: this.#stopping.signal, ref: false }).catch(() => false);
+    const { signal } = this.#stopping;
+    if (signal.aborted) return Promise.resolve(false);
+    return new Promise((resolve) => {
+      const end = (): void => {
+        cancel();
+        signal.removeEventListener("abort", end);
+        resolve(!signal.aborted);
+      };
+      const cancel = this.#deps.timers.after(ms, end);
+      signal.addEventListener("abort", end);
+    });
   }
 }
 

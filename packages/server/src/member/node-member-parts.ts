@@ -16,6 +16,7 @@ import { NodeBackends } from "./node-backends.ts";
 import { HistoryFile } from "./node-history.ts";
 import type { IndexCheckpoints } from "./node-index-checkpoints.ts";
 import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
+import { SharedTimers } from "./shared-timers.ts";
 
 export type MemberServerOptions = PeerLinksOptions & {
   readonly config: Config;
@@ -25,7 +26,7 @@ export type MemberServerOptions = PeerLinksOptions & {
   readonly backend: BackendOptions;
 };
 
-export type MemberServerDeps = Omit<PeerLinksDeps, "host"> &
+export type MemberServerDeps = Omit<PeerLinksDeps, "host" | "timers"> &
   Pick<ControlPorts, "services" | "onServingChanged" | "onRepair"> &
   Pick<ControlPorts["disk"], "suspendClients" | "resumeClients"> & {
     readonly slow: SlowLog;
@@ -46,6 +47,7 @@ export type MemberParts = {
   readonly backends: NodeBackends;
   readonly memory: NodeMemory;
   readonly historyFile: HistoryFile;
+  readonly sharedTimers: SharedTimers;
 };
 
 /** Builds the host on the opened WAL and backend, the transport and the event loop. */
@@ -58,7 +60,8 @@ export function partsOf(
   const { metrics, slow, logger } = deps;
   const { storage, start, state } = opened;
   const fail = (error: unknown): void => host.fail(error);
-  const links = new PeerLinks(options, opened, { ...deps, host: () => host });
+  const sharedTimers = new SharedTimers(nodeTimers, options.member.tickMs, () => performance.now());
+  const links = new PeerLinks(options, opened, { ...deps, host: () => host, timers: sharedTimers });
   const backends = new NodeBackends(state.backend, {
     dir: options.dir,
     options: { ...options.backend, logger },
@@ -82,5 +85,5 @@ export function partsOf(
   );
   const memory = new NodeMemory(() => host.machine, options.config.memoryLimitBytes);
   host.watchable.maxRevisionEvents = memory.maxRevisionEvents;
-  return { host, links, backends, memory, historyFile: new HistoryFile(options.dir, logger) };
+  return { host, links, backends, memory, sharedTimers, historyFile: new HistoryFile(options.dir, logger) };
 }

@@ -20,6 +20,7 @@ import { type HistoryFile, refuseOtherHistory } from "./node-history.ts";
 import { IndexCheckpoints } from "./node-index-checkpoints.ts";
 import { type MemberServerDeps, type MemberServerOptions, partsOf } from "./node-member-parts.ts";
 import type { OpenedMember } from "./node-open-member.ts";
+import type { SharedTimers } from "./shared-timers.ts";
 
 /** A commit that finds the disk full waits until the backend is closed. */
 const MAX_COMMIT_WAIT_MS = 5_000;
@@ -43,6 +44,7 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
   readonly #backends: NodeBackends;
   readonly #historyFile: HistoryFile;
   readonly #checkpoints: IndexCheckpoints;
+  readonly #sharedTimers: SharedTimers;
   #ticker: NodeJS.Timeout | undefined;
   #isStopping = false;
   /** Set by `kill`. Resolves when the writes that the log had begun are finished. */
@@ -71,7 +73,9 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
     });
     const hasSpace = (bytes: number): boolean =>
       (this.diskGuard.monitor.freeBytes ?? Infinity) > bytes + 2 * LOW_DISK_BYTES;
-    this.#checkpoints = new IndexCheckpoints({ compare: () => this.repairMonitor.check(0), host, hasSpace, logger });
+    this.#sharedTimers = parts.sharedTimers;
+    const compare = (): void => this.repairMonitor.check(0);
+    this.#checkpoints = new IndexCheckpoints({ compare, host, hasSpace, timers: parts.sharedTimers, logger });
     deps.peerClient.historyHeader = () => this.history.header;
   }
 
@@ -95,10 +99,12 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
     this.#ticker = setInterval(() => {
       const { isLeader, readFigures } = this.raft;
       const alarms = this.machine.parts.alarms.list();
-      const isLate = lines.ticked({ nowMs: performance.now(), isLeader, slowReads: readFigures.slow, alarms });
+      const nowMs = performance.now();
+      const isLate = lines.ticked({ nowMs, isLeader, slowReads: readFigures.slow, alarms });
       if (isLate) metrics.server.heartbeatSendFailuresTotal++;
       this.tick();
       this.etcdCopy.tick();
+      this.#sharedTimers.tick(nowMs);
     }, tickMs);
   }
 
@@ -146,6 +152,10 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
   #endOnFullDisk(error: unknown): void {
     if (this.hasDiskSpace) throw error;
     this.#deps.logger.warn("the log was closed on a full disk", { error: messageOf(error) });
+  }
+
+  get tickMs(): number {
+    return this.#options.member.tickMs;
   }
 
   get transport(): Transport {

@@ -1,6 +1,6 @@
 /** The host's port to its peers: sends through rafthttp's transport, and passes received messages to the member. */
 import type { FileHandle } from "node:fs/promises";
-import { freeBytes, hasCode, idToHex, messageOf } from "@quorate/base";
+import { freeBytes, hasCode, idToHex, messageOf, type Timers } from "@quorate/base";
 import { type BlankLogGate, PeerAckTracker } from "@quorate/control";
 import { GUARD_POLL_MS, type MemberHost, type Peers, type TransferGuard } from "@quorate/host";
 import { type Message, MessageType } from "@quorate/proto";
@@ -35,6 +35,7 @@ export type PeerLinksDeps = {
   readonly host: () => Pick<MemberHost<LmdbBackend, PeerImage>, "push" | "member" | "noteFailure" | "leaderPosition">;
   readonly peerClient: PeerClient;
   readonly metrics: Metrics;
+  readonly timers: Pick<Timers, "every">;
   readonly logger: StructuredLogger;
   /** Set if the member started with a blank log. */
   readonly gate: BlankLogGate | undefined;
@@ -73,6 +74,7 @@ export class PeerLinks implements Peers<PeerImage> {
         logger,
         observer: peerObserver(metrics),
         dialer: peerClient.dialer,
+        timers: deps.timers,
         onRemoved,
       },
     );

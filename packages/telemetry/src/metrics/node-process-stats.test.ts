@@ -26,7 +26,7 @@ describe("telemetry/node-process-stats", () => {
   });
 
   it("omits Linux-only values without procfs", () => {
-    const reader = new ProcessReader("/no/such/folder");
+    const reader = new ProcessReader({ kernel: "/no/such/folder" });
     const { cpuSeconds, residentBytes, openFds, eventLoopDelay, ...figures } = reader.read();
     reader.close();
     assert.ok(cpuSeconds > 0 && residentBytes > 1e6 && openFds !== 0 && eventLoopDelay.count >= 0);

@@ -1,20 +1,28 @@
 /** Reads this process's resource usage from Node and the system. Linux-only values are undefined elsewhere. */
 import { readdirSync, readFileSync } from "node:fs";
-import { type IntervalHistogram, monitorEventLoopDelay } from "node:perf_hooks";
+import { createHistogram, type RecordableHistogram } from "node:perf_hooks";
+import type { Cancel, Timers } from "@quorate/base";
 import type { EventLoopDelay, ProcessStats } from "./sources.ts";
 
 const PAGE_BYTES = 4096;
 /** "unlimited", as etcd shows it: the largest 64-bit number. */
 const UNLIMITED = 2 ** 64;
 
+export type ProcessReaderOptions = {
+  /** The procfs directory of this process. */
+  readonly kernel?: string;
+  /** A member samples the event loop's delay with its tick, so that a sample does not wake the process. */
+  readonly ticks?: { readonly timers: Pick<Timers, "every">; readonly tickMs: number };
+};
+
 export class ProcessReader {
-  readonly #delay = new EventLoopDelayReader();
+  readonly #delay: EventLoopDelayReader;
   readonly #startTimeSeconds = performance.timeOrigin / 1000;
   readonly #kernel: string;
 
-  /** @param kernel the procfs directory of this process. */
-  constructor(kernel = "/proc/self") {
+  constructor({ kernel = "/proc/self", ticks }: ProcessReaderOptions = {}) {
     this.#kernel = kernel;
+    this.#delay = new EventLoopDelayReader(ticks);
   }
 
   read(): ProcessStats {
@@ -42,32 +50,46 @@ export class ProcessReader {
   }
 }
 
-/** Each sample wakes the process. */
+/** The longest time between two samples. */
 const RESOLUTION_MS = 100;
 const WINDOW_MS = 60_000;
 const QUANTILES = [0.5, 0.99, 0.999] as const;
-const NANOSECONDS = 1e9;
+const MICROS_PER_MS = 1e3;
+const MICROS_PER_SECOND = 1e6;
 
 /**
- * Node's sampler reports the time between two firings of a timer, so the delay is what exceeds the timer's interval.
+ * A sample is the time between two firings of a timer, so the delay is what exceeds the timer's interval.
  * Quantiles cover the current and the previous window, so that another scraper cannot hide a peak.
  */
 class EventLoopDelayReader {
-  readonly #sampler: IntervalHistogram = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
+  /** The samples of the current window, in microseconds. */
+  readonly #sampler: RecordableHistogram = createHistogram();
+  readonly #intervalMs: number;
+  readonly close: Cancel;
   #windowStartMs = performance.now();
   #lastWindow: readonly number[] = QUANTILES.map(() => 0);
   #sumBefore = 0;
   #countBefore = 0;
 
-  constructor() {
-    this.#sampler.enable();
+  constructor(ticks: ProcessReaderOptions["ticks"]) {
+    this.#intervalMs = Math.min(ticks?.tickMs ?? RESOLUTION_MS, RESOLUTION_MS);
+    let lastMs: number | undefined;
+    const sample = (): void => {
+      const nowMs = performance.now();
+      if (lastMs !== undefined) this.#sampler.record(Math.max(1, Math.round((nowMs - lastMs) * MICROS_PER_MS)));
+      lastMs = nowMs;
+    };
+    if (ticks === undefined) {
+      const timer = setInterval(sample, this.#intervalMs).unref();
+      this.close = () => clearInterval(timer);
+    } else this.close = ticks.timers.every(this.#intervalMs, sample);
   }
 
   read(): EventLoopDelay {
     const sampler = this.#sampler;
     const { count } = sampler;
-    const now = QUANTILES.map((quantile) => (count === 0 ? 0 : delaySeconds(sampler.percentile(quantile * 100))));
-    const sum = count === 0 ? 0 : delaySeconds(sampler.mean) * count;
+    const now = QUANTILES.map((quantile) => (count === 0 ? 0 : this.#delaySeconds(sampler.percentile(quantile * 100))));
+    const sum = count === 0 ? 0 : this.#delaySeconds(sampler.mean) * count;
     const result: EventLoopDelay = {
       quantiles: QUANTILES.map((quantile, i) => ({ quantile, seconds: Math.max(now[i]!, this.#lastWindow[i]!) })),
       sum: this.#sumBefore + sum,
@@ -83,13 +105,9 @@ class EventLoopDelayReader {
     return result;
   }
 
-  close(): void {
-    this.#sampler.disable();
+  #delaySeconds(sampleMicros: number): number {
+    return Math.max(0, sampleMicros - this.#intervalMs * MICROS_PER_MS) / MICROS_PER_SECOND;
   }
-}
-
-function delaySeconds(intervalNanoseconds: number): number {
-  return Math.max(0, intervalNanoseconds / NANOSECONDS - RESOLUTION_MS / 1000);
 }
 
 function readText(path: string): string | undefined {
