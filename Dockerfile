@@ -21,6 +21,8 @@ RUN npm install --prefix installed --no-audit --no-fund ./quorate-*.tgz
 # All targets share these layers.
 FROM $BASE AS installed
 COPY --from=build /src/installed /opt/quorate
+# With these code caches, a container starts quickly even if its file system is read-only.
+RUN node /opt/quorate/node_modules/quorate/dist/fill-cache.js
 EXPOSE 2379 2380
 
 FROM installed AS etcd

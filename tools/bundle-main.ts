@@ -4,8 +4,8 @@
  * half of its start. It bundles what the compiler wrote, and changes only how names and fields are declared.
  */
 import { readdirSync, readFileSync } from "node:fs";
-import { basename, join, relative } from "node:path";
-import { type BuildResult, build, type Plugin } from "esbuild";
+import { basename, join } from "node:path";
+import { type BuildOptions, type BuildResult, build, type Plugin } from "esbuild";
 import { bundleBackupLibraries } from "./package/backup-libraries.ts";
 import { withLazyBuiltins } from "./package/builtins.ts";
 import { clientFields } from "./package/client-fields.ts";
@@ -14,8 +14,10 @@ import { withConstants, withInlinedNumbers } from "./package/constants.ts";
 import { bundleDashboard } from "./package/dashboard-bundle.ts";
 import { entryDeclarations, standaloneDeclarations } from "./package/declarations.ts";
 import { withPlainFields } from "./package/fields.ts";
+import { asCachedScript, withBuiltinsOnFirstUse, withPlainClock } from "./package/member-script.ts";
 import { PROGRAM_GUARD, requiring, withLibraryGuard } from "./package/node-guard.ts";
 import { buildPlaygroundPage } from "./package/playground-page.ts";
+import { REAL_TIME, realTimerPromises } from "./package/real-time/bundling.ts";
 import { replaceFolder } from "./package/replace-folder.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -29,6 +31,7 @@ const programs = {
   quorate: "cli/quorate-main",
   "server-main": "cli/server-main",
   "snapshot-main": "cli/snapshot-main",
+  "fill-cache": "cli/fill-cache-main",
   "etcdutl-main": "cli/etcdutl-main",
   "audit-main": "cli/audit-main",
   "backup-main": "cli/backup-main",
@@ -80,10 +83,11 @@ const tableCodec: Plugin = {
 };
 
 const outdir = join(ROOT, "dist");
-const { "client-fetch": forBrowsers, ...forNode } = { ...programs, ...libraries, ...lazy };
+const { "client-fetch": forBrowsers, raft, ...forNode } = { ...libraries, ...lazy };
 const results = await Promise.all([
-  bundleModules({ ...forNode, ...Object.fromEntries(threads) }, sharedClient),
-  bundleModules({ "client-fetch": forBrowsers }, tableCodec),
+  bundleModules({ ...programs, ...Object.fromEntries(threads), raft }),
+  bundleModules(forNode, { plugins: [sharedClient, realTimerPromises], inject: [REAL_TIME.node] }),
+  bundleModules({ "client-fetch": forBrowsers }, { plugins: [tableCodec], inject: [REAL_TIME.web] }),
 ]);
 const outputFiles = results.flatMap((result) => result.outputFiles);
 const inputs = [...new Set(results.flatMap(({ metafile }) => Object.keys(metafile.inputs)))];
@@ -113,7 +117,7 @@ const sources = inputs.map((path) => readFileSync(path, "utf8"));
 replaceFolder(
   outdir,
   new Map<string, string | Uint8Array>([
-    ...outputFiles.map(({ path, text }) => [relative(outdir, path), tuned(basename(path, ".js"), text)] as const),
+    ...outputFiles.map(({ path, text }) => finished(basename(path, ".js"), text)),
     ...[...types].map(([path, text]) => [join("types", path), text] as const),
     ...entryDeclarations(libraries),
     ...commonJs,
@@ -127,7 +131,7 @@ replaceFolder(
 /** @param modules by the names of their bundles. */
 function bundleModules(
   modules: Readonly<Record<string, string>>,
-  plugin: Plugin,
+  options: Pick<BuildOptions, "plugins" | "inject"> = {},
 ): Promise<BuildResult<{ metafile: true; write: false }>> {
   return build({
     entryPoints: Object.entries(modules).map(([out, module]) => ({ in: fileOf(module, "js"), out })),
@@ -137,16 +141,26 @@ function bundleModules(
     format: "esm",
     target: "node20",
     external: [...NATIVE, ...SELDOM],
-    plugins: [plugin],
+    ...options,
     logLevel: "warning",
     metafile: true,
     write: false,
   });
 }
 
-function tuned(name: string, bundle: string): string {
-  const isOfMember = name === "server-main" || threads.some(([thread]) => thread === name);
-  const text = withLazyBuiltins(withConstants(isOfMember ? withPlainFields(bundle) : bundle, sources));
+/** Returns the file's name and its text. */
+function finished(name: string, bundle: string): readonly [string, string] {
+  const isThread = threads.some(([thread]) => thread === name);
+  if (name !== "server-main" && !isThread) return [`${name}.js`, guarded(name, tuned(bundle))];
+  const text = withBuiltinsOnFirstUse(tuned(withPlainFields(bundle)));
+  return isThread ? [`${name}.js`, withPlainClock(text)] : [`${name}.script.js`, asCachedScript(text)];
+}
+
+function tuned(bundle: string): string {
+  return withLazyBuiltins(withConstants(bundle, sources));
+}
+
+function guarded(name: string, text: string): string {
   if (name === "client-fetch") return withInlinedNumbers(text);
   if (name in libraries) return withLibraryGuard(text);
   if (name === "quorate" || name === "raftexample") return PROGRAM_GUARD + text;

@@ -30,7 +30,11 @@ export const END_TO_END: Readonly<Record<string, readonly string[]>> = {
   "packages/cli/src/tests/process-admin.test.ts": ["packages/cli/src/ctl/admin/node-certificates.ts"],
   "packages/cli/src/tests/process-audit-gaps.test.ts": ["packages/cli/src/audit/node-file-text.ts"],
   "packages/cli/src/tests/process-backup.test.ts": ["packages/cli/src/backup/node-run.ts"],
-  "packages/cli/src/tests/process-ctl-data.test.ts": ["packages/cli/src/node-cached-program.ts"],
+  "packages/cli/src/tests/process-code-cache.test.ts": [
+    "packages/cli/src/node-cached-program.ts",
+    "packages/cli/src/node-heap-flags.ts",
+  ],
+  "packages/cli/src/tests/process-ctl-data.test.ts": [],
   "packages/cli/src/tests/process-dev.test.ts": ["packages/cli/src/ctl/admin/node-dev.ts"],
   "packages/cli/src/tests/process-launcher.test.ts": [
     "packages/cli/src/node-relaunch.ts",
@@ -39,10 +43,7 @@ export const END_TO_END: Readonly<Record<string, readonly string[]>> = {
   "packages/cli/src/tests/process-proxy.test.ts": ["packages/proxy/src/grpc-proxy/node-member-metrics.ts"],
   "packages/client/src/tests/process-keys.test.ts": [],
   "packages/server/src/node-server.test.ts": [],
-  "packages/server/src/tests/node-tls.test.ts": [
-    "packages/flags/src/node-tls-host.ts",
-    "packages/http/src/listen/node-grpc-peer.ts",
-  ],
+  "packages/server/src/tests/node-tls.test.ts": ["packages/flags/src/node-tls-host.ts"],
   "packages/server/src/tests/process-everyday.test.ts": [
     "packages/server/src/memory/node-heap.ts",
     "packages/server/src/memory/node-tuned-memory.ts",

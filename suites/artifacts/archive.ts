@@ -35,7 +35,11 @@ export async function tryLaunchers(archive: string): Promise<void> {
     symlinkSync(`../${name}-current`, join(cwd, "bin", name));
   }
   const place = await newPlace(cwd, "m1");
-  const options = { cwd, env: { PATH: join(cwd, "bin"), ETCDCTL_ENDPOINTS: `127.0.0.1:${place.clientPort}` } };
+  const XDG_CACHE_HOME = tempFolder();
+  const options = {
+    cwd,
+    env: { PATH: join(cwd, "bin"), XDG_CACHE_HOME, ETCDCTL_ENDPOINTS: `127.0.0.1:${place.clientPort}` },
+  };
   const member = new LabMember(place, "spawned", ["etcd"], { spawn: options });
   await member.start([initialCluster([place])]);
   await member.ready();
@@ -43,6 +47,7 @@ export async function tryLaunchers(archive: string): Promise<void> {
   assert.equal(await run("./etcdctl-current", ["put", "a b", "$1 *", "--command-timeout=1m"], options), "OK");
   assert.equal(await run("quorate", ["get", "a b", "--dial-timeout=1m", "--command-timeout=1m"], options), "$1 *");
   assert.deepEqual(await member.stop(), { code: null, signal: "SIGTERM" });
+  assert.deepEqual(readdirSync(XDG_CACHE_HOME), [], "a program that accepts the archive's code cache saves none");
   assert.match(await run("etcdutl", ["hashkv", place.dataDir], options), /^\d+, 2, -1$/);
   copyFileSync(join(archive, "etcd"), join(cwd, "copy"));
   assert.match((await runCommand("./copy", ["--version"], options)).stderr, /link to it instead of copying/);

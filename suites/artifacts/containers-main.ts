@@ -1,6 +1,6 @@
 /** Uses the built images. main.ts starts this program in an empty network namespace, with the images as its argument. */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { etcdRelease, request, tempFolder } from "@quorate/testkit";
 import { Container, type ContainerSpec, type Image, type Images, runIn } from "./container.ts";
@@ -16,7 +16,7 @@ async function tryDefaultImage(image: Image): Promise<void> {
   assert.equal(image.config.User, "1000:1000");
   const cases: readonly (readonly [ContainerSpec, advertised: string])[] = [
     [{}, "http://127.0.0.1:2379"],
-    [{ args: ["--name=one"] }, "http://127.0.0.1:2379"],
+    [{ args: ["--name=one"], env: ["XDG_CACHE_HOME=/var/lib/quorate/cache"] }, "http://127.0.0.1:2379"],
     [{ env: [`ETCD_ADVERTISE_CLIENT_URLS=${GIVEN_URL}`] }, GIVEN_URL],
     [{ args: ["--config-file=config.yaml"] }, GIVEN_URL],
   ];
@@ -31,6 +31,7 @@ async function tryDefaultImage(image: Image): Promise<void> {
     assert.equal(await runIn(image, { env, args: ["get", "greeting"] }), "hello");
     assert.ok((await runIn(image, { env, args: ["member", "list"] })).includes(advertised), advertised);
     await member.stop("SIGTERM");
+    assert.ok(!existsSync(join(volume, "cache")), "a member that accepts the image's code cache saves none");
   }
 }
 

@@ -1,12 +1,12 @@
 /**
- * Assembles the archive from the built package. It runs nothing that it packs, so it can build for another processor.
+ * Assembles the archive from the built package. It can build for another processor, but then without code caches.
  *
  *     quorate, etcd, etcdctl, etcdutl    the launchers
  *     lib/node                           Node.js
  *     lib/commands/NAME                  links to the package's command, which reads its name from them
  *     lib/quorate                        the npm package, with its dependencies
  */
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
   copyFileSync,
@@ -48,6 +48,7 @@ export function buildArchive(options: ArchiveOptions): string {
   const nodeLicense = copyNode(options, join(top, "lib/node"));
   unpack(packBuilt(ownToolchain(), ROOT, workDir).tarball, installed);
   installDependencies(installed, cpu);
+  fillCodeCache(join(top, "lib/node"), installed);
   for (const command of COMMANDS) {
     writeFileSync(join(top, command), launcherOf(command), { mode: 0o755 });
     symlinkSync("../quorate/bin/installed.cjs", join(top, "lib/commands", command));
@@ -96,6 +97,13 @@ function installDependencies(folder: string, cpu: ArchiveOptions["cpu"]): void {
   // The binaries are optional dependencies, so npm also succeeds if it could not download one.
   for (const binary of [`@lmdb/lmdb-linux-${cpu}`, `@node-rs/bcrypt-linux-${cpu}-gnu`])
     if (!existsSync(join(folder, "node_modules", binary))) throw new Error(`npm did not install ${binary}`);
+}
+
+/** Only the archive's own Node can make caches that it accepts. An archive without them starts more slowly. */
+function fillCodeCache(node: string, installed: string): void {
+  const { status, stderr, error } = spawnSync(node, [join(installed, "dist/fill-cache.js")], { encoding: "utf8" });
+  if (status !== 0)
+    console.error(`The archive has no code cache, because it does not run here: ${error?.message ?? stderr}`);
 }
 
 /** Root unpacks files with their stored owner and mode, so neither may depend on who built the archive. */

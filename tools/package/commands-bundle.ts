@@ -1,5 +1,5 @@
 /**
- * Bundles the client commands, which must start almost as fast as Node itself. Their launcher is CommonJS, because
+ * Bundles the client commands, which must start almost as fast as Node itself. The launcher is CommonJS, because
  * Node's loader of ES modules alone takes a quarter of its start. The commands are one script with commander inside, so
  * that V8's code cache covers everything (cli/src/node-cached-program.ts runs it).
  */
@@ -11,8 +11,9 @@ import { PROGRAM_GUARD } from "./node-guard.ts";
 /** Loaded on first use: most commands need neither TLS nor compression nor child processes. */
 const LAZY = /^node:(tls|crypto|zlib|dns\/promises|os|child_process)$/;
 /** The global `performance` would load nine modules for the one function that is used. */
-const SCRIPT_START = `((__dirname) => {
+const SCRIPT_START = `((meta) => {
 "use strict";
+const __dirname = meta.dirname;
 const performance = { now: () => process.uptime() * 1000 };
 const require = (name) =>
   ${LAZY}.test(name) ? new Proxy({}, { get: (_, key) => process.getBuiltinModule(name)[key] }) : process.getBuiltinModule(name);`;

@@ -7,6 +7,8 @@ import { join } from "node:path";
 
 const { engines } = JSON.parse(readFileSync(join(import.meta.dirname, "../../../package.json"), "utf8"));
 const MESSAGE = `"Quorate needs Node.js ${engines.node}, and this is " + process.version + "; install Node.js 24"`;
+/** Jest has a `require` of its own, which may lack what Node's can do. */
+const IN_JEST = '"In Jest, load this part of Quorate with import, and set NODE_OPTIONS=--experimental-vm-modules"';
 const IS_TOO_OLD = "process.getBuiltinModule === undefined";
 
 /** For a command: one line, without a stack trace. */
@@ -24,6 +26,7 @@ export function requiring(path: string): string {
   module.exports = require("${path}");
 } catch (cause) {
   if (cause.code !== "ERR_REQUIRE_ESM" || process.features.require_module) throw cause;
+  if (process.env.JEST_WORKER_ID !== undefined) throw Object.assign(new Error(${IN_JEST}, { cause }), { code: cause.code });
   throw Object.assign(new Error(${MESSAGE}, { cause }), { code: cause.code });
 }
 `;

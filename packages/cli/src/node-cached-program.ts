@@ -1,72 +1,76 @@
 /**
- * Runs a bundled script with V8's code cache, which saves a fifth of a client command's start. Node's own compile
- * cache is missing in Node 20, and leaves out the functions that are compiled while the program runs. The cache is only
- * an aid: without it, or with one that does not fit, the program is compiled as usual.
+ * Runs a bundled script with V8's code cache, and decides when to save one. Node's own compile cache is missing in
+ * Node 20, and leaves out the functions that are compiled while the program runs. The cache is only an aid: without
+ * it, or with one that does not fit, the program is compiled as usual.
  */
-import { mkdirSync, readFileSync, renameSync, rmSync, type Stats, statSync, writeFileSync } from "node:fs";
-import { basename, dirname, isAbsolute, join } from "node:path";
+
+import type { EventEmitter } from "node:events";
+import { readFileSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { Script } from "node:vm";
+import { readCodeCache, SHIPPED_CACHE_FOLDER, userCacheFolder, writeCodeCache } from "./node-code-cache.ts";
 
-/** What the script evaluates to. */
-type Program = (directory: string) => void;
+/** What the script evaluates to. A script has no `import.meta` and cannot import, so it is given both. */
+type Program = (
+  meta: { readonly dirname: string; readonly url: string },
+  load: (specifier: string) => Promise<unknown>,
+) => Promise<void> | undefined;
 
-const WRITABLE_BY_OTHERS = 0o022;
+/**
+ * A member saves its cache when it is ready. A client command saves it at its exit: a complete one if a typical command
+ * has succeeded, and otherwise a provisional one, which the next success replaces.
+ */
+export type RunKind = "member" | "typical command" | "other command";
 
-/** `isTypical`: if this run succeeds, it has compiled what most runs need. */
-export function runCached(file: string, isTypical: boolean): void {
-  const cache = cachePath(basename(file));
-  // V8 compares only the length of the source. npm gives all files the same mtime.
-  const { ino, ctimeMs } = statSync(file);
-  const stamp = Buffer.from(`${ino} ${ctimeMs}\n`);
-  const cachedData = cache === undefined ? undefined : readCache(cache, stamp);
-  // The bundler writes ASCII, which is read fastest this way.
-  const script = new Script(readFileSync(file, "latin1"), { filename: file, cachedData });
-  if (cache !== undefined && isTypical && script.cachedDataRejected !== false)
-    process.once("exit", (code) => code === 0 && writeCache(cache, stamp, script));
-  (script.runInThisContext() as Program)(dirname(file));
-}
+/** The launcher and the member's program each have a copy of this module, so they meet at an event of the process. */
+const MEMBER_READY = "quorate:member-ready";
 
-function cachePath(name: string): string | undefined {
-  const { XDG_CACHE_HOME, HOME } = process.env;
-  const base = XDG_CACHE_HOME || join(HOME ?? "", ".cache");
-  return isAbsolute(base) ? join(base, "quorate", `${name}-${process.version}-${process.arch}.cache`) : undefined;
-}
-
-function readCache(path: string, stamp: Buffer): Buffer | undefined {
-  try {
-    // The file is code. Under sudo, HOME may be another user's.
-    if (!isPrivate(statSync(dirname(path)))) return undefined;
-    const bytes = readFileSync(path);
-    return stamp.equals(bytes.subarray(0, stamp.length)) ? bytes.subarray(stamp.length) : undefined;
-  } catch {
-    return undefined;
+export async function runCached(file: string, kind: RunKind): Promise<void> {
+  const source = { text: readFileSync(file), ownerId: statSync(file).uid };
+  const name = `${basename(file, ".script.js")}-${process.version}-${process.arch}.cache`;
+  const folder = userCacheFolder();
+  // The user's cache comes first. It exists beside a shipped one only if V8 rejects that, as it does under other flags.
+  const found =
+    (folder === undefined ? undefined : readCodeCache(join(folder, name), source)) ??
+    readCodeCache(join(dirname(file), SHIPPED_CACHE_FOLDER, name), source);
+  // The bundler writes ASCII, which is decoded fastest this way.
+  const script = new Script(source.text.toString("latin1"), { filename: file, cachedData: found?.data });
+  const used = script.cachedDataRejected === false ? found : undefined;
+  if (folder !== undefined && used?.isComplete !== true) {
+    whenWorthSaving(kind, folder, (isComplete) => {
+      if (!isComplete && used !== undefined) return;
+      writeCodeCache(join(folder, name), source, () => ({ isComplete, data: script.createCachedData() }));
+    });
   }
+  const meta = { dirname: dirname(file), url: pathToFileURL(file).href };
+  return (script.runInThisContext() as Program)(meta, load);
 }
 
-function writeCache(path: string, stamp: Buffer, script: Script): void {
-  const temporary = `${path}.${process.pid}`;
+/** Lets the launcher save the member's cache. Call it before V8's flags change, or the next start rejects the cache. */
+export function reportMemberReady(dataDir: string): void {
+  (process as EventEmitter).emit(MEMBER_READY, dataDir);
+}
+
+function whenWorthSaving(kind: RunKind, folder: string, save: (isComplete: boolean) => void): void {
+  if (kind !== "member") return void process.once("exit", (code) => save(code === 0 && kind === "typical command"));
+  process.once(MEMBER_READY, (dataDir: string) => {
+    // A service's home is often its data directory, which operators copy, move and expect to find empty.
+    if (!isInside(folder, dataDir)) save(true);
+  });
+}
+
+/** Compares inodes, since either path may lead through a link. `path` need not exist. */
+function isInside(path: string, folder: string): boolean {
   try {
-    if (!makePrivateFolder(dirname(path))) return;
-    try {
-      writeFileSync(temporary, Buffer.concat([stamp, script.createCachedData()]), { mode: 0o600, flush: true });
-      renameSync(temporary, path);
-    } finally {
-      rmSync(temporary, { force: true });
-    }
+    const [one, other] = [statSync(path), statSync(folder)];
+    if (one.dev === other.dev && one.ino === other.ino) return true;
   } catch {
-    // The file system is read-only or full.
+    // It is missing or unreadable, but its parent may not be.
   }
+  return path !== dirname(path) && isInside(dirname(path), folder);
 }
 
-/** Creates folders only inside this user's own. */
-function makePrivateFolder(path: string): boolean {
-  const stats = statSync(path, { throwIfNoEntry: false });
-  if (stats !== undefined) return isPrivate(stats);
-  if (!makePrivateFolder(dirname(path))) return false;
-  mkdirSync(path, { mode: 0o700 });
-  return true;
-}
-
-function isPrivate({ uid, mode }: Stats): boolean {
-  return uid === process.geteuid?.() && (mode & WRITABLE_BY_OTHERS) === 0;
+function load(specifier: string): Promise<unknown> {
+  return import(specifier);
 }

@@ -3,8 +3,9 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { dispatch } from "./dispatch.ts";
-import { runCached } from "./node-cached-program.ts";
+import { type RunKind, runCached } from "./node-cached-program.ts";
 import { findChangedInput } from "./node-exact-input.ts";
+import { resetHeapFlags } from "./node-heap-flags.ts";
 import { nameProcess } from "./node-process-name.ts";
 import { relaunchWith } from "./node-relaunch.ts";
 import { exitOnUnhandledSignals } from "./node-termination.ts";
@@ -16,6 +17,7 @@ const EXIT_USAGE = 2;
 
 /** `nodeFlags` gives the flags that any program but a client command should run with. */
 export function launch(nodeFlags?: () => readonly string[]): void {
+  resetHeapFlags();
   const { program, words } = dispatch(process.argv.slice(2), {
     command: process.argv[1],
     writeOut: process.env["ETCDCTL_WRITE_OUT"],
@@ -34,8 +36,16 @@ export function launch(nodeFlags?: () => readonly string[]): void {
     process.argv.splice(2, process.argv.length, ...words);
   }
   if (process.pid === 1) exitOnUnhandledSignals();
-  if (existsSync(`${main}.script.js`)) runCached(`${main}.script.js`, !words.some((word) => LOCAL.test(word)));
-  else void import(pathToFileURL(`${main}.js`).href).catch(reportUnloadableAddon);
+  const script = `${main}.script.js`;
+  const run = existsSync(script)
+    ? runCached(script, runKindOf(program, words))
+    : import(pathToFileURL(`${main}.js`).href);
+  void run.catch(reportUnloadableAddon);
+}
+
+function runKindOf(program: string, words: readonly string[]): RunKind {
+  if (program === "server") return "member";
+  return words.some((word) => LOCAL.test(word)) ? "other command" : "typical command";
 }
 
 /** A stack trace would hide what the system lacks. Any other error ends the process as an unhandled rejection. */

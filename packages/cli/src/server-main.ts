@@ -12,6 +12,7 @@ import {
 } from "@quorate/server";
 import { type NodeLog, notifySystemd, openLog } from "@quorate/telemetry";
 import { backupPort } from "./node-backup-port.ts";
+import { reportMemberReady } from "./node-cached-program.ts";
 import { exitOnSignals, failOnUncaught, type ProcessHost, runToEnd } from "./node-run.ts";
 
 const EXIT_FAILED = 1;
@@ -68,7 +69,10 @@ async function main(): Promise<void> {
     logger.fatal("failed to start quorate", { error: messageOf(error) });
     process.exit(EXIT_FAILED);
   }
-  optimizeSooner();
+  void server.ready.then(() => {
+    reportMemberReady(config.dataDir);
+    optimizeSooner();
+  });
   await runToEnd(server, host, signals);
 }
 

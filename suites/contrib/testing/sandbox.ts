@@ -22,7 +22,8 @@ export const CAN_SANDBOX: readonly string[] = [
   process.execPath,
 ];
 
-/** The containers share it. It is on a tmpfs, because their root is read-only. */
+/** The containers share these caches. They are on a tmpfs, because the containers' root is read-only. */
+const XDG_CACHE_HOME = "/run/code-cache";
 const NODE_COMPILE_CACHE = "/run/compile-cache";
 const AS_USER = "unshare --map-user=1000 --map-group=1000";
 const SUBNET = "10.0.0";
@@ -44,6 +45,7 @@ export class Sandbox {
     shell(`mount --bind "$1/hosts" /etc/hosts; mount -t tmpfs none /run; mount -t tmpfs none /var/lib`, root);
     shell(`ip link set lo up; ip link add bridge0 up address ${macOf(GATEWAY)} type bridge`);
     shell(`ip address add ${GATEWAY}/24 dev bridge0`);
+    shell(`mkdir -m 700 ${XDG_CACHE_HOME}`);
     // A member exits by a signal, and then Node saves no cache.
     shell(`NODE_COMPILE_CACHE=${NODE_COMPILE_CACHE} ${AS_USER} "$1" --version`, QUORATE);
   }
@@ -94,7 +96,7 @@ export class Sandbox {
     const volume = this.volumeOf(container);
     const paths = [volume, mountPath, ...Object.entries(mounts).flat(), "--"];
     return spawnLogged([...enter, ...paths, ...command], `${volume}.log`, {
-      env: { ...env, PATH, NODE_COMPILE_CACHE },
+      env: { ...env, PATH, NODE_COMPILE_CACHE, XDG_CACHE_HOME },
     });
   }
 }

@@ -1,0 +1,107 @@
+/**
+ * Reads and writes the files of V8's code cache. A cache is code, and V8 checks neither its bytes nor the text of its
+ * source. So a file has checksums of both, and is read only if no stranger could have written it. No failure here is
+ * reported, because a program without a cache only starts more slowly.
+ *
+ *     CRC-32 of the source | CRC-32 of the rest | 1 if it is complete, or 0 | V8's data
+ */
+import {
+  closeSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  type Stats,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, isAbsolute, join } from "node:path";
+
+export type CodeCache = {
+  readonly data: Buffer;
+  /** It comes from a typical run. Other runs compile only a part of what most runs need. */
+  readonly isComplete: boolean;
+};
+
+/** The program that a cache belongs to. */
+export type CachedSource = { readonly text: Uint8Array; readonly ownerId: number };
+
+/** The folder beside the programs that has the caches of an archive or an image. Only `fill-cache` writes it. */
+export const SHIPPED_CACHE_FOLDER = "cache";
+
+const CHECKSUMS_BYTES = 8;
+const WRITABLE_BY_OTHERS = 0o022;
+const ROOT_ID = 0;
+
+export function userCacheFolder({ XDG_CACHE_HOME, HOME = "" }: NodeJS.ProcessEnv = process.env): string | undefined {
+  const base = XDG_CACHE_HOME || join(HOME, ".cache");
+  // Windows has no owners and modes by which a file could be trusted.
+  return isAbsolute(base) && process.geteuid !== undefined ? join(base, "quorate") : undefined;
+}
+
+export function readCodeCache(path: string, source: CachedSource): CodeCache | undefined {
+  const isTrusted = (stats: Stats): boolean => isWritableOnlyBy([process.geteuid?.(), ROOT_ID, source.ownerId], stats);
+  try {
+    // Under sudo, HOME may be another user's.
+    const bytes = isTrusted(statSync(dirname(path))) ? readIf(isTrusted, path) : undefined;
+    if (bytes === undefined) return undefined;
+    const body = bytes.subarray(CHECKSUMS_BYTES);
+    if (!checksumsOf(source, body).equals(bytes.subarray(0, CHECKSUMS_BYTES))) return undefined;
+    return { isComplete: body[0] === 1, data: body.subarray(1) };
+  } catch {
+    return undefined;
+  }
+}
+
+/** The file is not synced: after a power cut, its checksum shows whether it is whole. */
+export function writeCodeCache(path: string, source: CachedSource, create: () => CodeCache): void {
+  const temporary = `${path}.${process.pid}`;
+  try {
+    if (!makePrivateFolder(dirname(path))) return;
+    const descriptor = openSync(temporary, "w", 0o600);
+    try {
+      const { isComplete, data } = create();
+      const body = Buffer.concat([Uint8Array.of(isComplete ? 1 : 0), data]);
+      writeFileSync(descriptor, Buffer.concat([checksumsOf(source, body), body]));
+      renameSync(temporary, path);
+    } finally {
+      closeSync(descriptor);
+      rmSync(temporary, { force: true });
+    }
+  } catch {
+    // The file system is read-only or full.
+  }
+}
+
+function checksumsOf({ text }: CachedSource, body: Uint8Array): Buffer {
+  // The launcher loads no module of Node before it has reset V8's flags.
+  const { crc32 } = process.getBuiltinModule("node:zlib");
+  const checksums = Buffer.alloc(CHECKSUMS_BYTES);
+  checksums.writeUInt32LE(crc32(body), checksums.writeUInt32LE(crc32(text)));
+  return checksums;
+}
+
+/** Checks the open file, so that it cannot be replaced after the check. */
+function readIf(isTrusted: (stats: Stats) => boolean, path: string): Buffer | undefined {
+  const descriptor = openSync(path, "r");
+  try {
+    return isTrusted(fstatSync(descriptor)) ? readFileSync(descriptor) : undefined;
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** Creates folders only inside this user's own. */
+function makePrivateFolder(path: string): boolean {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats !== undefined) return isWritableOnlyBy([process.geteuid?.()], stats);
+  if (!makePrivateFolder(dirname(path))) return false;
+  mkdirSync(path, { mode: 0o700, recursive: true });
+  return true;
+}
+
+function isWritableOnlyBy(userIds: readonly (number | undefined)[], { uid, mode }: Stats): boolean {
+  return userIds.includes(uid) && (mode & WRITABLE_BY_OTHERS) === 0;
+}
