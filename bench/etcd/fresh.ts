@@ -1,4 +1,5 @@
 /** Three new members: their memory, their first second, and the failover time when their leader is killed or falls silent. */
+import { randomInt } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { LabClient } from "@quorate/harness";
 import { Cluster } from "./cluster.ts";
@@ -13,6 +14,7 @@ import { settle, type Turn } from "./turn.ts";
  */
 const WRITE_EVERY_MS = 10;
 const GIVE_UP_MS = 30_000;
+const HEARTBEAT_MS = 100;
 
 export async function fresh(turn: Turn): Promise<void> {
   const cluster = await Cluster.start({ system: turn.system, members: 3, folder: turn.folder });
@@ -43,6 +45,8 @@ async function failOver(cluster: Cluster, failLeader: () => Promise<void> | void
   const client = new LabClient(cluster.followerPort);
   try {
     await client.ok(PUT, singlePut(), BRIEF);
+    // An election begins at a tick. Without this pause, the length of the start would decide how soon the next one comes.
+    await delay(randomInt(HEARTBEAT_MS));
     const failedAt = performance.now();
     await failLeader();
     const acknowledged: number[] = [];
