@@ -3,7 +3,7 @@
 /** The one empty byte array; never written to because it has no bytes. */
 export const EMPTY_BYTES: Uint8Array = new Uint8Array(0);
 
-/** Unlike `instanceof`, this also accepts an array of another realm, as test runners with jsdom or a sandbox make them. */
+/** Unlike `instanceof`, this also accepts an array of another realm, such as a test runner's sandbox. */
 export function isBytes(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && (value as Uint8Array)[Symbol.toStringTag] === "Uint8Array";
 }
