@@ -1,4 +1,7 @@
-/** Starts a thread, also in a process whose flags or working directory Node would not accept for one. */
+/**
+ * Starts a thread, also in a process whose flags or working directory Node would not accept for one. It can also run a
+ * thread's code on the calling thread instead.
+ */
 import { EventEmitter } from "node:events";
 import { existsSync, realpathSync } from "node:fs";
 import { isMainThread, MessageChannel, type MessagePort, Worker, type WorkerOptions } from "node:worker_threads";
