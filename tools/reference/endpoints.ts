@@ -166,6 +166,9 @@ export const ENDPOINTS: Readonly<Record<string, PathItem>> = {
     json(object(strings("etcdserver", "etcdcluster", "storage", "disk"))),
   ),
   "/ui/": open("Dashboard", "The dashboard, unless --dashboard is off", { "text/html": {} }),
+  "/quorate/state": open("Debugging", "The short report that `quorate status` reads; its format is internal", {
+    "application/protobuf": {},
+  }),
   "/debug/vars": open("Debugging", "The command line and the status of raft", json({ type: "object" })),
   "/debug/requests": open("Debugging", "Recent, slow and failed calls; needs --log-level debug", TEXT),
   "/debug/events": open("Debugging", "The last lines of the log; needs --log-level debug", TEXT),

@@ -61,6 +61,7 @@ export {
 export { planRecovery, type Recovery, rankSurvivors, type Survivor } from "./lost-quorum.ts";
 export { ControlledMember } from "./member/controlled-member.ts";
 export type { ControlOptions, ControlPorts, HandOverObserver } from "./member/ports.ts";
+export { type ReportingMember, reportState, STATE_PATH } from "./member/state-report.ts";
 export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from "./member-status.ts";
 export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory-tuner.ts";
 export { SPACE_PATH, type SpaceReport } from "./nospace/space-report.ts";
@@ -75,6 +76,8 @@ export {
   type PeerReply,
   type PeerResponse,
 } from "./ports.ts";
+export { STALLS, type Stall, stallLimitMs } from "./progress/monitor.ts";
+export type { PeerLink } from "./progress/ports.ts";
 export { divergenceReason } from "./repair/monitor.ts";
 export { type RepairDeps, type RepairEnd, type RepairFiles, repairBackend } from "./repair/procedure.ts";
 export {

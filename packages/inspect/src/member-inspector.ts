@@ -1,5 +1,14 @@
 /** The work of the Dashboard service, and this member's side of it on the peer port. */
-import { type AskLoad, type Inspector, type MemberCall, newHeader, type Outcome, type Status } from "@quorate/api";
+import {
+  type AskLoad,
+  type Inspector,
+  isLearner,
+  isReplica,
+  type MemberCall,
+  newHeader,
+  type Outcome,
+  type Status,
+} from "@quorate/api";
 import { idToHex, messageOf, StatusCode } from "@quorate/base";
 import type { PeerReply } from "@quorate/control";
 import { INSPECT_PATH } from "@quorate/fronts";
@@ -12,14 +21,17 @@ import {
   decodeMemberReport,
   decodeUtf8,
   encodeUtf8,
+  type MemberReport,
+  newReportedMember,
   type ReportedMember,
   type WriteTrace,
 } from "@quorate/proto";
-import { InspectedPeers, type PeersDeps } from "./inspected-peers.ts";
+import { InspectedPeers, type PeerResult, type PeersDeps } from "./inspected-peers.ts";
 import { MemberReporter, type ReporterDeps } from "./member-reporter.ts";
 import {
   callLocally,
   type FindMethod,
+  ONLY_STATE,
   peerEndpoints,
   REPORT_PATH,
   STATUS_HEADER,
@@ -73,7 +85,7 @@ export class MemberInspector implements Inspector {
     this.askLoad = loadAsker(server, deps);
     this.peerHandler = peerEndpoints({
       clusterId: server.clusterId,
-      report: (withHistory) => this.reporter.report(withHistory),
+      reporter: this.reporter,
       recorder: this.recorder,
       nowUs,
       find: deps.find,
@@ -89,6 +101,13 @@ export class MemberInspector implements Inspector {
         .finally(() => this.#gathering.delete(withHistory));
     this.#gathering.set(withHistory, gathering);
     void gathering.then(done);
+  }
+
+  /** What `status` reads of this member. */
+  ownState(): ReportedMember {
+    const server = this.#server;
+    const roles = { isLearner: isLearner(server), isReplica: isReplica(server) };
+    return newReportedMember({ ID: server.memberId, ...roles, version: server.version, report: this.reporter.state() });
   }
 
   /** Concurrent calls share one round of requests. */
@@ -137,18 +156,26 @@ export class MemberInspector implements Inspector {
     };
   }
 
+  /** The short form may still arrive where large packets are lost. */
+  async #askForReport(id: bigint, withHistory: boolean): Promise<PeerResult<MemberReport>> {
+    const ask = (form: string): Promise<PeerResult<MemberReport>> =>
+      this.#peers.ask(id, {
+        path: REPORT_PATH,
+        body: encodeUtf8(form),
+        timeoutMs: REPORT_TIMEOUT_MS,
+        decode: ({ body }) => decodeMemberReport(body),
+      });
+    const result = await ask(withHistory ? WITH_HISTORY : "");
+    return "error" in result && result.contact === Contact.UNREACHABLE ? ask(ONLY_STATE) : result;
+  }
+
   async #reportOf(member: ClusterMember, withHistory: boolean): Promise<ReportedMember> {
     const { id, name, peerUrls, clientUrls, isLearner, isReplica = false } = member;
     const listed = { ID: id, name, peerURLs: [...peerUrls], clientURLs: [...clientUrls], isLearner, isReplica };
     const result =
       id === this.#server.memberId
         ? { value: this.reporter.report(withHistory) }
-        : await this.#peers.ask(id, {
-            path: REPORT_PATH,
-            body: encodeUtf8(withHistory ? WITH_HISTORY : ""),
-            timeoutMs: REPORT_TIMEOUT_MS,
-            decode: ({ body }) => decodeMemberReport(body),
-          });
+        : await this.#askForReport(id, withHistory);
     const reported =
       "error" in result
         ? { ...result, report: undefined }

@@ -1,6 +1,7 @@
 /** Writes this member's report. Between reports it keeps only its latest changes of role and its recent load. */
 import type { AuditState } from "@quorate/api";
 import { VERSION } from "@quorate/base";
+import { reportState } from "@quorate/control";
 import type {
   CertificateReport,
   DurationHistogram,
@@ -9,7 +10,6 @@ import type {
   ProgressReport,
   RaftReport,
   RoleChange,
-  StoreReport,
 } from "@quorate/proto";
 import { type Histogram, type Metrics, Operation } from "@quorate/telemetry";
 import { summarize } from "./entry-summary.ts";
@@ -56,37 +56,35 @@ export class MemberReporter {
     if (this.#changes.length > MAX_CHANGES) this.#changes.shift();
   }
 
-  report(withHistory = false): MemberReport {
-    const server = this.#server;
-    const nowMs = server.now();
-    const { totals, ...repairs } = server.repairs;
-    const { slowness, priority } = server.leadership;
+  /** The short form, which has only what a diagnosis needs, and nothing that needs a login. */
+  state(): ReturnType<typeof reportState> {
+    const { totals, ...repairs } = this.#server.repairs;
     return {
-      version: server.version,
+      ...reportState(this.#server),
       quorateVersion: VERSION,
-      uptimeMs: Math.round(nowMs - this.#startedMs),
-      raft: this.#raft(nowMs),
-      store: storeOf(server),
+      uptimeMs: Math.round(this.#server.now() - this.#startedMs),
+      repair: { ...repairs, total: totals.damage + totals.divergence },
+      auditLog: this.#deps.audit?.state ?? "off",
+    };
+  }
+
+  report(withHistory = false): MemberReport {
+    const state = this.state();
+    return {
+      ...state,
+      raft: { ...state.raft, ...this.#raftDetails() },
       load: loadOf(this.#deps.metrics),
       certificates: this.#deps.certificates(),
-      repair: { ...repairs, total: totals.damage + totals.divergence },
-      slowness: slowness && { ...slowness, ownMs: Math.round(slowness.ownMs), peersMs: Math.round(slowness.peersMs) },
-      isCatchingUp: server.serving.isCatchingUp,
-      auditLog: this.#deps.audit?.state ?? "off",
-      leaderPriority: priority,
       ...(withHistory && this.#ring !== undefined ? { history: this.#ring.history() } : {}),
       isDashboardOff: this.#deps.isDashboardOff,
     };
   }
 
-  #raft(nowMs: number): RaftReport {
+  #raftDetails(): Pick<RaftReport, "entries" | "progress" | "changes"> {
     const server = this.#server;
-    const { raftState: role, lead: leader, hardState, progress } = server.raft.status();
-    const { logBounds, commitIndex, appliedIndex } = server.raft;
-    const peers = [...progress.values()].filter(({ id }) => id !== server.memberId);
+    const nowMs = server.now();
+    const peers = [...server.raft.status().progress.values()].filter(({ id }) => id !== server.memberId);
     return {
-      ...{ role, leader, term: hardState.term, vote: hardState.vote },
-      ...{ firstIndex: logBounds.first, storedIndex: logBounds.last, commitIndex, appliedIndex },
       entries: server.raft.lastStoredEntries(MAX_ENTRIES).map(summarize),
       progress: peers.map(
         (peer): ProgressReport => ({
@@ -99,21 +97,6 @@ export class MemberReporter {
       changes: this.#changes.map(({ atMs, ...change }) => ({ ...change, ageMs: Math.round(nowMs - atMs) })),
     };
   }
-}
-
-function storeOf({ machine, watchable, backendSize, limits, controller }: InspectedMember): StoreReport {
-  const { store } = machine.parts;
-  return {
-    revision: store.currentRev,
-    compactRevision: Math.max(0, store.compactRev),
-    keys: store.index.living,
-    watchers: watchable.counts.synced + watchable.counts.unsynced,
-    dbSize: backendSize.sizeBytes,
-    dbSizeInUse: backendSize.sizeInUseBytes,
-    quota: Number.isFinite(limits.quotaBytes) ? limits.quotaBytes : 0,
-    memory: controller.status.memory,
-    needsRetention: controller.needsRetention,
-  };
 }
 
 function sourcesOf({ server: { requestSeconds }, disk }: Metrics): LoadSources {

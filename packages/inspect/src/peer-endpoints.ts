@@ -7,18 +7,15 @@ import { idToHex, latin1FromBytes, StatusCode } from "@quorate/base";
 import { INSPECT_PATH, originOf, protobuf } from "@quorate/fronts";
 import { NOBODY } from "@quorate/host";
 import { type Handler, type HandlerResponse, methodNotAllowed, notFound, textLine } from "@quorate/http";
-import {
-  encodeMemberReport,
-  encodeTraceRecording,
-  LoadService,
-  MaintenanceService,
-  type MemberReport,
-} from "@quorate/proto";
+import { encodeMemberReport, encodeTraceRecording, LoadService, MaintenanceService } from "@quorate/proto";
+import type { MemberReporter } from "./member-reporter.ts";
 import type { Recording, TraceRecorder } from "./trace-recorder.ts";
 
 export const REPORT_PATH: string = `${INSPECT_PATH}/report`;
 /** The body of a request to `REPORT_PATH` that asks for the history. Older releases ignore it. */
 export const WITH_HISTORY = "history";
+/** The body that asks for the short form instead. Older releases ignore it too. */
+export const ONLY_STATE = "state";
 /** The body of these two is the key of the traced put. */
 export const BEGIN_TRACE_PATH: string = `${INSPECT_PATH}/trace/begin`;
 export const END_TRACE_PATH: string = `${INSPECT_PATH}/trace/end`;
@@ -35,7 +32,7 @@ export type FindMethod = (path: string) => ServedMethod | undefined;
 
 export type PeerEndpointsDeps = {
   readonly clusterId: bigint;
-  readonly report: (withHistory: boolean) => MemberReport;
+  readonly reporter: Pick<MemberReporter, "report" | "state">;
   readonly recorder: TraceRecorder;
   readonly nowUs: () => number;
   readonly find: FindMethod;
@@ -45,7 +42,7 @@ export type PeerEndpointsDeps = {
 
 /** Serves the paths under `INSPECT_PATH`. All take POST. */
 export function peerEndpoints(deps: PeerEndpointsDeps): Handler {
-  const { clusterId, report, recorder, nowUs, find } = deps;
+  const { clusterId, reporter, recorder, nowUs, find } = deps;
   const recorded = (recording: Recording | undefined, refusal: string): HandlerResponse =>
     recording === undefined
       ? textLine(409, refusal)
@@ -53,8 +50,11 @@ export function peerEndpoints(deps: PeerEndpointsDeps): Handler {
   return ({ method, path, header, body, remote }, respond) => {
     if (method !== "POST") return respond(methodNotAllowed("POST"));
     if (header("x-etcd-cluster-id") !== idToHex(clusterId)) return respond(textLine(412, "cluster ID mismatch"));
-    if (path === REPORT_PATH)
-      return respond(protobuf(encodeMemberReport(report(latin1FromBytes(body) === WITH_HISTORY))));
+    if (path === REPORT_PATH) {
+      const form = latin1FromBytes(body);
+      const report = form === ONLY_STATE ? reporter.state() : reporter.report(form === WITH_HISTORY);
+      return respond(protobuf(encodeMemberReport(report)));
+    }
     if (path === BEGIN_TRACE_PATH || path === END_TRACE_PATH) {
       const key = latin1FromBytes(body);
       if (!TRACE_KEY.test(key)) return respond(textLine(400, "not the key of a trace"));

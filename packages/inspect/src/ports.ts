@@ -1,24 +1,15 @@
 /** What an inspector needs of its member, and of the connections to the other members. */
-import type { EtcdServer } from "@quorate/api";
 import type { Timers } from "@quorate/base";
 import type {
   AddressedRequest,
-  Controller,
-  LeaderPolicy,
   PeerAddress,
   PeerGet,
   PeerReply,
   RepairStatus,
-  ServingPolicy,
+  ReportingMember,
 } from "@quorate/control";
-import type { Waiter } from "@quorate/host";
-import type { Member } from "@quorate/member";
 
-export type InspectedMember = EtcdServer & {
-  readonly raft: Member<Waiter>;
-  readonly controller: Pick<Controller, "status" | "needsRetention">;
-  readonly leadership: Pick<LeaderPolicy, "slowness" | "priority">;
-  readonly serving: Pick<ServingPolicy, "state" | "isCatchingUp">;
+export type InspectedMember = ReportingMember & {
   readonly repairs: RepairStatus;
   /** Runs with the member's tick, if the period is a multiple of that. */
   readonly housekeeping: Pick<Timers, "every">;

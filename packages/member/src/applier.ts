@@ -66,6 +66,8 @@ export type ApplierOptions = {
 export class Applier<W> {
   /** Requests that had a waiter and failed when they were applied. */
   failures = 0;
+  /** Counts the applied entries for which a caller was waiting here. */
+  answered = 0;
   /** The state may be partial, so nothing more is applied or committed. */
   isFrozen = false;
   readonly #proposals: Proposals<W>;
@@ -219,6 +221,7 @@ export class Applier<W> {
     const waiter = requestId === 0n ? undefined : this.#proposals.take(requestId);
     if (waiter !== undefined) {
       assert(outcome.kind !== "skipped", "raft hands out each entry once");
+      this.answered++;
       if (outcome.kind === "failed") this.failures++;
       waiters.push(waiter);
       settled.push(outcome);

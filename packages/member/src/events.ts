@@ -36,6 +36,8 @@ export type MemberEvent<W> =
   /** A change of membership; its id is a fresh request id. */
   | { readonly kind: "changeMembership"; readonly change: ConfChange; readonly waiter: W }
   | { readonly kind: "moveLeader"; readonly target: bigint; readonly waiter: W }
+  /** A leader that cannot commit gives up its leadership, and lets the others campaign first. */
+  | { readonly kind: "stepDown" }
   /** A message from a peer. A snapshot's backend has been received and is durable before its message comes. */
   | { readonly kind: "receive"; readonly message: Message }
   /** An append is durable. They come back in the order in which they were handed out. */

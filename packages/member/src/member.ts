@@ -15,7 +15,7 @@
 import type { HostBackend } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
 import type { ConfState, Entry, Snapshot } from "@quorate/proto";
-import { type EntryId, NONE, type Status } from "@quorate/raft";
+import { type EntryId, NONE, type RawNode, type Status } from "@quorate/raft";
 import { type Append, type Effects, type MemberEvent, newEffects } from "./events.ts";
 import type { MemberOptions, MemberPorts, MemberStart } from "./member-options.ts";
 import { newParts, type Parts } from "./parts.ts";
@@ -71,6 +71,11 @@ export class Member<W> {
     return this.#parts.proposals.size;
   }
 
+  /** Counts the proposals of this member's callers that have come back through the log. */
+  get appliedProposals(): number {
+    return this.#parts.applier.answered;
+  }
+
   /** How long the log has had appends without finishing one, in whole ticks. */
   get logWaitMs(): number {
     return this.#parts.raft.logWaitTicks * this.#parts.options.tickMs;
@@ -104,6 +109,11 @@ export class Member<W> {
   /** Everything raft knows, with the progress of the peers; costs copies. */
   status(): Status {
     return this.#parts.raft.status();
+  }
+
+  /** Visits raft's progress of each member, without copies. It means something only on the leader. */
+  withProgress(visit: Parameters<RawNode["withProgress"]>[0]): void {
+    this.#parts.raft.withProgress(visit);
   }
 
   /** How far a peer's log is known to match, on the leader. */
@@ -223,6 +233,8 @@ export class Member<W> {
         return this.#tick(nowMs);
       case "moveLeader":
         return this.#moveLeader(event.target, event.waiter, nowMs);
+      case "stepDown":
+        return raft.stepDown();
       case "snapshotSaved":
         return maintenance.snapshotSaved(event.metadata, nowMs);
       case "installed":

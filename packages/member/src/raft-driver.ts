@@ -32,6 +32,7 @@ import {
 import { AppendPacer, PACE_MS } from "./append-pacer.ts";
 import type { CommittedBatch } from "./applier.ts";
 import { DeferredCommits } from "./deferred-commits.ts";
+import { ElectionClock } from "./election-clock.ts";
 import type { Append, DiskSpace, Effects, LogRange, MemberEvent } from "./events.ts";
 import { HeldProposals } from "./held-proposals.ts";
 import { type LeaderView, mayAppendWait, mayMessageWait, mayReplicaWait } from "./lazy-events.ts";
@@ -59,15 +60,9 @@ export type RaftUpdate = {
   readonly committed: CommittedBatch | undefined;
 };
 
-/** A member that is low on space waits this many times longer to campaign, since others lead better. */
-const LOW_DISK_PATIENCE = 3;
-
 export class RaftDriver {
   disk: DiskSpace = "enough";
-  #patientTicks = 0;
-  /** Raft's ticks since a leader was last heard, and the number by which every voter has campaigned. */
-  #silentTicks = 0;
-  readonly #maxSilentTicks: number;
+  readonly #clock: ElectionClock;
   readonly #id: bigint;
   readonly #logger: Logger;
   readonly #log: PackedLog;
@@ -102,11 +97,11 @@ export class RaftDriver {
     this.#retention = new LogRetention({ ...limits, backendBytes }, this.#log);
     this.#maxLagBytes = limits.maxLagBytes;
     this.#residentBytes = options.residentLogBytes;
-    this.#maxSilentTicks = 2 * options.electionTicks;
     this.#applyingIndex = start.machine.appliedIndex;
     this.#held = new HeldProposals(MAX_HELD_ELECTIONS * options.electionTicks);
     this.#backlog = new LogBacklog(options.electionTicks);
     this.#node = new RawNode(raftConfig(options, this.#log, start.machine.appliedIndex));
+    this.#clock = new ElectionClock(this.#node, options.electionTicks);
     if (start.bootstrap !== undefined) this.#node.bootstrap(start.bootstrap);
     const { term, commit } = this.#node.basicStatus().hardState;
     this.#term = term;
@@ -158,6 +153,10 @@ export class RaftDriver {
     return this.#node.status();
   }
 
+  withProgress(visit: Parameters<RawNode["withProgress"]>[0]): void {
+    this.#node.withProgress(visit);
+  }
+
   /** How far a peer's log is known to match, on the leader. */
   matchOf(id: bigint): number | undefined {
     let match: number | undefined;
@@ -172,13 +171,11 @@ export class RaftDriver {
     this.#log.reads.tick();
     this.#backlog.tick();
     this.#feed.tick();
-    if (this.disk === "away") return;
-    // Low on space it would be a poor leader, so others campaign first.
-    const isPatient = this.disk !== "enough" && this.#node.basicStatus().raftState === StateType.Follower;
-    if (isPatient && ++this.#patientTicks % LOW_DISK_PATIENCE !== 0) return;
-    this.#node.tick();
-    // A learner or a joining member never campaigns, so it would report its leader forever after it is cut off.
-    if (++this.#silentTicks === this.#maxSilentTicks) this.#node.forgetLeader();
+    this.#clock.tick(this.disk);
+  }
+
+  stepDown(): void {
+    this.#clock.stepDown();
   }
 
   /** Whether proposals can be sent: there is a leader, and it is not transferring its leadership. */
@@ -270,7 +267,7 @@ export class RaftDriver {
   receive(message: Message): void {
     // A full disk can store neither a vote nor an entry. This member appears down, and catches up when it is back.
     if (this.disk === "away" || (this.disk !== "enough" && message.type === MessageType.MsgTimeoutNow)) return;
-    if (isFromLeader(message) && message.term >= this.#term) this.#silentTicks = 0;
+    if (isFromLeader(message) && message.term >= this.#term) this.#clock.heardLeader();
     this.#feed.received(message);
     if (message.type === MessageType.MsgProp) {
       this.#commits.proposedBy(message.from);

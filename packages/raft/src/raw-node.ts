@@ -211,6 +211,14 @@ export class RawNode {
     step(this.#raft, newMessage({ type: MessageType.MsgTransferLeader, from: transferee }));
   }
 
+  /**
+   * Makes a leader a follower in the same term, as if it had lost its quorum. Unlike a transfer, this needs no peer with
+   * a complete log. It does nothing on other members.
+   */
+  stepDown(): void {
+    if (isLeader(this.#raft)) becomeFollower(this.#raft, this.#raft.term, NONE);
+  }
+
   /** Makes a follower forget its leader, so that it can vote for another member at once. */
   forgetLeader(): void {
     step(this.#raft, newMessage({ type: MessageType.MsgForgetLeader }));

@@ -15,6 +15,7 @@ export {
   createMessageEncoder,
   isLinkHeartbeat,
   MAX_MESSAGE_BYTES,
+  partialBytesOf,
   type StreamDecoder,
   type StreamEncoder,
 } from "./message-codec.ts";

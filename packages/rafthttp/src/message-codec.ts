@@ -20,6 +20,8 @@ import type { OutputBuffer } from "./output-buffer.ts";
 /** The largest message accepted from a stream. etcd's readBytesLimit. */
 export const MAX_MESSAGE_BYTES: number = 512 * 1024 * 1024;
 
+const MIN_PART_BYTES = 64;
+
 /** Encodes messages for one connection. `encode(undefined)` is the link heartbeat. */
 export type StreamEncoder = { readonly encode: (out: OutputBuffer, m: Message | undefined) => void };
 
@@ -28,6 +30,11 @@ export type StreamDecoder = { readonly push: (chunk: Uint8Array) => Message[] };
 
 /** Two bytes, as etcd 3.7 sends it; every release reads it. */
 const LINK_HEARTBEAT: Message = newMessage({ type: MessageType.MsgHeartbeat, explicitZeros: 0 });
+
+/** The bytes of a chunk that are part of an unfinished message. A short chunk may hold only link heartbeats. */
+export function partialBytesOf(chunk: Uint8Array, completed: readonly Message[]): number {
+  return completed.length === 0 && chunk.length >= MIN_PART_BYTES ? chunk.length : 0;
+}
 
 /** True for the message that only keeps a connection alive. */
 export function isLinkHeartbeat(m: Message): boolean {

@@ -124,6 +124,7 @@ async function handlePipeline(deps: HandlerDeps, request: IncomingMessage, respo
   if (Number(request.headers["content-length"] ?? 0) > maxMessageBytes) return refuseSize();
   const queue = new ByteQueue();
   for await (const chunk of chunksOf(request)) {
+    if (queue.length > 0) countPart(deps, request, chunk);
     queue.push(chunk);
     if (queue.length > maxMessageBytes) return refuseSize();
   }
@@ -136,6 +137,11 @@ async function handlePipeline(deps: HandlerDeps, request: IncomingMessage, respo
   if (!process(deps, m, response)) return;
   response.writeHead(204);
   response.end();
+}
+
+function countPart({ findPeer }: HandlerDeps, request: IncomingMessage, part: Uint8Array): void {
+  const sender = findPeer(idFromHex(one(request.headers, Header.ServerFrom) ?? "") ?? 0n);
+  if (sender !== undefined) sender.stats.partialBytes += part.length;
 }
 
 /** A body in chunks. Unlike the stream, it may be abandoned without closing the connection and losing the response. */
@@ -190,6 +196,7 @@ async function handleSnapshot(deps: HandlerDeps, request: IncomingMessage, respo
         // Raft would refuse it too, but only after the whole backend has been stored.
         if (body.message?.to !== deps.identity.id) throw new RafthttpError("Refused", "it is for another member");
         sink ??= await deps.snapshots.openSink(body.message?.snapshot?.metadata.index ?? 0);
+        countPart(deps, request, bytes);
         await sink.write(bytes);
       }
     }

@@ -15,7 +15,7 @@ import {
   one,
   requestHeaders,
 } from "./headers.ts";
-import type { StreamDecoder } from "./message-codec.ts";
+import { partialBytesOf, type StreamDecoder } from "./message-codec.ts";
 import { collectText, type Dialer } from "./node-request.ts";
 import type { Limits, PeerStats } from "./options.ts";
 import type { UrlPicker } from "./peer-state.ts";
@@ -133,13 +133,16 @@ export class StreamReader {
       return;
     }
     this.#connection = response;
+    stats.dialError = "";
     response.socket.setNoDelay(true);
     response.socket.setTimeout(limits.readTimeoutMs);
     const decoder = createDecoder();
     readBody(response, (chunk) => {
       stats.receivedBytes += chunk.length;
       try {
-        deliver(decoder.push(chunk));
+        const messages = decoder.push(chunk);
+        stats.partialBytes += partialBytesOf(chunk, messages);
+        deliver(messages);
       } catch (error) {
         end(error);
       }
@@ -149,6 +152,7 @@ export class StreamReader {
 
   /** Dials again, no sooner than `redialMs` after the last time. */
   #ended(url: string, error: unknown): void {
+    if (this.#connection === undefined) this.#deps.stats.dialError = messageOf(error);
     this.#connection = undefined;
     this.#drop = undefined;
     if (this.#stop.signal.aborted) return;

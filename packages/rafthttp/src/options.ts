@@ -111,6 +111,10 @@ export type PeerStats = {
   sentBytes: number;
   receivedMessages: number;
   receivedBytes: number;
+  /** Received bytes of snapshots, and of messages that were not yet complete. They show progress on a thin link. */
+  partialBytes: number;
+  /** Why the last dial of a stream has failed. It is empty if that dial succeeded. */
+  dialError: string;
   dropped: number;
   /** Dials, streams and posts that failed, together; and those of either direction. */
   failures: number;
@@ -128,6 +132,8 @@ export function newPeerStats(): PeerStats {
     sentBytes: 0,
     receivedMessages: 0,
     receivedBytes: 0,
+    partialBytes: 0,
+    dialError: "",
     dropped: 0,
     failures: 0,
     sendFailures: 0,

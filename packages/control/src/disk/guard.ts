@@ -4,6 +4,7 @@
  */
 import type { Cancel, Timers } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
+import type { DiskSpace } from "@quorate/member";
 import { gather } from "../gather.ts";
 import { DiskMonitor, type DiskMonitorDeps } from "./monitor.ts";
 import { type DiskActions, DiskPolicy } from "./policy.ts";
@@ -51,6 +52,10 @@ export class DiskGuard {
 
   stop(): void {
     this.#cancel?.();
+  }
+
+  get space(): DiskSpace {
+    return this.#policy.state;
   }
 
   /** Whether requests that add data must be refused. */

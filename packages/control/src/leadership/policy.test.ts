@@ -128,6 +128,7 @@ class Scene {
           else if (!of(target).refusesTransfer) this.#move(Number(target));
           done(this.lead === id ? "TimeoutLeaderTransfer" : undefined);
         },
+        progress: { stall: undefined, isStarved: false },
         canLead: () => of(id).canLead,
         isDefragmenting: () => of(id).isDefragmenting,
         logger: silentLogger,

@@ -15,6 +15,7 @@
  *     pausing       ready         The pause is over.
  *     any           following     The term ends. While transferring or pausing, that counts as a finished transfer.
  *
+ * In any phase, a leader that cannot commit may step down (step-down.ts), because no follower is fit for a transfer.
  * The phase follows from `#tenure` and `#attempt`. docs/adr/0010 gives the reasons.
  */
 import { assert, idToHex } from "@quorate/base";
@@ -24,6 +25,7 @@ import { PeerReports } from "./peer-reports.ts";
 import type { LeaderPolicyDeps } from "./ports.ts";
 import type { LeadershipReport } from "./report.ts";
 import { type Finding, findSlowness, isAboveFloor, isNoWorse, type Slowness } from "./slowness.ts";
+import { shouldStepDown } from "./step-down.ts";
 import { type LeaderView, targetsForPriority, targetsForSlowness } from "./target.ts";
 import { TransferHistory, type TransferReason } from "./transfer-history.ts";
 
@@ -32,7 +34,7 @@ const MAX_RETRY_DOUBLINGS = 6;
 
 /** The last transfer that this member started in its term. A slow member may see it succeed after it has timed out. */
 type Attempt = {
-  readonly reason: TransferReason;
+  readonly reason: Exclude<TransferReason, "stall">;
   readonly target: bigint;
   readonly term: number;
   /** 1 for the first of its term. */
@@ -47,7 +49,7 @@ export class LeaderPolicy {
   /** Takes the durations of the disk's operations. */
   readonly meter: DelayMeter;
   /** How often this member has given up its leadership. */
-  readonly counts: Record<TransferReason, number> = { slow: 0, priority: 0 };
+  readonly counts: Record<TransferReason, number> = { slow: 0, priority: 0, stall: 0 };
   readonly #options: LeaderPolicyOptions;
   readonly #deps: LeaderPolicyDeps;
   readonly #peers: PeerReports;
@@ -60,6 +62,8 @@ export class LeaderPolicy {
   #attempt: Attempt | undefined;
   /** The commit index at the end of the last slot, and of the one before, which a target must have reached. */
   #committed = { lastSlot: 0, slotBefore: 0 };
+  /** When this member last stepped down because it could not commit. */
+  #steppedDownMs = Number.NEGATIVE_INFINITY;
   /** The member is shutting down, so it neither measures nor decides. */
   #isStopped = false;
 
@@ -88,6 +92,11 @@ export class LeaderPolicy {
     return finding && { cause: finding.cause, ownMs: finding.ownMs, peersMs: finding.peersMs };
   }
 
+  /** Whether this member has stepped down lately. The cluster works again then, but the fault may still be there. */
+  get hasSteppedDown(): boolean {
+    return this.#deps.member.now() - this.#steppedDownMs < this.#options.longBackoffMs;
+  }
+
   /** The field `leadership` of this member's status. */
   report(): LeadershipReport {
     const { member, canLead, isDefragmenting } = this.#deps;
@@ -99,6 +108,7 @@ export class LeaderPolicy {
       reaches: this.#stableVoters().map(idToHex),
       delaysMs: this.meter.recent,
       transfers: this.#history.report(member.now()),
+      isStarved: this.#deps.progress.isStarved,
     };
   }
 
@@ -139,7 +149,7 @@ export class LeaderPolicy {
     if (!isLeader) this.#tenure = undefined;
     else if (this.#tenure?.term !== term) this.#tenure = { term, sinceMs: nowMs, wasSlow: this.#finding !== undefined };
     this.#peers.updateVoters();
-    if (this.#isAboveFloor || this.#seeksPreferred()) this.#peers.requestAll();
+    if (this.#isAboveFloor || this.#seeksPreferred() || this.#mayStepDown()) this.#peers.requestAll();
     else if (isLeader) this.#peers.requestUnknown();
     this.#decide();
   }
@@ -161,8 +171,31 @@ export class LeaderPolicy {
     return this.#stableVoters().some((id) => (this.#peers.lastOf(id)?.priority ?? 0) > this.priority);
   }
 
+  #mayStepDown(): boolean {
+    const { member, progress } = this.#deps;
+    const isStalled = progress.stall === "commit" && member.raft.isLeader;
+    return isStalled && this.#options.transfers && this.#history.allowsSlow(member.now(), false);
+  }
+
+  #considerSteppingDown(): void {
+    const { member, progress, stepDown, logger } = this.#deps;
+    const reports = this.#peers.fresh();
+    if (reports === undefined) return;
+    const { voters } = member.raft.confState;
+    const responding = voters
+      .filter((id) => progress.peers.responds(id))
+      .map((id) => ({ id, isStuck: progress.peers.replicationOf(id) === "stuck", report: reports.get(id) }));
+    if (!shouldStepDown(voters.length, responding)) return;
+    this.#steppedDownMs = member.now();
+    this.#history.record("slow", member.now());
+    this.counts.stall++;
+    logger.warn("stepping down, because heartbeats reach the followers but entries do not; check the network's MTU");
+    stepDown();
+  }
+
   #decide(): void {
     if (this.#isStopped) return;
+    if (this.#mayStepDown()) this.#considerSteppingDown();
     if (!this.#isAboveFloor) this.#setFinding(undefined);
     if (!this.#isAboveFloor && !this.#seeksPreferred()) return;
     const reports = this.#peers.fresh();
@@ -193,7 +226,7 @@ export class LeaderPolicy {
     }
   }
 
-  #transfer(reason: TransferReason, targets: readonly bigint[]): void {
+  #transfer(reason: Attempt["reason"], targets: readonly bigint[]): void {
     const { member, moveLeader, logger } = this.#deps;
     const failed = this.#attempt;
     const target = targets.find((id) => id !== failed?.target) ?? targets[0];

@@ -1,5 +1,6 @@
 /** What the leader policy needs from the process around it. The server and the simulator each provide it. */
 import type { ClusterPort, Log } from "../ports.ts";
+import type { ProgressMonitor } from "../progress/monitor.ts";
 import type { PendingWork } from "./delay-meter.ts";
 
 /** The part of a served member that the policy reads. */
@@ -21,6 +22,9 @@ export type LeaderPolicyDeps = {
   readonly requestStatus: ClusterPort["requestStatus"];
   /** Starts raft's transfer. Calls back with an error code, or with undefined once the target is the leader. */
   readonly moveLeader: (target: bigint, done: (failure: string | undefined) => void) => void;
+  /** Gives up the leadership without a successor. */
+  readonly stepDown: () => void;
+  readonly progress: Pick<ProgressMonitor, "stall" | "isStarved" | "peers">;
   /** Whether the member has disk space and is not being repaired. */
   readonly canLead: () => boolean;
   readonly isDefragmenting: () => boolean;

@@ -14,6 +14,8 @@ export type LeadershipReport = {
   readonly reaches: readonly string[];
   readonly delaysMs: Delays;
   readonly transfers: RecentTransfers;
+  /** For a while it has been ready to store entries, and no part of any has arrived. Releases before 0.4.0 lack it. */
+  readonly isStarved?: boolean;
 };
 
 /** Returns "unsupported" for etcd and older releases, and undefined if the response says nothing. */

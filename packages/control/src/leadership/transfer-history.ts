@@ -8,9 +8,10 @@
  */
 import type { LeaderTuning } from "./options.ts";
 
-export const TRANSFER_REASONS = ["slow", "priority"] as const;
+export const TRANSFER_REASONS = ["slow", "priority", "stall"] as const;
 export type TransferReason = (typeof TRANSFER_REASONS)[number];
 
+/** A leader that steps down in a stall counts as slow, so both share one back-off, also with earlier releases. */
 export const TRANSFER_KINDS = ["slow", "priority", "manual"] as const;
 export type TransferKind = (typeof TRANSFER_KINDS)[number];
 

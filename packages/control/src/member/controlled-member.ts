@@ -28,6 +28,7 @@ import { NoSpaceDisarmer } from "../nospace/disarmer.ts";
 import { SPACE_PATH } from "../nospace/space-report.ts";
 import { type AddressedRequest, requestPeer } from "../peer-request.ts";
 import type { BackendSize, ClusterPort, PeerResponse } from "../ports.ts";
+import { ProgressMonitor } from "../progress/monitor.ts";
 import { RepairMonitor } from "../repair/monitor.ts";
 import { ServingPolicy } from "../serving/policy.ts";
 import type { ControlOptions, ControlPorts, OptionalPolicy } from "./ports.ts";
@@ -56,6 +57,8 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   readonly history: HistoryKeeper | undefined;
   /** Guards the memory, defragments, and advises on retention. */
   readonly controller: Controller;
+  /** Notices when work does not get done. */
+  readonly progress: ProgressMonitor;
   /** Moves the leadership to a better member. */
   readonly leadership: LeaderPolicy;
   /** Refuses clients while the member lags. */
@@ -88,6 +91,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     this.historyKeeper = new HistoryKeeper(options.history, { ...ports.history, ...common });
     this.history = this.#runs("history") ? this.historyKeeper : undefined;
     this.controller = this.#newController();
+    this.progress = this.#newProgressMonitor();
     this.leadership = this.#newLeaderPolicy();
     this.serving = this.#newServingPolicy();
     const requestSpace = (id: bigint, done: Respond): void => this.#askPeer(id, { path: SPACE_PATH }, done);
@@ -134,6 +138,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
 
   protected tick(): void {
     this.host.push({ kind: "tick" });
+    this.progress.tick();
     if (this.#runs("leadership")) this.leadership.tick();
     this.serving.tick();
     this.housekeeping.tick();
@@ -301,12 +306,25 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     });
   }
 
+  #newProgressMonitor(): ProgressMonitor {
+    return new ProgressMonitor(this.#options, {
+      member: this,
+      leaderPosition: this.host.leaderPosition,
+      linkTo: this.#ports.linkTo,
+      disk: () => this.diskGuard.space,
+      isOpen: () => this.serving.isOpen,
+      logger: this.#ports.logger,
+    });
+  }
+
   #newLeaderPolicy(): LeaderPolicy {
     const options = { ...DEFAULT_LEADER_TUNING, ...this.#options.leadership, tickMs: this.#options.tickMs };
     return new LeaderPolicy(options, {
       member: this,
       requestStatus: this.requestStatus,
       moveLeader: (target, done) => this.#transfer(target, done, this.#ports.onPolicyTransfer),
+      stepDown: () => void this.host.push({ kind: "stepDown" }),
+      progress: this.progress,
       canLead: () => this.hasDiskSpace && this.serving.isOpen && !this.repairMonitor.hasBegun,
       isDefragmenting: this.#ports.backend.isDefragmenting,
       logger: this.#ports.logger,

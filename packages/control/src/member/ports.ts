@@ -6,6 +6,7 @@ import type { CorruptionCheckerOptions } from "../corruption/checker.ts";
 import type { DiskGuardDeps } from "../disk/guard.ts";
 import type { HistoryKeeperDeps } from "../history/keeper.ts";
 import type { BackendPort, Log, MemoryPort, PeerGet } from "../ports.ts";
+import type { ProgressDeps } from "../progress/ports.ts";
 import type { RepairMonitorDeps } from "../repair/monitor.ts";
 import type { RepairMode } from "../repair/record.ts";
 import type { ServingOptions } from "../serving/policy.ts";
@@ -34,6 +35,7 @@ export type ControlPorts = Pick<EtcdServer, "timers" | "signedTokens"> & {
   readonly logger: Log;
   readonly random: Random;
   readonly get: PeerGet;
+  readonly linkTo: ProgressDeps["linkTo"];
   /** Calls back when the first peer is connected. */
   readonly whenConnected: (done: () => void) => void;
   /** When a peer last forwarded a proposal to this member. */

@@ -1,5 +1,6 @@
 /** Routes the client port and the metrics port to their handlers, after the checks of `access.ts`. */
 import { fail, idToHex, messageOf } from "@quorate/base";
+import { STATE_PATH } from "@quorate/control";
 import { redactCommandLine } from "@quorate/flags";
 import {
   type AccessCheck,
@@ -19,6 +20,7 @@ import {
   type StreamedPaths,
   textLine,
 } from "@quorate/http";
+import { encodeReportedMember } from "@quorate/proto";
 import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
 import type { HandledServer, RaftStatus } from "./handled-server.ts";
 import { type HealthDeps, healthHandlers } from "./health-handlers.ts";
@@ -44,6 +46,7 @@ export function clientEndpoints(deps: HealthDeps): ReadonlyMap<string, Handler> 
     ...healthHandlers(deps),
     ["/metrics", metricsHandler(deps)],
     ["/version", versionHandler(deps.server)],
+    [STATE_PATH, stateHandler(deps.server)],
     ["/debug/vars", debugVarsHandler(deps.server)],
   ]);
 }
@@ -163,6 +166,15 @@ export function versionHandler(
     if (storage !== undefined) fields.push(`"storage":${jsonString(storage)}`);
     if (server.shortDisk?.() !== undefined) fields.push('"disk":"low"');
     respond(json(200, `{${fields.join(",")}}`));
+  });
+}
+
+/** Like the metrics, it needs no login, because a login fails when nothing commits. */
+function stateHandler(server: HandledServer): Handler {
+  return getOnly((_request, respond) => {
+    const state = server.ownState?.();
+    if (state === undefined) return respond(notFound());
+    respond({ status: 200, headers: [["Content-Type", "application/protobuf"]], body: encodeReportedMember(state) });
   });
 }
 

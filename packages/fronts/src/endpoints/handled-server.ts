@@ -13,7 +13,7 @@ import type {
 import type { Handler } from "@quorate/http";
 import { type ClusterMember, MACHINE_ERROR_TEXTS } from "@quorate/machine";
 import { type FailureCode, MEMBER_ERROR_TEXTS } from "@quorate/member";
-import type { LeaseBatchRequest } from "@quorate/proto";
+import type { LeaseBatchRequest, ReportedMember } from "@quorate/proto";
 
 export type Alarm = { readonly memberId: bigint; readonly alarm: string };
 
@@ -122,6 +122,8 @@ export interface HandledServer {
   leaseTimeToLive(id: bigint, wantsKeys: boolean, done: (result: TimeToLiveResult) => void): void;
   /** A peer's progress, as this member has seen it since it started. */
   progressReportOn(id: bigint): PeerProgressReport;
+  /** The short report that `status` reads. */
+  ownState?(): ReportedMember;
   /** Serves what peers request for their dashboards. */
   readonly inspect?: Handler;
   downgradeEnabled(done: (result: DowngradeResult) => void): void;

@@ -654,6 +654,8 @@ export type MemberReport = {
   isCatchingUp: boolean;
   /** The audit log is "off", "ok", "blocked", or "refusing" changes. It is empty if the release does not report it. */
   auditLog: string;
+  /** Releases before 0.4.0 lack it. */
+  health?: HealthReport | undefined;
 };
 
 /** A MemberReport with defaults for what `init` leaves out. */
@@ -673,6 +675,7 @@ export function newMemberReport(init: Partial<MemberReport> = {}): MemberReport 
     quorateVersion: init.quorateVersion ?? "",
     isCatchingUp: init.isCatchingUp ?? false,
     auditLog: init.auditLog ?? "",
+    health: init.health,
   };
 }
 
@@ -714,6 +717,10 @@ export function sizeMemberReport(x: MemberReport): number {
   if (x.quorateVersion !== "") size += 1 + sizeString(x.quorateVersion);
   if (x.isCatchingUp) size += 2;
   if (x.auditLog !== "") size += 1 + sizeString(x.auditLog);
+  if (x.health !== undefined) {
+    const length = sizeHealthReport(x.health);
+    size += 1 + sizeNumber(length) + length;
+  }
   return size;
 }
 
@@ -782,6 +789,11 @@ export function writeMemberReport(w: Writer, x: MemberReport): void {
     w.number(114);
     w.string(x.auditLog);
   }
+  if (x.health !== undefined) {
+    w.number(122);
+    w.number(sizeHealthReport(x.health));
+    writeHealthReport(w, x.health);
+  }
 }
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
@@ -800,6 +812,7 @@ export function readMemberReport(r: Reader): MemberReport {
   let quorateVersion = "";
   let isCatchingUp = false;
   let auditLog = "";
+  let health: HealthReport | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -865,8 +878,14 @@ export function readMemberReport(r: Reader): MemberReport {
       case 114:
         auditLog = r.string();
         break;
+      case 122: {
+        const outer = r.enter();
+        health = readHealthReport(r);
+        r.leave(outer);
+        break;
+      }
       default:
-        r.skip(tag, 14);
+        r.skip(tag, 15);
     }
   }
   return {
@@ -884,6 +903,7 @@ export function readMemberReport(r: Reader): MemberReport {
     quorateVersion,
     isCatchingUp,
     auditLog,
+    health,
   };
 }
 
@@ -897,6 +917,240 @@ export function encodeMemberReport(x: MemberReport): Uint8Array {
 /** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
 export function decodeMemberReport(bytes: Uint8Array): MemberReport {
   return readMemberReport(new Reader(bytes));
+}
+
+/** Whether a member's work gets done. All texts are fixed words, and a later release may have more of them. */
+export type HealthReport = {
+  /** What has made no progress for a while: "disk", "commit", "append", "apply", "read" or "write". Empty if nothing. */
+  stall: string;
+  stallMs: number;
+  /** Its free space: "enough", "low", "full", or "away" if it has left its clients and peers for lack of space. */
+  disk: string;
+  /** Parts of a large message have arrived from the leader lately. */
+  isReceiving: boolean;
+  /** It has just started, so what its peers say of it may be about its last process. */
+  hasJustStarted: boolean;
+  /** It has given up its leadership in the last ten minutes, because it could not commit. */
+  hasSteppedDown: boolean;
+  peers: PeerHealth[];
+};
+
+/** A HealthReport with defaults for what `init` leaves out. */
+export function newHealthReport(init: Partial<HealthReport> = {}): HealthReport {
+  return {
+    stall: init.stall ?? "",
+    stallMs: init.stallMs ?? 0,
+    disk: init.disk ?? "",
+    isReceiving: init.isReceiving ?? false,
+    hasJustStarted: init.hasJustStarted ?? false,
+    hasSteppedDown: init.hasSteppedDown ?? false,
+    peers: init.peers ?? [],
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeHealthReport(x: HealthReport): number {
+  let size = 0;
+  if (x.stall !== "") size += 1 + sizeString(x.stall);
+  if (x.stallMs !== 0) size += 1 + sizeInt(x.stallMs);
+  if (x.disk !== "") size += 1 + sizeString(x.disk);
+  if (x.isReceiving) size += 2;
+  if (x.hasJustStarted) size += 2;
+  if (x.hasSteppedDown) size += 2;
+  for (let i = 0; i < x.peers.length; i++) {
+    const length = sizePeerHealth(x.peers[i]!);
+    size += 1 + sizeNumber(length) + length;
+  }
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeHealthReport` bytes. */
+export function writeHealthReport(w: Writer, x: HealthReport): void {
+  if (x.stall !== "") {
+    w.number(10);
+    w.string(x.stall);
+  }
+  if (x.stallMs !== 0) {
+    w.number(16);
+    w.int(x.stallMs);
+  }
+  if (x.disk !== "") {
+    w.number(26);
+    w.string(x.disk);
+  }
+  if (x.isReceiving) {
+    w.number(32);
+    w.bool(x.isReceiving);
+  }
+  if (x.hasJustStarted) {
+    w.number(40);
+    w.bool(x.hasJustStarted);
+  }
+  if (x.hasSteppedDown) {
+    w.number(48);
+    w.bool(x.hasSteppedDown);
+  }
+  for (let i = 0; i < x.peers.length; i++) {
+    w.number(58);
+    w.number(sizePeerHealth(x.peers[i]!));
+    writePeerHealth(w, x.peers[i]!);
+  }
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readHealthReport(r: Reader): HealthReport {
+  let stall = "";
+  let stallMs = 0;
+  let disk = "";
+  let isReceiving = false;
+  let hasJustStarted = false;
+  let hasSteppedDown = false;
+  const peers: PeerHealth[] = [];
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10:
+        stall = r.string();
+        break;
+      case 16:
+        stallMs = r.int();
+        break;
+      case 26:
+        disk = r.string();
+        break;
+      case 32:
+        isReceiving = r.bool();
+        break;
+      case 40:
+        hasJustStarted = r.bool();
+        break;
+      case 48:
+        hasSteppedDown = r.bool();
+        break;
+      case 58: {
+        const outer = r.enter();
+        peers.push(readPeerHealth(r));
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, 7);
+    }
+  }
+  return {
+    stall,
+    stallMs,
+    disk,
+    isReceiving,
+    hasJustStarted,
+    hasSteppedDown,
+    peers,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeHealthReport(x: HealthReport): Uint8Array {
+  const bytes = new Uint8Array(sizeHealthReport(x));
+  writeHealthReport(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeHealthReport(bytes: Uint8Array): HealthReport {
+  return readHealthReport(new Reader(bytes));
+}
+
+/** What one member knows of another. */
+export type PeerHealth = {
+  ID: bigint;
+  isConnected: boolean;
+  /** Why it has been unable to dial that peer for a while: "refused", "timeout", "name", "their_certificate", "own_certificate", "tls", "rejected" or "other". Empty if it can. */
+  dialFailure: string;
+  /** Only on the leader. For a while the peer has been "silent", or "stuck" if it responds but accepts no entries. It is "snapshot" while the peer needs one. Empty otherwise. */
+  replication: string;
+};
+
+/** A PeerHealth with defaults for what `init` leaves out. */
+export function newPeerHealth(init: Partial<PeerHealth> = {}): PeerHealth {
+  return {
+    ID: init.ID ?? 0n,
+    isConnected: init.isConnected ?? false,
+    dialFailure: init.dialFailure ?? "",
+    replication: init.replication ?? "",
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizePeerHealth(x: PeerHealth): number {
+  let size = 0;
+  if (x.ID !== 0n) size += 1 + sizeId(x.ID);
+  if (x.isConnected) size += 2;
+  if (x.dialFailure !== "") size += 1 + sizeString(x.dialFailure);
+  if (x.replication !== "") size += 1 + sizeString(x.replication);
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizePeerHealth` bytes. */
+export function writePeerHealth(w: Writer, x: PeerHealth): void {
+  if (x.ID !== 0n) {
+    w.number(8);
+    w.id(x.ID);
+  }
+  if (x.isConnected) {
+    w.number(16);
+    w.bool(x.isConnected);
+  }
+  if (x.dialFailure !== "") {
+    w.number(26);
+    w.string(x.dialFailure);
+  }
+  if (x.replication !== "") {
+    w.number(34);
+    w.string(x.replication);
+  }
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readPeerHealth(r: Reader): PeerHealth {
+  let ID = 0n;
+  let isConnected = false;
+  let dialFailure = "";
+  let replication = "";
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        ID = r.id();
+        break;
+      case 16:
+        isConnected = r.bool();
+        break;
+      case 26:
+        dialFailure = r.string();
+        break;
+      case 34:
+        replication = r.string();
+        break;
+      default:
+        r.skip(tag, 4);
+    }
+  }
+  return {
+    ID,
+    isConnected,
+    dialFailure,
+    replication,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodePeerHealth(x: PeerHealth): Uint8Array {
+  const bytes = new Uint8Array(sizePeerHealth(x));
+  writePeerHealth(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodePeerHealth(bytes: Uint8Array): PeerHealth {
+  return readPeerHealth(new Reader(bytes));
 }
 
 export type SlownessReport = {

@@ -189,7 +189,7 @@ export const QUORATE = [
     "auto-leader-transfer",
     "bool",
     "true",
-    "Give up leadership when much slower than the peers, or to a preferred member.",
+    "Give up leadership when slow or unable to commit, or to a preferred member.",
   ],
   ["auto-disarm-nospace", "bool", "true", "Disarm the NOSPACE alarm once every voter is well below its quota."],
   ["auto-repair", "bool", "true", "Replace a damaged or diverged backend with the state of a healthy member."],

@@ -39,6 +39,7 @@ export function controlPortsOf(options: Options, opened: OpenedMember, deps: Dep
     ...{ ...deps, signedTokens, memory, timers: nodeTimers, get: peerClient.get },
     random: { below: (bound) => randomInt(bound) },
     whenConnected: (done) => void Promise.race(knownMembers.map(({ id }) => links.transport.whenActive(id))).then(done),
+    linkTo: (id) => links.transport.stats(id),
     lastForwardedMs: () => links.lastForwardedMs,
     backend: backendPortOf(parts, deps),
     disk: {

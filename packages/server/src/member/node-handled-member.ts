@@ -74,6 +74,7 @@ export function handledMember(
     serializableRead: (done) => done(undefined),
     linearizableRead: (done) => server.confirmRead(done),
     metricsText: () => {
+      server.progress.checkReads();
       copyCounts(server, metrics);
       metrics.mvcc.eventsTotal = services.pump.eventsSent;
       return renderMetrics(metrics, sources, reader.read());
@@ -134,6 +135,7 @@ function metricsSourcesOf(
     appliedIndex: () => member.appliedIndex,
     committedIndex: () => member.commitIndex,
     lastEntry: () => member.lastStoredEntryId,
+    stall: () => server.progress.stall,
     pendingProposals: () => member.pendingProposals,
     alarms: () => alarmsOf(server),
     authRevision: () => server.machine.parts.auth.revision,

@@ -84,7 +84,8 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
   const strictAudit = audit?.isStrict
     ? { isRefusing: () => audit.state === "refusing", peerAcceptsWrites: inspector.peerAcceptsWrites.bind(inspector) }
     : undefined;
-  const health = { server: { ...handled, inspect: inspector.peerHandler, strictAudit }, metrics, logger };
+  const inspected = { inspect: inspector.peerHandler, ownState: inspector.ownState.bind(inspector) };
+  const health = { server: { ...handled, ...inspected, strictAudit }, metrics, logger };
   return { services, inspector, health, traces, stopPolicy: policy?.stop };
 }
 

@@ -31,7 +31,10 @@ export type ControlDeps = PeerClient &
     readonly corruption: CorruptionWorld;
   };
 
-export type ControlWorld = Pick<ControlPorts, "onServingChanged" | "lastForwardedMs" | "onPolicyTransfer"> & {
+export type ControlWorld = Pick<
+  ControlPorts,
+  "onServingChanged" | "lastForwardedMs" | "onPolicyTransfer" | "linkTo"
+> & {
   readonly priority: number;
 
   readonly memoryLimitBytes: () => number;

@@ -335,6 +335,7 @@ export class Cluster implements ClusterOps {
           priority: options.member.priorities?.[slot] ?? 0,
           onPolicyTransfer: (to) => this.#transferring(member, to),
           onServingChanged: (state) => this.#servingCheck.changed(member, state),
+          linkTo: (peer) => this.network.linkOf(id, peer),
           lastForwardedMs: () => this.lostDisks.inboxOf(id).lastForwardedMs,
           memoryLimitBytes: () => (this.isHealing ? Infinity : (slot + 1) * (options.member.memoryBytes ?? Infinity)),
           defragmenting: () => this.#defragCheck.begin(member),

@@ -4,7 +4,7 @@
  */
 import type { Timeline } from "./event-queue.ts";
 
-const SEGMENT_BYTES = 8 * 1024;
+export const SEGMENT_BYTES: number = 8 * 1024;
 /** The headers of the protocols below. */
 const OVERHEAD_BYTES = 40;
 const MS = 1_000;

@@ -7,7 +7,13 @@
  */
 import { assert, type Prng, RingQueue } from "@quorate/base";
 import { type Message, messageTypeName } from "@quorate/proto";
-import { OutputBuffer, type StreamDecoder, type StreamEncoder } from "@quorate/rafthttp";
+import {
+  DEFAULT_LIMITS,
+  OutputBuffer,
+  partialBytesOf,
+  type StreamDecoder,
+  type StreamEncoder,
+} from "@quorate/rafthttp";
 import { MAX_IN_FLIGHT } from "./link.ts";
 import { OrderedPath } from "./network-path.ts";
 import type { Ends, Envelope, Wire } from "./network-wire.ts";
@@ -38,6 +44,8 @@ type Connection = {
   isRead: boolean;
   /** The writer considers it open. */
   isWritten: boolean;
+  /** A message was too large for the path, and all later bytes wait behind it. */
+  isStuck: boolean;
   hasLost: boolean;
   lastWriteMs: number;
 };
@@ -70,7 +78,12 @@ export class ByteStream<Image> {
     const { nowMs } = this.#wire.timeline;
     if (nowMs - connection.lastWriteMs >= LINK_HEARTBEAT_MS) connection.encoder.encode(this.#out, undefined);
     connection.lastWriteMs = nowMs;
+    const before = this.#out.length;
     connection.encoder.encode(this.#out, m);
+    if (!connection.isStuck && this.#ends.path.isTooLarge(this.#out.length - before)) {
+      connection.isStuck = true;
+      this.#wire.timeline.after(DEFAULT_LIMITS.readTimeoutMs, () => this.#break(connection, "too large"));
+    }
     if (!connection.isRead) this.#lose(connection, envelope, "nobody reads the stream any more");
     return true;
   }
@@ -79,7 +92,7 @@ export class ByteStream<Image> {
   flush(): void {
     if (this.#out.length === 0) return;
     const connection = this.#connection;
-    if (connection?.isRead === true) this.#write(connection);
+    if (connection?.isRead === true && !connection.isStuck) this.#write(connection);
     this.#out.clear();
   }
 
@@ -145,6 +158,7 @@ export class ByteStream<Image> {
       envelopes: new RingQueue(MAX_IN_FLIGHT),
       isRead: true,
       isWritten: true,
+      isStuck: false,
       hasLost: false,
       lastWriteMs: timeline.nowMs,
     };
@@ -154,7 +168,9 @@ export class ByteStream<Image> {
     if (!connection.isRead) return;
     const obstacle = this.#wire.obstacle(this.#ends, wasOpen);
     if (obstacle !== undefined) return this.#break(connection, obstacle);
-    for (const m of connection.decoder.push(piece)) {
+    const messages = connection.decoder.push(piece);
+    this.#ends.path.partialBytes += partialBytesOf(piece, messages);
+    for (const m of messages) {
       // The previous message may have ended the receiver's process.
       if (connection.isRead) this.#deliver(connection, m);
     }

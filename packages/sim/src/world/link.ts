@@ -70,6 +70,7 @@ export class MessageLink<Image> implements Link {
       return;
     }
     const bytes = encodeMessage(m);
+    if (this.#ends.path.isTooLarge(bytes.length)) return this.#wire.lost(this.#ends, envelope, "too large");
     this.#depart({ envelope, bytes, isReplay: false }, this.#ends.path.drawDelay());
     // Real streams never duplicate a proposal, and raft would append it twice.
     if (isHealed || m.type === MessageType.MsgProp) return;

@@ -4,7 +4,7 @@
  */
 
 import { assert, type Prng, RingQueue } from "@quorate/base";
-import type { Bandwidth } from "./bandwidth.ts";
+import { type Bandwidth, SEGMENT_BYTES } from "./bandwidth.ts";
 import type { Timeline } from "./event-queue.ts";
 
 /** Undoes a fault. A second call has no effect. */
@@ -22,10 +22,14 @@ export class Path {
   readonly random: Prng;
   /** Undefined on a fast link. */
   readonly bandwidth: Bandwidth | undefined;
+  /** The bytes of unfinished messages that have arrived, as rafthttp counts them. */
+  partialBytes = 0;
   readonly #timeline: Timeline;
   readonly #delays: PathDelays;
   /** The active cuts. */
   readonly #cuts = new Set<object>();
+  /** The active limits on the size of a message. */
+  readonly #sizeLimits = new Set<{ readonly maxBytes: number }>();
   /** The active blocks, which hold back arrivals. */
   readonly #blocks = new Set<object>();
   /** Arrivals that are held by a block, in order. */
@@ -52,6 +56,18 @@ export class Path {
     return () => void this.#cuts.delete(mark);
   }
 
+  /** Loses larger messages without a word, as a wrong MTU does. */
+  limitSize(maxBytes: number): Undo {
+    const limit = { maxBytes };
+    this.#sizeLimits.add(limit);
+    return () => void this.#sizeLimits.delete(limit);
+  }
+
+  isTooLarge(bytes: number): boolean {
+    for (const { maxBytes } of this.#sizeLimits) if (bytes > maxBytes) return true;
+    return false;
+  }
+
   /** Holds back arrivals until all blocks have been undone, and then releases them in a burst. */
   block(): Undo {
     const mark = {};
@@ -67,9 +83,10 @@ export class Path {
     this.#timeline.after(ms, this.block());
   }
 
-  /** Undoes every cut and every block. */
+  /** Undoes every cut, block and limit. */
   heal(): void {
     this.#cuts.clear();
+    this.#sizeLimits.clear();
     this.#blocks.clear();
     this.#releaseSoon();
   }
@@ -90,9 +107,15 @@ export class Path {
     if (this.bandwidth === undefined) return sent();
     this.bandwidth.send(bytes, (isLast) => {
       const continues = onSegment();
+      if (!isLast) this.countSegment();
       if (continues && isLast) sent();
       return continues;
     });
+  }
+
+  /** Notes a segment of a large message on a slow link. */
+  countSegment(): void {
+    if (this.isOpen && this.#blocks.size === 0) this.partialBytes += SEGMENT_BYTES;
   }
 
   /** Calls `arrive` after `ms`, or when the path is unblocked if it is blocked by then. */
@@ -158,6 +181,7 @@ export class OrderedPath {
     const { bytes, isDropped, onPart } = next.load;
     bandwidth.send(isDropped?.() === true ? 0 : bytes, (isLast) => {
       if (!isLast && isDropped?.() !== true) {
+        this.path.countSegment();
         if (onPart !== undefined) this.#depart(onPart);
         return true;
       }

@@ -4,6 +4,7 @@
  */
 
 import { assert, idToHex, type Prng } from "@quorate/base";
+import type { PeerLink } from "@quorate/control";
 import { type Message, MessageType } from "@quorate/proto";
 import type { NetworkOptions } from "../run/plan.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
@@ -95,6 +96,20 @@ export class SimNetwork<Image> {
     );
     const names = (ids: Iterable<bigint>): string => Array.from(ids, (id) => this.#name(id)).join(",");
     return this.#cutAll(pairs, () => `${names(side)} ${isOneWay ? "to" : "and"} ${names(rest)}`);
+  }
+
+  /** For `ms`, loses the messages from one member to another that have more than `maxBytes`. */
+  dropLarge(from: bigint, to: bigint, maxBytes: number, ms: number): void {
+    this.#wire.timeline.after(ms, this.#way(from, to).path.limitSize(maxBytes));
+    this.#wire.fault("clog", () => `${this.#name(from)} to ${this.#name(to)}, over ${maxBytes} bytes, ${ms} ms`);
+  }
+
+  /** What the transport of `at` knows of its link with `peer`. */
+  linkOf(at: bigint, peer: bigint): PeerLink | undefined {
+    const path = this.#ways.get(peer)?.get(at)?.path;
+    if (path === undefined) return undefined;
+    const connects = path.isOpen && this.isOpen(at, peer) && this.#wire.host.isUp(peer);
+    return { partialBytes: path.partialBytes, dialError: connects ? "" : "no connection in time" };
   }
 
   /** Holds back the messages from one member to another for `ms`, and then delivers them in a burst. */

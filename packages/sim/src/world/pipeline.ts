@@ -106,6 +106,8 @@ export class Pipeline<Image> {
   #sendPiece(post: Post<Image>): void {
     const { path } = this.#ends;
     const { pieces, meanPieceMs } = this.#limits;
+    if (path.isTooLarge(post.image === undefined ? post.bytes.length : Number.POSITIVE_INFINITY))
+      return this.#lose(post, "too large", DEFAULT_LIMITS.readTimeoutMs);
     const depart = (): void =>
       path.carry(path.drawDelay() + drawExponential(path.random, meanPieceMs), () => {
         if (!post.isSettled) this.#arrive(post);
@@ -124,6 +126,7 @@ export class Pipeline<Image> {
     const obstacle = wire.obstacle(this.#ends, post.wasOpen) ?? (isSame ? undefined : "nobody is there");
     const answerMs = back.isOpen && obstacle !== "cut off" ? back.drawDelay() : DEFAULT_LIMITS.readTimeoutMs;
     if (obstacle !== undefined) return this.#lose(post, obstacle, answerMs);
+    if (post.image !== undefined) this.#ends.path.countSegment();
     if (--post.missing > 0) return this.#sendPiece(post);
     post.isSettled = true;
     if (back.isOpen) wire.notify(this.#ends.from, answerMs, () => this.#end(post, true));

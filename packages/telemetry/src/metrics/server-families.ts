@@ -1,5 +1,6 @@
 /** The server's metric families: raft, health, client requests and peers. Names, types and labels are etcd's. */
 import { idToHex } from "@quorate/base";
+import { STALLS } from "@quorate/control";
 import type { Exposition, Labels } from "./exposition.ts";
 import type { LabelledCounter } from "./labelled.ts";
 import type { Metrics, PeerMetrics } from "./metrics.ts";
@@ -113,6 +114,13 @@ function writeHealth(out: Exposition, { health }: Metrics, sources: MetricsSourc
   for (const { memberId, alarm } of sources.alarms())
     out.sample(1, ["alarm_type", alarm, "server_id", idToHex(memberId)]);
   health.checks.writeTo(out);
+  if (sources.stall === undefined) return;
+  out.family(
+    "quorate_server_stalled",
+    "gauge",
+    "1 while this member's work makes no progress, by the stage that waits.",
+  );
+  for (const cause of STALLS) out.sample(Number(sources.stall() === cause), ["cause", cause]);
 }
 
 function writeWatchSendLoop(out: Exposition, { server }: Metrics): void {

@@ -1,5 +1,5 @@
 /** The values that a scrape reads from the server. All are synchronous and come from memory. */
-import type { HistoryKeeper, LeaderPolicy, MemoryLevel, MemorySample, RepairStatus } from "@quorate/control";
+import type { HistoryKeeper, LeaderPolicy, MemoryLevel, MemorySample, RepairStatus, Stall } from "@quorate/control";
 import type { LimitsStats } from "./limit-families.ts";
 
 export type AuditStats = {
@@ -41,6 +41,7 @@ export interface MetricsSources {
   /** The end of the stored log. */
   lastEntry(): { readonly term: number; readonly index: number };
   pendingProposals(): number;
+  stall?(): Stall | undefined;
   /** Alarm names as in the API: NOSPACE, CORRUPT. */
   alarms(): readonly { readonly memberId: bigint; readonly alarm: string }[];
   authRevision(): number;

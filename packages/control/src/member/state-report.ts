@@ -1,0 +1,63 @@
+/**
+ * Writes the part of a member's report from which its problems are diagnosed. `status`, the dashboard and the simulator
+ * all read this one report. It fits into one packet, so that it also arrives where large packets are lost.
+ */
+import type { EtcdServer } from "@quorate/api";
+import type { Waiter } from "@quorate/host";
+import type { Member } from "@quorate/member";
+import { type MemberReport, newMemberReport, newRaftReport, type RaftReport, type StoreReport } from "@quorate/proto";
+import type { Controller } from "../controller.ts";
+import type { LeaderPolicy } from "../leadership/policy.ts";
+import type { ProgressMonitor } from "../progress/monitor.ts";
+import type { ServingPolicy } from "../serving/policy.ts";
+
+/** The endpoint of the client port that serves this report, inside a `ReportedMember`. */
+export const STATE_PATH = "/quorate/state";
+
+export type ReportingMember = EtcdServer & {
+  readonly raft: Member<Waiter>;
+  readonly controller: Pick<Controller, "status" | "needsRetention">;
+  readonly leadership: Pick<LeaderPolicy, "slowness" | "priority" | "hasSteppedDown">;
+  readonly serving: Pick<ServingPolicy, "state" | "isCatchingUp">;
+  readonly progress: Pick<ProgressMonitor, "report" | "checkReads">;
+};
+
+/** Also makes the member check a read index, for the next report. */
+export function reportState(member: ReportingMember): MemberReport & { readonly raft: RaftReport } {
+  const { slowness, priority, hasSteppedDown } = member.leadership;
+  member.progress.checkReads();
+  return {
+    ...newMemberReport(),
+    version: member.version,
+    raft: raftOf(member.raft),
+    store: storeOf(member),
+    slowness: slowness && { ...slowness, ownMs: Math.round(slowness.ownMs), peersMs: Math.round(slowness.peersMs) },
+    isCatchingUp: member.serving.isCatchingUp,
+    leaderPriority: priority,
+    health: { ...member.progress.report(), hasSteppedDown },
+  };
+}
+
+function raftOf(raft: Member<Waiter>): RaftReport {
+  const { raftState: role, lead: leader, hardState } = raft.status();
+  const { logBounds, commitIndex, appliedIndex } = raft;
+  return newRaftReport({
+    ...{ role, leader, term: hardState.term, vote: hardState.vote },
+    ...{ firstIndex: logBounds.first, storedIndex: logBounds.last, commitIndex, appliedIndex },
+  });
+}
+
+function storeOf({ machine, watchable, backendSize, limits, controller }: ReportingMember): StoreReport {
+  const { store } = machine.parts;
+  return {
+    revision: store.currentRev,
+    compactRevision: Math.max(0, store.compactRev),
+    keys: store.index.living,
+    watchers: watchable.counts.synced + watchable.counts.unsynced,
+    dbSize: backendSize.sizeBytes,
+    dbSizeInUse: backendSize.sizeInUseBytes,
+    quota: Number.isFinite(limits.quotaBytes) ? limits.quotaBytes : 0,
+    memory: controller.status.memory,
+    needsRetention: controller.needsRetention,
+  };
+}

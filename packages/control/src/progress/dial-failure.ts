@@ -1,0 +1,16 @@
+/** Reduces the error of a dial to a fixed word, which a member may report to a caller without a login. */
+
+/** The first match counts. */
+const FAILURES = [
+  ["rejected", /^the peer refused the stream|^the peer's version/],
+  ["refused", /ECONNREFUSED|ENOENT/],
+  ["name", /ENOTFOUND|EAI_|ESERVFAIL|ENODATA/],
+  ["own_certificate", /(remote error|alert).*(certificate|unknown ca)/],
+  ["their_certificate", /certificate|x509/],
+  ["tls", /tls: |Parse Error/],
+  ["timeout", /in time|ETIMEDOUT|UNREACH/],
+] as const;
+
+export function dialFailureOf(error: string): string {
+  return FAILURES.find(([, pattern]) => pattern.test(error))?.[0] ?? "other";
+}

@@ -1,0 +1,153 @@
+/**
+ * Notices when a member's work does not get done. Knowing a leader proves little, because heartbeats are small and
+ * need no disk. So at each tick the monitor asks of each stage of a request whether it has work, and whether it has
+ * finished any. A stage that has had work and finished none for a while is "stalled". A stage that is only slow is not.
+ *
+ *     stall   the work                                         the progress
+ *     disk    an append to the WAL                             An append is durable.
+ *     commit  entries that this leader has stored              The commit index rises.
+ *     append  entries that the leader says it has committed    Entries arrive, or parts of a message or a snapshot.
+ *     apply   committed entries                                The applied index rises.
+ *     read    the monitor's own read index                     It completes.
+ *     write   proposals of this member's clients               One of them is applied.
+ *
+ * A stage holds up those below it, so the first stall is reported. An idle member sends nothing for this: it asks for a
+ * read index only when somebody looks at it, and then until one succeeds. docs/adr/0023 gives the reasons.
+ */
+import type { HealthReport } from "@quorate/proto";
+import { PeerProgress } from "./peer-progress.ts";
+import type { ProgressDeps } from "./ports.ts";
+
+export const STALLS = ["disk", "commit", "append", "apply", "read", "write"] as const;
+export type Stall = (typeof STALLS)[number];
+
+const STALL_ELECTIONS = 3;
+/** It is below the 5 s after which clients commonly give up, so whoever then looks finds the stall. */
+const MIN_STALL_MS = 4_000;
+
+const WARNINGS: Readonly<Record<Stall, string>> = {
+  disk: "a write to the WAL does not finish",
+  commit: "this leader cannot commit its entries",
+  append: "the leader's entries do not arrive",
+  apply: "committed entries are not being applied",
+  read: "a read index does not complete",
+  write: "this member's proposals are not being committed",
+};
+
+type Timing = { readonly tickMs: number; readonly electionTicks: number };
+
+/** The counters whose change is progress. */
+type Sample = Readonly<Record<"stored" | "committed" | "applied" | "proposals" | "partialBytes", number>>;
+
+/** How long work must wait without progress to be a stall. */
+export function stallLimitMs({ tickMs, electionTicks }: Timing): number {
+  return Math.max(MIN_STALL_MS, STALL_ELECTIONS * electionTicks * tickMs);
+}
+
+export class ProgressMonitor {
+  readonly peers: PeerProgress;
+  readonly #timing: Timing;
+  readonly #deps: ProgressDeps;
+  readonly #stallTicks: number;
+  /** The number of ticks so far. All times are in ticks, so a pause of this process does not count. */
+  #now = 0;
+  #last: Sample = { stored: 0, committed: 0, applied: 0, proposals: 0, partialBytes: 0 };
+  /** For how many ticks in a row each stage has had work without progress. */
+  readonly #waited: Record<Stall, number> = { disk: 0, commit: 0, append: 0, apply: 0, read: 0, write: 0 };
+  /** For how many ticks in a row this member could have stored entries, and received no part of any. */
+  #starvedTicks = 0;
+  /** The last tick before which a part of a message arrived from the leader. */
+  #receivedPartAt = Number.NEGATIVE_INFINITY;
+  #read: "none" | "wanted" | "pending" = "none";
+  #stall: Stall | undefined;
+
+  constructor(timing: Timing, deps: ProgressDeps) {
+    this.#timing = timing;
+    this.#deps = deps;
+    this.#stallTicks = Math.ceil(stallLimitMs(timing) / timing.tickMs);
+    this.peers = new PeerProgress({ electionTicks: timing.electionTicks, stallTicks: this.#stallTicks }, deps);
+  }
+
+  get stall(): Stall | undefined {
+    return this.#stall;
+  }
+
+  /** If the leader has entries for this member, then neither a thin link nor this member is what holds them up. */
+  get isStarved(): boolean {
+    return this.#starvedTicks >= this.#stallTicks;
+  }
+
+  /** Asks for a read index at the next tick, so that a later look shows whether it completes. */
+  checkReads(): void {
+    if (this.#read === "none") this.#read = "wanted";
+  }
+
+  report(): Omit<HealthReport, "hasSteppedDown"> {
+    const stall = this.#stall;
+    return {
+      stall: stall ?? "",
+      stallMs: stall === undefined ? 0 : Math.round(this.#waited[stall] * this.#timing.tickMs),
+      disk: this.#deps.disk(),
+      isReceiving: this.#now - this.#receivedPartAt < this.#stallTicks,
+      hasJustStarted: this.#now < this.#stallTicks,
+      peers: this.peers.report(),
+    };
+  }
+
+  tick(): void {
+    const { member, linkTo } = this.#deps;
+    const { raft } = member;
+    const sample = {
+      stored: raft.logBounds.last,
+      committed: raft.commitIndex,
+      applied: raft.appliedIndex,
+      proposals: raft.appliedProposals,
+      partialBytes: linkTo(raft.lead)?.partialBytes ?? 0,
+    };
+    this.peers.tick(++this.#now, sample.stored);
+    this.#countLog(sample, this.#last);
+    this.#countRequests(sample, this.#last);
+    this.#last = sample;
+    this.#setStall(STALLS.find((stall) => this.#waited[stall] >= this.#stallTicks));
+  }
+
+  #countLog({ stored, committed, applied, partialBytes }: Sample, last: Sample): void {
+    const { member, leaderPosition, disk } = this.#deps;
+    const { isLeader, lead, logWaitMs } = member.raft;
+    if (partialBytes > last.partialBytes) this.#receivedPartAt = this.#now;
+    const hasReceived = stored !== last.stored || committed !== last.committed || this.#receivedPartAt === this.#now;
+    const isBusy = logWaitMs > 0 || applied < committed || disk() === "full" || disk() === "away";
+    const isStarved = lead !== 0n && !isLeader && !hasReceived && !isBusy;
+    const isInstalling = applied < leaderPosition.snapshotIndex;
+    this.#starvedTicks = isStarved ? this.#starvedTicks + 1 : 0;
+    this.#waited.disk = logWaitMs / this.#timing.tickMs;
+    this.#count("commit", isLeader && stored > committed && committed === last.committed);
+    this.#count("append", isStarved && leaderPosition.commitIndex > committed);
+    this.#count("apply", applied < committed && applied === last.applied && !isInstalling);
+  }
+
+  /** A member that has no leader or is catching up says so, and its requests are expected to wait. */
+  #countRequests({ proposals }: Sample, last: Sample): void {
+    const { member, isOpen } = this.#deps;
+    const claimsToServe = member.raft.lead !== 0n && isOpen();
+    this.#count("write", claimsToServe && member.raft.pendingProposals > 0 && proposals === last.proposals);
+    this.#count("read", claimsToServe && this.#read !== "none");
+    if (!claimsToServe || this.#read !== "wanted") return;
+    this.#read = "pending";
+    member.confirmRead((failure) => {
+      this.#read = failure === undefined ? "none" : "wanted";
+      if (failure === undefined) this.#waited.read = 0;
+    });
+  }
+
+  #count(stall: Stall, isWaiting: boolean): void {
+    this.#waited[stall] = isWaiting ? this.#waited[stall] + 1 : 0;
+  }
+
+  #setStall(stall: Stall | undefined): void {
+    if (stall === this.#stall) return;
+    this.#stall = stall;
+    if (stall === undefined) this.#deps.logger.info("this member is no longer stalled");
+    else this.#deps.logger.warn(`this member is stalled: ${WARNINGS[stall]}`, { cause: stall });
+  }
+}

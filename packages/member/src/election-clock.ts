@@ -1,0 +1,46 @@
+/** Decides which of a member's ticks reach raft. A member that would lead badly skips some, so others campaign first. */
+import { type RawNode, StateType } from "@quorate/raft";
+import type { DiskSpace } from "./events.ts";
+
+/** A member that is low on space waits this many times longer to campaign. */
+const LOW_DISK_PATIENCE = 3;
+/** After it has stepped down, a leader gives the others this many election timeouts, enough for one split vote. */
+const ABSTAINED_ELECTIONS = 4;
+
+export class ElectionClock {
+  readonly #node: RawNode;
+  readonly #electionTicks: number;
+  /** The ticks that the member has spent as a follower that is low on space. */
+  #patientTicks = 0;
+  /** Raft's ticks since a leader was last heard. */
+  #silentTicks = 0;
+  /** How many more ticks are skipped because the member has stepped down. */
+  #abstainedTicks = 0;
+
+  constructor(node: RawNode, electionTicks: number) {
+    this.#node = node;
+    this.#electionTicks = electionTicks;
+  }
+
+  tick(disk: DiskSpace): void {
+    if (disk === "away") return;
+    if (this.#abstainedTicks > 0) return void this.#abstainedTicks--;
+    const isPatient = disk !== "enough" && this.#node.basicStatus().raftState === StateType.Follower;
+    if (isPatient && ++this.#patientTicks % LOW_DISK_PATIENCE !== 0) return;
+    this.#node.tick();
+    // A learner or a joining member never campaigns, so it would report its leader forever after it is cut off.
+    if (++this.#silentTicks === 2 * this.#electionTicks) this.#node.forgetLeader();
+  }
+
+  heardLeader(): void {
+    this.#silentTicks = 0;
+    this.#abstainedTicks = 0;
+  }
+
+  /** A leader has the longest log, so it would win again if it campaigned with the others. */
+  stepDown(): void {
+    if (this.#node.basicStatus().raftState !== StateType.Leader) return;
+    this.#node.stepDown();
+    this.#abstainedTicks = ABSTAINED_ELECTIONS * this.#electionTicks;
+  }
+}
