@@ -6,6 +6,7 @@ import { clientOptions, lookup } from "@quorate/tls";
 
 export type HttpReply = {
   readonly status: number;
+  readonly body: Uint8Array;
   readonly text: string;
   /** The Date header, and when it arrived. */
   readonly date: string | undefined;
@@ -35,13 +36,14 @@ export async function httpGet(
       request.on("error", reject);
     });
     const receivedMs = Date.now();
-    return { status: response.statusCode ?? 0, text: await textOf(response), date: response.headers.date, receivedMs };
+    const body = await bodyOf(response);
+    return { status: response.statusCode ?? 0, body, text: body.toString(), date: response.headers.date, receivedMs };
   } catch {
     return undefined;
   }
 }
 
-async function textOf(body: AsyncIterable<Buffer>): Promise<string> {
+async function bodyOf(body: AsyncIterable<Buffer>): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let length = 0;
   for await (const chunk of body) {
@@ -49,5 +51,5 @@ async function textOf(body: AsyncIterable<Buffer>): Promise<string> {
     if (length > MAX_BODY_BYTES) throw new Error("the response is too large");
     chunks.push(chunk);
   }
-  return Buffer.concat(chunks).toString("utf8");
+  return Buffer.concat(chunks);
 }

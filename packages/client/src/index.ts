@@ -1,5 +1,5 @@
 /** Public surface of client: the API of `quorate/client`, and the core for the proxy and the simulator. */
-export { observationsOf } from "./cluster-report.ts";
+
 export { Batches } from "./core/batches.ts";
 export { type Caller, ClientCore } from "./core/client-core.ts";
 export { type Increment, incrementStep } from "./core/counter.ts";
@@ -50,16 +50,18 @@ export {
 } from "./core/task.ts";
 export { parseEndpoint } from "./core/urls.ts";
 export type { StreamControl, WatchControl } from "./core/watch.ts";
+export { observationsOf, reportedStateOf } from "./diagnosis/cluster-report.ts";
+export { NEARLY_FULL } from "./diagnosis/data.ts";
+export { diagnose } from "./diagnosis/diagnose.ts";
 export {
-  diagnose,
   lagOf,
   type MemberState,
-  NEARLY_FULL,
   type Observations,
   type ObservedCertificate,
   type ObservedMember,
-  type Problem,
-} from "./diagnosis.ts";
+} from "./diagnosis/observations.ts";
+export type { Problem } from "./diagnosis/problem.ts";
+export { stallOf } from "./diagnosis/progress.ts";
 export { type DumpRow, dumpRecordsOf, dumpRowsOf } from "./dump/format.ts";
 export { type Line, linesOf } from "./dump/lines.ts";
 export { connect as connectWithFetch } from "./fetch-library.ts";

@@ -14,6 +14,8 @@ export type LinkShape = {
   readonly bytesPerSecond?: number;
   /** Only connections whose first request contains this text are slow. */
   readonly only?: string;
+  /** Whether a chunk is lost. As in TCP, nothing that follows it in that direction of its connection arrives either. */
+  readonly loses?: (bytes: number, isFromServer: boolean) => boolean;
 };
 
 type Direction = { busyUntilMs: number; bytesInFlight: number };
@@ -83,7 +85,10 @@ export class SlowLink {
 
   #sender(direction: Direction, shape: () => LinkShape): Transform {
     const openedMs = performance.now();
+    let isStuck = false;
     const send = async (chunk: Buffer): Promise<void> => {
+      isStuck ||= shape().loses?.(chunk.length, direction === this.#down) === true;
+      if (isStuck) return;
       for (let at = 0; at < chunk.length && !sender.destroyed; ) {
         const { roundTripMs = 0, bytesPerSecond } = shape();
         const bytes = chunk.subarray(at, bytesPerSecond === undefined ? undefined : at + SEGMENT_BYTES);

@@ -223,5 +223,7 @@ for (const { title, program, skip } of SERVERS) {
       return ran.out.includes("unreachable") ? ran : undefined;
     });
     expect(expired, 1, /The server certificate of \S+ expired at/);
+    assert.match(/^Error: .*/m.exec(expired.out)![0], /certificate of \S+ expired at/);
+    assert.doesNotMatch(expired.out, /Start it|No member responds/);
   });
 }

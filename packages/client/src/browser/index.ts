@@ -1,16 +1,17 @@
 /** What the dashboard gets as `@quorate/client`: the part of the index that needs no Node, with the fetch transport. */
-export { observationsOf } from "../cluster-report.ts";
+
 export { classify } from "../core/failures.ts";
+export { observationsOf } from "../diagnosis/cluster-report.ts";
+export { NEARLY_FULL } from "../diagnosis/data.ts";
+export { diagnose } from "../diagnosis/diagnose.ts";
 export {
-  diagnose,
   labelOf,
   lagOf,
   type MemberState,
-  NEARLY_FULL,
   type Observations,
   type ObservedMember,
-  type Problem,
-} from "../diagnosis.ts";
+} from "../diagnosis/observations.ts";
+export type { Problem } from "../diagnosis/problem.ts";
 export { dumpRecordsOf, dumpRowsOf } from "../dump/format.ts";
 export * from "../fetch-library.ts";
 export { errorOf } from "../gateway.ts";

@@ -8,6 +8,7 @@ import { hasCode } from "@quorate/base";
 import { get, LabCluster, type LabMember, pairs, put, STABLE_LEADER } from "@quorate/harness";
 import { KVService, MaintenanceService, newMoveLeaderRequest } from "@quorate/proto";
 import { startBalancedWriters } from "../testing/node-balanced-writers.ts";
+import { untilStatus } from "../testing/node-status.ts";
 
 const DISK_MIB = 200;
 const MIB = 1024 * 1024;
@@ -57,6 +58,9 @@ describe("server/process-full-disk", {
       (await small.status()) === undefined ? true : undefined,
     );
     await more();
+    const { text } = await untilStatus(cluster, ["error DiskSpace"], cluster.members[1]);
+    assert.match(text, /m1 is low on disk space, and serves no clients/);
+    assert.ok(!text.includes("remove") && !text.includes(cluster.root), text);
     free();
     await small.ready();
     await more();

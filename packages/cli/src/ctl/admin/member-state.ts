@@ -1,4 +1,4 @@
-/** Reads a member's state from its Status response and from its metrics. Does no I/O. */
+/** Reads facts from a member's Status response and metrics, and the state of one that has no report. Does no I/O. */
 import { idFromHex, idToHex } from "@quorate/base";
 import type { Alarm, MemberState, MemberStatus } from "@quorate/client";
 import type { Survivor } from "@quorate/control";
@@ -42,6 +42,7 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
     ...(auditLog && { auditLog }),
     repair: repairIn(metrics),
     slowness: cause === undefined ? undefined : { cause },
+    connected: metrics.includes("\netcd_server_id{") ? raftFactsOf(status, metrics).connected : undefined,
   };
   if (status !== undefined) {
     const { memberId: id, isLearner, leader, version, revision, dbSize, dbSizeInUse } = status;
@@ -85,6 +86,13 @@ export function raftFactsOf(status: MemberStatus | undefined, metrics: string): 
   };
 }
 
+/** Returns a leader's commit index if its log has further entries. @param vars the body of its /debug/vars. */
+export function uncommittedAfter(vars: string): number | undefined {
+  const [, commit, progress = ""] = /^"raft\.status": .*?"commit":(\d+).*"progress":(.*)$/m.exec(vars) ?? [];
+  const ends = Array.from(progress.matchAll(/"match":(\d+)/g), ([, index]) => Number(index));
+  return Math.max(...ends) > Number(commit) ? Number(commit) : undefined;
+}
+
 /** Only the leader's metrics have it. */
 export function replicaLagIn(metrics: string, id: bigint): number | undefined {
   const found = new RegExp(`^quorate_replica_lag_entries\\{.*replica_id="${idToHex(id)}"\\} (\\S+)$`, "m").exec(
@@ -93,7 +101,7 @@ export function replicaLagIn(metrics: string, id: bigint): number | undefined {
   return found === null ? undefined : Number(found[1]);
 }
 
-export function isCatchingUpIn(metrics: string): boolean {
+function isCatchingUpIn(metrics: string): boolean {
   return gaugeIn(metrics, "quorate_server_catching_up") === 1;
 }
 
@@ -113,7 +121,7 @@ export function isSupersededIn(metrics: string): boolean {
   return gaugeIn(metrics, "quorate_history_superseded") === 1;
 }
 
-export function repairIn(metrics: string): MemberState["repair"] {
+function repairIn(metrics: string): MemberState["repair"] {
   const recent = gaugeIn(metrics, "quorate_repairs_recent");
   return recent === undefined
     ? undefined

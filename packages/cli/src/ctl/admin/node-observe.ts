@@ -1,46 +1,25 @@
 /** Collects what `status` shows. No call needs a quorum, and a member that fails or hangs hides no other. */
-import { idToHex, type MemberUrl, messageOf, parseMemberUrl } from "@quorate/base";
+import { idToHex, messageOf } from "@quorate/base";
 import {
   type Client,
   type ConnectOptions,
   createClient,
   differ,
-  type Identity,
   type Member,
+  type MemberState,
   type MemberStatus,
   type ObservedCertificate,
   type ObservedMember,
+  reportedStateOf,
   type TlsOptions,
 } from "@quorate/client";
-import { httpGet } from "../../node-http-get.ts";
+import { DashboardService } from "@quorate/proto";
 import { hasCode } from "../failure.ts";
-import {
-  alarmsIn,
-  type Identified,
-  isCatchingUpIn,
-  isSupersededIn,
-  raftFactsOf,
-  repairIn,
-  replicaLagIn,
-  restoredIn,
-  stateOf,
-} from "./member-state.ts";
-import { advertisedUrls, type Direct, direct, givenUrls, statusOf } from "./members.ts";
+import { alarmsIn, isSupersededIn, raftFactsOf, replicaLagIn, restoredIn } from "./member-state.ts";
+import { advertisedUrls, givenUrls } from "./members.ts";
 import { certificatesAt, clientCertificateOf, type Dialing } from "./node-certificates.ts";
+import { identify, isConnected, type Probe, parsed, probe, resample } from "./node-probe.ts";
 import type { Observed } from "./recovery.ts";
-
-/** What one endpoint has reported. */
-type Probe = {
-  readonly url: string;
-  readonly connection: Direct;
-  readonly metrics: string;
-  readonly isDiskLow: true | undefined;
-  /** Unlike the status, it needs no login. */
-  readonly identity: Identity;
-  readonly certificates: readonly ObservedCertificate[];
-  readonly error: unknown;
-  status: MemberStatus | undefined;
-};
 
 type Listing = { readonly db: Client; readonly members: readonly Member[] | undefined; readonly error: unknown };
 
@@ -69,6 +48,7 @@ export async function observe(options: ConnectOptions): Promise<Observed> {
   const dialing = { tls: connectionOptionsOf(options.tls as TlsOptions | undefined), timeoutMs };
   const { members, probes, superseded, peerCertificates } = await surveyCurrent(db, firstMembers, dialing);
   await resample(probes);
+  const relayed = await relayedStates(members ?? [], probes);
   const clients = [first.db, db, ...[...probes, ...superseded].map(({ connection }) => connection.client)];
   await Promise.all(clients.map((client) => client.close({ force: true })));
   const refusal = [error, ...probes.map((one) => one.error)].find(isRefusal);
@@ -81,17 +61,60 @@ export async function observe(options: ConnectOptions): Promise<Observed> {
     probes.map(unlisted);
   return {
     nowMs: Date.now(),
-    members: observed,
+    members: observed.map((member) => withRelayed(member, relayed)),
     ...raftOf(observed, probes),
     hasMemberList: members !== undefined,
     historyId: statuses.find(({ historyId }) => historyId !== undefined)?.historyId,
     alarms: latest && alarmsIn(latest),
     authError: refusal === undefined ? undefined : messageOf(first.error ?? refusal),
     foreignEndpoints: probes.filter(isForeign).flatMap(({ url }) => (givenUrls(db).includes(url) ? [url] : [])),
+    strayEndpoints:
+      members &&
+      straysAmong(
+        probes.filter((one) => !isForeign(one)),
+        members,
+        db,
+      ),
     supersededEndpoints: superseded.map(({ url }) => url),
     restored: probes.flatMap((one) => (isForeign(one) ? [] : (restoredIn(one.metrics) ?? [])))[0],
     clientCertificate: clientCertificateOf(dialing.tls),
   };
+}
+
+/**
+ * A member can ask its peers for the reports that the observer lacks, as behind a port mapping, or where HTTP has a port
+ * of its own. That needs root and the dashboard's service, so it may fail.
+ */
+async function relayedStates(members: readonly Member[], probes: readonly Probe[]): Promise<Map<bigint, MemberState>> {
+  const isKnown = ({ id }: Member): boolean =>
+    probes.some((one) => identify(one)?.id === id && (one.reported !== undefined || one.metrics !== ""));
+  const relays = probes.filter(({ status }) => status?.leader && members.some(({ id }) => id === status.memberId));
+  const relay = relays.find(({ status }) => status?.leader === status?.memberId) ?? relays[0];
+  if (relay === undefined || members.every(isKnown)) return new Map();
+  const { client, down } = relay.connection;
+  const report = await client.call(DashboardService.report, {}, { signal: down }).catch(() => undefined);
+  return new Map(
+    report?.members.flatMap((member) => {
+      const state = reportedStateOf(member);
+      return state === undefined ? [] : [[member.ID, state] as const];
+    }),
+  );
+}
+
+function withRelayed(member: ObservedMember, relayed: ReadonlyMap<bigint | undefined, MemberState>): ObservedMember {
+  const state = member.endpoint === undefined ? undefined : relayed.get(member.id);
+  return state === undefined ? member : { ...member, state: { ...member.state, ...state } };
+}
+
+function straysAmong(probes: readonly Probe[], members: readonly Member[], db: Client): Observed["strayEndpoints"] {
+  const advertised = members.flatMap((member) => advertisedUrls(db, member));
+  return probes.flatMap((one) => {
+    const id = identify(one)?.id;
+    const isGiven = givenUrls(db).includes(one.url) && !advertised.includes(one.url);
+    if (!isGiven || isRefusal(one.error) || members.some((member) => member.id === id)) return [];
+    const error = id === undefined ? messageOf(one.error) : `${idToHex(id)} responds, but is not in the member list`;
+    return [{ endpoint: one.url, error }];
+  });
 }
 
 /** Probes the members and the given endpoints, except those in `known`. */
@@ -185,43 +208,8 @@ function areOfTwoClusters(a: MemberStatus, b: MemberStatus): boolean {
   return a.clusterId !== b.clusterId || (a.historyId ?? b.historyId) !== (b.historyId ?? a.historyId);
 }
 
-function isConnected(db: Client): boolean {
-  return db.endpoints.some(({ state }) => state === "ready");
-}
-
 function isRefusal(error: unknown): boolean {
   return hasCode(error, "Unauthenticated") || hasCode(error, "PermissionDenied") || hasCode(error, "AuthFailed");
-}
-
-async function probe(db: Client, url: string, dialing: Dialing): Promise<Probe> {
-  const connection = direct(db, url);
-  const [address] = parsed(connection.client.endpoints.map((endpoint) => endpoint.url));
-  const [answer, reply, version, certificates] = await Promise.all([
-    statusOf(connection).then(
-      (status) => ({ status, error: undefined }),
-      (error: unknown) => ({ status: undefined, error }),
-    ),
-    httpGet(address!, "/metrics", dialing),
-    httpGet(address!, "/version", dialing),
-    certificatesAt(address!, "server", dialing),
-  ]);
-  // A member that serves metrics but no gRPC is of no use to a client, and counts as unreachable, unless it says why.
-  const text = reply?.status === 200 ? reply.text : "";
-  const saysWhy = repairIn(text)?.isInProgress === true || isCatchingUpIn(text);
-  const metrics = isConnected(connection.client) || saysWhy ? text : "";
-  const isDiskLow = version?.text.includes('"disk":"low"') || undefined;
-  return { url, connection, ...answer, metrics, isDiskLow, identity: connection.client.history, certificates };
-}
-
-/** Asks the leader again and then the others, so that the time between the responses does not count as lag. */
-async function resample(probes: readonly Probe[]): Promise<void> {
-  const refresh = async (one: Probe): Promise<void> => {
-    one.status = await statusOf(one.connection).catch(() => one.status);
-  };
-  const responding = probes.filter(({ status }) => status !== undefined);
-  const leaders = responding.filter(({ status }) => status?.leader === status?.memberId);
-  await Promise.all(leaders.map(refresh));
-  await Promise.all(responding.filter((one) => !leaders.includes(one)).map(refresh));
 }
 
 async function peerCertificatesOf({ peerUrls }: Member, dialing: Dialing): Promise<ObservedCertificate[]> {
@@ -262,19 +250,10 @@ function unlisted(one: Probe): ObservedMember {
   };
 }
 
-function identify({ status, metrics, isDiskLow }: Probe): Identified | undefined {
-  const found = stateOf(status, metrics);
-  return found && { ...found, state: { ...found.state, isDiskLow } };
-}
-
 function whyMissing(asked: Probe | undefined): string {
   if (asked === undefined) return "it advertises no client URL that these connection flags allow";
   const other = identify(asked);
   return other === undefined ? messageOf(asked.error) : `member ${idToHex(other.id)} responds at its client URL`;
-}
-
-function parsed(urls: readonly string[]): MemberUrl[] {
-  return urls.map(parseMemberUrl).flatMap((url) => ("value" in url ? [url.value] : []));
 }
 
 /** The command line gives certificates as text. */

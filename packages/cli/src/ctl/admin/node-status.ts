@@ -1,6 +1,6 @@
 /** `status`: prints the members and the problems of a cluster, with advice. The client package judges. */
 import { formatBytes, idToHex } from "@quorate/base";
-import { diagnose, lagOf, type Observations, type ObservedMember, type Problem } from "@quorate/client";
+import { diagnose, lagOf, type Observations, type ObservedMember, type Problem, stallOf } from "@quorate/client";
 import { printable, shellWord } from "@quorate/flags";
 import { formatAge } from "../../restore-from/age.ts";
 import { type Command, command } from "../command.ts";
@@ -53,7 +53,9 @@ function revisionOf({ members }: Observations): number | undefined {
 function jsonOf(cluster: Observations, problems: readonly Problem[]): object {
   const members = cluster.members.map((member) => {
     const { state, replicaLag: _, ...rest } = member;
-    return { ...rest, ...state, lag: lagOf(member, cluster) };
+    // The problems say what follows from this evidence.
+    const evidence = { health: undefined, connected: undefined, tested: undefined };
+    return { ...rest, ...state, ...evidence, lag: lagOf(member, cluster) };
   });
   const { historyId, alarms } = cluster;
   const leader = cluster.members.find(({ state }) => state?.isLeader)?.id;
@@ -85,25 +87,35 @@ function rowOf(member: ObservedMember, cluster: Observations): Cell[] {
   const quota = state?.quota === undefined ? "" : ` of ${formatBytes(state.quota)}`;
   const expiryMs = Math.min(...certificates.map(({ validToMs }) => validToMs));
   const cells = [
-    ...[name || undefined, id && idToHex(id), endpoint, roleOf(member), state?.version, lagOf(member, cluster)],
+    ...[
+      name || undefined,
+      id && idToHex(id),
+      endpoint,
+      roleOf(member, cluster),
+      state?.version,
+      lagOf(member, cluster),
+    ],
     state && `${formatBytes(state.dbSize)}${quota}`,
     Number.isFinite(expiryMs) ? new Date(expiryMs).toISOString().slice(0, 10) : undefined,
   ];
   return cells.map((cell) => printable(`${cell ?? "-"}`));
 }
 
-function roleOf(member: ObservedMember): string {
-  const condition = conditionOf(member);
+function roleOf(member: ObservedMember, cluster: Observations): string {
+  const condition = conditionOf(member, cluster);
   if (member.isReplica === true) return condition === undefined ? "replica" : `replica, ${condition}`;
   return condition ?? (member.isLearner ? "learner" : "follower");
 }
 
 /** Returns undefined for a member that follows the leader normally. */
-function conditionOf({ state, endpoint }: ObservedMember): string | undefined {
+function conditionOf(member: ObservedMember, cluster: Observations): string | undefined {
+  const { state, endpoint } = member;
   if (state === undefined) return endpoint === undefined ? "unstarted" : "unreachable";
   if (state.repair?.isInProgress === true) return "repairing";
+  if (state.isAway === true) return "disk full";
   if (!state.hasLeader) return "leaderless";
   if (state.isLeader) return "leader";
+  if (stallOf(member, cluster) !== undefined) return "stalled";
   return state.isCatchingUp === true ? "catching up" : undefined;
 }
 

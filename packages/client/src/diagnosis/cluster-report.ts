@@ -1,6 +1,6 @@
-/** Turns the report that a member has gathered for the dashboard into the input of `diagnose`. */
+/** Turns the members' reports into the input of `diagnose`, for the dashboard, `status` and the simulator. */
 import { AlarmType, type ClusterReport, Contact, RaftRole, type ReportedMember } from "@quorate/proto";
-import type { MemberState, Observations, ObservedCertificate } from "./diagnosis.ts";
+import type { MemberState, Observations, ObservedCertificate } from "./observations.ts";
 
 const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
 const USES = ["server", "peer", "ca"] as const;
@@ -16,7 +16,7 @@ export function observationsOf(cluster: ClusterReport): Observations {
       isAskedByPeer: true,
       isLearner: member.isLearner,
       ...(member.isReplica && { isReplica: true, replicaLag: lagAtLeader(member, cluster) }),
-      state: isDown(member) ? undefined : (stateOf(member) ?? assumedState(member, cluster)),
+      state: isDown(member) ? undefined : (reportedStateOf(member) ?? assumedState(member, cluster)),
       error: isDown(member) ? member.error : undefined,
       certificates: (member.report?.certificates ?? []).flatMap((certificate): ObservedCertificate[] => {
         const use = USES.find((known) => known === certificate.use);
@@ -45,8 +45,8 @@ function isDown({ contact, isRepairing }: ReportedMember): boolean {
   return contact === Contact.UNREACHABLE && !isRepairing;
 }
 
-function stateOf({ version, report }: ReportedMember): MemberState | undefined {
-  const { raft, store, auditLog } = report ?? {};
+export function reportedStateOf({ version, isReplica, report }: ReportedMember): MemberState | undefined {
+  const { raft, store, auditLog, repair, health } = report ?? {};
   if (raft === undefined || store === undefined) return undefined;
   const { revision, compactRevision, dbSize, dbSizeInUse } = store;
   return {
@@ -55,13 +55,19 @@ function stateOf({ version, report }: ReportedMember): MemberState | undefined {
     hasLeader: raft.leader !== 0n,
     commitIndex: raft.commitIndex,
     appliedIndex: raft.appliedIndex,
-    quota: store.quota || undefined,
+    quota: (!isReplica && store.quota) || undefined,
     memory: MEMORY_LEVELS.find((level) => level === store.memory),
-    repair: report?.repair,
+    repair: repair && { isInProgress: repair.isInProgress, recent: repair.recent },
     ...(store.needsRetention && { needsRetention: true }),
     ...(report?.isCatchingUp === true && { isCatchingUp: true }),
     ...((auditLog === "blocked" || auditLog === "refusing") && { auditLog }),
     slowness: report?.slowness,
+    ...(health && {
+      health,
+      connected: health.peers.flatMap(({ ID, isConnected }) => (isConnected ? [ID] : [])),
+      isDiskLow: health.disk !== "enough" || undefined,
+      isAway: health.disk === "away" || undefined,
+    }),
   };
 }
 

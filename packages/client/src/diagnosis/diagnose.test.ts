@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { newHealthReport, newPeerHealth } from "@quorate/proto";
+import { diagnose } from "./diagnose.ts";
 import {
-  diagnose,
   lagOf,
   type MemberState,
   type Observations,
   type ObservedCertificate,
   type ObservedMember,
-} from "./diagnosis.ts";
+} from "./observations.ts";
 
 const DAY_MS = 86_400_000;
 const NOW_MS = Date.UTC(2030, 0, 1);
@@ -24,6 +25,7 @@ function member(n: number, state: Partial<MemberState> = {}, rest: Partial<Obser
     state: {
       ...{ version: "3.5.30", isLeader: n === 1, hasLeader: true, revision: 70, compactRevision: 10 },
       ...{ commitIndex: 9_000, appliedIndex: 9_000, dbSize: 100, dbSizeInUse: 50, quota: 1_000, memory: "ok" },
+      connected: [],
       ...state,
     },
     ...rest,
@@ -37,6 +39,15 @@ const withThird = (third: ObservedMember) => ({ members: [member(1), member(2), 
 const alarms = (type: "NOSPACE" | "CORRUPT", ...ids: bigint[]) => ({
   alarms: ids.map((memberId) => ({ memberId, type })),
 });
+
+/** The report of a member, with what it knows of m3. */
+function health(own = {}, ofThird = {}): Partial<MemberState> {
+  return { health: newHealthReport({ disk: "enough", peers: [newPeerHealth({ ID: 0xa3n, ...ofThird })], ...own }) };
+}
+
+const trio = (first, third) => ({ members: [member(1, first), member(2, health()), third] });
+const SNAPSHOT = health({}, { replication: "snapshot" });
+const SILENT = health({}, { replication: "silent" });
 
 function certificate(use: ObservedCertificate["use"], fromDay: number, toDay: number): ObservedCertificate {
   return { use, subject: "CN=x", validFromMs: NOW_MS + fromDay * DAY_MS, validToMs: NOW_MS + toDay * DAY_MS };
@@ -116,11 +127,7 @@ const CASES: readonly (readonly [title: string, changes: Partial<Observations>, 
       { ...alarms("NOSPACE", 0xa1n), members: [member(1, { compactRevision: 70 })] },
       ["error NoSpace; defrag --cluster; alarm disarm"],
     ],
-    [
-      "one corrupt member",
-      alarms("CORRUPT", 0xa3n),
-      ["error Corrupt; member remove a3; alarm disarm; member add m3 --peer-urls http://h3:2380"],
-    ],
+    ["one corrupt member", alarms("CORRUPT", 0xa3n), ["error Corrupt; member remove a3; alarm disarm"]],
     [
       "a corrupt member without a leader, whose vote is needed",
       { ...alarms("CORRUPT", 0xa2n), members: [leaderless(1), leaderless(2), dead(3)] },
@@ -172,6 +179,71 @@ const CASES: readonly (readonly [title: string, changes: Partial<Observations>, 
       ["warning Certificate"],
       /CA certificate CN=x/,
     ],
+    ["a member that only the observer misses", trio({ connected: [0xa3n] }, dead(3)), ["warning MemberUnreachable"]],
+    [
+      "a frozen member with open connections",
+      trio({ connected: [0xa3n], ...SILENT }, dead(3)),
+      ["error MemberUnreachable"],
+    ],
+    [
+      "a missing member without a witness",
+      { members: [member(1, { connected: undefined }), dead(3)] },
+      ["error MemberUnreachable"],
+    ],
+    ["a follower that the leader does not hear", trio(SILENT, member(3)), ["error MemberStalled"], /^m3 .* responses/],
+    ["the same after its read has succeeded", trio(SILENT, member(3, { tested: "ok" })), []],
+    ["the same just after its start", trio(SILENT, member(3, health({ hasJustStarted: true }))), []],
+    [
+      "a hung disk, which also silences a member",
+      trio(SILENT, member(3, health({ stall: "disk" }))),
+      ["error MemberStalled"],
+      /its disk/,
+    ],
+    [
+      "a pause in a snapshot",
+      trio(SNAPSHOT, member(3, health({ stall: "append", stallMs: 9_000 }))),
+      ["warning MemberLags"],
+    ],
+    [
+      "a snapshot that never arrives",
+      trio(SNAPSHOT, member(3, health({ stall: "append", stallMs: 90_000 }))),
+      ["error MemberStalled"],
+    ],
+    [
+      "commits that wait for a disk",
+      trio(health({ stall: "commit" }), member(3, health({ stall: "disk" }))),
+      ["error CommitStalled", "error MemberStalled"],
+      /disk of m3$/,
+    ],
+    [
+      "commits that wait for a thin link",
+      trio(health({ stall: "commit" }), member(3, health({ stall: "write", isReceiving: true }))),
+      ["error CommitStalled"],
+      /on the way to m3$/,
+    ],
+    [
+      "a stall of a later release",
+      withThird(member(3, health({ stall: "quantum" }))),
+      ["error MemberStalled"],
+      /quantum$/,
+    ],
+    [
+      "a broken link",
+      trio(health({}, { dialFailure: "name" }), member(3)),
+      ["warning PeerLink"],
+      /^m1 .* m3 .* not resolve$/,
+    ],
+    [
+      "a refused peer certificate",
+      trio(health({}, { dialFailure: "their_certificate" }), dead(3)),
+      ["error MemberUnreachable", "warning PeerLink"],
+    ],
+    ["a full disk", withThird(member(3, { isDiskLow: true, isAway: true })), ["error DiskSpace"], /serves no clients/],
+    [
+      "a member with a full disk that remembers a leader",
+      { members: [leaderless(1), member(2, { isDiskLow: true, isAway: true })] },
+      ["error NoLeader", "error DiskSpace"],
+    ],
     ["a refused login", { authError: "permission denied" }, ["error AccessDenied"], /permission denied/],
     ["an endpoint of another cluster", { foreignEndpoints: ["http://x:1"] }, ["error ForeignEndpoint"], /x:1/],
   ];
@@ -197,7 +269,10 @@ describe("client/diagnosis", () => {
 
 it("client/diagnosis: names the missing member for which the cluster waits", () => {
   const lastAdvice = (third: ObservedMember) => diagnose(cluster(withThird(third)))[0]!.advice.at(-1)!.text;
-  assert.match(lastAdvice(dead(3)), /until m3 responds.*cluster version.*history ID.*defragmentation.*NOSPACE$/);
-  assert.match(lastAdvice({ ...dead(3), isLearner: true }), /until m3 responds.*cluster version.*history ID$/);
-  assert.match(lastAdvice({ ...dead(3), isLearner: true, name: "", endpoint: undefined }), /until a3 .*version$/);
+  assert.match(lastAdvice(dead(3)), /^Until m3 runs.*finish an upgrade.*defragment.*NOSPACE alarm by itself$/);
+  assert.match(lastAdvice({ ...dead(3), isLearner: true }), /^Until m3 runs.*finish an upgrade$/);
+  assert.match(
+    lastAdvice({ ...dead(3), isLearner: true, name: "", endpoint: undefined }),
+    /^Until a3 .*finish an upgrade$/,
+  );
 });

@@ -1,0 +1,152 @@
+/** Asks one endpoint for its state, and tests whether work gets done there. It writes nothing. */
+import { setTimeout as delay } from "node:timers/promises";
+import { type MemberUrl, parseMemberUrl } from "@quorate/base";
+import {
+  type Client,
+  type Identity,
+  type MemberState,
+  type MemberStatus,
+  type ObservedCertificate,
+  reportedStateOf,
+} from "@quorate/client";
+import { STATE_PATH } from "@quorate/control";
+import { decodeReportedMember } from "@quorate/proto";
+import { type HttpReply, httpGet } from "../../node-http-get.ts";
+import { hasCode } from "../failure.ts";
+import { type Identified, stateOf, uncommittedAfter } from "./member-state.ts";
+import { type Direct, direct, statusOf } from "./members.ts";
+import { certificatesAt, type Dialing } from "./node-certificates.ts";
+
+/** What one endpoint has reported. `resample` updates the mutable fields. */
+export type Probe = {
+  readonly url: string;
+  readonly connection: Direct;
+  /** Returns undefined unless the request succeeds. */
+  readonly get: (path: string) => Promise<HttpReply | undefined>;
+  readonly servesGrpc: boolean;
+  readonly isDiskLow: true | undefined;
+  /** Unlike the status, it needs no login. */
+  readonly identity: Identity;
+  readonly certificates: readonly ObservedCertificate[];
+  readonly error: unknown;
+  readonly tested: MemberState["tested"];
+  status: MemberStatus | undefined;
+  /** The member's own report. etcd and releases before 0.4.0 have none. */
+  reported: Identified | undefined;
+  metrics: string;
+};
+
+/** The client repeats a failed read until its timeout, which the user may have set to minutes. */
+const MAX_TEST_MS = 10_000;
+const COMMIT_POLL_MS = 100;
+
+export async function probe(db: Client, url: string, dialing: Dialing): Promise<Probe> {
+  const connection = direct(db, url);
+  const [address] = parsed(connection.client.endpoints.map((endpoint) => endpoint.url));
+  const get: Probe["get"] = (path) =>
+    httpGet(address!, path, dialing).then((reply) => (reply?.status === 200 ? reply : undefined));
+  const [answer, reported, metrics, version, certificates] = await Promise.all([
+    statusOf(connection).then(
+      (status) => ({ status, error: undefined }),
+      (error: unknown) => ({ status: undefined, error }),
+    ),
+    get(STATE_PATH).then(reportIn),
+    get("/metrics"),
+    get("/version"),
+    certificatesAt(address!, "server", dialing),
+  ]);
+  const asked: Probe = {
+    ...{ url, connection, get, ...answer, reported, certificates, metrics: metrics?.text ?? "", tested: undefined },
+    servesGrpc: isConnected(connection.client),
+    isDiskLow: version?.text.includes('"disk":"low"') || undefined,
+    identity: connection.client.history,
+  };
+  if (identify(asked) === undefined) return { ...asked, metrics: "" };
+  return { ...asked, tested: await test(asked, Math.min(dialing.timeoutMs, MAX_TEST_MS)) };
+}
+
+export function identify({ status, metrics, reported, isDiskLow, servesGrpc, tested }: Probe): Identified | undefined {
+  // Behind a load balancer, two members may have responded.
+  const isOwn = reported !== undefined && reported.id === (status?.memberId ?? reported.id);
+  const found = isOwn ? reported : stateOf(status, metrics);
+  if (found === undefined) return undefined;
+  const isAway = (isDiskLow && !servesGrpc && !found.state.isCatchingUp) || undefined;
+  const state = { isDiskLow, isAway, ...found.state, tested };
+  // A member that serves HTTP but no gRPC is of no use to a client, and counts as unreachable, unless it says why.
+  const saysWhy = state.repair?.isInProgress || state.isCatchingUp || state.isAway;
+  return servesGrpc || saysWhy ? { ...found, state } : undefined;
+}
+
+/**
+ * Asks the leader again and then the others, so that the time between the responses does not count as lag. Meanwhile
+ * the members may also have noticed a peer for which the first round has waited in vain.
+ */
+export async function resample(probes: readonly Probe[]): Promise<void> {
+  const responding = probes.filter(({ servesGrpc, status, reported }) => servesGrpc && (status ?? reported));
+  const refresh = async (one: Probe): Promise<void> => {
+    const needsPeers = one.reported === undefined && one.metrics !== "" && responding.length < probes.length;
+    const [status, reported, metrics] = await Promise.all([
+      one.status && statusOf(one.connection).catch(() => undefined),
+      one.reported && one.get(STATE_PATH).then(reportIn),
+      needsPeers ? one.get("/metrics") : undefined,
+    ]);
+    one.status = status ?? one.status;
+    one.reported = reported ?? one.reported;
+    one.metrics = metrics?.text ?? one.metrics;
+  };
+  const leaders = responding.filter((one) => identify(one)?.state.isLeader);
+  await Promise.all(leaders.map(refresh));
+  await Promise.all(responding.filter((one) => !leaders.includes(one)).map(refresh));
+}
+
+/** Tests only a member that claims to work. A plain learner refuses the read. */
+async function test(one: Probe, timeoutMs: number): Promise<Probe["tested"]> {
+  const { state, isLearner, isReplica } = identify(one)!;
+  if (!one.servesGrpc || !state.hasLeader || state.isCatchingUp || state.health?.stall) return undefined;
+  if (isLearner && !isReplica) return undefined;
+  const [read, isStalled] = await Promise.all([
+    one.status && testRead(one.connection, timeoutMs),
+    state.isLeader && state.health === undefined && isCommitStalled(one, timeoutMs),
+  ]);
+  return isStalled ? "commit" : read;
+}
+
+/** The member list is linearizable by default, and needs no permission for a key. */
+function testRead({ client, down }: Direct, timeoutMs: number): Promise<Probe["tested"]> {
+  return client.cluster.members({ timeoutMs, signal: down }).then(
+    () => "ok",
+    (error: unknown) => (hasCode(error, "Timeout") || hasCode(error, "Unavailable") ? "read" : undefined),
+  );
+}
+
+/** Watches a leader that reports no stalls: if it has uncommitted entries, its commit index must rise. */
+async function isCommitStalled({ get }: Probe, timeoutMs: number): Promise<boolean> {
+  const sample = async (): Promise<number | undefined> => uncommittedAfter((await get("/debug/vars"))?.text ?? "");
+  const first = await sample();
+  if (first === undefined) return false;
+  for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; ) {
+    await delay(COMMIT_POLL_MS);
+    if ((await sample()) !== first) return false;
+  }
+  return true;
+}
+
+function reportIn(reply: HttpReply | undefined): Identified | undefined {
+  if (reply === undefined) return undefined;
+  try {
+    const member = decodeReportedMember(reply.body);
+    const state = reportedStateOf(member);
+    return state && { id: member.ID, isLearner: member.isLearner, isReplica: member.isReplica, state };
+  } catch {
+    // Another kind of server may respond to any path.
+    return undefined;
+  }
+}
+
+export function isConnected(db: Client): boolean {
+  return db.endpoints.some(({ state }) => state === "ready");
+}
+
+export function parsed(urls: readonly string[]): MemberUrl[] {
+  return urls.map(parseMemberUrl).flatMap((url) => ("value" in url ? [url.value] : []));
+}

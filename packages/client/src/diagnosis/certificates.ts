@@ -1,0 +1,42 @@
+/** Checks the validity of the certificates of the members, of their CAs and of the observer. */
+import { labelOf, type Observations, type ObservedCertificate } from "./observations.ts";
+import type { Problem } from "./problem.ts";
+
+const DAY_MS = 86_400_000;
+/** A certificate is due for renewal in its last 30 days or, if it is short-lived, in the last fifth of its life. */
+const RENEW_WITHIN_MS = 30 * DAY_MS;
+const RENEW_WITHIN_FRACTION = 0.2;
+
+const RENEWALS: Readonly<Record<ObservedCertificate["use"], string>> = {
+  server: "Replace the files of its --cert-file and --key-file; no restart is needed",
+  peer: "Replace the files of its --peer-cert-file and --peer-key-file; no restart is needed",
+  client: "Get a new client certificate from the cluster's CA",
+  ca: "Give all members and clients a file with the old CA and a new one, then renew every certificate",
+};
+
+export function checkCertificates({ members, clientCertificate, nowMs }: Observations): Problem[] {
+  // By title, so that a CA is reported once.
+  const all = new Map<string, ObservedCertificate>();
+  for (const member of members) {
+    for (const certificate of member.certificates) {
+      const { use, subject, validToMs } = certificate;
+      const title = use === "ca" ? `The CA certificate ${subject}` : `The ${use} certificate of ${labelOf(member)}`;
+      if (validToMs < (all.get(title)?.validToMs ?? Number.POSITIVE_INFINITY)) all.set(title, certificate);
+    }
+  }
+  if (clientCertificate !== undefined) all.set("Your client certificate", clientCertificate);
+  return [...all].flatMap(([title, { use, validFromMs, validToMs }]): Problem[] => {
+    const problem = (severity: Problem["severity"], what: string, text = RENEWALS[use]): Problem[] => [
+      { code: "Certificate", severity, summary: `${title} ${what}`, advice: [{ text }] },
+    ];
+    if (nowMs > validToMs) return problem("error", `expired at ${timeOf(validToMs)}`);
+    if (nowMs < validFromMs)
+      return problem("error", `is not valid before ${timeOf(validFromMs)}`, "Check the clocks here and at the CA");
+    const dueMs = Math.min(RENEW_WITHIN_MS, (validToMs - validFromMs) * RENEW_WITHIN_FRACTION);
+    return validToMs - nowMs < dueMs ? problem("warning", `expires at ${timeOf(validToMs)}`) : [];
+  });
+}
+
+function timeOf(ms: number): string {
+  return `${new Date(ms).toISOString().slice(0, 16).replace("T", " ")} UTC`;
+}

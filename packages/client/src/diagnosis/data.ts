@@ -1,0 +1,67 @@
+/** Checks the cluster's data: its alarms, its size and its old revisions. */
+import { idToHex } from "@quorate/base";
+import { hasLeader, labelOf, type Observations } from "./observations.ts";
+import type { Problem, Step } from "./problem.ts";
+
+/** The fraction of its quota from which a database is nearly full. */
+export const NEARLY_FULL = 0.8;
+const DISARM: Step = { text: "Allow writes again", command: ["alarm", "disarm"] };
+
+export function checkCorruption(cluster: Observations): Problem[] {
+  const { alarms = [], members } = cluster;
+  const ids = alarms.filter(({ type }) => type === "CORRUPT").map(({ memberId }) => memberId);
+  const [id] = ids;
+  if (id === undefined) return [];
+  const problem = (what: string, ...advice: Step[]): Problem[] => [
+    { code: "Corrupt", severity: "error", summary: `The CORRUPT alarm blocks all writes: ${what}`, advice },
+  ];
+  const damaged = members.find((member) => member.id === id);
+  if (id === 0n || ids.length > 1 || (damaged !== undefined && members.length === 1))
+    return problem("no majority agrees on the data", { text: "Restore every member from a snapshot" });
+  // The steps below need a leader, and until there is one, the vote of the named member may be needed.
+  if (!hasLeader(cluster)) {
+    const text = "Keep all data directories. When the cluster has a leader again, run this check again";
+    return problem(`it names ${damaged === undefined ? idToHex(id) : labelOf(damaged)}`, { text });
+  }
+  if (damaged === undefined) return problem(`it names ${idToHex(id)}, which is no longer a member`, DISARM);
+  const label = labelOf(damaged);
+  return problem(
+    `the data of ${label} differs from the others'`,
+    { text: `Stop ${label} and move its data directory aside` },
+    { text: "Remove it", command: ["member", "remove", idToHex(id)] },
+    DISARM,
+    { text: `Start ${label} with --join ENDPOINTS --replace. Keep the old directory until the cluster is healthy` },
+  );
+}
+
+export function checkSpace({ alarms = [], members: all }: Observations): Problem[] {
+  // A read replica ignores its quota.
+  const members = all.filter(({ isReplica }) => !isReplica);
+  const states = members.flatMap(({ state }) => state ?? []);
+  const full = members.flatMap((member) => {
+    const { dbSize = 0, quota = Number.POSITIVE_INFINITY } = member.state ?? {};
+    return dbSize > quota * NEARLY_FULL ? [`${labelOf(member)} uses ${Math.round((100 * dbSize) / quota)}%`] : [];
+  });
+  const usage = full.length === 0 ? "" : `${full.join(", ")} of the quota`;
+  const isAlarmed = alarms.some(({ type }) => type === "NOSPACE");
+  if (!isAlarmed && full.length === 0) return [];
+  const revision = Math.max(0, ...states.map((state) => state.revision));
+  // A second compaction at the same revision would fail.
+  const hasHistory = states.every(({ compactRevision = 0 }) => compactRevision < revision);
+  const compact = { text: "Discard the old revisions", command: ["compact", `${revision}`, "--physical"] };
+  const free = [...(hasHistory ? [compact] : []), { text: "Release the space", command: ["defrag", "--cluster"] }];
+  const more = { text: "If that is not enough, delete keys and repeat, or raise --quota-backend-bytes on each member" };
+  if (!isAlarmed) return [{ code: "NearQuota", severity: "warning", summary: usage, advice: [...free, more] }];
+  const cause = usage || "a database reached its quota, or a disk was full";
+  const summary = `The NOSPACE alarm blocks all writes except deletions: ${cause}`;
+  return [{ code: "NoSpace", severity: "error", summary, advice: [...free, DISARM, more] }];
+}
+
+export function checkRetention({ members }: Observations): Problem[] {
+  if (!members.some(({ state, isReplica }) => state?.needsRetention && !isReplica)) return [];
+  const summary = "The database is over half full, mostly with old revisions, and nothing compacts them";
+  const text =
+    "Restart the members one at a time with --auto-compaction-retention=1h to keep old revisions for an hour. " +
+    "A compaction by hand helps only until the database has filled again";
+  return [{ code: "NoRetention", severity: "warning", summary, advice: [{ text }] }];
+}

@@ -1,0 +1,114 @@
+/**
+ * Turns what was observed of a cluster into problems, each with advice. It is pure and runs in a browser. Texts contain
+ * names and errors from the cluster as they are, so whoever shows them must escape them.
+ */
+import { checkCertificates } from "./certificates.ts";
+import { checkCorruption, checkRetention, checkSpace } from "./data.ts";
+import { hasLeader, type Observations, type ObservedMember } from "./observations.ts";
+import type { Problem } from "./problem.ts";
+import { checkCommits, checkProgress, checkSteppedDown } from "./progress.ts";
+import { checkPeerPort, checkResponse, checkStrayEndpoints, failsOnCertificate } from "./reachability.ts";
+import { checkAuditLog, checkDisk, checkMemory, checkRepair, checkSlowness } from "./resources.ts";
+
+/** Errors come first. Among them an invalid certificate leads, because it is usually the cause of the others. */
+export function diagnose(cluster: Observations): Problem[] {
+  const problems = [
+    ...checkCertificates(cluster),
+    ...checkLeader(cluster),
+    ...checkCommits(cluster),
+    ...checkAccess(cluster),
+    ...(cluster.supersededEndpoints ?? []).map(otherHistoryAt),
+    ...checkCorruption(cluster),
+    ...checkSpace(cluster),
+    ...checkRetention(cluster),
+    ...cluster.members.flatMap((member) => checkMember(member, cluster)),
+    ...checkStrayEndpoints(cluster),
+  ];
+  return problems.sort((a, b) => Number(b.severity === "error") - Number(a.severity === "error"));
+}
+
+/** The cluster does not depend on a read replica, so the state of one causes only warnings. */
+function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
+  if (cluster.supersededEndpoints?.some((url) => url === member.endpoint)) return [];
+  const problems = [
+    ...checkResponse(member, cluster),
+    ...checkProgress(member, cluster),
+    ...checkPeerPort(member, cluster),
+    ...checkSteppedDown(member),
+    ...checkSlowness(member),
+    ...checkRepair(member),
+    ...checkMemory(member),
+    ...checkDisk(member, cluster),
+    ...checkAuditLog(member),
+  ];
+  return member.isReplica === true ? problems.map((problem) => ({ ...problem, severity: "warning" })) : problems;
+}
+
+function checkLeader(cluster: Observations): Problem[] {
+  const { members, hasMemberList, authError } = cluster;
+  if (hasLeader(cluster)) return [];
+  if (members.every(({ state }) => state === undefined)) {
+    if (authError !== undefined) return [];
+    const refusing = members.find(failsOnCertificate);
+    if (refusing !== undefined) {
+      const advice = [{ text: "Fix the certificate, and run this check again. No member needs a restart" }];
+      return [{ code: "Unreachable", severity: "error", summary: `No member can be asked: ${refusing.error}`, advice }];
+    }
+    const advice = [
+      { text: "Check that the members are running, and that the endpoints, TLS settings and dial timeout are right" },
+    ];
+    return [{ code: "Unreachable", severity: "error", summary: "No member responds", advice }];
+  }
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const up = voters.filter(({ state }) => state !== undefined && state.repair?.isInProgress !== true).length;
+  const quorum = Math.floor(voters.length / 2) + 1;
+  const count = hasMemberList ? `: ${up} of ${voters.length} voters respond, and a quorum is ${quorum}` : "";
+  const advice =
+    hasMemberList && up >= quorum
+      ? [{ text: "An election takes seconds. If this lasts, check that the members reach each other's peer URLs" }]
+      : [
+          { text: "Start the members that are down. The cluster recovers by itself when a majority is connected" },
+          {
+            text:
+              "Only if a majority is lost for good: restore a snapshot, or restart one surviving member with " +
+              "--force-new-cluster and add new members to it. Both can lose the latest writes",
+          },
+        ];
+  if (members.every(({ state, isReplica }) => state === undefined || isReplica))
+    advice[1] = {
+      text: 'Only if the voters are lost for good: follow "Only replicas are left" in docs/guides/recover.md',
+    };
+  const summary = `The cluster has no leader and accepts no writes${count}`;
+  return [{ code: "NoLeader", severity: "error", summary, advice }];
+}
+
+function checkAccess({ authError, foreignEndpoints }: Observations): Problem[] {
+  const problems = foreignEndpoints.map(
+    (endpoint): Problem => ({
+      code: "ForeignEndpoint",
+      severity: "error",
+      summary: `${endpoint} belongs to another cluster`,
+      advice: [
+        { text: "Remove it from the endpoints: a client that uses both clusters splits its data" },
+        {
+          text: "If both were one cluster before a restore or a forced start, stop the members of the one that you do not want, and keep their directories",
+        },
+      ],
+    }),
+  );
+  if (authError === undefined) return problems;
+  const summary = `This report is incomplete without a login: ${authError}`;
+  const advice = [{ text: "Log in as root, with --user or a client certificate. A password login needs a leader" }];
+  return [...problems, { code: "AccessDenied", severity: "error", summary, advice }];
+}
+
+function otherHistoryAt(endpoint: string): Problem {
+  const summary = `${endpoint} runs on a directory of another history, as from before a restore or a forced start`;
+  const advice = [
+    {
+      text: "Stop that member, and move its data directory aside. Keep it: it may have writes that this cluster lacks",
+    },
+    { text: "If this cluster has the data that you want, start that member empty, with --join ENDPOINTS --replace" },
+  ];
+  return { code: "OtherHistory", severity: "error", summary, advice };
+}

@@ -1,0 +1,194 @@
+/**
+ * Checks who can reach whom. A member that the observer cannot reach may be healthy, so the other members are the
+ * witnesses: a removal is advised only if they have lost it too.
+ */
+import { idToHex } from "@quorate/base";
+import {
+  hasLeader,
+  labelOf,
+  labelsOf,
+  leaderOf,
+  type Observations,
+  type ObservedMember,
+  viewOf,
+} from "./observations.ts";
+import type { Problem, Step } from "./problem.ts";
+
+type DialFailure = { readonly why: string; readonly advice: string; readonly showsLife?: true };
+
+const OTHER_FAILURE: DialFailure = { why: "the connection breaks", advice: "Read the logs at both ends" };
+const DIAL_FAILURES: ReadonlyMap<string, DialFailure> = new Map([
+  [
+    "refused",
+    {
+      why: "the connection is refused",
+      advice: "Check that its --listen-peer-urls cover that URL, and check the firewalls",
+    },
+  ],
+  ["timeout", { why: "there is no response", advice: "Check the firewalls and routes between them" }],
+  [
+    "name",
+    { why: "the host name does not resolve", advice: "Check the DNS, or correct the URL with `quorate member update`" },
+  ],
+  [
+    "their_certificate",
+    {
+      why: "the certificate there is not accepted",
+      advice: "Check the dates, host names and CA of its --peer-cert-file, and the callers' --peer-trusted-ca-file",
+      showsLife: true,
+    },
+  ],
+  [
+    "own_certificate",
+    {
+      why: "it refuses the caller's peer certificate",
+      advice: "Check the dates, host names and CA of the callers' --peer-cert-file, and its --peer-trusted-ca-file",
+      showsLife: true,
+    },
+  ],
+  [
+    "tls",
+    {
+      why: "the two ends do not agree on TLS",
+      advice: "Check that this URL and its --listen-peer-urls have the same scheme, and compare the TLS flags",
+      showsLife: true,
+    },
+  ],
+  [
+    "rejected",
+    {
+      why: "the server there rejects the request",
+      advice:
+        "Check that the URL leads to that member, and not to another member or cluster. The callers' logs have the response",
+    },
+  ],
+]);
+
+/** Returns no step unless the membership can be changed, which needs a leader. */
+export function memberCommand({ id }: ObservedMember, cluster: Observations, verb: string, text: string): Step[] {
+  if (id === undefined || !cluster.hasMemberList || !hasLeader(cluster)) return [];
+  return [{ text, command: ["member", verb, idToHex(id)] }];
+}
+
+/** Whether the observer's connection failed because one end did not accept the other's certificate. */
+export function failsOnCertificate({ error = "", certificates }: ObservedMember): boolean {
+  return error.includes("certificate") && certificates.some(({ use }) => use === "server");
+}
+
+export function checkResponse(member: ObservedMember, cluster: Observations): Problem[] {
+  const { state, endpoint, error, isReplica } = member;
+  if (state !== undefined && error === undefined) return [];
+  if (endpoint === undefined) return [notStarted(member, cluster)];
+  const label = `${isReplica ? "The read replica " : ""}${labelOf(member)}`;
+  if (state === undefined && !isInContact(member, cluster)) {
+    const advice = adviceForMissing(member, cluster);
+    return [{ code: "MemberUnreachable", severity: "error", summary: `${label} cannot be reached: ${error}`, advice }];
+  }
+  const summary = `${label} is connected to the cluster, but cannot be reached from here: ${error}`;
+  const other = member.isAskedByPeer ? "" : ", or add an address at which it can be reached to --endpoints";
+  const what = failsOnCertificate(member) ? "that certificate" : `the path to ${placeOf(member)}${other}`;
+  const advice = [{ text: `It is running, so do not remove it. Check ${what}` }];
+  if (state === undefined) advice.push({ text: "Its own health has not been checked" });
+  return [{ code: "MemberUnreachable", severity: "warning", summary, advice }];
+}
+
+/** The leader's word decides, if the leader has responded. */
+function isInContact(member: ObservedMember, cluster: Observations): boolean {
+  const leader = leaderOf(cluster);
+  const replication = viewOf(leader, member)?.replication;
+  if (replication === "silent" || replication === "stuck") return false;
+  const witnesses = leader?.state?.connected === undefined ? cluster.members : [leader];
+  return witnesses.some((witness) => witness.state?.hasLeader && isConnected(witness, member));
+}
+
+function isConnected({ state }: ObservedMember, { id }: ObservedMember): boolean {
+  return id !== undefined && state?.connected?.includes(id) === true;
+}
+
+function placeOf({ isAskedByPeer, peerUrls, endpoint }: ObservedMember): string | undefined {
+  return isAskedByPeer === true ? `its peer URL ${peerUrls.join(",")}` : endpoint;
+}
+
+function adviceForMissing(member: ObservedMember, cluster: Observations): Step[] {
+  if (failsOnCertificate(member)) return [{ text: "It is running. Fix the certificate, and run this check again" }];
+  const check = `read its log and check the path to ${placeOf(member)}`;
+  if (cluster.members.some((peer) => isConnected(peer, member) || dialFailureOf(peer, member)?.showsLife))
+    return [{ text: `Its process still runs, so ${check}, and to the other members. If it hangs, restart it` }];
+  // An observer that is cut off from the leader's side has no witness there.
+  const isWitnessed = cluster.members.some(({ state }) => state?.hasLeader && state.connected !== undefined);
+  const remove = (text: string): Step[] => (isWitnessed ? memberCommand(member, cluster, "remove", text) : []);
+  if (member.isReplica === true) {
+    const text = "The voters do not need it. Start it if it is down, or check its log and network";
+    return [{ text }, ...remove("If it is gone for good, remove it")];
+  }
+  return [
+    { text: `Start it if it is down; if it exits, its log says why. If it is running, ${check}` },
+    ...remove("Only if its data is lost or damaged, start it empty with --join ENDPOINTS --replace, or remove it"),
+    ...waitingFor(member, cluster),
+  ];
+}
+
+function notStarted(member: ObservedMember, cluster: Observations): Problem {
+  const [code, severity, label] = ["MemberNotStarted", "error", labelOf(member)] as const;
+  if (member.isReplica === true) {
+    const summary = `The read replica ${label} has not finished joining`;
+    return {
+      code,
+      severity,
+      summary,
+      advice: [
+        { text: "If it is running, wait, or read its log" },
+        ...memberCommand(member, cluster, "remove", "If it is gone for good, remove it"),
+      ],
+    };
+  }
+  const start = `start it with --initial-cluster-state existing and the peer URL ${member.peerUrls.join(",")}`;
+  const advice = [
+    { text: `If it is joining, wait, or read its log. Otherwise ${start}` },
+    ...memberCommand(member, cluster, "remove", "Or, if it was added by mistake, remove it"),
+    ...waitingFor(member, cluster),
+  ];
+  return { code, severity, summary: `${label} was added but has not started`, advice };
+}
+
+/** Says what a cluster that otherwise works cannot do without this member. */
+function waitingFor(member: ObservedMember, cluster: Observations): Step[] {
+  if (!cluster.hasMemberList || !hasLeader(cluster)) return [];
+  const alarm = member.endpoint === undefined ? "" : " or end a NOSPACE alarm";
+  const upkeep = member.isLearner ? "" : `, and does not defragment${alarm} by itself`;
+  return [{ text: `Until ${labelOf(member)} runs or is removed, the cluster cannot finish an upgrade${upkeep}` }];
+}
+
+function dialFailureOf(caller: ObservedMember, member: ObservedMember): DialFailure | undefined {
+  const word = viewOf(caller, member)?.dialFailure;
+  return word ? (DIAL_FAILURES.get(word) ?? OTHER_FAILURE) : undefined;
+}
+
+/** Reports the peers that cannot connect to a running member. Read replicas need no link to each other. */
+export function checkPeerPort(member: ObservedMember, { members }: Observations): Problem[] {
+  const { state, peerUrls, isReplica } = member;
+  if (state?.repair?.isInProgress || state?.health?.hasJustStarted) return [];
+  const peers = members.filter((peer) => !(isReplica && peer.isReplica));
+  const place = peerUrls.length === 0 ? "" : ` at ${peerUrls.join(",")}`;
+  return [...new Set(peers.flatMap((peer) => dialFailureOf(peer, member) ?? []))]
+    .filter(({ showsLife }) => state !== undefined || showsLife)
+    .map((failure) => {
+      const callers = labelsOf(peers.filter((peer) => dialFailureOf(peer, member) === failure));
+      const summary = `${callers} cannot connect to ${labelOf(member)}${place}: ${failure.why}`;
+      return { code: "PeerLink", severity: "warning", summary, advice: [{ text: failure.advice }] };
+    });
+}
+
+export function checkStrayEndpoints({ strayEndpoints = [], members }: Observations): Problem[] {
+  const size = members.length === 1 ? "one member" : `${members.length} members`;
+  const advice = [
+    { text: `The cluster has ${size}. If another belongs there, start it on an empty directory with --join ENDPOINTS` },
+    {
+      text: "If this is another address of a listed member, check that member. Otherwise remove it from the endpoints",
+    },
+  ];
+  return strayEndpoints.map(({ endpoint, error }) => {
+    const summary = `No member of this cluster is at ${endpoint}: ${error}`;
+    return { code: "StrayEndpoint", severity: "warning", summary, advice };
+  });
+}

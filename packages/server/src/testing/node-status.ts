@@ -1,0 +1,38 @@
+/** Runs `quorate status` in a test, and compares its problems with those of the dashboard. */
+import { isDeepStrictEqual } from "node:util";
+import { diagnose, observationsOf, type Problem } from "@quorate/client";
+import { type LabCluster, type LabMember, SERVER_MAIN } from "@quorate/harness";
+import { DashboardService } from "@quorate/proto";
+import { runCommand } from "@quorate/testkit";
+
+export type Status = {
+  readonly exitCode: number;
+  readonly problems: readonly Problem[];
+  /** Each problem as "severity code". */
+  readonly codes: readonly string[];
+  /** All summaries, advice and commands. */
+  readonly text: string;
+};
+
+export async function statusAt(endpoints: readonly string[]): Promise<Status> {
+  const args = [SERVER_MAIN, "status", "--json", `--endpoints=${endpoints.join(",")}`];
+  const { exitCode, stdout } = await runCommand(process.execPath, args);
+  const { problems } = JSON.parse(stdout) as Pick<Status, "problems">;
+  const codes = problems.map(({ severity, code }) => `${severity} ${code}`);
+  return { exitCode, problems, codes, text: JSON.stringify(problems) };
+}
+
+/** Waits until `status` has exactly these codes, and until the dashboard of `viewer` has the same problems. */
+export async function untilStatus(cluster: LabCluster, codes: readonly string[], viewer?: LabMember): Promise<Status> {
+  let last: unknown;
+  const look = async (): Promise<Status | undefined> => {
+    const status = await statusAt(cluster.clientUrls);
+    const shown = viewer && diagnose(observationsOf(await viewer.client.ok(DashboardService.report, {})));
+    last = { status: status.problems, shown };
+    const isSame = shown === undefined || isDeepStrictEqual(shown, status.problems);
+    return isSame && isDeepStrictEqual(status.codes, codes) ? status : undefined;
+  };
+  return cluster.wait(`status finds [${codes}]`, look).catch((cause: unknown) => {
+    throw new Error(`expected [${codes}], but found ${JSON.stringify(last)}`, { cause });
+  });
+}
