@@ -6,6 +6,7 @@ import { BACKEND_MUTANTS } from "./catalogue/backend.ts";
 import { CLIENT_MUTANTS } from "./catalogue/client.ts";
 import { CONSENSUS_MUTANTS } from "./catalogue/consensus.ts";
 import { CORRUPTION_AND_FULL_DISK_MUTANTS } from "./catalogue/corruption-and-full-disk.ts";
+import { DIAGNOSIS_MUTANTS } from "./catalogue/diagnosis.ts";
 import { DISK_MUTANTS } from "./catalogue/disk.ts";
 import { HOST_MUTANTS } from "./catalogue/host.ts";
 import { KEYSPACE_MUTANTS } from "./catalogue/keyspace.ts";
@@ -29,6 +30,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CORRUPTION_AND_FULL_DISK_MUTANTS,
   ...LEADERSHIP_MUTANTS,
   ...SERVING_MUTANTS,
+  ...DIAGNOSIS_MUTANTS,
   ...BACKEND_MUTANTS,
   ...KEYSPACE_MUTANTS,
   ...READ_MUTANTS,

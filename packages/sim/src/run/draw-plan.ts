@@ -23,9 +23,11 @@ const PRIORITIES = { plain: 0.2, lasting: 0.55 };
  * The plan of a seed. Within one version, the same seed and hint always give the same plan. A hint aims at one bug, so
  * its plans have lasting faults only if it names them, and otherwise no drawn priorities or limits.
  */
-export function drawPlan(seed: number, { slow, ...hint }: PlanHint = {}): Plan {
+export function drawPlan(seed: number, { slow, diagnosis, ...hint }: PlanHint = {}): Plan {
   const isSlow = slow ?? (Object.keys(hint).length === 0 && isSlowSeed(seed));
-  return drawOnLinks(seed, isSlow ? drawSlow(new Prng(seed).fork("slow links"), hint) : hint);
+  const plan = drawOnLinks(seed, isSlow ? drawSlow(new Prng(seed).fork("slow links"), hint) : hint);
+  const checksDiagnosis = diagnosis ?? Object.keys(hint).every((key) => key === "limits" || key === "replicas");
+  return checksDiagnosis ? { ...plan, options: { ...plan.options, checksDiagnosis } } : plan;
 }
 
 function drawOnLinks(seed: number, { limits, replicas, ...hint }: PlanHint): Plan {

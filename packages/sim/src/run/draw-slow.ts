@@ -45,7 +45,8 @@ export function drawSlow(prng: Prng, hint: PlanHint): PlanHint {
     valueBytes,
   };
   const only = prng.chance(CALM_SHARE) ? [] : KINDS.filter(() => prng.chance(KIND_SHARE));
-  if (only.length > 0 && prng.fork("move").chance(KIND_SHARE)) only.push("move");
+  for (const kind of ["move", "dropLarge"] as const)
+    if (only.length > 0 && prng.fork(kind).chance(KIND_SHARE)) only.push(kind);
   const timeoutMs = electionMs * prng.pick([1, 2, 5]);
   const unlimited = { quotaBytes: undefined, memoryBytes: undefined, sliceUnits: undefined };
   const network = { minDelayMs: delayMs, meanDelayMs: logBetween(prng, 0.1, delayMs / 20, 2), loss: 0, slow };

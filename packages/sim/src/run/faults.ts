@@ -51,6 +51,7 @@ const DAMAGES = ["bitrot", "latent", "misdirected"] as const;
 const CLAIMS = ["same", "same", "same", "unset", "unset", "3.4.0", "3.5.0", "3.6.0", "3.7.0", "3.8.0"];
 const DISK_LEVELS = ["low", "full", "exhausted"] as const;
 const REPLACEMENTS = ["sameUrl", "sameUrl", "newUrl", "duplicate"] as const;
+const WAYS = ["from", "from", "to", "all"] as const;
 const ONE_WAY = 0.3;
 
 const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
@@ -110,6 +111,21 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
     fields: { from: whole, to: whole, ms: whole },
     draw: ({ prng, options }) => ({ ...drawPair(prng, options), ms: logBetween(prng, 50, 5_000) }),
     describe: (f) => `messages from ${name(f.from)} to ${name(f.to)} pile up${lasting(f.ms)}`,
+  },
+  dropLarge: {
+    needs: PAIR,
+    fields: { target, way: oneOf(WAYS), maxBytes: whole, ms: whole },
+    draw: (d) => ({
+      target: mostlyLeader(d),
+      way: d.prng.pick(WAYS),
+      // Simulated values are small, and a heartbeat has up to 70 bytes.
+      maxBytes: logBetween(d.prng, 80, 400),
+      ms: between(d.prng, 1_000, 12_000 + 8 * electionMs(d.options)),
+    }),
+    describe: (f) => {
+      const where = f.way === "all" ? "between all members" : `${f.way} ${describeTarget(f.target)}`;
+      return `messages over ${f.maxBytes} bytes ${where} are lost${lasting(f.ms)}`;
+    },
   },
   reset: {
     needs: PAIR,

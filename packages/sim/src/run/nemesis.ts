@@ -86,6 +86,8 @@ export class Nemesis {
       }
       case "refuse":
         return this.#refuse(fault);
+      case "dropLarge":
+        return this.#dropLarge(fault);
       case "clog":
       case "reset":
         return this.#link(fault);
@@ -168,6 +170,15 @@ export class Nemesis {
     return this.#onRunning(target, (member) => {
       this.#cluster.crash(member, loss);
       this.#cluster.startLater(member, downMs);
+    });
+  }
+
+  #dropLarge({ target, way, maxBytes, ms }: Of<"dropLarge">): boolean {
+    const { current, network } = this.#cluster;
+    return this.#onRunning(target, (member) => {
+      for (const from of way === "from" ? [member] : current)
+        for (const to of way === "to" ? [member] : current)
+          if (from !== to) network.dropLarge(from.id, to.id, maxBytes, ms);
     });
   }
 

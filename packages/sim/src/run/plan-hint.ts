@@ -15,6 +15,8 @@ export type PlanHint = {
   readonly replicas?: boolean;
   /** Whether the plan has slow links. Without any hint, half of the seeds do. */
   readonly slow?: boolean;
+  /** Whether the diagnosis is checked. Without a hint that aims at something else, it is. */
+  readonly diagnosis?: boolean;
   readonly voters?: number;
   readonly spares?: number;
   readonly durationMs?: number;

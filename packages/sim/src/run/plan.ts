@@ -55,6 +55,14 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: "refuse"; readonly target: Target; readonly ms: number }
   /** Messages from one member to another pile up and arrive in a burst. */
   | { readonly kind: "clog"; readonly from: Slot; readonly to: Slot; readonly ms: number }
+  /** Large messages from the target, to it, or between all members are lost, while heartbeats pass. */
+  | {
+      readonly kind: "dropLarge";
+      readonly target: Target;
+      readonly way: "from" | "to" | "all";
+      readonly maxBytes: number;
+      readonly ms: number;
+    }
   | { readonly kind: "reset"; readonly from: Slot; readonly to: Slot }
   | { readonly kind: "resetClients"; readonly target: Target }
   | { readonly kind: "diskStall"; readonly target: Target; readonly ms: number }
@@ -272,6 +280,8 @@ export type SimOptions = {
   readonly durationMs: number;
   /** Only lasting faults occur and the network loses nothing, so progress is checked while they last. */
   readonly isSteady?: boolean;
+  /** Turns on rule C38, whose probes add requests to the run. */
+  readonly checksDiagnosis?: boolean;
   readonly network: NetworkOptions;
   readonly disk: DiskOptions;
   readonly member: MemberSettings;

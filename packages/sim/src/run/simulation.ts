@@ -14,6 +14,7 @@ import { checkRun } from "./check-run.ts";
 import { ClientSide } from "./client-side.ts";
 import { Cluster } from "./cluster.ts";
 import { describePlan } from "./describe-plan.ts";
+import { DiagnosisCheck } from "./diagnosis-check.ts";
 import { Healing, MAX_HEAL_MS } from "./healing.ts";
 import { LeadershipCheck } from "./leadership-check.ts";
 import { Nemesis } from "./nemesis.ts";
@@ -51,6 +52,7 @@ class Simulation {
   /** They run while the faults of a steady plan last. */
   readonly #steadyChecks: readonly (ProgressCheck | LeadershipCheck)[];
   readonly #slowLinks: SlowLinkCheck | undefined;
+  readonly #diagnosis: DiagnosisCheck | undefined;
   readonly #workload: ReturnType<typeof createWorkload>;
 
   constructor(plan: Plan, options: RunOptions) {
@@ -86,6 +88,8 @@ class Simulation {
     this.#operator = new Operator(this.#cluster, (id) => this.#clients.connection(id));
     this.#nemesis = new Nemesis(this.#cluster, this.#operator);
     this.#steadyChecks = plan.options.isSteady === true ? this.#newSteadyChecks() : [];
+    if (plan.options.checksDiagnosis)
+      this.#diagnosis = new DiagnosisCheck(this.#cluster, plan, () => this.#recorder.now());
     this.#workload = createWorkload(this.#clients, plan.options.workload);
   }
 
@@ -133,12 +137,14 @@ class Simulation {
     this.#nemesis.plan(this.#plan.faults);
     this.#workload.start();
     this.#slowLinks?.start();
+    this.#diagnosis?.start();
     for (const check of this.#steadyChecks) check.start();
   }
 
   /** @throws RuleBroken if the cluster does not recover in time. */
   #heal(): Healing {
     this.#nemesis.stop();
+    this.#diagnosis?.stop();
     for (const check of this.#steadyChecks) check.stop();
     this.#operator.stop();
     this.#workload.stop();
@@ -154,7 +160,7 @@ class Simulation {
     this.#phase(`heals ${healing.core.map(({ lane }) => lane).join(" ")}`);
     const untilMs = healing.startedMs + MAX_HEAL_MS;
     for (;;) {
-      const waitsFor = healing.waitsFor();
+      const waitsFor = healing.waitsFor() ?? this.#diagnosis?.waitsFor(healing.core);
       if (waitsFor === undefined) return healing;
       if (this.#queue.nowMs >= untilMs) {
         throw new RuleBroken(
