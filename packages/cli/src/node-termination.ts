@@ -21,7 +21,7 @@ export function exitOnUnhandledSignals(): () => void {
   };
 }
 
-/** Calls `cleanUp` if the process exits while `work` runs. Its threads are still running then. */
+/** Calls `cleanUp` if the process exits while `work` runs. The threads that use LMDB are parked by then. */
 export async function withCleanUpOnExit<T>(cleanUp: () => void, work: () => Promise<T>): Promise<T> {
   const endHandling = exitOnUnhandledSignals();
   process.on("exit", cleanUp);

@@ -15,11 +15,11 @@ import { dirname } from "node:path";
 import { unreachable } from "@quorate/base";
 import { StorageError } from "../errors.ts";
 import { renameDurably } from "../node-files.ts";
-import { startThread } from "../node-start-thread.ts";
 import type { LmdbBackendOptions } from "./backend-options.ts";
 import type { Imported, ImportOptions, ImportProgress, ImportReply } from "./import-protocol.ts";
 import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 import { inspectLmdbFile, lmdbFailure } from "./node-lmdb-file.ts";
+import { startLmdbThread } from "./node-lmdb-thread.ts";
 
 /** The temporary file of an import while the backend at `file` is in use. It is removed at a start. */
 export function receivedFile(file: string): string {
@@ -34,9 +34,7 @@ export function importImage(
   options: ImportOptions,
   onProgress: (progress: ImportProgress) => void = () => {},
 ): Promise<Imported> {
-  const worker = startThread(new URL("./node-import-worker-main.js", import.meta.url), {
-    workerData: options,
-  });
+  const worker = startLmdbThread(new URL("./node-import-worker-main.js", import.meta.url), options);
   return new Promise((resolve, reject) => {
     let settle = (): void =>
       reject(new StorageError("IoFailed", `importing ${options.image} ended without a word`, { path: options.image }));

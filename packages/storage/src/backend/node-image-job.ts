@@ -6,9 +6,9 @@
 import type { Worker } from "node:worker_threads";
 import { assert, RingQueue, unreachable } from "@quorate/base";
 import { StorageError } from "../errors.ts";
-import { startThread } from "../node-start-thread.ts";
 import type { ImageExport, ImageFormat, ImageJobInit, ImageReply, ImageRequest } from "./image-protocol.ts";
 import { lmdbFailure } from "./node-lmdb-file.ts";
+import { startLmdbThread } from "./node-lmdb-thread.ts";
 
 /** Chunks made ahead of the consumer. */
 const WINDOW = 8;
@@ -45,9 +45,7 @@ export class ImageJob {
   constructor(init: ImageJobInit, maxIdleMs: number = MAX_IDLE_MS) {
     this.#file = init.file;
     this.#maxIdleMs = maxIdleMs;
-    this.#worker = startThread(new URL("./node-image-worker-main.js", import.meta.url), {
-      workerData: init,
-    });
+    this.#worker = startLmdbThread(new URL("./node-image-worker-main.js", import.meta.url), init);
     this.#worker.on("message", (reply: ImageReply) => this.#take(reply));
     this.#worker.on("error", (error) => this.#fail(lmdbFailure(init.file, "reading", error)));
     this.whenEnded = new Promise((resolve) => {

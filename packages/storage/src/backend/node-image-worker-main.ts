@@ -9,6 +9,7 @@ import { encodeImage } from "../bbolt/writer.ts";
 import { type AllRows, contentOf, hashContent, planContent } from "./image-content.ts";
 import type { ImageFormat, ImageJobInit, ImageReply, ImageRequest } from "./image-protocol.ts";
 import { lmdbFailure } from "./node-lmdb-file.ts";
+import { parkOnExit } from "./node-lmdb-thread.ts";
 import type { EncodedImage } from "./node-native-image.ts";
 import { PinnedPages } from "./node-pinned-pages.ts";
 import { inSlices } from "./node-slices.ts";
@@ -134,4 +135,5 @@ class Requests {
 }
 
 assert(parentPort !== null, "this file runs as a worker");
+parkOnExit();
 void main(parentPort, workerData as ImageJobInit);

@@ -13,6 +13,7 @@ import type { Imported, ImportOptions, ImportProgress, ImportReply, ImportRow } 
 import { appliedOf } from "./meta-rows.ts";
 import { BackendFiller } from "./node-backend-filler.ts";
 import { lmdbFailure, MAX_KEY_BYTES, putInPlace } from "./node-lmdb-file.ts";
+import { parkOnExit } from "./node-lmdb-thread.ts";
 import { BUCKET_NUMBER } from "./row-layout.ts";
 
 /** A bucket of etcd's own tests, which some versions make. */
@@ -121,4 +122,5 @@ function unfit(image: string, problem: string, cause?: unknown): StorageError {
 }
 
 assert(parentPort !== null, "this file runs as a worker");
+parkOnExit();
 void main(parentPort, workerData as ImportOptions);

@@ -2,10 +2,11 @@
 
 import { unreachable } from "@quorate/base";
 import { StorageError } from "../errors.ts";
-import { startInline, startThread, type Thread } from "../node-start-thread.ts";
+import { startInline, type Thread } from "../node-start-thread.ts";
 import type { BackendReply, BackendRequest, BackendStats, BackendWriterInit } from "./backend-protocol.ts";
 import type { Chunk } from "./change-log.ts";
 import { lmdbFailure } from "./node-lmdb-file.ts";
+import { startLmdbThread } from "./node-lmdb-thread.ts";
 import { serveWriter } from "./node-writer-server.ts";
 
 export type Committed = BackendReply & { readonly kind: "committed" };
@@ -43,7 +44,7 @@ export class WriterThread {
     });
     this.#worker = init.isDisposable
       ? startInline((port) => serveWriter(port, init))
-      : startThread(new URL("./node-backend-worker-main.js", import.meta.url), { workerData: init });
+      : startLmdbThread(new URL("./node-backend-worker-main.js", import.meta.url), init);
     this.#worker.on("message", (reply: BackendReply) => this.#take(reply));
     this.#worker.on("error", (error) => this.#fail(lmdbFailure(init.file, "writing to", error)));
     this.whenClosed = new Promise((resolve) => {

@@ -1,0 +1,60 @@
+/**
+ * Starts the threads that use LMDB, and parks them before the process exits. `process.exit` terminates a thread
+ * wherever it is, which the library does not survive: in a write transaction its cleanup hook waits for ever for a lock
+ * that the same thread holds, and in a native call it aborts the process. So the exit waits until each thread is back
+ * in its event loop, and blocks it there. Never call `terminate` on such a thread.
+ */
+/// <reference lib="es2024.sharedmemory" />
+import { type Worker, workerData } from "node:worker_threads";
+import { startThread } from "../node-start-thread.ts";
+
+/** A thread that has crashed, or that is verifying a whole file, must not hold up the exit for longer. */
+const MAX_WAIT_MS = 5_000;
+/** A thread that has finished counts as parked. */
+const State = { running: 0, parkRequested: 1, parked: 2 } as const;
+
+type Shared = { readonly exitState: Int32Array };
+
+/** The state of each live thread that this thread has started, in shared memory. */
+const states = new Set<Int32Array>();
+
+/** `main` must call `parkOnExit` first. It finds the fields of `init` in its `workerData`. */
+export function startLmdbThread(main: URL, init: object): Worker {
+  const exitState = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  const worker = startThread(main, { workerData: { ...init, exitState } satisfies Shared });
+  // It comes before the listeners that remove unfinished files, which a running thread could create again.
+  if (states.size === 0) process.prependListener("exit", parkAll);
+  states.add(exitState);
+  worker.once("exit", () => {
+    states.delete(exitState);
+    if (states.size === 0) process.off("exit", parkAll);
+  });
+  return worker;
+}
+
+function parkAll(): void {
+  for (const state of states) {
+    Atomics.compareExchange(state, 0, State.running, State.parkRequested);
+    Atomics.notify(state, 0);
+  }
+  const deadlineMs = performance.now() + MAX_WAIT_MS;
+  for (const state of states) Atomics.wait(state, 0, State.parkRequested, deadlineMs - performance.now());
+}
+
+/** The thread's side of `startLmdbThread`. It does not keep the thread alive. */
+export function parkOnExit(): void {
+  const { exitState } = workerData as Shared;
+  const reportParked = (): void => {
+    Atomics.store(exitState, 0, State.parked);
+    Atomics.notify(exitState, 0);
+  };
+  const park = (): void => {
+    reportParked();
+    // The owner's notification may still be on its way.
+    for (;;) Atomics.wait(exitState, 0, State.parked);
+  };
+  process.once("exit", reportParked);
+  const request = Atomics.waitAsync(exitState, 0, State.running);
+  if (request.async) void request.value.then(park);
+  else park();
+}
