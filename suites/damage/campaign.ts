@@ -13,7 +13,7 @@ import { makeSamples, type Sample, type Served, writeFiles } from "./samples.ts"
 const TRIAL_MS = 180_000;
 /** Failed members leak memory. */
 const TRIALS_PER_PROCESS = 100;
-const REMEDY = /replace this member|add it again|restore/;
+const REMEDY = /replace this member|restore/;
 
 export type Trial = { readonly dir: string; readonly served: Served };
 export type Outcome = {

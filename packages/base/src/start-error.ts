@@ -25,8 +25,8 @@ export type StartErrorCode =
 
 /** The remedy for a data directory that cannot be used. It may still be the only copy of something. */
 export const REPLACE_MEMBER: string =
-  "remove this member from the cluster, move its data directory aside, and add it again; " +
-  "keep that directory until you have seen that the cluster has all data";
+  "replace this member: move its data directory aside, and start it with --join ENDPOINTS --replace; " +
+  "keep the old directory until you have seen that the cluster has all data";
 
 export class StartError extends CodedError<{ readonly code: StartErrorCode }> {
   override readonly name = "StartError";

@@ -10,6 +10,7 @@ import {
   openFileSink,
   StorageError,
   startStorageThread,
+  withRemedy,
 } from "@quorate/storage";
 import { ReplicaError } from "./errors.ts";
 import { removeOldStates, stateFiles } from "./node-state-files.ts";
@@ -18,6 +19,9 @@ import type { Identity, ReplicaStorage } from "./ports.ts";
 /** In the directory of the snapshots: a CRC-32 in hex, a space, and the peer info. */
 const PEER_INFO_NAME = "peers";
 const CHECKSUM_LENGTH = 9;
+const REPLACE_REPLICA =
+  "remove this member from the cluster, move its folder aside, and add it again under a new id; " +
+  "keep the old folder until the member is healthy";
 
 /** Closing the result releases the folder. @throws StorageError, and ReplicaError `Foreign`. */
 export async function openFiles(folder: string, owner: Identity): Promise<DurableStorage & ReplicaStorage> {
@@ -50,7 +54,7 @@ export async function openFiles(folder: string, owner: Identity): Promise<Durabl
   } catch (error) {
     await opened?.close().catch(() => undefined);
     await lock.release();
-    throw error;
+    throw withRemedy(error, REPLACE_REPLICA);
   }
 }
 

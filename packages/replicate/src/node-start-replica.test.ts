@@ -152,6 +152,14 @@ describe("replicate/node-start-replica", () => {
       writeFileSync(path, damaged);
       await assert.rejects(startReplica(given), { code: "Corrupt", message: /\.state cannot be used: it is damaged/ });
     }
+    // The server's remedy names flags that a replica does not have.
+    const wal = join(root, "large-2/member/wal");
+    const segment = join(wal, readdirSync(wal).findLast((name) => name.endsWith(".wal")) ?? "");
+    writeFileSync(segment, readFileSync(segment).fill(0xff, 26, 34));
+    await assert.rejects(startReplica(given), {
+      code: "Corrupt",
+      message: /\.wal is damaged.*add it again under a new id/,
+    });
   });
 
   it("runs the released programs on their stored data", () => {

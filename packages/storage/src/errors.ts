@@ -1,5 +1,5 @@
 /** The errors of a data directory or a disk: one class with a closed set of codes. */
-import { CodedError } from "@quorate/base";
+import { CodedError, REPLACE_MEMBER } from "@quorate/base";
 
 export type StorageErrorCode =
   /** Bytes on disk are not what was written: this member must be replaced. */
@@ -43,23 +43,27 @@ export class StorageError extends CodedError<{
   }
 }
 
-/** What to do about a log that cannot be trusted, in one clause. */
-const REPLACE_MEMBER =
-  "restore this member from a healthy cluster: remove it, move its data directory aside, and add it again under a new id; " +
-  "without one, restore a snapshot; keep the old directory until the member is healthy";
+/** What to do about a log or a backend that cannot be trusted. */
+export const REMEDY: string = `${REPLACE_MEMBER}; without a healthy member, restore a snapshot`;
+
+/** For a program that lacks the server's flags. Returns an error without the server's remedy as it is. */
+export function withRemedy(error: unknown, remedy: string): unknown {
+  if (!(error instanceof StorageError) || !error.message.includes(REMEDY)) return error;
+  return new StorageError(error.detail.code, error.message.replace(REMEDY, remedy), error.detail, error.cause);
+}
 
 /** A log whose beginning was released, without the snapshot that replaces it. */
 export function noSnapshot({ wal, snap }: { readonly wal: string; readonly snap: string }): StorageError {
   return new StorageError(
     "SnapshotNotFound",
-    `the log in ${wal} begins after a snapshot, and ${snap} has no good file of one; put it back from a copy of the directory, or ${REPLACE_MEMBER}`,
+    `the log in ${wal} begins after a snapshot, and ${snap} has no good file of one; put it back from a copy of the directory, or ${REMEDY}`,
     { path: snap },
   );
 }
 
 /** Damage that must not be repaired by guessing. */
 export function corrupt(path: string, offset: number, problem: string): StorageError {
-  return new StorageError("Corrupt", `${path} is damaged at offset ${offset}: ${problem}; ${REPLACE_MEMBER}`, {
+  return new StorageError("Corrupt", `${path} is damaged at offset ${offset}: ${problem}; ${REMEDY}`, {
     path,
     offset,
   });

@@ -52,7 +52,7 @@ export { withCallbacks } from "./callbacks.ts";
 export { type DataDir, dataDir, hasWal, LOCK_NAME, prepareDataDir } from "./data-dir.ts";
 export { type DiskRoom, hasRoomFor, judgeDiskRoom, LOW_DISK_BYTES } from "./disk-room.ts";
 export { type DurableStorage, directStorage } from "./durable-storage.ts";
-export { StorageError, type StorageErrorCode } from "./errors.ts";
+export { StorageError, type StorageErrorCode, withRemedy } from "./errors.ts";
 export { LogRequests } from "./log-requests.ts";
 export { type DiskStep, LogWork } from "./log-work.ts";
 export { MemberStorage, type MemberStorageOptions, type Restored } from "./member-storage.ts";

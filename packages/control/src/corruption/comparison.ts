@@ -39,11 +39,11 @@ export type Mismatch = Pick<Comparison, "revision" | "hashes"> & {
 const BEHIND = { attempts: 5, pauseMs: 200 } as const;
 
 const REPLACE =
-  "stop the corrupt member, remove it from the cluster, disarm the alarm, and add the member again with an empty " +
-  "data directory; keep the old one until the cluster is healthy";
+  "stop the corrupt member, move its data directory aside, run `quorate member remove` for it and " +
+  "`quorate alarm disarm`, and start it with --join ENDPOINTS --replace; keep the old directory until the cluster is healthy";
 const CHOOSE =
-  "no majority of members has the same data: find out which data is right, remove the members with other data, " +
-  "disarm the alarm, and add them again with empty data directories; keep the old ones, which may be the only copies";
+  "no majority of members has the same data: restore a backup, as in docs/guides/recover.md; " +
+  "keep all old data directories, which may be the only copies of the latest writes";
 
 /** Asks one peer at a time, because etcd serves no requests while it reads all its data. `own` must be comparable. */
 export function compareHashes(

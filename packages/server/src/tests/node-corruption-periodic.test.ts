@@ -59,7 +59,9 @@ describe("server/corruption-periodic", () => {
     const leader = await cluster.leader();
     assert.equal(await leader.client.failure(KVService.put, put("a", "1")), CORRUPT);
     // Logged by the leader at that time.
-    assert.ok(cluster.members.some(({ log }) => log.includes("found hash mismatch")));
+    assert.ok(
+      cluster.members.some(({ log }) => /found hash mismatch.*alarm disarm.*--join ENDPOINTS --replace/.test(log)),
+    );
     // Recovery: without that member the cluster is consistent.
     await member.stop();
     const disarm = newAlarmRequest({ action: AlarmAction.DEACTIVATE, memberID: id, alarm: AlarmType.CORRUPT });

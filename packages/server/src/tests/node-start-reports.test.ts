@@ -19,7 +19,10 @@ function backendOf({ place }: LabMember): string {
 
 function assertNamesFileAndRemedy(error: unknown, file: string): true {
   assert.ok(messageOf(error).startsWith(`${file} is damaged: `), messageOf(error));
-  assert.match(messageOf(error), /replace this member.*aside.*restore a snapshot.*keep the old directory/);
+  assert.match(
+    messageOf(error),
+    /replace this member.*aside.*--join ENDPOINTS --replace.*keep the old directory.*restore a snapshot/,
+  );
   return true;
 }
 

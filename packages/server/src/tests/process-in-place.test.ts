@@ -137,7 +137,7 @@ describe("server, in place of etcd", () => {
       writeFileSync(data.db, whole.subarray(0, 3 * 4096));
       await refuses(
         data,
-        /member\/snap\/db cannot be imported: .*; put back the file that belongs here, or remove this member/,
+        /member\/snap\/db cannot be imported: .*; put back the file that belongs here, or replace this member/,
       );
       writeFileSync(data.db, whole);
       await goesOn(data);

@@ -1,11 +1,7 @@
 /** The errors for a damaged backend. Each names the file and the remedy. */
 import { type BucketName, hasCode, InvariantViolation, messageOf } from "@quorate/base";
 import { ProtoError } from "@quorate/proto";
-import { StorageError } from "../errors.ts";
-
-export const REMEDY: string =
-  "replace this member from a healthy one (remove it, move its data directory aside, and add it again), " +
-  "or restore a snapshot if there is none; keep the old directory until the member is healthy";
+import { REMEDY, StorageError } from "../errors.ts";
 
 export function damagedFile(file: string, problem: string, cause?: unknown): StorageError {
   return new StorageError("Corrupt", `${file} is damaged: ${problem}; ${REMEDY}`, { path: file }, cause);

@@ -6,10 +6,9 @@ import { chmodSync, closeSync, existsSync, openSync, readSync, renameSync, rmSyn
 import { dirname } from "node:path";
 import { BUCKETS, type BucketName, hasCode, messageOf } from "@quorate/base";
 import { openFileSource } from "../bbolt/node-file-source.ts";
-import { StorageError } from "../errors.ts";
+import { REMEDY, StorageError } from "../errors.ts";
 import { syncPathNow } from "../node-files.ts";
 import { Digest, digestKey, encodeDigest } from "./bucket-digest.ts";
-import { REMEDY } from "./damage-errors.ts";
 import { HEADER_AREA_BYTES, type LmdbHeader, parseLmdbHeader } from "./lmdb-header.ts";
 import { LmdbPages } from "./lmdb-pages.ts";
 import { firstMapBytes } from "./map-size.ts";

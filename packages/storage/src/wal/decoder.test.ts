@@ -82,7 +82,7 @@ describe("storage/wal/decoder", () => {
     assert.equal(error.detail.path, PATH);
     assert.equal(error.detail.offset, starts[3]);
     assert.match(error.message, new RegExp(`^${PATH} is damaged at offset ${starts[3]}: checksum \\d+ does not match`));
-    assert.match(error.message, /restore this member from a healthy cluster: remove it, .* add it again/);
+    assert.match(error.message, /move its data directory aside, and start it with --join ENDPOINTS --replace/);
   });
 
   it("takes a record with a sector of zeros at the end for a torn write, wherever the sector is", () => {

@@ -145,7 +145,7 @@ describe("storage/wal/wal-failure", () => {
     const before = disk.operations.length;
     assert.throws(
       () => Wal.open(disk, DIR, START, OPTIONS),
-      /is damaged at offset \d+: entries up to 26 were committed, the readable ones end at 25; restore this member/,
+      /is damaged at offset \d+: entries up to 26 were committed, the readable ones end at 25; replace this member/,
     );
     assert.equal(disk.operations.length, before);
     assert.deepEqual(disk.contents(path), torn);
