@@ -1,5 +1,6 @@
 /** Public surface of client: the API of `quorate/client`, and the core for the proxy and the simulator. */
 
+export { refusedCertificate } from "./connect-problems.ts";
 export { Batches } from "./core/batches.ts";
 export { type Caller, ClientCore } from "./core/client-core.ts";
 export { type Increment, incrementStep } from "./core/counter.ts";

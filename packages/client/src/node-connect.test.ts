@@ -113,7 +113,12 @@ for (const { minor, program, skip } of SERVERS) {
       const endpoints = `127.0.0.1:${secure}`;
       await fails({ endpoints, tls: { ...trusted, ca: stranger.ca } }, /not signed by a trusted CA/);
       await fails({ endpoints, tls: { ca } }, /requires a trusted client certificate/);
-      await fails({ endpoints, tls: { ca, ...stranger.issue("app") } }, /requires a trusted client certificate/);
+      await fails(
+        { endpoints, tls: { ca, ...stranger.issue("app") } },
+        /client certificate is not (from a CA|accepted)/,
+      );
+      const early = authority.issue("app", undefined, { fromMs: Date.UTC(2048, 0), untilMs: Date.UTC(2049, 0) });
+      await fails({ endpoints, tls: { ca, ...early } }, /client certificate is not valid before 2048-01-01 00:00 UTC/);
       await fails({ endpoints, tls: { ...trusted, serverName: "wrong.test" } }, /wrong\.test.*example\.test/);
       await fails({ endpoints, tls: { ...trusted, serverName: "127.0.0.9" } }, /127\.0\.0\.9/);
       await fails({ endpoints }, /does it need https/);
@@ -123,7 +128,10 @@ for (const { minor, program, skip } of SERVERS) {
 
     it("reads renewed certificates for the next connection", async () => {
       const expired = { ca, ...authority.issue("app", undefined, { untilMs: Date.now() - 1_000 }) };
-      await fails({ endpoints: `127.0.0.1:${secure}`, tls: expired }, /client certificate has expired|trusted client/);
+      await fails(
+        { endpoints: `127.0.0.1:${secure}`, tls: expired },
+        /client certificate has expired .* UTC\): renew it/,
+      );
       let current = expired;
       const onEndpointChange = (): void => {
         current = trusted;

@@ -3,6 +3,8 @@ import type { ConnectionOptions } from "node:tls";
 import type { Cancel } from "@quorate/base";
 import { type ConnectionGroup, connectGroup, type GrpcGroupOptions, type Lane, Metadata, Turn } from "@quorate/grpc";
 import type { TxnRequest } from "@quorate/proto";
+import { parseCertificates, validityOf } from "@quorate/tls";
+import { explainAttempt } from "./connect-problems.ts";
 import { invalidArgument } from "./core/errors.ts";
 import type {
   CallHeaders,
@@ -28,13 +30,6 @@ export type GrpcDialOptions = Pick<
 const LONG = /\/(Watch|Observe|Lock|Campaign|Snapshot|RangeStream|Defragment)$/;
 /** Renewals, probes and logins. */
 const URGENT = /\/(LeaseKeepAlive|MemberList|Authenticate)$/;
-const CAUSES: readonly (readonly [pattern: RegExp, explanation: string])[] = [
-  [/^frame of /, "not an etcd endpoint: it does not speak gRPC"],
-  [/wrong version number|packet length too long/, "it does not use TLS: use http"],
-  [/alert certificate expired/, "the client certificate has expired"],
-  [/alert certificate required|alert bad certificate|alert unknown ca/, "it requires a trusted client certificate"],
-  [/issuer certificate|self-signed|verify the first/, "its certificate is not signed by a trusted CA"],
-];
 
 const metadataOfHeaders = new WeakMap<CallHeaders, Metadata>();
 
@@ -60,13 +55,17 @@ export function checkNoPath(url: string): void {
 export class GrpcChannel implements Channel {
   /** For the proxy, which forwards calls as they are. */
   readonly client: ConnectionGroup;
-  readonly #isTls: boolean;
+  /** The options of the latest connection; undefined without TLS. */
+  #tls: ConnectionOptions | undefined;
   #hasConnected = false;
+  /** All waiting calls fail with one message, and parsing the certificate for each would be slow. */
+  #explained: { readonly message: string; readonly text: string } | undefined;
 
   constructor(options: Omit<GrpcGroupOptions, "laneOf">, onClosed: (why: string) => void) {
-    this.#isTls = options.tls !== undefined;
+    const { tls } = options;
     this.client = connectGroup({
       ...options,
+      ...(tls && { tls: () => this.#nextTls(tls) }),
       laneOf,
       onReady: () => {
         this.#hasConnected = true;
@@ -125,13 +124,19 @@ export class GrpcChannel implements Channel {
     this.client.close();
   }
 
-  /** Rewords the failure of a connection attempt to say what is wrong. */
+  #nextTls(tls: ConnectionOptions | (() => ConnectionOptions)): ConnectionOptions {
+    this.#tls = typeof tls === "function" ? tls() : tls;
+    return this.#tls;
+  }
+
   #explain(message: string): string {
     if (this.#hasConnected) return message;
-    const bare = message.replace(/^connection lost: /, "");
-    if (/^the other end closed|ECONNRESET|socket disconnected/.test(bare))
-      return `${bare} (${this.#isTls ? "does it use TLS" : "does it need https"}, or is it catching up?)`;
-    return CAUSES.find(([pattern]) => pattern.test(bare))?.[1] ?? bare;
+    if (this.#explained?.message !== message) {
+      const [own] = parseCertificates(String(this.#tls?.cert ?? ""));
+      const attempt = { isTls: this.#tls !== undefined, own: own && validityOf(own), nowMs: Date.now() };
+      this.#explained = { message, text: explainAttempt(message, attempt) };
+    }
+    return this.#explained.text;
   }
 }
 

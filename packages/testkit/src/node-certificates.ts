@@ -25,6 +25,8 @@ export type Certificate = { readonly cert: string; readonly key: string };
 export type CertificateAuthority = {
   /** The CA's own certificate, in PEM. */
   readonly ca: string;
+  /** Another certificate of this CA, with the same name and key. */
+  readonly renew: (terms: LeafTerms) => string;
   /** A leaf certificate for 127.0.0.1 and localhost, or other names, valid for both server and client. */
   readonly issue: (name: string, names?: LeafNames, terms?: LeafTerms) => Certificate;
   /** An intermediate CA, signed by this one. */
@@ -39,6 +41,7 @@ export type LeafNames = { readonly hosts: readonly string[]; readonly ipv4: read
 /** The key usage and expiry. Default: any usage, for one day. */
 export type LeafTerms = {
   readonly usage?: Purpose;
+  readonly fromMs?: number;
   readonly untilMs?: number;
 };
 
@@ -53,16 +56,19 @@ type Content = {
 };
 type Signer = (content: Content) => string;
 
-export function createCertificateAuthority(name: string): CertificateAuthority {
+export function createCertificateAuthority(name: string, terms: LeafTerms = {}): CertificateAuthority {
   const pair = newEcPair();
-  return authorityOf(name, pair, signer(name, pair));
+  return authorityOf(name, pair, signer(name, pair), terms);
 }
 
 /** @param signedBy signs the CA's own certificate. */
-function authorityOf(name: string, pair: EcPair, signedBy: Signer): CertificateAuthority {
+function authorityOf(name: string, pair: EcPair, signedBy: Signer, own: LeafTerms = {}): CertificateAuthority {
   const issue = signer(name, pair);
+  const renew = (terms: LeafTerms): string =>
+    signedBy({ subject: name, key: pair.publicKey, isAuthority: true, terms });
   return {
-    ca: signedBy({ subject: name, key: pair.publicKey, isAuthority: true }),
+    ca: renew(own),
+    renew,
     issue: (subject, names = LOOPBACK, terms = {}) => {
       const { publicKey: key, privateKey } = newEcPair();
       const cert = issue({ subject, key, isAuthority: false, names, terms });
@@ -75,14 +81,14 @@ function authorityOf(name: string, pair: EcPair, signedBy: Signer): CertificateA
 
 function signer(name: string, { privateKey }: EcPair): Signer {
   let serial = 1;
-  return ({ subject, key, isAuthority, names, terms: { usage, untilMs = Date.now() + DAY_MS } = {} }) =>
+  return ({ subject, key, isAuthority, names, terms: { usage, fromMs, untilMs = Date.now() + DAY_MS } = {} }) =>
     signCertificate(
       {
         serial: new Uint8Array([serial++]),
         issuer: { commonName: name },
         subject: { commonName: subject },
         publicKey: key,
-        fromMs: Math.min(Date.now(), untilMs) - DAY_MS,
+        fromMs: fromMs ?? Math.min(Date.now(), untilMs) - DAY_MS,
         untilMs,
         isAuthority,
         names: names === undefined ? [] : [...names.hosts, ...names.ipv4],

@@ -43,7 +43,7 @@ export { certificatesFault, type KeyPair, readKeyPair } from "./node-key-pair.ts
 export { RenewedFiles } from "./node-renewed-files.ts";
 export { selfSignedPair } from "./node-self-signed.ts";
 export { systemCas } from "./node-system-cas.ts";
-export { validityOf } from "./node-validity.ts";
+export { parseCertificates, validityOf } from "./node-validity.ts";
 export { certificatesIn } from "./pem.ts";
 export { bindAddress, lookup, newSrvLookup, systemResolver } from "./resolver/node-lookup.ts";
 export { NameResolver } from "./resolver/node-resolver.ts";

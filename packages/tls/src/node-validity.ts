@@ -1,5 +1,6 @@
 /** What an operator needs to know of a certificate to renew it in time. */
-import type { X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
+import { certificatesIn } from "./pem.ts";
 
 export type Validity = { readonly subject: string; readonly validFromMs: number; readonly validToMs: number };
 
@@ -9,4 +10,15 @@ export function validityOf({ subject = "", validFrom, validTo }: X509Certificate
     validFromMs: Date.parse(validFrom),
     validToMs: Date.parse(validTo),
   };
+}
+
+/** The certificates of a PEM text. One that cannot be parsed is skipped, because a report must not fail on it. */
+export function parseCertificates(text: string): X509Certificate[] {
+  return certificatesIn(text).flatMap((pem) => {
+    try {
+      return [new X509Certificate(pem)];
+    } catch {
+      return [];
+    }
+  });
 }

@@ -6,6 +6,7 @@ import {
   type ConnectOptions,
   connect,
   type EndpointStatus,
+  refusedCertificate,
   resolveSrv,
   type TlsOptions,
 } from "@quorate/client";
@@ -65,9 +66,18 @@ export async function connectOrExplain(options: Options): Promise<Client> {
 }
 
 function adviceOn(problems: string, { endpoints }: ConnectOptions): string {
-  if (problems.includes("client certificate")) return "Give one with --cert and --key.";
+  if (/requires? a (trusted )?client certificate/.test(problems)) return "Give one with --cert and --key.";
+  const refused = refusedCertificate(problems);
+  if (refused === "client")
+    return "The client certificate is the one in --cert and --key, or in ETCDCTL_CERT and ETCDCTL_KEY.";
   const forTls = "For TLS, give the cluster's CA with --cacert.";
   if (problems.includes("trusted CA")) return forTls;
+  if (problems.includes("altnames"))
+    return "In --endpoints, use a name or address that the member's certificate lists.";
+  if (refused === "member")
+    return "`quorate status` shows the dates. A member loads a new --cert-file and --key-file without a restart.";
+  if (problems.includes("accept the client certificate"))
+    return "The member's log says whether it refused the certificate in --cert, for example as revoked.";
   if (problems.includes("need https")) return `${forTls} \`quorate status\` shows whether a member is catching up.`;
   return endpoints === DEFAULT_ENDPOINTS
     ? "Start a cluster with `quorate dev`, or name one with --endpoints or ETCDCTL_ENDPOINTS."
