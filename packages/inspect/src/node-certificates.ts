@@ -1,34 +1,74 @@
-/** The validity of the certificates that a member's ports present, and of the CAs that issued them. */
-import { X509Certificate } from "node:crypto";
+/** The validity of the certificates that a member presents, and of the CAs that issued them or that it trusts. */
+import type { X509Certificate } from "node:crypto";
 import type { CertificateReport } from "@quorate/proto";
-import { type CredentialSource, type Credentials, certificatesIn, validityOf } from "@quorate/tls";
+import type { CertificateSample } from "@quorate/telemetry";
+import { type CredentialSource, type Credentials, parseCertificates, validityOf } from "@quorate/tls";
 
-/** Returns a function that reports the current certificates. It parses them only after they were renewed. */
+type Use = CertificateSample["use"];
+type OwnUse = Exclude<Use, "ca" | "trusted-ca">;
+
+/** Returns a function that reports the current certificate of a port, and the CAs that issued it. */
 export function certificateReporter(
   use: "server" | "peer",
   source: CredentialSource | undefined,
 ): () => CertificateReport[] {
-  let parsed: Credentials | undefined;
-  let reports: CertificateReport[] = [];
+  const current = follow(use, source);
+  return () => current().filter((certificate) => certificate.use !== "trusted-ca");
+}
+
+/** Returns a function that lists all certificates and CAs, with the earliest expiry for each use and subject. */
+export function certificateSampler(
+  sources: Readonly<Record<OwnUse, CredentialSource | undefined>>,
+): () => CertificateSample[] {
+  const followed = (["server", "peer", "peer-client"] as const).map((use) => follow(use, sources[use]));
   return () => {
-    const current = source?.();
-    if (current !== parsed)
-      reports = chainOf(current ?? {}).map((link, i) => ({ use: i === 0 ? use : "ca", ...validityOf(link) }));
-    parsed = current;
-    return reports;
+    const samples = new Map<string, CertificateSample>();
+    for (const sample of followed.flatMap((current) => current())) {
+      const key = `${sample.use} ${sample.subject}`;
+      if (sample.validToMs < (samples.get(key)?.validToMs ?? Infinity)) samples.set(key, sample);
+    }
+    return [...samples.values()];
   };
 }
 
-/** A CA file may list many more CAs, and both the old and the new certificate of one that is being renewed. */
-function chainOf({ cert, ca }: Credentials): X509Certificate[] {
-  const parse = (text = ""): X509Certificate[] => certificatesIn(text).map((pem) => new X509Certificate(pem));
-  const [leaf, ...intermediates] = parse(cert);
-  const issuers = [...intermediates, ...parse(ca)].sort((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
+/** Parses the certificates only after they were renewed. */
+function follow(use: OwnUse, source: CredentialSource | undefined): () => readonly CertificateSample[] {
+  let parsed: Credentials | undefined;
+  let samples: CertificateSample[] = [];
+  return () => {
+    const current = source?.();
+    if (current !== parsed) samples = samplesOf(use, current ?? {});
+    parsed = current;
+    return samples;
+  };
+}
+
+/** A CA file may list both the old and the new certificate of a CA that is being renewed. Only the new one counts. */
+function samplesOf(use: OwnUse, { cert = "", ca = "" }: Credentials): CertificateSample[] {
+  const [leaf, ...intermediates] = parseCertificates(cert);
+  const trusted = parseCertificates(ca).sort(latestFirst);
+  const chain = chainOf(leaf, [...intermediates, ...trusted].sort(latestFirst));
+  const samples = chain.map((link, i): CertificateSample => ({ use: i === 0 ? use : "ca", ...validityOf(link) }));
+  for (const validity of trusted.map(validityOf))
+    if (!samples.some(({ subject }) => subject === validity.subject)) samples.push({ use: "trusted-ca", ...validity });
+  return samples;
+}
+
+function latestFirst(a: X509Certificate, b: X509Certificate): number {
+  return Date.parse(b.validTo) - Date.parse(a.validTo);
+}
+
+function chainOf(leaf: X509Certificate | undefined, issuers: readonly X509Certificate[]): X509Certificate[] {
   const chain: X509Certificate[] = [];
-  for (let link = leaf; link !== undefined; link = issuers.find((issuer) => chain.at(-1)!.checkIssued(issuer))) {
+  for (let link = leaf; link !== undefined; link = issuerOf(link, issuers)) {
     // A root is its own issuer.
     if (chain.some(({ fingerprint256 }) => fingerprint256 === link?.fingerprint256)) break;
     chain.push(link);
   }
   return chain;
+}
+
+/** The signature is checked, because a new CA may have the name of the old one and another key. */
+function issuerOf(link: X509Certificate, issuers: readonly X509Certificate[]): X509Certificate | undefined {
+  return issuers.find((issuer) => link.checkIssued(issuer) && link.verify(issuer.publicKey));
 }

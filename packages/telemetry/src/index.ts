@@ -13,6 +13,7 @@ export { RateLimiter } from "./log/rate-limiter.ts";
 export { RecentLogs } from "./log/recent-logs.ts";
 export type { LogRotation } from "./log/rotation.ts";
 export { SlowLog } from "./log/slow-log.ts";
+export type { CertificateSample } from "./metrics/certificate-families.ts";
 export { EXPOSITION_CONTENT_TYPE, Exposition } from "./metrics/exposition.ts";
 export { ALL_SERVICES, GrpcMetrics } from "./metrics/grpc-metrics.ts";
 export { Histogram } from "./metrics/histogram.ts";

@@ -35,6 +35,7 @@ export type HandledOptions = {
   readonly quotaBytes: number;
   readonly features: readonly FeatureGate[];
   readonly isPolicyValid?: MetricsSources["isPolicyValid"];
+  readonly certificates?: MetricsSources["certificates"];
   readonly limits?: MetricsSources["limits"];
   readonly audit?: AuditLog | undefined;
 };
@@ -118,7 +119,7 @@ export function promotionCounter({ server }: Metrics): Confirmed {
 function metricsSourcesOf(
   server: MemberServer,
   services: Services,
-  { quotaBytes, features, limits, audit, isPolicyValid }: HandledOptions,
+  { quotaBytes, features, limits, audit, isPolicyValid, certificates }: HandledOptions,
 ): MetricsSources {
   const { raft: member } = server;
   /** As in etcd, those whose queue is full count too. */
@@ -155,6 +156,7 @@ function metricsSourcesOf(
     leadership: () => server.leadership,
     limits,
     isPolicyValid,
+    certificates,
     history: () => server.history,
     repairs: () => server.repairs,
     audit: audit && (() => ({ ...audit.counts, isRefusing: audit.state === "refusing" })),

@@ -158,6 +158,10 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
     return this.#options.member.tickMs;
   }
 
+  get sharedTimers(): SharedTimers {
+    return this.#sharedTimers;
+  }
+
   get transport(): Transport {
     return this.links.transport;
   }

@@ -21,6 +21,7 @@ import { announceHealth } from "./node-announce.ts";
 import { handledMember, promotionCounter } from "./node-handled-member.ts";
 import type { MemberServer } from "./node-member-server.ts";
 import { type OpenInspectorDeps, openInspector } from "./node-open-inspector.ts";
+import { watchCertificates } from "./node-watch-certificates.ts";
 
 const MS = 1_000;
 const SEED_BYTES = 16;
@@ -79,8 +80,8 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
   });
   const limits = limiter && (() => limiter.report());
   const features = featureMetrics(featureGates);
-  const isPolicyValid = policy?.isValid;
-  const handled = handledMember(member, services, metrics, { quotaBytes, features, limits, audit, isPolicyValid });
+  const files = { isPolicyValid: policy?.isValid, certificates: watchCertificates(member, config, deps) };
+  const handled = handledMember(member, services, metrics, { quotaBytes, features, limits, audit, ...files });
   const strictAudit = audit?.isStrict
     ? { isRefusing: () => audit.state === "refusing", peerAcceptsWrites: inspector.peerAcceptsWrites.bind(inspector) }
     : undefined;

@@ -4,9 +4,9 @@ import { mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { connect } from "node:tls";
-import { get, LabClient, LabMember, newPlace, put } from "@quorate/harness";
+import { get, LabClient, LabMember, newPlace, put, writeIn } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { type Certificate, createCertificateAuthority, tempFolder } from "@quorate/testkit";
+import { type Certificate, createCertificateAuthority, request, tempFolder } from "@quorate/testkit";
 
 const HOST = "127.0.0.1";
 const [ours, next] = [createCertificateAuthority("ours"), createCertificateAuthority("next")];
@@ -82,6 +82,41 @@ describe("server/node-renewed-tls", () => {
     }
     assert.match(member.log, /clients\/ca holds no certificate/);
     assert.equal(await read(), 0);
+  });
+
+  it("reports when each certificate expires, and warns in its log", async (t) => {
+    const member = await place("expiring");
+    const until = (year: number) => ({ untilMs: Date.UTC(year, 0) });
+    const issuer = createCertificateAuthority("issuer", until(2020));
+    const ca = issuer.ca + issuer.renew(until(2045)) + createCertificateAuthority("apps", until(2046)).ca;
+    const issue = (name: string, year: number): Files => ({ ...issuer.issue(name, undefined, until(year)), ca });
+    const peerUrl = member.peerUrl.replace("http", "https");
+    const dialling = issue("c", 2043);
+    await member.serveFor(t, [
+      `--initial-cluster=expiring=${peerUrl}`,
+      ...[`--listen-peer-urls=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`],
+      `--listen-client-urls=${member.clientUrl},${member.clientUrl.replace("http", "https")}`,
+      ...mount("expiring-clients", issue("a", 2021)),
+      ...mount("expiring-peers", issue("b", 2042), "peer-"),
+      `--peer-client-cert-file=${writeIn(root, "dialling.crt", dialling.cert)}`,
+      `--peer-client-key-file=${writeIn(root, "dialling.key", dialling.key)}`,
+    ]);
+    const expiries = async (): Promise<string[]> => {
+      const { body } = await request(member.place.clientPort, "GET", "/metrics");
+      const series = `${body}`.matchAll(
+        /^quorate_certificate_expiry_timestamp_seconds\{subject="(.*)",use="(.*)"\} (.*)/gm,
+      );
+      return Array.from(
+        series,
+        ([, name, use, at]) => `${use} ${name} ${new Date(Number(at) * 1_000).getUTCFullYear()}`,
+      );
+    };
+    const others = ["ca CN=issuer 2045", "trusted-ca CN=apps 2046", "peer CN=b 2042", "peer-client CN=c 2043"];
+    assert.deepEqual(await expiries(), ["server CN=a 2021", ...others]);
+    assert.equal(member.log.match(/a certificate (has expired|expires soon)/g)?.length, 1);
+    assert.match(member.log, /a certificate has expired.*CN=a.*2021-01-01.*--cert-file/);
+    exchange(join(root, "expiring-clients"), issue("renewed", 2041));
+    assert.deepEqual(await expiries(), ["server CN=renewed 2041", ...others]);
   });
 
   it("moves a cluster to another CA without downtime", async (t) => {

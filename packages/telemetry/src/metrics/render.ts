@@ -7,6 +7,7 @@ import {
   SLOW_CAUSES,
   TRANSFER_REASONS,
 } from "@quorate/control";
+import { writeCertificateFamilies } from "./certificate-families.ts";
 import { Exposition } from "./exposition.ts";
 import { writeLimitFamilies } from "./limit-families.ts";
 import type { Metrics } from "./metrics.ts";
@@ -38,6 +39,7 @@ export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: 
   if (sources.repairs !== undefined) writeRepairFamilies(out, sources.repairs());
   if (sources.history !== undefined) writeHistoryFamilies(out, sources.history());
   if (sources.audit !== undefined) writeAuditFamilies(out, sources.audit());
+  if (sources.certificates !== undefined) writeCertificateFamilies(out, sources.certificates());
   const isPolicyValid = sources.isPolicyValid?.();
   if (isPolicyValid !== undefined)
     out.gauge("quorate_audit_policy_valid", "0 while the audit policy is missing or invalid.", Number(isPolicyValid));

@@ -1,5 +1,6 @@
 /** The values that a scrape reads from the server. All are synchronous and come from memory. */
 import type { HistoryKeeper, LeaderPolicy, MemoryLevel, MemorySample, RepairStatus, Stall } from "@quorate/control";
+import type { CertificateSample } from "./certificate-families.ts";
 import type { LimitsStats } from "./limit-families.ts";
 
 export type AuditStats = {
@@ -60,6 +61,8 @@ export interface MetricsSources {
   history?(): HistoryStats;
   /** Undefined without an audit log. */
   readonly audit?: (() => AuditStats) | undefined;
+  /** Undefined without TLS. */
+  readonly certificates?: (() => readonly CertificateSample[]) | undefined;
   backendSizeBytes(): number;
   backendSizeInUseBytes(): number;
   openReadTransactions(): number;

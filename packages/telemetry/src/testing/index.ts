@@ -51,6 +51,7 @@ export const EVERY_SOURCE: Required<MetricsSources> = {
   ...SOURCES,
   diskFreeBytes: () => 1,
   removedIds: () => [],
+  certificates: () => [{ use: "server", subject: "CN=m1", validFromMs: 0, validToMs: 1 }],
   history: () => ({
     isSuperseded: false,
     label: {

@@ -1,0 +1,20 @@
+/** The validity of a member's certificates. A scrape needs no login, so the labels never name a file. */
+import type { Exposition } from "./exposition.ts";
+
+/** No two samples of a member have the same use and subject. */
+export type CertificateSample = {
+  /** A "ca" has signed one of the member's own certificates. A "trusted-ca" is any other in its CA files. */
+  readonly use: "server" | "peer" | "peer-client" | "ca" | "trusted-ca";
+  readonly subject: string;
+  readonly validFromMs: number;
+  readonly validToMs: number;
+};
+
+export function writeCertificateFamilies(out: Exposition, certificates: readonly CertificateSample[]): void {
+  const gauge = (name: string, help: string, field: "validFromMs" | "validToMs"): void => {
+    out.family(name, "gauge", help);
+    for (const one of certificates) out.sample(one[field] / 1_000, ["subject", one.subject, "use", one.use]);
+  };
+  gauge("quorate_certificate_expiry_timestamp_seconds", "When a certificate or CA in use expires.", "validToMs");
+  gauge("quorate_certificate_start_timestamp_seconds", "When a certificate or CA in use becomes valid.", "validFromMs");
+}
