@@ -1,7 +1,138 @@
-# Alerts on Quorate's own metrics; add this file to `rule_files`. Scrape every member, and the address that
-# `quorate backup run` gets in --listen-metrics. Leaders, quotas and latencies have etcd's metrics, so use etcd's alerts too.
+# All alerts for Quorate; add this file to `rule_files`. Scrape every member, and the address that `quorate backup run`
+# gets in --listen-metrics. Voters belong to one cluster if they agree in the labels cluster, namespace and job.
+# A rule on one of etcd's metrics also requires one of Quorate's, so that it ignores Kubernetes' own etcd.
 # docs/guides/deploy.md has a configuration, and docs/reference/monitoring.md says what to do about each alert.
 groups:
+  # The chart replaces this group, because it knows how many pods there should be.
+  - name: quorate-targets
+    rules:
+      # 0 for a voter and 1 for a read replica. A member that is down or in a repair does not report what it is, so this
+      # rule repeats its own last value for as long as that lasts. The day only bridges an outage of Prometheus.
+      # A target that has never responded is recognized by the name of its job.
+      - record: quorate:member_is_replica
+        expr: >-
+          quorate_server_is_replica
+          or (last_over_time(quorate:member_is_replica[1d]) and (up == 0 or quorate_repair_in_progress))
+          or up{job="quorate"} == 0
+          or (up{job="quorate-replica"} == 0) + 1
+      - alert: QuorateNoLeader
+        # The look-back is for targets that service discovery has dropped.
+        expr: >-
+          count by (cluster, namespace, job) (last_over_time(quorate:member_is_replica[1d]) == 0)
+          unless on (cluster, namespace, job) (etcd_server_has_leader == 1 unless quorate_server_is_replica == 1)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: No voter reports that it has a leader. quorate status says what to do.
+      - alert: QuorateMemberDown
+        expr: up == 0 and quorate:member_is_replica == 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: The member {{ $labels.instance }} is down. quorate status says what to do.
+      - alert: QuorateReplicaDown
+        expr: (up == 0 or etcd_server_has_leader == 0) and quorate:member_is_replica == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The read replica {{ $labels.instance }} is down or cut off.
+  - name: quorate-service
+    rules:
+      - alert: QuorateMemberCutOff
+        expr: >-
+          etcd_server_has_leader == 0 and quorate_server_is_replica == 0
+          and on (cluster, namespace, job) (etcd_server_has_leader == 1 unless quorate_server_is_replica == 1)
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The member {{ $labels.instance }} has no contact with the leader.
+            Check its network and the peer certificates.
+      - alert: QuoratePeerUnreachable
+        # For a broken link, and for a member that is no target: it has never started, or service discovery has dropped it.
+        expr: >-
+          count by (cluster, namespace, job, Remote) (
+            etcd_network_active_peers == 0 and ignoring (Local, Remote) quorate_server_is_replica == 0
+            unless ignoring (Local, replica_id) label_replace(quorate_replica_known, "Remote", "$1", "replica_id", "(.*)")
+          ) unless on (cluster, namespace, job) (up == 0 or etcd_server_has_leader == 0)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A voter cannot reach the member with the ID {{ $labels.Remote }}. quorate status names it.
+      - alert: QuorateCommitsStalled
+        # Averaged and summed, because a stalled leader steps down, and the next one may stall too.
+        expr: sum by (cluster, namespace, job) (avg_over_time(quorate_server_stalled{cause="commit"}[2m])) > 0.25
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: The leader cannot commit its entries, so writes fail. quorate status names the cause.
+      - alert: QuorateMemberStalled
+        expr: >-
+          avg_over_time(quorate_server_stalled{cause!="commit"}[2m]) > 0.25
+          and ignoring (cause) quorate_server_is_replica == 0
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            The member {{ $labels.instance }} makes no progress ({{ $labels.cause }}), so its clients fail.
+            quorate status says what to do.
+      - alert: QuorateReplicaStalled
+        expr: avg_over_time(quorate_server_stalled[2m]) > 0.25 and ignoring (cause) quorate_server_is_replica == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The read replica {{ $labels.instance }} makes no progress ({{ $labels.cause }}).
+      - alert: QuorateLeaderSteppedDown
+        expr: increase(quorate_server_leader_transfers_total{reason="stall"}[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The member {{ $labels.instance }} gave up the leadership because it could not commit. Check its network.
+      - alert: QuorateQuotaFillingUp
+        expr: etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.8 and quorate_server_is_replica == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The database uses over 80% of its quota, at which writes are rejected.
+            Delete keys and compact, or raise it.
+      - alert: QuorateAlarm
+        expr: >-
+          max by (cluster, namespace, job, alarm_type) (
+            etcd_debugging_server_alarms and ignoring (alarm_type, server_id) quorate_server_is_replica == 0
+          ) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The cluster has a {{ $labels.alarm_type }} alarm. quorate status says what to do.
+      - alert: QuorateOtherHistory
+        expr: quorate_history_superseded == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The member serves no keys, because its directory is from before a restore or a forced start.
+  - name: quorate-certificates
+    rules:
+      - alert: QuorateCertificateExpiring
+        # In its last 30 days or, if it is short-lived, in the last fifth of its life. A CA that is only trusted may be
+        # unused, so it remains a warning after its expiry.
+        expr: >-
+          quorate_certificate_expiry_timestamp_seconds - time() < clamp_max(
+            (quorate_certificate_expiry_timestamp_seconds - quorate_certificate_start_timestamp_seconds) / 5, 30 * 86400
+          ) unless quorate_certificate_expiry_timestamp_seconds{use!="trusted-ca"} < time()
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The {{ $labels.use }} certificate {{ $labels.subject }} is due for renewal.
+      - alert: QuorateCertificateInvalid
+        # A renewed CA may be installed ahead of its time, beside the old one.
+        expr: >-
+          quorate_certificate_expiry_timestamp_seconds{use!="trusted-ca"} < time()
+          or quorate_certificate_start_timestamp_seconds{use!~"ca|trusted-ca"} > time()
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            The {{ $labels.use }} certificate {{ $labels.subject }} has expired or is not yet valid, so new connections fail.
   - name: quorate-members
     rules:
       - alert: QuorateRefusingWrites

@@ -147,7 +147,14 @@ describe("suites/contrib/chart-values", { skip: HELM === undefined && notInstall
     const rule = kubernetesObjects(await render("prometheus.alerts=true,readReplicas=2")).find(
       ({ kind }) => kind === "PrometheusRule",
     );
+    const rules = JSON.stringify(rule!.spec);
+    const names = rules.match(/"alert":"\w+"/g) ?? [];
+    assert.deepEqual(names, [...new Set(names)]);
+    assert.doesNotMatch(rules, /\b(quorate|etcd)[_:]\w+\b(?!\{namespace=\\"prod\\",job=)/);
+    const voter = { series: 'quorate_server_is_replica{namespace="prod",job="shop-quorate"}', values: "0x20" };
     const series = [
+      'quorate_server_stalled{namespace="prod",job="shop-quorate",cause="read"}',
+      'quorate_server_stalled{namespace="prod",job="other",cause="commit"}',
       'quorate_backup_age_seconds{namespace="test",job="shop-quorate-backup"}',
       'quorate_memory_level{namespace="prod",job="other"}',
       'etcd_server_is_leader{namespace="prod",job="other"}',
@@ -166,6 +173,7 @@ describe("suites/contrib/chart-values", { skip: HELM === undefined && notInstall
       "EventLoopSlow",
       "QuotaFillingUp",
       "Alarm",
+      "MemberStalled",
     ];
     const exp_samples = firing.map((name) => ({
       labels: `{alertname="Quorate${name}"}`,
@@ -173,10 +181,10 @@ describe("suites/contrib/chart-values", { skip: HELM === undefined && notInstall
     }));
     const test = {
       interval: "1m",
-      input_series: series.map((one) => ({ series: one, values: "1+0x20" })),
+      input_series: [voter, ...series.map((one) => ({ series: one, values: "1+0x20" }))],
       promql_expr_test: [{ expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: "15m", exp_samples }],
     };
-    const file = { rule_files: [writeIn(folder, "rules.yaml", JSON.stringify(rule!.spec))], tests: [test] };
+    const file = { rule_files: [writeIn(folder, "rules.yaml", rules)], tests: [test] };
     await commandOutput(findProgram("promtool")!, [
       "test",
       "rules",

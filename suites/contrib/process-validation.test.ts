@@ -11,7 +11,7 @@ import { CHART, COMPOSE_FILE, CONTRIB, kubernetesObjects } from "./testing/conta
 import { ControlPlane, skipWithoutKubernetes } from "./testing/control-plane.ts";
 
 const ALERTS = join(CONTRIB, "prometheus/alerts.yaml");
-const ALERT_TESTS = join(CONTRIB, "prometheus/alerts.test.yaml");
+const ALERT_TESTS = ["alerts", "outages", "long-outage"].map((name) => join(CONTRIB, `prometheus/${name}.test.yaml`));
 /** The tests that run the chart do not set these values. */
 const OTHER_VALUES = [
   "replicas=7,image.pullSecrets={pull},spread.zones=none,spread.nodes=none,podSecurityContext.runAsUser=1000680000",
@@ -24,7 +24,7 @@ const OTHER_VALUES = [
   "extraVolumeMounts[0].name=ca,extraVolumeMounts[0].mountPath=/ca",
 ];
 
-type Rules = { readonly groups: readonly { readonly rules: readonly { alert: string; expr: string }[] }[] };
+type Rules = { readonly groups: readonly { readonly rules: readonly { alert?: string; expr: string }[] }[] };
 
 function skipWithout(program: string, part: string): string | false {
   return findOnPath(program) === undefined && notInstalled(program, part);
@@ -55,7 +55,7 @@ describe("suites/contrib/validation", () => {
 
   it("promtool accepts the alerts, and their tests pass", { skip: skipWithout("promtool", "system") }, () => {
     succeed("promtool", "check", "rules", ALERTS);
-    succeed("promtool", "test", "rules", ALERT_TESTS);
+    succeed("promtool", "test", "rules", ...ALERT_TESTS);
   });
 
   it("every alert has a test, and names only series that a member or the backup reports", async (t) => {
@@ -63,8 +63,10 @@ describe("suites/contrib/validation", () => {
     writeFileSync(noRules, "rules: []");
     const optional = ["--audit-log=-", `--audit-policy=${noRules}`, `--limits=${noRules}`];
     const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: optional });
-    await (await cluster.place()).serveFor(t, [`--join=${cluster.clientUrls[0]}`, "--replica"]);
-    const ports = [cluster.members[0]!.place.clientPort, await freePort()];
+    const replica = await cluster.place();
+    const tls = ["--auto-tls", `--listen-client-urls=${replica.clientUrl},https://127.0.0.1:${await freePort()}`];
+    await replica.serveFor(t, [`--join=${cluster.clientUrls[0]}`, "--replica", ...tls]);
+    const ports = [cluster.members[0]!.place.clientPort, await freePort(), replica.place.clientPort];
     const flags = [`--endpoints=127.0.0.1:${ports[0]}`, `--listen-metrics=127.0.0.1:${ports[1]}`];
     const backup = spawnMember(
       ["backup", "run", `--to=${cluster.root}/backup`, "--verify-interval=500ms", ...flags],
@@ -77,14 +79,17 @@ describe("suites/contrib/validation", () => {
     } finally {
       await backup.stop("SIGKILL");
     }
-    const tests = readFileSync(ALERT_TESTS, "utf8");
+    const tests = ALERT_TESTS.map((file) => readFileSync(file, "utf8")).join("");
+    const missing: string[] = [];
     for (const { alert, expr } of (parse(readFileSync(ALERTS, "utf8")) as Rules).groups.flatMap(({ rules }) => rules)) {
-      assert.ok(tests.includes(`alertname: ${alert}\n`), `${alert} has no test`);
-      const named = expr.match(/quorate_\w+(\{.*?\})?/g) ?? [];
-      assert.ok(named.length > 0, alert);
+      if (alert !== undefined) assert.match(tests, new RegExp(`alertname(: |=")${alert}\\b`), `${alert} has no test`);
+      assert.match(expr, /quorate[_:]/, `${alert} would match etcd too`);
+      // A healthy cluster has no series of alarms.
+      const named = expr.match(/(quorate|etcd)_(?!debugging_server_alarms)\w+(\{\w+=".*?\})?/g) ?? [];
       // A name alone selects a whole family, which may have labels.
       const exists = (series: string): boolean => [`\n${series} `, `\n${series}{`].some((s) => metrics.includes(s));
-      for (const series of named) assert.ok(exists(series), `${alert}: there is no ${series}`);
+      missing.push(...named.filter((series) => !exists(series)));
     }
+    assert.deepEqual(missing, []);
   });
 });

@@ -50,26 +50,14 @@ spec:
           annotations:
             summary: A read replica is down or cut off. quorate status names it.
         {{- end }}
-        # etcd's own rules cover the quota, but by default only for jobs with etcd in their name.
-        - alert: QuorateQuotaFillingUp
-          expr: etcd_mvcc_db_total_size_in_bytes{{ $members }} / etcd_server_quota_backend_bytes{{ $members }} > 0.8
-          for: 10m
-          labels: { severity: warning }
-          annotations:
-            summary: The database uses over 80% of its quota, at which writes are rejected. Delete keys and compact, or raise it.
-        - alert: QuorateAlarm
-          expr: max by (namespace, job, alarm_type) (etcd_debugging_server_alarms{{ $members }}) == 1
-          for: 1m
-          labels: { severity: critical }
-          annotations:
-            summary: The cluster has a {{ "{{ $labels.alarm_type }}" }} alarm. quorate status says what to do.
     {{- range (.Files.Get "alerts.yaml" | fromYaml).groups }}
     {{- $isBackup := eq .name "quorate-backup" }}
-    {{- if or $.Values.backup.enabled (not $isBackup) }}
+    {{- /* The rules above replace the group quorate-targets, because a pod that does not exist is no target. */}}
+    {{- if and (ne .name "quorate-targets") (or $.Values.backup.enabled (not $isBackup)) }}
     {{- /* Each series gets this release's labels, so that another release neither fires nor hides an alert. */}}
     {{- $scoped := print "${1}" (ternary $backup $withReplicas $isBackup) }}
     {{- range .rules }}
-      {{- $_ := set . "expr" (regexReplaceAll "\\b(quorate_\\w+|up)\\b" .expr $scoped | replace "}{" ",") }}
+      {{- $_ := set . "expr" (regexReplaceAll "\\b((?:quorate|etcd)_\\w+|up)\\b" .expr $scoped | replace "}{" ",") }}
     {{- end }}
     {{- list . | toYaml | nindent 4 }}
     {{- end }}

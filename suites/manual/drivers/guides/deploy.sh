@@ -31,4 +31,4 @@ section "Set up alerts"
 if command -v promtool; then promtool check config prometheus.yml; fi
 for target in $(grep -oP '127[\d.:]+' prometheus.yml); do scrape "$target"; done
 scrape 127.0.0.1:2381
-for metric in $(grep -oP 'etcd_\w+' cluster-alerts.yaml); do grep "^$metric [1-9]" metrics.txt; done
+grep '^quorate_certificate_expiry_timestamp_seconds.*use="peer"' metrics.txt
