@@ -81,6 +81,6 @@ function questionOnTls({ isTls, own }: Attempt): string {
   return own === undefined ? "does it use TLS" : "does it use TLS and accept the client certificate";
 }
 
-function timeOf(ms: number): string {
+export function timeOf(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 16).replace("T", " ")} UTC`;
 }

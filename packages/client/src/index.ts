@@ -51,7 +51,7 @@ export {
 } from "./core/task.ts";
 export { parseEndpoint } from "./core/urls.ts";
 export type { StreamControl, WatchControl } from "./core/watch.ts";
-export { observationsOf, reportedStateOf } from "./diagnosis/cluster-report.ts";
+export { observationsOf, reportedCertificatesOf, reportedStateOf } from "./diagnosis/cluster-report.ts";
 export { NEARLY_FULL } from "./diagnosis/data.ts";
 export { diagnose } from "./diagnosis/diagnose.ts";
 export {

@@ -28,7 +28,8 @@ export type ReporterDeps = {
   readonly isDashboardOff: boolean;
   readonly audit?: { readonly state: AuditState } | undefined;
   readonly tickMs: number;
-  readonly certificates: () => CertificateReport[];
+  /** Undefined without TLS. */
+  readonly certificates: (() => readonly CertificateReport[]) | undefined;
 };
 
 export class MemberReporter {
@@ -64,6 +65,8 @@ export class MemberReporter {
       quorateVersion: VERSION,
       uptimeMs: Math.round(this.#server.now() - this.#startedMs),
       repair: { ...repairs, total: totals.damage + totals.divergence },
+      // A CA that is only trusted may be unused, and a file may list many.
+      certificates: this.#deps.certificates?.().filter(({ use }) => use !== "trusted-ca") ?? [],
       auditLog: this.#deps.audit?.state ?? "off",
     };
   }
@@ -74,7 +77,6 @@ export class MemberReporter {
       ...state,
       raft: { ...state.raft, ...this.#raftDetails() },
       load: loadOf(this.#deps.metrics),
-      certificates: this.#deps.certificates(),
       ...(withHistory && this.#ring !== undefined ? { history: this.#ring.history() } : {}),
       isDashboardOff: this.#deps.isDashboardOff,
     };

@@ -1,20 +1,10 @@
 /** The validity of the certificates that a member presents, and of the CAs that issued them or that it trusts. */
 import type { X509Certificate } from "node:crypto";
-import type { CertificateReport } from "@quorate/proto";
 import type { CertificateSample } from "@quorate/telemetry";
 import { type CredentialSource, type Credentials, parseCertificates, validityOf } from "@quorate/tls";
 
 type Use = CertificateSample["use"];
 type OwnUse = Exclude<Use, "ca" | "trusted-ca">;
-
-/** Returns a function that reports the current certificate of a port, and the CAs that issued it. */
-export function certificateReporter(
-  use: "server" | "peer",
-  source: CredentialSource | undefined,
-): () => CertificateReport[] {
-  const current = follow(use, source);
-  return () => current().filter((certificate) => certificate.use !== "trusted-ca");
-}
 
 /** Returns a function that lists all certificates and CAs, with the earliest expiry for each use and subject. */
 export function certificateSampler(

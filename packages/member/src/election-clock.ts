@@ -1,4 +1,4 @@
-/** Decides which of a member's ticks reach raft. A member that would lead badly skips some, so others campaign first. */
+/** Decides which ticks reach raft. A member that would lead badly skips some, so others campaign first. */
 import { type RawNode, StateType } from "@quorate/raft";
 import type { DiskSpace } from "./events.ts";
 

@@ -212,8 +212,8 @@ export class RawNode {
   }
 
   /**
-   * Makes a leader a follower in the same term, as if it had lost its quorum. Unlike a transfer, this needs no peer with
-   * a complete log. It does nothing on other members.
+   * Makes a leader a follower in the same term, as if it had lost its quorum. Unlike a transfer, this needs no peer
+   * with a complete log. It does nothing on other members.
    */
   stepDown(): void {
     if (isLeader(this.#raft)) becomeFollower(this.#raft, this.#raft.term, NONE);

@@ -1,15 +1,13 @@
 /** Checks the validity of the certificates of the members, of their CAs and of the observer. */
+import { certificateState } from "@quorate/base";
+import { timeOf } from "../connect-problems.ts";
 import { labelOf, type Observations, type ObservedCertificate } from "./observations.ts";
 import type { Problem } from "./problem.ts";
-
-const DAY_MS = 86_400_000;
-/** A certificate is due for renewal in its last 30 days or, if it is short-lived, in the last fifth of its life. */
-const RENEW_WITHIN_MS = 30 * DAY_MS;
-const RENEW_WITHIN_FRACTION = 0.2;
 
 const RENEWALS: Readonly<Record<ObservedCertificate["use"], string>> = {
   server: "Replace the files of its --cert-file and --key-file; no restart is needed",
   peer: "Replace the files of its --peer-cert-file and --peer-key-file; no restart is needed",
+  "peer-client": "Replace the files of its --peer-client-cert-file and --peer-client-key-file; no restart is needed",
   client: "Get a new client certificate from the cluster's CA",
   ca: "Give all members and clients a file with the old CA and a new one, then renew every certificate",
 };
@@ -29,14 +27,10 @@ export function checkCertificates({ members, clientCertificate, nowMs }: Observa
     const problem = (severity: Problem["severity"], what: string, text = RENEWALS[use]): Problem[] => [
       { code: "Certificate", severity, summary: `${title} ${what}`, advice: [{ text }] },
     ];
-    if (nowMs > validToMs) return problem("error", `expired at ${timeOf(validToMs)}`);
-    if (nowMs < validFromMs)
+    const state = certificateState({ validFromMs, validToMs }, nowMs);
+    if (state === "expired") return problem("error", `expired at ${timeOf(validToMs)}`);
+    if (state === "early")
       return problem("error", `is not valid before ${timeOf(validFromMs)}`, "Check the clocks here and at the CA");
-    const dueMs = Math.min(RENEW_WITHIN_MS, (validToMs - validFromMs) * RENEW_WITHIN_FRACTION);
-    return validToMs - nowMs < dueMs ? problem("warning", `expires at ${timeOf(validToMs)}`) : [];
+    return state === "due" ? problem("warning", `expires at ${timeOf(validToMs)}`) : [];
   });
-}
-
-function timeOf(ms: number): string {
-  return `${new Date(ms).toISOString().slice(0, 16).replace("T", " ")} UTC`;
 }

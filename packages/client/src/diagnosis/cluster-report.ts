@@ -3,7 +3,7 @@ import { AlarmType, type ClusterReport, Contact, RaftRole, type ReportedMember }
 import type { MemberState, Observations, ObservedCertificate } from "./observations.ts";
 
 const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
-const USES = ["server", "peer", "ca"] as const;
+const USES = ["server", "peer", "peer-client", "ca"] as const;
 
 export function observationsOf(cluster: ClusterReport): Observations {
   return {
@@ -18,10 +18,7 @@ export function observationsOf(cluster: ClusterReport): Observations {
       ...(member.isReplica && { isReplica: true, replicaLag: lagAtLeader(member, cluster) }),
       state: isDown(member) ? undefined : (reportedStateOf(member) ?? assumedState(member, cluster)),
       error: isDown(member) ? member.error : undefined,
-      certificates: (member.report?.certificates ?? []).flatMap((certificate): ObservedCertificate[] => {
-        const use = USES.find((known) => known === certificate.use);
-        return use === undefined ? [] : [{ ...certificate, use }];
-      }),
+      certificates: reportedCertificatesOf(member),
     })),
     hasMemberList: true,
     alarms: cluster.alarms.map(({ memberID, alarm }) => ({
@@ -32,6 +29,13 @@ export function observationsOf(cluster: ClusterReport): Observations {
     foreignEndpoints: [],
     clientCertificate: undefined,
   };
+}
+
+export function reportedCertificatesOf({ report }: ReportedMember): ObservedCertificate[] {
+  return (report?.certificates ?? []).flatMap((certificate) => {
+    const use = USES.find((known) => known === certificate.use);
+    return use === undefined ? [] : [{ ...certificate, use }];
+  });
 }
 
 function lagAtLeader({ ID }: ReportedMember, { members }: ClusterReport): number | undefined {

@@ -41,8 +41,8 @@ export type MemberState = {
 };
 
 export type ObservedCertificate = {
-  /** The certificate belongs to a client port, a peer port, the observer, or a CA that signed one of these. */
-  readonly use: "server" | "peer" | "client" | "ca";
+  /** It is for a client port, a peer port, the dialling of peers, the observer, or a CA that signed one of these. */
+  readonly use: "server" | "peer" | "peer-client" | "client" | "ca";
   readonly subject: string;
   readonly validFromMs: number;
   readonly validToMs: number;

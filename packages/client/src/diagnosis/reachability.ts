@@ -3,6 +3,7 @@
  * witnesses: a removal is advised only if they have lost it too.
  */
 import { idToHex } from "@quorate/base";
+import { refusedCertificate } from "../connect-problems.ts";
 import {
   hasLeader,
   labelOf,
@@ -71,8 +72,8 @@ export function memberCommand({ id }: ObservedMember, cluster: Observations, ver
 }
 
 /** Whether the observer's connection failed because one end did not accept the other's certificate. */
-export function failsOnCertificate({ error = "", certificates }: ObservedMember): boolean {
-  return error.includes("certificate") && certificates.some(({ use }) => use === "server");
+export function failsOnCertificate({ error = "" }: ObservedMember): boolean {
+  return refusedCertificate(error) !== undefined;
 }
 
 export function checkResponse(member: ObservedMember, cluster: Observations): Problem[] {

@@ -1,6 +1,6 @@
 /**
  * Decides whether a leader that cannot commit should step down. If its large packets are lost, its heartbeats still
- * keep it in office. But a thin link and slow disks look the same from the leader, and an election would not help there.
+ * keep it in office. But a thin link and slow disks look the same from the leader, and an election would not help.
  * Only a follower knows the difference, so it counts as cut off from the entries only if its own report says so.
  */
 import { idToHex } from "@quorate/base";

@@ -2499,7 +2499,7 @@ export function decodeDurationHistogram(bytes: Uint8Array): DurationHistogram {
 }
 
 export type CertificateReport = {
-  /** "server", "peer" or "ca". */
+  /** "server", "peer", "peer-client" or "ca". */
   use: string;
   subject: string;
   validFromMs: number;

@@ -21,22 +21,23 @@ import { announceHealth } from "./node-announce.ts";
 import { handledMember, promotionCounter } from "./node-handled-member.ts";
 import type { MemberServer } from "./node-member-server.ts";
 import { type OpenInspectorDeps, openInspector } from "./node-open-inspector.ts";
-import { watchCertificates } from "./node-watch-certificates.ts";
+import { type CertificateDeps, watchCertificates } from "./node-watch-certificates.ts";
 
 const MS = 1_000;
 const SEED_BYTES = 16;
 const JITTER_STEPS = 1_000;
 
-export type OpenServicesDeps = Omit<OpenInspectorDeps, "find" | "audit"> & {
-  readonly router: Router;
-  readonly logger: StructuredLogger;
-  readonly slow: SlowLog;
-  readonly passwords: Passwords;
-  readonly audit?: AuditLog | undefined;
-  readonly tracer: Tracer | undefined;
-  /** Backs /debug/events. Only present at log level debug. */
-  readonly recentLines: RecentLogs | undefined;
-};
+export type OpenServicesDeps = Omit<OpenInspectorDeps, "find" | "audit" | "certificates"> &
+  CertificateDeps & {
+    readonly router: Router;
+    readonly logger: StructuredLogger;
+    readonly slow: SlowLog;
+    readonly passwords: Passwords;
+    readonly audit?: AuditLog | undefined;
+    readonly tracer: Tracer | undefined;
+    /** Backs /debug/events. Only present at log level debug. */
+    readonly recentLines: RecentLogs | undefined;
+  };
 
 export type OpenedServices = {
   readonly services: Services;
@@ -54,7 +55,12 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
   const jitter = new Prng(randomBytes(SEED_BYTES).toString("hex"));
   const { observer, traces } = observersOf(deps, () => services.methods);
   const tracing = tracer && new TracedCalls(tracer, observer);
-  const inspector = openInspector(member, config, { ...deps, find: (path) => services.served.find(path) });
+  const certificates = watchCertificates(member, config, deps);
+  const inspector = openInspector(member, config, {
+    ...deps,
+    certificates,
+    find: (path) => services.served.find(path),
+  });
   const monitoring = { member, logger, takesCommonNames: config.auth.takesCommonNames };
   const limiter = config.limits && new MemberLimits(config.limits, monitoring);
   const policy = audit && config.audit?.policy && followPolicy(config.audit.policy, audit, monitoring);
@@ -80,7 +86,7 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
   });
   const limits = limiter && (() => limiter.report());
   const features = featureMetrics(featureGates);
-  const files = { isPolicyValid: policy?.isValid, certificates: watchCertificates(member, config, deps) };
+  const files = { isPolicyValid: policy?.isValid, certificates };
   const handled = handledMember(member, services, metrics, { quotaBytes, features, limits, audit, ...files });
   const strictAudit = audit?.isStrict
     ? { isRefusing: () => audit.state === "refusing", peerAcceptsWrites: inspector.peerAcceptsWrites.bind(inspector) }

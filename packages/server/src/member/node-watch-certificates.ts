@@ -1,18 +1,27 @@
-/** Connects a member's certificates to its log and its metrics. */
+/** Connects a member's certificates to its log, its metrics and its reports. */
 import { certificateSampler } from "@quorate/inspect";
+import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import type { MetricsSources, StructuredLogger } from "@quorate/telemetry";
+import type { CredentialSource } from "@quorate/tls";
 import type { Config } from "../config/config.ts";
 import { CertificateLog } from "../metrics/certificate-log.ts";
 import { clientUrls } from "../node-server-options.ts";
 import type { MemberServer } from "./node-member-server.ts";
-import type { OpenInspectorDeps } from "./node-open-inspector.ts";
 
-type Deps = Pick<OpenInspectorDeps, "clientCredentials" | "peerTls"> & { readonly logger: StructuredLogger };
+export type CertificateDeps = {
+  readonly peerTls: PeerTls | undefined;
+  readonly clientCredentials: CredentialSource | undefined;
+  readonly logger: StructuredLogger;
+};
 
 const CHECK_MS = 60_000;
 
 /** Checks the certificates now, and then with the member's tick until it stops. Without TLS it does nothing. */
-export function watchCertificates(member: MemberServer, config: Config, deps: Deps): MetricsSources["certificates"] {
+export function watchCertificates(
+  member: MemberServer,
+  config: Config,
+  deps: CertificateDeps,
+): MetricsSources["certificates"] {
   // Nobody verifies a certificate of --peer-auto-tls, so its expiry does no harm.
   const isVerified = config.listenPeerUrls.some(({ secure }) => secure) && deps.peerTls?.verifiesNobody !== true;
   const peer = isVerified ? deps.peerTls?.renewed : undefined;

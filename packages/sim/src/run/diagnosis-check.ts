@@ -62,7 +62,7 @@ export class DiagnosisCheck {
     this.#isOver = true;
   }
 
-  /** Call it once `core` has converged. Returns an error that must still end. Only the other members may keep theirs. */
+  /** Call it once `core` has converged. Returns an error that must still end. Only other members may keep theirs. */
   waitsFor(core: readonly SimMember[]): string | undefined {
     const { nowMs } = this.#cluster.queue;
     const { members, problems } = this.#look(core);

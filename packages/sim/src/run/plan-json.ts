@@ -114,7 +114,7 @@ const hint = partial({
   only: list(oneOf(FAULT_KINDS)),
   scenarios: list(oneOf(SCENARIOS)),
   limits: flag,
-    diagnosis: flag,
+  diagnosis: flag,
   replicas: flag,
   slow: flag,
   voters: whole,

@@ -6,11 +6,9 @@ import {
   createClient,
   differ,
   type Member,
-  type MemberState,
   type MemberStatus,
   type ObservedCertificate,
   type ObservedMember,
-  reportedStateOf,
   type TlsOptions,
 } from "@quorate/client";
 import { DashboardService } from "@quorate/proto";
@@ -18,7 +16,7 @@ import { hasCode } from "../failure.ts";
 import { alarmsIn, isSupersededIn, raftFactsOf, replicaLagIn, restoredIn } from "./member-state.ts";
 import { advertisedUrls, givenUrls } from "./members.ts";
 import { certificatesAt, clientCertificateOf, type Dialing } from "./node-certificates.ts";
-import { identify, isConnected, type Probe, parsed, probe, resample } from "./node-probe.ts";
+import { identify, isConnected, type Probe, parsed, probe, type Reported, reportedOf, resample } from "./node-probe.ts";
 import type { Observed } from "./recovery.ts";
 
 type Listing = { readonly db: Client; readonly members: readonly Member[] | undefined; readonly error: unknown };
@@ -48,7 +46,7 @@ export async function observe(options: ConnectOptions): Promise<Observed> {
   const dialing = { tls: connectionOptionsOf(options.tls as TlsOptions | undefined), timeoutMs };
   const { members, probes, superseded, peerCertificates } = await surveyCurrent(db, firstMembers, dialing);
   await resample(probes);
-  const relayed = await relayedStates(members ?? [], probes);
+  const relayed = await relayedReports(members ?? [], probes);
   const clients = [first.db, db, ...[...probes, ...superseded].map(({ connection }) => connection.client)];
   await Promise.all(clients.map((client) => client.close({ force: true })));
   const refusal = [error, ...probes.map((one) => one.error)].find(isRefusal);
@@ -61,7 +59,7 @@ export async function observe(options: ConnectOptions): Promise<Observed> {
     probes.map(unlisted);
   return {
     nowMs: Date.now(),
-    members: observed.map((member) => withRelayed(member, relayed)),
+    members: observed.map((member) => completed(member, relayed, probes)),
     ...raftOf(observed, probes),
     hasMemberList: members !== undefined,
     historyId: statuses.find(({ historyId }) => historyId !== undefined)?.historyId,
@@ -82,28 +80,30 @@ export async function observe(options: ConnectOptions): Promise<Observed> {
 }
 
 /**
- * A member can ask its peers for the reports that the observer lacks, as behind a port mapping, or where HTTP has a port
- * of its own. That needs root and the dashboard's service, so it may fail.
+ * A member can ask its peers for the reports that the observer lacks, as behind a port mapping, or where HTTP has a
+ * port of its own. That needs root and the dashboard's service, so it may fail.
  */
-async function relayedStates(members: readonly Member[], probes: readonly Probe[]): Promise<Map<bigint, MemberState>> {
+async function relayedReports(members: readonly Member[], probes: readonly Probe[]): Promise<Reported[]> {
   const isKnown = ({ id }: Member): boolean =>
     probes.some((one) => identify(one)?.id === id && (one.reported !== undefined || one.metrics !== ""));
   const relays = probes.filter(({ status }) => status?.leader && members.some(({ id }) => id === status.memberId));
   const relay = relays.find(({ status }) => status?.leader === status?.memberId) ?? relays[0];
-  if (relay === undefined || members.every(isKnown)) return new Map();
+  if (relay === undefined || members.every(isKnown)) return [];
   const { client, down } = relay.connection;
   const report = await client.call(DashboardService.report, {}, { signal: down }).catch(() => undefined);
-  return new Map(
-    report?.members.flatMap((member) => {
-      const state = reportedStateOf(member);
-      return state === undefined ? [] : [[member.ID, state] as const];
-    }),
-  );
+  return report?.members.flatMap((member) => reportedOf(member) ?? []) ?? [];
 }
 
-function withRelayed(member: ObservedMember, relayed: ReadonlyMap<bigint | undefined, MemberState>): ObservedMember {
-  const state = member.endpoint === undefined ? undefined : relayed.get(member.id);
-  return state === undefined ? member : { ...member, state: { ...member.state, ...state } };
+/** Adds a state that was passed on, and the certificates of the ports that the observer has not reached. */
+function completed(member: ObservedMember, relayed: readonly Reported[], probes: readonly Probe[]): ObservedMember {
+  if (member.id === undefined || member.endpoint === undefined) return member;
+  const passedOn = relayed.find(({ id }) => id === member.id);
+  const report = passedOn ?? probes.find(({ reported }) => reported?.id === member.id)?.reported;
+  const unseen = (report?.certificates ?? []).filter(
+    ({ use, subject }) => !member.certificates.some((seen) => seen.use === use && seen.subject === subject),
+  );
+  const state = passedOn === undefined ? member.state : { ...member.state, ...passedOn.state };
+  return { ...member, state, certificates: [...member.certificates, ...unseen] };
 }
 
 function straysAmong(probes: readonly Probe[], members: readonly Member[], db: Client): Observed["strayEndpoints"] {

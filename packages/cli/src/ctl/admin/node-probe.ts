@@ -7,15 +7,18 @@ import {
   type MemberState,
   type MemberStatus,
   type ObservedCertificate,
+  reportedCertificatesOf,
   reportedStateOf,
 } from "@quorate/client";
 import { STATE_PATH } from "@quorate/control";
-import { decodeReportedMember } from "@quorate/proto";
+import { decodeReportedMember, type ReportedMember } from "@quorate/proto";
 import { type HttpReply, httpGet } from "../../node-http-get.ts";
 import { hasCode } from "../failure.ts";
 import { type Identified, stateOf, uncommittedAfter } from "./member-state.ts";
 import { type Direct, direct, statusOf } from "./members.ts";
 import { certificatesAt, type Dialing } from "./node-certificates.ts";
+
+export type Reported = Identified & { readonly certificates: readonly ObservedCertificate[] };
 
 /** What one endpoint has reported. `resample` updates the mutable fields. */
 export type Probe = {
@@ -32,7 +35,7 @@ export type Probe = {
   readonly tested: MemberState["tested"];
   status: MemberStatus | undefined;
   /** The member's own report. etcd and releases before 0.4.0 have none. */
-  reported: Identified | undefined;
+  reported: Reported | undefined;
   metrics: string;
 };
 
@@ -131,12 +134,16 @@ async function isCommitStalled({ get }: Probe, timeoutMs: number): Promise<boole
   return true;
 }
 
-function reportIn(reply: HttpReply | undefined): Identified | undefined {
+export function reportedOf(member: ReportedMember): Reported | undefined {
+  const { ID: id, isLearner, isReplica } = member;
+  const state = reportedStateOf(member);
+  return state && { id, isLearner, isReplica, state, certificates: reportedCertificatesOf(member) };
+}
+
+function reportIn(reply: HttpReply | undefined): Reported | undefined {
   if (reply === undefined) return undefined;
   try {
-    const member = decodeReportedMember(reply.body);
-    const state = reportedStateOf(member);
-    return state && { id: member.ID, isLearner: member.isLearner, isReplica: member.isReplica, state };
+    return reportedOf(decodeReportedMember(reply.body));
   } catch {
     // Another kind of server may respond to any path.
     return undefined;
