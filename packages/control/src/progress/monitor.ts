@@ -108,7 +108,8 @@ export class ProgressMonitor {
     this.#countLog(sample, this.#last);
     this.#countRequests(sample, this.#last);
     this.#last = sample;
-    this.#setStall(STALLS.find((stall) => this.#waited[stall] >= this.#stallTicks));
+    const stall = STALLS.find((stage) => this.#waited[stage] >= this.#stallTicks);
+    this.#setStall((stall === "read" || stall === "write") && !this.#claimsToServe ? undefined : stall);
   }
 
   #countLog({ stored, committed, applied, partialBytes }: Sample, last: Sample): void {
@@ -126,13 +127,16 @@ export class ProgressMonitor {
     this.#count("apply", applied < committed && applied === last.applied && !isInstalling);
   }
 
-  /** A member that has no leader or is catching up says so, and its requests are expected to wait. */
+  /**
+   * A member that has no leader or is catching up says so, and that time does not count. The time before it still does,
+   * or frequent elections would hide that no request succeeds.
+   */
   #countRequests({ proposals }: Sample, last: Sample): void {
-    const { member, isOpen } = this.#deps;
-    const claimsToServe = member.raft.lead !== 0n && isOpen();
-    this.#count("write", claimsToServe && member.raft.pendingProposals > 0 && proposals === last.proposals);
-    this.#count("read", claimsToServe && this.#read !== "none");
-    if (!claimsToServe || this.#read !== "wanted") return;
+    const { member } = this.#deps;
+    const ticks = Number(this.#claimsToServe);
+    this.#count("write", member.raft.pendingProposals > 0 && proposals === last.proposals, ticks);
+    this.#count("read", this.#read !== "none", ticks);
+    if (!this.#claimsToServe || this.#read !== "wanted") return;
     this.#read = "pending";
     member.confirmRead((failure) => {
       this.#read = failure === undefined ? "none" : "wanted";
@@ -140,8 +144,12 @@ export class ProgressMonitor {
     });
   }
 
-  #count(stall: Stall, isWaiting: boolean): void {
-    this.#waited[stall] = isWaiting ? this.#waited[stall] + 1 : 0;
+  get #claimsToServe(): boolean {
+    return this.#deps.member.raft.lead !== 0n && this.#deps.isOpen();
+  }
+
+  #count(stall: Stall, isWaiting: boolean, ticks = 1): void {
+    this.#waited[stall] = isWaiting ? this.#waited[stall] + ticks : 0;
   }
 
   #setStall(stall: Stall | undefined): void {
