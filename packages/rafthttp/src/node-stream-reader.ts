@@ -133,7 +133,7 @@ export class StreamReader {
       return;
     }
     this.#connection = response;
-    stats.dialError = "";
+    stats.dialError = undefined;
     response.socket.setNoDelay(true);
     response.socket.setTimeout(limits.readTimeoutMs);
     const decoder = createDecoder();

@@ -105,7 +105,7 @@ export type TransportDeps = {
   readonly onRemoved: (error: RafthttpError) => void;
 };
 
-/** Counters of one peer; plain numbers, read at will. */
+/** The counters of one peer and its last error, which may be read at any time. */
 export type PeerStats = {
   sentMessages: number;
   sentBytes: number;
@@ -113,8 +113,8 @@ export type PeerStats = {
   receivedBytes: number;
   /** Received bytes of snapshots, and of messages that were not yet complete. They show progress on a thin link. */
   partialBytes: number;
-  /** Why the last dial of a stream has failed. It is empty if that dial succeeded. */
-  dialError: string;
+  /** Why the last dial of a stream has failed. It is undefined if that dial succeeded. */
+  dialError?: string | undefined;
   dropped: number;
   /** Dials, streams and posts that failed, together; and those of either direction. */
   failures: number;
@@ -133,7 +133,6 @@ export function newPeerStats(): PeerStats {
     receivedMessages: 0,
     receivedBytes: 0,
     partialBytes: 0,
-    dialError: "",
     dropped: 0,
     failures: 0,
     sendFailures: 0,

@@ -7,8 +7,8 @@ import type { Log } from "../ports.ts";
 export type PeerLink = {
   /** Grows while a large message or a snapshot is arriving. */
   readonly partialBytes: number;
-  /** Why the last dial has failed. It is empty if that dial succeeded. */
-  readonly dialError: string;
+  /** Why the last dial has failed. It is undefined if that dial succeeded. */
+  readonly dialError?: string | undefined;
 };
 
 export type ProgressDeps = {

@@ -109,7 +109,7 @@ export class SimNetwork<Image> {
     const path = this.#ways.get(peer)?.get(at)?.path;
     if (path === undefined) return undefined;
     const connects = path.isOpen && this.isOpen(at, peer) && this.#wire.host.isUp(peer);
-    return { partialBytes: path.partialBytes, dialError: connects ? "" : "no connection in time" };
+    return { partialBytes: path.partialBytes, dialError: connects ? undefined : "no connection in time" };
   }
 
   /** Holds back the messages from one member to another for `ms`, and then delivers them in a burst. */
