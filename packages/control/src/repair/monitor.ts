@@ -90,7 +90,9 @@ export class RepairMonitor {
     const { server, logger } = this.#deps;
     const isNew = this.#damaged !== server.machine;
     this.#damaged = server.machine;
-    if (this.mode === "off" || this.#peers.length === 0) return this.#hasBegun;
+    // In a new cluster the peers may not have served yet. A member that can still run waits for them.
+    const hasPeers = isFatal ? this.#peers.length > 0 : server.machine.parts.cluster.members.size > 1;
+    if (this.mode === "off" || !hasPeers) return this.#hasBegun;
     if (isFatal) this.#begin({ cause: "damage", reason: messageOf(error) }, error);
     else if (isNew) {
       logger.error("found damage; a repair starts when a healthy member is available", { error: messageOf(error) });
