@@ -110,6 +110,8 @@ export class DiagnosisCheck {
     const silence = this.#silences.get(listed.id) ?? { read: 0, write: 0 };
     this.#silences.set(listed.id, silence);
     const isNamed = problems.some((problem) => OF_ALL.has(problem.code) || isAbout(problem, listed));
+    // The next process knows nothing of the requests that have failed so far.
+    if (isNamed && this.#cluster.roster.byId(listed.id)?.isUp !== true) return void this.#silences.delete(listed.id);
     for (const request of REQUESTS) {
       if (!isNamed) silence[request] += POLL_MS;
       if (silence[request] <= this.#limitMs) continue;

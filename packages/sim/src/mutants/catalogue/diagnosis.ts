@@ -10,6 +10,7 @@ export const DIAGNOSIS_MUTANTS: readonly Mutant[] = [
     find: "...checkCommits(cluster),",
     replace: "",
     hint: { only: [], favour: ["dropLarge"], voters: 2, diagnosis: true, workload: { rate: 4 } },
+    firstSeed: 6,
   },
   {
     name: "diagnosis-trusts-followers",
@@ -19,6 +20,7 @@ export const DIAGNOSIS_MUTANTS: readonly Mutant[] = [
     find: "if (stall !== undefined)",
     replace: "if (false)",
     hint: { only: ["cutLink"], voters: 3, diagnosis: true },
+    firstSeed: 47,
   },
   {
     name: "healthy-leader-looks-stalled",
