@@ -94,6 +94,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The cluster has a {{ $labels.alarm_type }} alarm. quorate status says what to do.
+      - alert: QuorateOutOfFiles
+        expr: quorate_server_out_of_files == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The member has reached its limit of open files, and turns new clients away.
       - alert: QuorateOtherHistory
         expr: quorate_history_superseded == 1
         for: 1m

@@ -230,6 +230,16 @@ tests:
         exp_samples:
           - { labels: '{alertname="QuorateAlarm"}', value: 1 }
           - { labels: '{alertname="QuorateOtherHistory", instance="m2"}', value: 1 }
+  - name: a member runs out of open files
+    interval: 1m
+    input_series:
+      - { series: 'quorate_server_out_of_files{job="db", instance="m1"}', values: 0x5 }
+      - { series: 'quorate_server_out_of_files{job="db", instance="m2"}', values: 1x5 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="QuorateOutOfFiles", instance="m2"}', value: 1 }
   - name: a certificate for an hour expires
     interval: 1m
     input_series:

@@ -26,7 +26,8 @@ export type ReporterDeps = {
   readonly metrics: Metrics;
   /** The member then keeps no history of its load, but still reports to its peers. */
   readonly isDashboardOff: boolean;
-  readonly audit?: { readonly state: AuditState } | undefined;
+  readonly audit?: { readonly state: AuditState; readonly errorCode: string | undefined } | undefined;
+  readonly isOutOfFiles: () => boolean;
   readonly tickMs: number;
   /** Undefined without TLS. */
   readonly certificates: (() => readonly CertificateReport[]) | undefined;
@@ -60,14 +61,17 @@ export class MemberReporter {
   /** The short form, which has only what a diagnosis needs, and nothing that needs a login. */
   state(): ReturnType<typeof reportState> {
     const { totals, ...repairs } = this.#server.repairs;
+    const state = reportState(this.#server);
+    const { audit, isOutOfFiles } = this.#deps;
     return {
-      ...reportState(this.#server),
+      ...state,
+      health: { ...state.health, isOutOfFiles: isOutOfFiles(), auditError: audit?.errorCode ?? "" },
       quorateVersion: VERSION,
       uptimeMs: Math.round(this.#server.now() - this.#startedMs),
       repair: { ...repairs, total: totals.damage + totals.divergence },
       // A CA that is only trusted may be unused, and a file may list many.
       certificates: this.#deps.certificates?.().filter(({ use }) => use !== "trusted-ca") ?? [],
-      auditLog: this.#deps.audit?.state ?? "off",
+      auditLog: audit?.state ?? "off",
     };
   }
 

@@ -1,6 +1,7 @@
 /** Counts the accepted connections of all ports against the limit of open files. Like the limit, it is per process. */
-import { readFileSync } from "node:fs";
+import { closeSync, openSync, readFileSync } from "node:fs";
 import type { Socket } from "node:net";
+import { hasCode } from "@quorate/base";
 import { Admission } from "./admission.ts";
 import { type DescriptorShares, descriptorShares } from "./descriptor-shares.ts";
 import { isTlsSocket } from "./node-is-tls.ts";
@@ -33,6 +34,11 @@ class DescriptorBudget {
     return true;
   }
 
+  /** Whether new clients are turned away. The limit may also have been lowered, or used up otherwise. */
+  get isExhausted(): boolean {
+    return !this.#clients.hasCapacity || (Number.isFinite(this.limit) && !canOpenFile());
+  }
+
   /** From now on the connection is not closed for a new one. */
   prove(socket: Socket): void {
     this.#pools.get(socket)?.prove(socket);
@@ -44,6 +50,15 @@ let budget: DescriptorBudget | undefined;
 export function descriptorBudget(): DescriptorBudget {
   budget ??= new DescriptorBudget();
   return budget;
+}
+
+function canOpenFile(): boolean {
+  try {
+    closeSync(openSync("/dev/null", "r"));
+    return true;
+  } catch (error) {
+    return !hasCode(error, "EMFILE") && !hasCode(error, "ENFILE");
+  }
 }
 
 function poolOf(size: number): Admission<Socket> {

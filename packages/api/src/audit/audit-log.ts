@@ -78,6 +78,10 @@ export class AuditLog implements Auditor {
     return this.#queue.counts;
   }
 
+  get errorCode(): string | undefined {
+    return this.#queue.errorCode;
+  }
+
   get policy(): Pick<AuditPolicy, "counts"> {
     return this.#policy;
   }

@@ -43,6 +43,8 @@ type Batch = { readonly records: number; readonly size: number; held: Release[];
 
 export class AuditQueue {
   readonly counts: AuditCounts = { written: 0, dropped: 0, isBlocked: false };
+  /** The system's code for the current failure. Unlike the message, it has no path. */
+  errorCode: string | undefined = undefined;
   /** Called after each batch, before the next one begins. */
   onWritten: (() => void) | undefined = undefined;
   readonly #isStrict: boolean;
@@ -141,6 +143,7 @@ export class AuditQueue {
   #fail(reason: string): void {
     if (this.#state === "failing") return;
     this.#enter("failing");
+    this.errorCode = /^E[A-Z]+\b/.exec(reason)?.[0];
     this.#deps.logger.warn(`the audit log cannot be written: ${reason}; ${this.#consequence}`);
     this.#releaseAll();
   }
@@ -161,6 +164,7 @@ export class AuditQueue {
 
   #enter(state: "ready" | "blocked" | "failing"): void {
     this.#state = state;
+    this.errorCode = undefined;
     this.counts.isBlocked = state !== "ready";
   }
 

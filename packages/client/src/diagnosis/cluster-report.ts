@@ -57,6 +57,7 @@ export function reportedStateOf({ version, isReplica, report }: ReportedMember):
     ...{ version, revision, compactRevision, dbSize, dbSizeInUse },
     isLeader: raft.role === RaftRole.LEADER,
     hasLeader: raft.leader !== 0n,
+    leaderId: raft.leader,
     commitIndex: raft.commitIndex,
     appliedIndex: raft.appliedIndex,
     quota: (!isReplica && store.quota) || undefined,

@@ -244,6 +244,22 @@ const CASES: readonly (readonly [title: string, changes: Partial<Observations>, 
       { members: [leaderless(1), member(2, { isDiskLow: true, isAway: true })] },
       ["error NoLeader", "error DiskSpace"],
     ],
+    [
+      "a follower whose leader denies that it leads",
+      { members: [leaderless(1), member(2, { leaderId: 0xa1n })] },
+      ["error NoLeader"],
+    ],
+    [
+      "a process that hangs",
+      trio(health({}, { dialFailure: "silent" }), dead(3)),
+      ["error MemberUnreachable", "warning PeerLink"],
+    ],
+    [
+      "an audit log without permission",
+      withThird(member(3, { auditLog: "refusing", ...health({ auditError: "EPERM" }) })),
+      ["error AuditLog"],
+      /EPERM/,
+    ],
     ["a refused login", { authError: "permission denied" }, ["error AccessDenied"], /permission denied/],
     ["an endpoint of another cluster", { foreignEndpoints: ["http://x:1"] }, ["error ForeignEndpoint"], /x:1/],
   ];

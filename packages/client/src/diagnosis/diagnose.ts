@@ -8,7 +8,7 @@ import { hasLeader, type Observations, type ObservedMember } from "./observation
 import type { Problem } from "./problem.ts";
 import { checkCommits, checkProgress, checkSteppedDown } from "./progress.ts";
 import { checkPeerPort, checkResponse, checkStrayEndpoints, failsOnCertificate } from "./reachability.ts";
-import { checkAuditLog, checkDisk, checkMemory, checkRepair, checkSlowness } from "./resources.ts";
+import { checkAuditLog, checkDisk, checkMemory, checkOpenFiles, checkRepair, checkSlowness } from "./resources.ts";
 
 /** Errors come first. Among them an invalid certificate leads, because it is usually the cause of the others. */
 export function diagnose(cluster: Observations): Problem[] {
@@ -38,6 +38,7 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
     ...checkSlowness(member),
     ...checkRepair(member),
     ...checkMemory(member),
+    ...checkOpenFiles(member),
     ...checkDisk(member, cluster),
     ...checkAuditLog(member),
   ];
@@ -98,7 +99,11 @@ function checkAccess({ authError, foreignEndpoints }: Observations): Problem[] {
   );
   if (authError === undefined) return problems;
   const summary = `This report is incomplete without a login: ${authError}`;
-  const advice = [{ text: "Log in as root, with --user or a client certificate. A password login needs a leader" }];
+  const advice = [
+    {
+      text: "Log in as root, with --user or a client certificate. A password login needs a leader that commits, and on a slow link a longer --command-timeout",
+    },
+  ];
   return [...problems, { code: "AccessDenied", severity: "error", summary, advice }];
 }
 

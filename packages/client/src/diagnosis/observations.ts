@@ -8,6 +8,8 @@ export type MemberState = {
   readonly version: string;
   readonly isLeader: boolean;
   readonly hasLeader: boolean;
+  /** The member that it takes for the leader, if it reports that. */
+  readonly leaderId?: bigint | undefined;
   readonly revision: number;
   readonly compactRevision: number | undefined;
   readonly commitIndex: number;
@@ -103,9 +105,11 @@ export function labelOf({ name, id, endpoint }: ObservedMember): string {
   return name || (id === undefined ? (endpoint ?? "") : idToHex(id));
 }
 
-/** A member that is away has stopped its clock, and still names its last leader. */
+/** A member that is away or starved still names its last leader, who may say itself that it no longer leads. */
 export function hasLeader({ members }: Observations): boolean {
-  return members.some(({ state }) => state?.hasLeader && !state.isAway);
+  const isDenied = ({ leaderId }: MemberState): boolean =>
+    leaderId !== undefined && members.some(({ id, state }) => id === leaderId && state?.isLeader === false);
+  return members.some(({ state }) => state?.hasLeader && !state.isAway && !isDenied(state));
 }
 
 /** A deposed leader may not know that yet, but its commit index is the lower one. */

@@ -24,6 +24,7 @@ export type Problem = {
     | "Repairing"
     | "Repaired"
     | "Memory"
+    | "OpenFiles"
     | "DiskSpace"
     | "AuditLog"
     | "Certificate"

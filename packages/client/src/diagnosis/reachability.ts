@@ -17,13 +17,33 @@ import type { Problem, Step } from "./problem.ts";
 
 type DialFailure = { readonly why: string; readonly advice: string; readonly showsLife?: true };
 
-const OTHER_FAILURE: DialFailure = { why: "the connection breaks", advice: "Read the logs at both ends" };
+const OTHER_FAILURE: DialFailure = {
+  why: "the connection breaks",
+  advice: "Check that this is its peer port, with the right scheme, and read the logs at both ends",
+};
 const DIAL_FAILURES: ReadonlyMap<string, DialFailure> = new Map([
   [
     "refused",
     {
       why: "the connection is refused",
       advice: "Check that its --listen-peer-urls cover that URL, and check the firewalls",
+    },
+  ],
+  [
+    "silent",
+    {
+      why: "the connection opens, but no response comes",
+      advice:
+        "Its process may hang on its disk, swap, or be suspended. Otherwise check the MTU and any proxy on the path",
+      showsLife: true,
+    },
+  ],
+  [
+    "usage",
+    {
+      why: "a peer certificate lacks a key usage",
+      advice: "Issue the peer certificates again, with the extended key usages serverAuth and clientAuth",
+      showsLife: true,
     },
   ],
   ["timeout", { why: "there is no response", advice: "Check the firewalls and routes between them" }],
@@ -78,7 +98,7 @@ export function failsOnCertificate({ error = "" }: ObservedMember): boolean {
 
 export function checkResponse(member: ObservedMember, cluster: Observations): Problem[] {
   const { state, endpoint, error, isReplica } = member;
-  if (state !== undefined && error === undefined) return [];
+  if (state !== undefined && (error === undefined || state.health?.isOutOfFiles)) return [];
   if (endpoint === undefined) return [notStarted(member, cluster)];
   const label = `${isReplica ? "The read replica " : ""}${labelOf(member)}`;
   if (state === undefined && !isInContact(member, cluster)) {
@@ -86,7 +106,9 @@ export function checkResponse(member: ObservedMember, cluster: Observations): Pr
     return [{ code: "MemberUnreachable", severity: "error", summary: `${label} cannot be reached: ${error}`, advice }];
   }
   const summary = `${label} is connected to the cluster, but cannot be reached from here: ${error}`;
-  const other = member.isAskedByPeer ? "" : ", or add an address at which it can be reached to --endpoints";
+  const other = member.isAskedByPeer
+    ? ""
+    : " and its --listen-client-urls, or add an address at which it can be reached to --endpoints";
   const what = failsOnCertificate(member) ? "that certificate" : `the path to ${placeOf(member)}${other}`;
   const advice = [{ text: `It is running, so do not remove it. Check ${what}` }];
   if (state === undefined) advice.push({ text: "Its own health has not been checked" });

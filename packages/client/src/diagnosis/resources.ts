@@ -1,4 +1,4 @@
-/** Checks a member's machine: its speed, its repairs, its memory, its disk space and its audit log. */
+/** Checks a member's machine: its speed, its repairs, its memory, its files, its disk space and its audit log. */
 import { labelOf, type Observations, type ObservedMember } from "./observations.ts";
 import type { Problem } from "./problem.ts";
 
@@ -51,6 +51,16 @@ export function checkMemory(member: ObservedMember): Problem[] {
   return [{ code: "Memory", severity, summary: `${labelOf(member)} ${what} its memory limit`, advice }];
 }
 
+export function checkOpenFiles(member: ObservedMember): Problem[] {
+  if (member.state?.health?.isOutOfFiles !== true) return [];
+  const summary = `${labelOf(member)} has reached its limit of open files, and turns new clients away`;
+  const advice = [
+    { text: "Look for a client that leaks connections, with `ss -tn` on its machine, and stop that client" },
+    { text: "If all connections are needed, restart the member with a higher limit (LimitNOFILE or ulimit -n)" },
+  ];
+  return [{ code: "OpenFiles", severity: "error", summary, advice }];
+}
+
 export function checkDisk(member: ObservedMember, { members, hasMemberList }: Observations): Problem[] {
   if (member.state?.isDiskLow !== true) return [];
   const voters = members.filter(({ isLearner }) => !isLearner);
@@ -66,12 +76,16 @@ export function checkDisk(member: ObservedMember, { members, hasMemberList }: Ob
 }
 
 export function checkAuditLog(member: ObservedMember): Problem[] {
-  const { auditLog } = member.state ?? {};
+  const { auditLog, health } = member.state ?? {};
   if (auditLog === undefined) return [];
   const isRefusing = auditLog === "refusing";
-  const summary = `${labelOf(member)} cannot write its audit log, and ${isRefusing ? "refuses changes" : "may lose records"}`;
+  const code = health?.auditError ?? "";
+  const fix = ["EPERM", "EACCES", "EROFS"].includes(code)
+    ? "It may not write to its --audit-log. Check the file's owner, mode and attributes, and the mount"
+    : "Free space on the disk of its --audit-log, or start the reader of that pipe. Its log names the cause";
+  const summary = `${labelOf(member)} cannot write its audit log, and ${isRefusing ? "refuses changes" : "may lose records"}${code && `: ${code}`}`;
   const advice = [
-    { text: "Free space on the disk of its --audit-log, or start the reader of that pipe. Its log names the cause" },
+    { text: fix },
     { text: "It then continues by itself. A restart would lose the records that it has queued" },
   ];
   return [{ code: "AuditLog", severity: isRefusing ? "error" : "warning", summary, advice }];

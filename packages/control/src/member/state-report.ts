@@ -5,7 +5,15 @@
 import type { EtcdServer } from "@quorate/api";
 import type { Waiter } from "@quorate/host";
 import type { Member } from "@quorate/member";
-import { type MemberReport, newMemberReport, newRaftReport, type RaftReport, type StoreReport } from "@quorate/proto";
+import {
+  type HealthReport,
+  type MemberReport,
+  newHealthReport,
+  newMemberReport,
+  newRaftReport,
+  type RaftReport,
+  type StoreReport,
+} from "@quorate/proto";
 import type { Controller } from "../controller.ts";
 import type { LeaderPolicy } from "../leadership/policy.ts";
 import type { ProgressMonitor } from "../progress/monitor.ts";
@@ -23,7 +31,9 @@ export type ReportingMember = EtcdServer & {
 };
 
 /** Also makes the member check a read index, for the next report. */
-export function reportState(member: ReportingMember): MemberReport & { readonly raft: RaftReport } {
+export function reportState(
+  member: ReportingMember,
+): MemberReport & { readonly raft: RaftReport; readonly health: HealthReport } {
   const { slowness, priority, hasSteppedDown } = member.leadership;
   member.progress.checkReads();
   return {
@@ -34,7 +44,7 @@ export function reportState(member: ReportingMember): MemberReport & { readonly 
     slowness: slowness && { ...slowness, ownMs: Math.round(slowness.ownMs), peersMs: Math.round(slowness.peersMs) },
     isCatchingUp: member.serving.isCatchingUp,
     leaderPriority: priority,
-    health: { ...member.progress.report(), hasSteppedDown },
+    health: newHealthReport({ ...member.progress.report(), hasSteppedDown }),
   };
 }
 

@@ -5,9 +5,11 @@ const FAILURES = [
   ["rejected", /^the peer refused the stream|^the peer's version/],
   ["refused", /ECONNREFUSED|ENOENT/],
   ["name", /ENOTFOUND|EAI_|ESERVFAIL|ENODATA/],
+  ["usage", /unsupported certificate|incompatible key usage/],
   ["own_certificate", /(remote error|alert).*(certificate|unknown ca)/],
   ["their_certificate", /certificate|x509/],
   ["tls", /tls: |Parse Error/],
+  ["silent", /no answer in time/],
   ["timeout", /in time|ETIMEDOUT|UNREACH/],
 ] as const;
 

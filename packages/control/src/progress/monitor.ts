@@ -82,7 +82,7 @@ export class ProgressMonitor {
     if (this.#read === "none") this.#read = "wanted";
   }
 
-  report(): Omit<HealthReport, "hasSteppedDown"> {
+  report(): Partial<HealthReport> {
     const stall = this.#stall;
     return {
       stall: stall ?? "",

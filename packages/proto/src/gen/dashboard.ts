@@ -933,6 +933,10 @@ export type HealthReport = {
   /** It has given up its leadership in the last ten minutes, because it could not commit. */
   hasSteppedDown: boolean;
   peers: PeerHealth[];
+  /** It closes new connections of clients, because it has reached its limit of open files. */
+  isOutOfFiles: boolean;
+  /** The system's code, such as "ENOSPC", while the audit log fails with one. */
+  auditError: string;
 };
 
 /** A HealthReport with defaults for what `init` leaves out. */
@@ -945,6 +949,8 @@ export function newHealthReport(init: Partial<HealthReport> = {}): HealthReport 
     hasJustStarted: init.hasJustStarted ?? false,
     hasSteppedDown: init.hasSteppedDown ?? false,
     peers: init.peers ?? [],
+    isOutOfFiles: init.isOutOfFiles ?? false,
+    auditError: init.auditError ?? "",
   };
 }
 
@@ -961,6 +967,8 @@ export function sizeHealthReport(x: HealthReport): number {
     const length = sizePeerHealth(x.peers[i]!);
     size += 1 + sizeNumber(length) + length;
   }
+  if (x.isOutOfFiles) size += 2;
+  if (x.auditError !== "") size += 1 + sizeString(x.auditError);
   return size;
 }
 
@@ -995,6 +1003,14 @@ export function writeHealthReport(w: Writer, x: HealthReport): void {
     w.number(sizePeerHealth(x.peers[i]!));
     writePeerHealth(w, x.peers[i]!);
   }
+  if (x.isOutOfFiles) {
+    w.number(64);
+    w.bool(x.isOutOfFiles);
+  }
+  if (x.auditError !== "") {
+    w.number(74);
+    w.string(x.auditError);
+  }
 }
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
@@ -1006,6 +1022,8 @@ export function readHealthReport(r: Reader): HealthReport {
   let hasJustStarted = false;
   let hasSteppedDown = false;
   const peers: PeerHealth[] = [];
+  let isOutOfFiles = false;
+  let auditError = "";
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -1032,8 +1050,14 @@ export function readHealthReport(r: Reader): HealthReport {
         r.leave(outer);
         break;
       }
+      case 64:
+        isOutOfFiles = r.bool();
+        break;
+      case 74:
+        auditError = r.string();
+        break;
       default:
-        r.skip(tag, 7);
+        r.skip(tag, 9);
     }
   }
   return {
@@ -1044,6 +1068,8 @@ export function readHealthReport(r: Reader): HealthReport {
     hasJustStarted,
     hasSteppedDown,
     peers,
+    isOutOfFiles,
+    auditError,
   };
 }
 
@@ -1063,7 +1089,7 @@ export function decodeHealthReport(bytes: Uint8Array): HealthReport {
 export type PeerHealth = {
   ID: bigint;
   isConnected: boolean;
-  /** Why it has been unable to dial that peer for a while: "refused", "timeout", "name", "their_certificate", "own_certificate", "tls", "rejected" or "other". Empty if it can. */
+  /** Why it has been unable to dial that peer for a while: "refused", "timeout", "silent", "name", "usage", "their_certificate", "own_certificate", "tls", "rejected" or "other". Empty if it can. */
   dialFailure: string;
   /** Only on the leader. For a while the peer has been "silent", or "stuck" if it responds but accepts no entries. It is "snapshot" while the peer needs one. Empty otherwise. */
   replication: string;

@@ -157,7 +157,7 @@ export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
   ClusterReport: "ResponseHeader header, ReportedMember* members, AlarmMember* alarms, string cluster_version, int64 now_ms int",
   ReportedMember: "uint64 ID, string name, string* peerURLs, string* clientURLs, bool isLearner, Contact contact, string error, string version, MemberReport report, bool isRepairing, bool isReplica",
   MemberReport: "string version, int64 uptime_ms int, RaftReport raft, StoreReport store, LoadReport load, CertificateReport* certificates, RepairReport repair, SlownessReport slowness, int64 leader_priority int, LoadHistory history, bool is_dashboard_off, string quorate_version, bool is_catching_up, string audit_log, HealthReport health",
-  HealthReport: "string stall, int64 stall_ms int, string disk, bool is_receiving, bool has_just_started, bool has_stepped_down, PeerHealth* peers",
+  HealthReport: "string stall, int64 stall_ms int, string disk, bool is_receiving, bool has_just_started, bool has_stepped_down, PeerHealth* peers, bool is_out_of_files, string audit_error",
   PeerHealth: "uint64 ID, bool is_connected, string dial_failure, string replication",
   SlownessReport: "string cause, int64 own_ms int, int64 peers_ms int",
   RepairReport: "bool is_in_progress, int64 recent int, int64 total int, int64 last_ended_ms int",

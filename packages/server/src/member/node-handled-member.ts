@@ -26,6 +26,7 @@ import {
   ProcessReader,
   renderMetrics,
 } from "@quorate/telemetry";
+import { descriptorBudget } from "@quorate/tls";
 import type { MemberServer } from "./node-member-server.ts";
 
 /** A follower passes a promotion on to the leader, and records its client. */
@@ -136,6 +137,7 @@ function metricsSourcesOf(
     appliedIndex: () => member.appliedIndex,
     committedIndex: () => member.commitIndex,
     lastEntry: () => member.lastStoredEntryId,
+    isOutOfFiles: () => descriptorBudget().isExhausted,
     stall: () => server.progress.stall,
     pendingProposals: () => member.pendingProposals,
     alarms: () => alarmsOf(server),

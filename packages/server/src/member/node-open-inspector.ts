@@ -1,5 +1,6 @@
 /** Connects a member's inspector to its configuration. */
 import { type InspectorDeps, MemberInspector } from "@quorate/inspect";
+import { descriptorBudget } from "@quorate/tls";
 import { askVersion } from "../bootstrap/node-join.ts";
 import type { Config } from "../config/config.ts";
 import type { PeerClient } from "../peers/node-peer-client.ts";
@@ -18,6 +19,7 @@ export function openInspector(member: MemberServer, config: Config, deps: OpenIn
     isDashboardOff: config.dashboard === "off",
     tickMs: config.heartbeatIntervalMs,
     askVersion: (peer, timeoutMs) => askVersion(deps.peerClient, peer, timeoutMs),
+    isOutOfFiles: () => descriptorBudget().isExhausted,
     wallMs: Date.now,
   });
 }

@@ -14,9 +14,9 @@ export type Status = {
   readonly text: string;
 };
 
-export async function statusAt(endpoints: readonly string[]): Promise<Status> {
-  const args = [SERVER_MAIN, "status", "--json", `--endpoints=${endpoints.join(",")}`];
-  const { exitCode, stdout } = await runCommand(process.execPath, args);
+export async function statusAt(endpoints: readonly string[], ...flags: string[]): Promise<Status> {
+  const args = [SERVER_MAIN, "status", "--json", ...flags, `--endpoints=${endpoints.join(",")}`];
+  const { exitCode, stdout } = await runCommand(process.execPath, args, { timeoutMs: 60_000 });
   const { problems } = JSON.parse(stdout) as Pick<Status, "problems">;
   const codes = problems.map(({ severity, code }) => `${severity} ${code}`);
   return { exitCode, problems, codes, text: JSON.stringify(problems) };

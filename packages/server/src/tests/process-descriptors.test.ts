@@ -15,6 +15,7 @@ import {
   newSnapshotRequest,
 } from "@quorate/proto";
 import { freePort, request, skipWithoutLinux, until } from "@quorate/testkit";
+import { statusAt } from "../testing/node-status.ts";
 
 const LIMIT = 256;
 /** Enough for the threads and files of several images. */
@@ -102,6 +103,8 @@ describe("server/process-descriptors", { skip: skipWithoutLinux("/proc and ulimi
     await client.ok(KVService.put, put("a", "2"));
     for (const place of [at(member.place.clientPort), { path }]) await flood(t, place, REQUEST);
     await member.logged("too many client connections for a limit of 256 open files");
+    assert.match((await statusAt([other.clientUrl])).text, /"error","summary":"m3 has reached its limit of open files/);
+    assert.match((await request(metricsPort, "GET", "/metrics")).body, /^quorate_server_out_of_files 1$/m);
     await other.kill();
     await cluster.boot(other);
     await cluster.leader();

@@ -1,9 +1,9 @@
 /** `status`, the dashboard and the metrics in outages in which every member still claims to have a leader. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { LabCluster, moveLeader, put, urlOf } from "@quorate/harness";
+import { LabCluster, moveLeader, put, SERVER_MAIN, urlOf } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { etcdRelease, freePort, request, SlowLink } from "@quorate/testkit";
+import { commandOutput, etcdRelease, freePort, request, SlowLink } from "@quorate/testkit";
 import { release } from "../testing/node-release.ts";
 import { statusAt, untilStatus } from "../testing/node-status.ts";
 
@@ -51,7 +51,9 @@ describe("server/process-status", { concurrency: 2 }, () => {
     await untilStatus(cluster, [], members[1]);
     assert.equal((await members[0].ready()).header.revision, before.header.revision);
     links[0].shape = SMALL_MTU;
-    await putLarge(members[0]);
+    await members[0].client.call(KVService.put, put("large", "x".repeat(3_000)), { timeoutMs: 3_000 });
+    // The leader does not call it a stall yet.
+    assert.deepEqual((await statusAt(cluster.clientUrls, "--command-timeout=10s")).codes, ["error CommitStalled"]);
     const { exitCode, text } = await untilStatus(cluster, ["error CommitStalled"], members[1]);
     assert.equal(exitCode, 1);
     assert.match(text, /leader m1 cannot commit.*heartbeats reach m2, m3, but its entries do not.*MTU.*stop m1/);
@@ -121,6 +123,15 @@ describe("server/process-status", { concurrency: 2 }, () => {
       assert.match(text, /m3 cannot be reached.*"remove"/);
     });
   }
+
+  it("waits longer for a login that is only slow", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: ["--bcrypt-cost=4"] });
+    const [{ clientUrl, place }] = cluster.members;
+    for (const line of ["user add root:secret", "auth enable"])
+      await commandOutput(process.execPath, [SERVER_MAIN, ...line.split(" "), `--endpoints=${clientUrl}`]);
+    const distant = urlOf(await new SlowLink({ roundTripMs: 1_300 }, t).open(place.clientPort));
+    assert.deepEqual((await statusAt([distant], "--user=root:secret")).problems, []);
+  });
 
   it("names a dead endpoint that is no member", async (t) => {
     const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });

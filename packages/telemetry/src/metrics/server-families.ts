@@ -114,6 +114,10 @@ function writeHealth(out: Exposition, { health }: Metrics, sources: MetricsSourc
   for (const { memberId, alarm } of sources.alarms())
     out.sample(1, ["alarm_type", alarm, "server_id", idToHex(memberId)]);
   health.checks.writeTo(out);
+  if (sources.isOutOfFiles !== undefined) {
+    const help = "1 while this member turns new clients away because of its limit of open files.";
+    out.gauge("quorate_server_out_of_files", help, Number(sources.isOutOfFiles()));
+  }
   if (sources.stall === undefined) return;
   out.family(
     "quorate_server_stalled",

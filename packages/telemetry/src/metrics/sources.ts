@@ -42,6 +42,7 @@ export interface MetricsSources {
   /** The end of the stored log. */
   lastEntry(): { readonly term: number; readonly index: number };
   pendingProposals(): number;
+  isOutOfFiles?(): boolean;
   stall?(): Stall | undefined;
   /** Alarm names as in the API: NOSPACE, CORRUPT. */
   alarms(): readonly { readonly memberId: bigint; readonly alarm: string }[];

@@ -70,6 +70,7 @@ export const EVERY_SOURCE: Required<MetricsSources> = {
     autoDefrags: { succeeded: 0, failed: 0 },
   }),
   isCatchingUp: () => false,
+  isOutOfFiles: () => false,
   stall: () => undefined,
   leadership: () => ({ slowness: undefined, counts: { slow: 0, priority: 0, stall: 0 }, priority: 0 }),
   isPolicyValid: () => true,

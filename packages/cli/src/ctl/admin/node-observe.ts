@@ -31,6 +31,8 @@ type Survey = {
 };
 
 const DEFAULT_TIMEOUT_MS = 5_000;
+/** A password login takes several round trips to the cluster and within it. */
+const DISTANT_TIMEOUT_MS = 20_000;
 
 export async function observe(options: ConnectOptions): Promise<Observed> {
   // Each request includes its dial.
@@ -50,6 +52,9 @@ export async function observe(options: ConnectOptions): Promise<Observed> {
   const clients = [first.db, db, ...[...probes, ...superseded].map(({ connection }) => connection.client)];
   await Promise.all(clients.map((client) => client.close({ force: true })));
   const refusal = [error, ...probes.map((one) => one.error)].find(isRefusal);
+  const isOnlySlow = refusal !== undefined && retriesAnonymously && !isRefusal(first.error) && seemToWork(probes);
+  if (isOnlySlow && options.timeoutMs === undefined && timeoutMs < DISTANT_TIMEOUT_MS)
+    return observe({ ...options, timeoutMs: DISTANT_TIMEOUT_MS });
   const own = probes.filter(({ status }) => members?.some(({ id }) => id === status?.memberId) ?? status !== undefined);
   const statuses = own.map(({ status }) => status!).sort((a, b) => b.raftAppliedIndex - a.raftAppliedIndex);
   const [latest] = statuses;
@@ -149,6 +154,12 @@ async function surveyCurrent(db: Client, members: Survey["members"], dialing: Di
   const list = await current.connection.client.cluster.members({ serializable: true }).catch(() => undefined);
   const second = await survey(db, list?.sort(byName), dialing, first.probes);
   return { ...second, probes: second.probes.filter((one) => !superseded.includes(one)), superseded };
+}
+
+function seemToWork(probes: readonly Probe[]): boolean {
+  const states = probes.flatMap((one) => identify(one)?.state ?? []);
+  const isStalled = states.some(({ health, tested }) => health?.stall === "commit" || tested === "commit");
+  return states.some(({ hasLeader }) => hasLeader) && !isStalled;
 }
 
 function byName(a: Member, b: Member): number {

@@ -18,7 +18,11 @@ import { type Identified, stateOf, uncommittedAfter } from "./member-state.ts";
 import { type Direct, direct, statusOf } from "./members.ts";
 import { certificatesAt, type Dialing } from "./node-certificates.ts";
 
-export type Reported = Identified & { readonly certificates: readonly ObservedCertificate[] };
+export type Reported = Identified & {
+  readonly certificates: readonly ObservedCertificate[];
+  /** The end of its log. */
+  readonly storedIndex: number;
+};
 
 /** What one endpoint has reported. `resample` updates the mutable fields. */
 export type Probe = {
@@ -105,13 +109,14 @@ export async function resample(probes: readonly Probe[]): Promise<void> {
 /** Tests only a member that claims to work. A plain learner refuses the read. */
 async function test(one: Probe, timeoutMs: number): Promise<Probe["tested"]> {
   const { state, isLearner, isReplica } = identify(one)!;
-  if (!one.servesGrpc || !state.hasLeader || state.isCatchingUp || state.health?.stall) return undefined;
+  if (!one.servesGrpc || !state.hasLeader || state.isCatchingUp) return undefined;
   if (isLearner && !isReplica) return undefined;
   const [read, isStalled] = await Promise.all([
-    one.status && testRead(one.connection, timeoutMs),
-    state.isLeader && state.health === undefined && isCommitStalled(one, timeoutMs),
+    state.health?.stall ? undefined : one.status && testRead(one.connection, timeoutMs),
+    state.isLeader && isCommitStalled(one, timeoutMs),
   ]);
-  return isStalled ? "commit" : read;
+  // A member that reports stalls knows better how long its commits may take.
+  return isStalled && state.health === undefined ? "commit" : read;
 }
 
 /** The member list is linearizable by default, and needs no permission for a key. */
@@ -122,10 +127,13 @@ function testRead({ client, down }: Direct, timeoutMs: number): Promise<Probe["t
   );
 }
 
-/** Watches a leader that reports no stalls: if it has uncommitted entries, its commit index must rise. */
-async function isCommitStalled({ get }: Probe, timeoutMs: number): Promise<boolean> {
-  const sample = async (): Promise<number | undefined> => uncommittedAfter((await get("/debug/vars"))?.text ?? "");
-  const first = await sample();
+/** If a leader has uncommitted entries, waits until its commit index rises, or until it reports a stall itself. */
+async function isCommitStalled({ get, reported }: Probe, timeoutMs: number): Promise<boolean> {
+  const sample = async (): Promise<number | undefined> =>
+    reported === undefined
+      ? uncommittedAfter((await get("/debug/vars"))?.text ?? "")
+      : waitingAfter(reportIn(await get(STATE_PATH)));
+  const first = reported === undefined ? await sample() : waitingAfter(reported);
   if (first === undefined) return false;
   for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; ) {
     await delay(COMMIT_POLL_MS);
@@ -134,10 +142,18 @@ async function isCommitStalled({ get }: Probe, timeoutMs: number): Promise<boole
   return true;
 }
 
+/** Returns the commit index of a leader that has further entries, and does not call that a stall yet. */
+function waitingAfter(reported: Reported | undefined): number | undefined {
+  if (reported === undefined) return undefined;
+  const { isLeader, health, commitIndex } = reported.state;
+  return isLeader && health?.stall !== "commit" && reported.storedIndex > commitIndex ? commitIndex : undefined;
+}
+
 export function reportedOf(member: ReportedMember): Reported | undefined {
   const { ID: id, isLearner, isReplica } = member;
   const state = reportedStateOf(member);
-  return state && { id, isLearner, isReplica, state, certificates: reportedCertificatesOf(member) };
+  const storedIndex = member.report?.raft?.storedIndex ?? 0;
+  return state && { id, storedIndex, isLearner, isReplica, state, certificates: reportedCertificatesOf(member) };
 }
 
 function reportIn(reply: HttpReply | undefined): Reported | undefined {

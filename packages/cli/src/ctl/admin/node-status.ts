@@ -54,7 +54,7 @@ function jsonOf(cluster: Observations, problems: readonly Problem[]): object {
   const members = cluster.members.map((member) => {
     const { state, replicaLag: _, ...rest } = member;
     // The problems say what follows from this evidence.
-    const evidence = { health: undefined, connected: undefined, tested: undefined };
+    const evidence = { health: undefined, connected: undefined, tested: undefined, leaderId: undefined };
     return { ...rest, ...state, ...evidence, lag: lagOf(member, cluster) };
   });
   const { historyId, alarms } = cluster;
