@@ -165,7 +165,7 @@ describe("control/leadership: slowness", () => {
       assert.equal(scene.after(5), 2);
       assert.equal(scene.after(MINUTE), 2);
       assert.equal(scene.policy(1).slowness?.cause, cause);
-      assert.deepEqual(scene.policy(1).counts, { slow: 1, priority: 0 });
+      assert.deepEqual(scene.policy(1).counts, { slow: 1, priority: 0, stall: 0 });
     });
 
     it(`stays if all members have ${name}`, () => {
@@ -310,7 +310,7 @@ describe("control/leadership: priority", () => {
     const { requests } = scene;
     scene.after(30 * MINUTE);
     assert.deepEqual([scene.moves.map(({ to }) => to), scene.requests], [[3], requests]);
-    assert.deepEqual(scene.policy(1).counts, { slow: 0, priority: 1 });
+    assert.deepEqual(scene.policy(1).counts, { slow: 0, priority: 1, stall: 0 });
   });
 
   it("waits until the member has been connected for a while, to all that the leader reaches", () => {
