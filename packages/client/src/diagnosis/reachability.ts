@@ -42,7 +42,8 @@ const DIAL_FAILURES: ReadonlyMap<string, DialFailure> = new Map([
     "usage",
     {
       why: "a peer certificate lacks a key usage",
-      advice: "Issue the peer certificates again, with the extended key usages serverAuth and clientAuth",
+      advice:
+        "Issue the peer certificates again, with the extended key usages serverAuth and clientAuth; no restart is needed",
       showsLife: true,
     },
   ],

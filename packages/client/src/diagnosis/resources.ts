@@ -55,7 +55,7 @@ export function checkOpenFiles(member: ObservedMember): Problem[] {
   if (member.state?.health?.isOutOfFiles !== true) return [];
   const summary = `${labelOf(member)} has reached its limit of open files, and turns new clients away`;
   const advice = [
-    { text: "Look for a client that leaks connections, with `ss -tn` on its machine, and stop that client" },
+    { text: "Look for a client that leaks connections, with `ss -tn` on the member's machine, and stop that client" },
     { text: "If all connections are needed, restart the member with a higher limit (LimitNOFILE or ulimit -n)" },
   ];
   return [{ code: "OpenFiles", severity: "error", summary, advice }];
@@ -81,7 +81,7 @@ export function checkAuditLog(member: ObservedMember): Problem[] {
   const isRefusing = auditLog === "refusing";
   const code = health?.auditError ?? "";
   const fix = ["EPERM", "EACCES", "EROFS"].includes(code)
-    ? "It may not write to its --audit-log. Check the file's owner, mode and attributes, and the mount"
+    ? "It is not allowed to write to its --audit-log. Check the file's owner, mode and attributes, and the mount"
     : "Free space on the disk of its --audit-log, or start the reader of that pipe. Its log names the cause";
   const summary = `${labelOf(member)} cannot write its audit log, and ${isRefusing ? "refuses changes" : "may lose records"}${code && `: ${code}`}`;
   const advice = [

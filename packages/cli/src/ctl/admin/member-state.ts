@@ -93,6 +93,12 @@ export function uncommittedAfter(vars: string): number | undefined {
   return Math.max(...ends) > Number(commit) ? Number(commit) : undefined;
 }
 
+/** The peers from which a member has received nothing between two readings of its metrics. */
+export function silentBetween(before: string, after: string): bigint[] {
+  const lines = before.matchAll(/^etcd_network_peer_received_bytes_total\{From="(\w+)"\} .*\n/gm);
+  return [...lines].flatMap(([line, id = ""]) => (after.includes(line) ? (idFromHex(id) ?? []) : []));
+}
+
 /** Only the leader's metrics have it. */
 export function replicaLagIn(metrics: string, id: bigint): number | undefined {
   const found = new RegExp(`^quorate_replica_lag_entries\\{.*replica_id="${idToHex(id)}"\\} (\\S+)$`, "m").exec(

@@ -14,7 +14,7 @@ import { STATE_PATH } from "@quorate/control";
 import { decodeReportedMember, type ReportedMember } from "@quorate/proto";
 import { type HttpReply, httpGet } from "../../node-http-get.ts";
 import { hasCode } from "../failure.ts";
-import { type Identified, stateOf, uncommittedAfter } from "./member-state.ts";
+import { type Identified, silentBetween, stateOf, uncommittedAfter } from "./member-state.ts";
 import { type Direct, direct, statusOf } from "./members.ts";
 import { certificatesAt, type Dialing } from "./node-certificates.ts";
 
@@ -41,10 +41,16 @@ export type Probe = {
   /** The member's own report. etcd and releases before 0.4.0 have none. */
   reported: Reported | undefined;
   metrics: string;
+  /** When the metrics first arrived. */
+  readonly scrapedMs: number;
+  /** The followers that have sent this leader nothing since then. etcd still calls a frozen one connected. */
+  silent?: readonly bigint[];
 };
 
 /** The client repeats a failed read until its timeout, which the user may have set to minutes. */
 const MAX_TEST_MS = 10_000;
+/** A follower answers several heartbeats in this time. */
+const MIN_SILENCE_MS = 1_000;
 const COMMIT_POLL_MS = 100;
 
 export async function probe(db: Client, url: string, dialing: Dialing): Promise<Probe> {
@@ -64,6 +70,7 @@ export async function probe(db: Client, url: string, dialing: Dialing): Promise<
   ]);
   const asked: Probe = {
     ...{ url, connection, get, ...answer, reported, certificates, metrics: metrics?.text ?? "", tested: undefined },
+    scrapedMs: metrics?.receivedMs ?? 0,
     servesGrpc: isConnected(connection.client),
     isDiskLow: version?.text.includes('"disk":"low"') || undefined,
     identity: connection.client.history,
@@ -72,13 +79,15 @@ export async function probe(db: Client, url: string, dialing: Dialing): Promise<
   return { ...asked, tested: await test(asked, Math.min(dialing.timeoutMs, MAX_TEST_MS)) };
 }
 
-export function identify({ status, metrics, reported, isDiskLow, servesGrpc, tested }: Probe): Identified | undefined {
+export function identify(one: Probe): Identified | undefined {
+  const { status, metrics, reported, isDiskLow, servesGrpc, tested, silent } = one;
   // Behind a load balancer, two members may have responded.
   const isOwn = reported !== undefined && reported.id === (status?.memberId ?? reported.id);
   const found = isOwn ? reported : stateOf(status, metrics);
   if (found === undefined) return undefined;
   const isAway = (isDiskLow && !servesGrpc && !found.state.isCatchingUp) || undefined;
-  const state = { isDiskLow, isAway, ...found.state, tested };
+  const connected = found.state.connected?.filter((id) => !silent?.includes(id));
+  const state = { isDiskLow, isAway, ...found.state, tested, connected };
   // A member that serves HTTP but no gRPC is of no use to a client, and counts as unreachable, unless it says why.
   const saysWhy = state.repair?.isInProgress || state.isCatchingUp || state.isAway;
   return servesGrpc || saysWhy ? { ...found, state } : undefined;
@@ -91,6 +100,7 @@ export function identify({ status, metrics, reported, isDiskLow, servesGrpc, tes
 export async function resample(probes: readonly Probe[]): Promise<void> {
   const responding = probes.filter(({ servesGrpc, status, reported }) => servesGrpc && (status ?? reported));
   const refresh = async (one: Probe): Promise<void> => {
+    const hasWaited = Date.now() - one.scrapedMs >= MIN_SILENCE_MS;
     const needsPeers = one.reported === undefined && one.metrics !== "" && responding.length < probes.length;
     const [status, reported, metrics] = await Promise.all([
       one.status && statusOf(one.connection).catch(() => undefined),
@@ -99,6 +109,8 @@ export async function resample(probes: readonly Probe[]): Promise<void> {
     ]);
     one.status = status ?? one.status;
     one.reported = reported ?? one.reported;
+    if (metrics !== undefined && hasWaited && identify(one)?.state.isLeader)
+      one.silent = silentBetween(one.metrics, metrics.text);
     one.metrics = metrics?.text ?? one.metrics;
   };
   const leaders = responding.filter((one) => identify(one)?.state.isLeader);
