@@ -9,8 +9,8 @@ export const LEADERSHIP_MUTANTS: readonly Mutant[] = [
     bug: "Every slow leader gave up its leadership, so a load that slows any leader passed it around.",
     expects: "C31 no flapping",
     module: "control/dist/leadership/policy.js",
-    find: "this.#history.allowsSlow(",
-    replace: "true || this.#history.allowsSlow(",
+    find: "if (this.#history.allowsSlow(",
+    replace: "if (true || this.#history.allowsSlow(",
     hint: { only: ["slowLeaders"] },
   },
   {
