@@ -21,13 +21,18 @@ export const BROWSER_BUILD: BuildOptions & { metafile: true; write: false } = {
   write: false,
 };
 
-/** No page uses the client's queues, but a bundler cannot tell that the method `queue` is never called. */
-const WITHOUT_QUEUES: Plugin = {
-  name: "without-queues",
-  setup: ({ onLoad }) =>
-    onLoad({ filter: /client[\\/]dist[\\/]queue\.js$/ }, () => ({
-      contents: 'export function Queue() { throw new Error("the dashboard is bundled without queues"); }',
-    })),
+/** No page uses these classes of the client, but a bundler cannot tell that their methods are never called. */
+const UNUSED_RECIPES = ["Queue", "Election", "Registration", "Transaction"];
+
+const WITHOUT_RECIPES: Plugin = {
+  name: "without-recipes",
+  setup: ({ onLoad }) => {
+    for (const name of UNUSED_RECIPES) {
+      onLoad({ filter: new RegExp(String.raw`client[\\/]dist[\\/]${name.toLowerCase()}\.js$`) }, () => ({
+        contents: `export function ${name}() { throw new Error("the dashboard is bundled without ${name}"); }`,
+      }));
+    }
+  },
 };
 
 /** Returns the files of `dist/ui` by their names. */
@@ -37,7 +42,7 @@ export async function bundleDashboard(): Promise<Map<string, string>> {
     entryPoints: [join(SOURCES, "main.ts"), join(SOURCES, "styles/app.css")],
     entryNames: "[name]-[hash]",
     splitting: true,
-    plugins: [WITHOUT_QUEUES],
+    plugins: [WITHOUT_RECIPES],
   });
   const files = new Map(outputFiles.map(({ path, text }) => [basename(path), text]));
   const hashed = (_: string, stem: string): string =>
