@@ -3,7 +3,7 @@ import { decodeUtf8, type Event, EventType, type KeyValue, newKeyValue } from "@
 import { type StoredBytes, textOf } from "./bytes.ts";
 import { invalidArgument } from "./core/errors.ts";
 import { ignore } from "./core/task.ts";
-import { accepted, checkSchema, type Schema } from "./json.ts";
+import { accepted, checkSchema, type Schema, storedJsonOf } from "./json.ts";
 
 export class Entry {
   /** The key as text. For a key that is not UTF-8, use `keyBytes`. */
@@ -37,12 +37,12 @@ export class Entry {
 
   /**
    * The value parsed as JSON. Without a schema, `T` is not checked.
-   * @throws SyntaxError, or `FailedPrecondition` if the value does not fit the schema.
+   * @throws `FailedPrecondition` if the value is not JSON that fits the schema.
+   * @throws SyntaxError if there is no schema, and the value is not JSON.
    */
   json<T = unknown>(schema?: Schema<unknown, T>): T {
-    const value = parse(this);
-    if (schema === undefined) return value as T;
-    const result = checkSchema(schema)["~standard"].validate(value);
+    if (schema === undefined) return parse(this) as T;
+    const result = checkSchema(schema)["~standard"].validate(storedJsonOf(this));
     if (!("then" in result)) return accepted(result, this.key, "FailedPrecondition");
     result.catch(ignore);
     throw invalidArgument("this schema is asynchronous: use await db.json(schema).parse(entry)");

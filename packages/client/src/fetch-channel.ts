@@ -19,7 +19,12 @@ export type FetchChannelOptions = {
 };
 
 /** A call that has not ended. `isSent` is set when its request is given to `fetch`. */
-type Exchange = { readonly signal: AbortSignal; isSent: boolean; readonly end: (status: Status) => void };
+type Exchange = {
+  readonly signal: AbortSignal;
+  isSent: boolean;
+  chunks: number;
+  readonly end: (status: Status) => void;
+};
 
 /** Each takes a socket, or a place in the browser's queue. Further calls wait here, and the client bounds them. */
 const MAX_CALLS_IN_FLIGHT = 32;
@@ -28,6 +33,7 @@ const URGENT = /\/(MemberList|LeaseKeepAlive)$/;
 /** A browser opens six HTTP/1.1 connections to a host. If streams took them all, every other call would hang. */
 const MAX_PLAIN_STREAMS = 5;
 const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
+const DISCARD_MS = 250;
 const HAS_LEADER = "Grpc-Metadata-Hasleader";
 const OK: Status = { code: StatusCode.OK, message: "" };
 
@@ -35,6 +41,7 @@ const OK: Status = { code: StatusCode.OK, message: "" };
 const streamsByOrigin = new Map<string, number>();
 
 export class FetchChannel implements Channel {
+  readonly hasSocketPerCall = true;
   progress = 0;
   readonly #options: FetchChannelOptions;
   readonly #origin: string;
@@ -44,6 +51,8 @@ export class FetchChannel implements Channel {
   readonly #waiting = new Set<() => void>();
   readonly #lifetime = new AbortController();
   #callsInFlight = 0;
+  /** The most calls that have run at once. The runtime may have kept a socket for each. */
+  #sockets = 0;
   #acceptsHasLeader: Promise<boolean> | undefined;
   /** Why it takes no more calls. */
   #closing: string | undefined;
@@ -68,10 +77,10 @@ export class FetchChannel implements Channel {
     let isStarted = false;
     const start = (): void => {
       isStarted = true;
-      this.#callsInFlight++;
+      this.#sockets = Math.max(this.#sockets, ++this.#callsInFlight);
       this.#run(exchange, async () => {
         const chunks: Uint8Array[] = [];
-        for await (const chunk of this.#chunksOf(await this.#send(exchange, method, request, headers)))
+        for await (const chunk of this.#chunksOf(exchange, await this.#send(exchange, method, request, headers)))
           chunks.push(chunk);
         response = decoderOf(method)(concatBytes(chunks));
       });
@@ -108,18 +117,34 @@ export class FetchChannel implements Channel {
       if (count > MAX_PLAIN_STREAMS && this.#options.pageOrigin !== undefined && this.#origin.startsWith("http:"))
         throw tooManyStreams(this.#origin);
       const decode = decoderOf(method);
-      for await (const json of valuesIn(this.#chunksOf(await this.#send(exchange, method, request, headers)))) {
+      for await (const json of valuesIn(
+        this.#chunksOf(exchange, await this.#send(exchange, method, request, headers)),
+      )) {
         while (valve.opened !== undefined) await valve.opened;
         if (exchange.signal.aborted) return;
         onMessage(decode(json));
       }
     });
     return {
+      get progress() {
+        return exchange.chunks;
+      },
       write: ignore,
       pause: () => valve.shut(),
       resume: () => valve.open(),
       cancel: () => exchange.end(unavailable("the call was cancelled")),
     };
+  }
+
+  /**
+   * `fetch` cannot be asked for a new socket. So each idle one gets a request that closes it: a dead socket when the
+   * request is aborted, and a live one by its header, which only browsers ignore.
+   */
+  discardIdleSockets(): void {
+    const request = requestOf(ClusterService.memberList, { linearizable: false, history: { knownId: 0n } });
+    for (let idle = Math.min(this.#sockets - this.#callsInFlight, MAX_CALLS_IN_FLIGHT); idle > 0; idle--)
+      this.#post(request, { Connection: "close" }, AbortSignal.timeout(DISCARD_MS)).catch(ignore);
+    this.#sockets = this.#callsInFlight;
   }
 
   drain(): void {
@@ -142,7 +167,7 @@ export class FetchChannel implements Channel {
       onEnd(status);
       this.#reportIfClosed();
     };
-    const exchange: Exchange = { signal: controller.signal, isSent: false, end };
+    const exchange: Exchange = { signal: controller.signal, isSent: false, chunks: 0, end };
     this.#open.add(exchange);
     return exchange;
   }
@@ -182,11 +207,12 @@ export class FetchChannel implements Channel {
     throw error;
   }
 
-  async *#chunksOf({ body }: Response): AsyncGenerator<Uint8Array, void> {
+  async *#chunksOf(exchange: Exchange, { body }: Response): AsyncGenerator<Uint8Array, void> {
     // Safari cannot iterate over a stream.
     const reader = body?.getReader();
     for (let read = await reader?.read(); read?.value !== undefined; read = await reader?.read()) {
       this.progress++;
+      exchange.chunks++;
       yield read.value;
     }
   }

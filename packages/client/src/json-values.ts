@@ -3,7 +3,7 @@ import { messageOf } from "@quorate/base";
 import { type Bytes, describe, keyOf, textOf } from "./bytes.ts";
 import { invalidArgument } from "./core/errors.ts";
 import type { Entry } from "./entry.ts";
-import { accepted, checkSchema, type Schema } from "./json.ts";
+import { accepted, checkSchema, type Schema, storedJsonOf } from "./json.ts";
 import type { GuardOption, PutOptions, PutResult, ReadOptions } from "./op.ts";
 import type { CallOptions } from "./scope.ts";
 import type { UpdateOptions } from "./transaction.ts";
@@ -61,7 +61,7 @@ export class JsonValues<Input, Output = Input> {
 
   /** The value of an entry from a list, watch, view or queue. */
   async parse(entry: Pick<Entry, "key" | "json">): Promise<Output> {
-    return accepted(await this.#schema["~standard"].validate(entry.json()), entry.key, "FailedPrecondition");
+    return accepted(await this.#schema["~standard"].validate(storedJsonOf(entry)), entry.key, "FailedPrecondition");
   }
 
   /** Checks what a reader will see, which lacks what JSON cannot hold. */

@@ -1,4 +1,5 @@
 /** JSON in both directions: values that a schema checks, and results whose ids `JSON.stringify` can print. */
+import { messageOf } from "@quorate/base";
 import { ClientError, type ClientErrorCode } from "./core/errors.ts";
 
 /** A validator of Zod, Valibot, ArkType or any other library that implements Standard Schema, version 1. */
@@ -25,6 +26,18 @@ const MAX_ISSUES_SHOWN = 3;
 export function checkSchema<S extends Schema<unknown>>(schema: S): S {
   if (typeof schema?.["~standard"]?.validate === "function") return schema;
   throw new ClientError("InvalidArgument", "the schema must implement Standard Schema, as those of Zod and Valibot do");
+}
+
+/** Parses a value for a schema. Text that is not JSON fails in the same way as JSON that does not fit. */
+export function storedJsonOf(entry: { json(): unknown }): unknown {
+  try {
+    return entry.json();
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    throw new ClientError("FailedPrecondition", error.message, {
+      cause: [{ message: messageOf(error.cause ?? error) }],
+    });
+  }
 }
 
 /** The validated value of `key`, or throws an error whose `cause` is the list of issues. */

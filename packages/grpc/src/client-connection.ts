@@ -119,8 +119,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     options: CallOptions,
     callback: UnaryCallback<Res>,
   ): ClientCall<Req, Res> {
-    const call = this.newCall(descriptor, options, unaryListener(callback));
-    call.send(request);
+    const call = this.newUnary(descriptor, request, options, callback);
     this.#start(call);
     return call;
   }
@@ -207,6 +206,24 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     return call;
   }
 
+  /**
+   * Like `newCall`, for one request and one response. If both sides of the method stream, ours stays open until the
+   * response has arrived: etcd's gRPC proxy drops the renewals that are pending when a client closes its side.
+   */
+  newUnary<Req, Res>(
+    descriptor: MethodDescriptor<Req, Res>,
+    request: Req,
+    options: CallOptions,
+    callback: UnaryCallback<Res>,
+  ): ClientCall<Req, Res> {
+    const staysOpen = descriptor.isClientStreaming && descriptor.isServerStreaming;
+    const listener = staysOpen ? firstResponseListener(callback, () => call.end()) : unaryListener(callback);
+    const call: ClientCall<Req, Res> = this.newCall(descriptor, options, listener);
+    if (staysOpen) call.write(request);
+    else call.send(request);
+    return call;
+  }
+
   /** Starts a call. The connection must have a free stream. */
   open(call: Call): void {
     const stream = this.connection.open();
@@ -246,7 +263,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
 }
 
 /** Collects the single response of a call. */
-export function unaryListener<Res>(callback: UnaryCallback<Res>): CallListener<Res> {
+function unaryListener<Res>(callback: UnaryCallback<Res>): CallListener<Res> {
   let response: { readonly value: Res } | undefined;
   return {
     onMessage: (value) => {
@@ -256,6 +273,22 @@ export function unaryListener<Res>(callback: UnaryCallback<Res>): CallListener<R
       if (status.code !== StatusCode.OK) callback(status, undefined, trailers);
       else if (response !== undefined) callback(status, response.value, trailers);
       else callback({ code: StatusCode.Internal, message: "cardinality violation: no response" }, undefined, trailers);
+    },
+  };
+}
+
+/** Takes the first response of a stream as the result, whatever status follows it. */
+function firstResponseListener<Res>(callback: UnaryCallback<Res>, endRequests: () => void): CallListener<Res> {
+  let hasResponded = false;
+  return {
+    onMessage: (response) => {
+      if (hasResponded) return;
+      hasResponded = true;
+      endRequests();
+      callback({ code: StatusCode.OK, message: "" }, response, NO_METADATA);
+    },
+    onStatus: (status, trailers) => {
+      if (!hasResponded) unaryListener(callback).onStatus(status, trailers);
     },
   };
 }

@@ -8,7 +8,7 @@
  */
 import { RingQueue } from "@quorate/base";
 import type { CallListener, ClientCall } from "./client-call.ts";
-import { type CallOptions, type ClientConnection, type UnaryCallback, unaryListener } from "./client-connection.ts";
+import type { CallOptions, ClientConnection, UnaryCallback } from "./client-connection.ts";
 import { MAX_STREAM_ID } from "./http2/frame.ts";
 import { NO_METADATA } from "./metadata.ts";
 import type { MethodDescriptor } from "./method.ts";
@@ -106,10 +106,10 @@ export class ConnectionGroup {
     return this.#end !== undefined || this.#mainFailure !== undefined;
   }
 
-  /** Changes while data moves on any of the connections. */
+  /** Changes while data moves on any of the connections, except for the one that is used when the main one hangs. */
   get progress(): number {
     let sum = 0;
-    for (const { core } of this.#members) sum += core.connection.intake.progress;
+    for (const { core, role } of this.#members) if (role !== "overtaking") sum += core.connection.intake.progress;
     return sum;
   }
 
@@ -122,8 +122,7 @@ export class ConnectionGroup {
   ): ClientCall<Req, Res> {
     const { core } = this.#main;
     if (this.#isMainFree) return core.unary(descriptor, request, options, callback);
-    const call = core.newCall(descriptor, options, unaryListener(callback));
-    call.send(request);
+    const call = core.newUnary(descriptor, request, options, callback);
     this.#place(call as unknown as Call, this.#deps.laneOf(descriptor.path, request));
     return call;
   }
@@ -135,8 +134,7 @@ export class ConnectionGroup {
     options: CallOptions,
     callback: UnaryCallback<Res>,
   ): ClientCall<Req, Res> {
-    const call = this.#main.core.newCall(descriptor, options, unaryListener(callback));
-    call.send(request);
+    const call = this.#main.core.newUnary(descriptor, request, options, callback);
     this.#place(call as unknown as Call, "overtaking");
     return call;
   }

@@ -13,6 +13,13 @@ const HEAD_BYTES = 128;
 const WATCH_ID_TAG = 16;
 const FRAGMENT_TAG = 56;
 
+/** The interval of heartbeats on a stream that has asked for them. */
+export const HEARTBEAT_MS = 2_000;
+
+export function encodeHeartbeat(): Uint8Array {
+  return encodeWatchResponse(newWatchResponse({ watchId: -1, heartbeatMs: HEARTBEAT_MS }));
+}
+
 export class WatchEncoder {
   readonly #server: EtcdServer;
   readonly #header: HeaderEncoder;
@@ -57,12 +64,13 @@ export class WatchEncoder {
   }
 
   /** A response without events. @param query the stream's latest. */
-  control(reply: WatchReply, query?: HistoryQuery): Uint8Array {
+  control(reply: WatchReply, query?: HistoryQuery, hasHeartbeats = false): Uint8Array {
     const { watchId, created, canceled, compactRevision, cancelReason } = reply;
     const header = newHeader(this.#server, reply.revision);
     const history = historyFieldsFor(this.#server, created ? query : undefined);
+    const heartbeatMs = created && hasHeartbeats ? HEARTBEAT_MS : 0;
     return encodeWatchResponse(
-      newWatchResponse({ header, watchId, created, canceled, compactRevision, cancelReason, ...history }),
+      newWatchResponse({ header, watchId, created, canceled, compactRevision, cancelReason, heartbeatMs, ...history }),
     );
   }
 }

@@ -18,7 +18,7 @@ import type { EtcdServer } from "../etcd-server.ts";
 import type { StreamCall } from "../gates/gated-stream.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
-import { WatchEncoder } from "./encoding.ts";
+import { encodeHeartbeat, HEARTBEAT_MS, WatchEncoder } from "./encoding.ts";
 import type { Backlog, PumpedStream, WatchPump } from "./pump.ts";
 
 /** How far a response may exceed the request limit before it is fragmented (etcd's gRPC overhead). */
@@ -66,6 +66,7 @@ class ServedStream implements PumpedStream {
   readonly #encoder: WatchEncoder;
   readonly #server: EtcdServer;
   #stopTicking: Cancel | undefined = undefined;
+  #stopHeartbeats: Cancel | undefined = undefined;
   #historyQuery: HistoryQuery | undefined = undefined;
   /** The call's buffers are full: nothing is sent until it drains. */
   #isBlocked = false;
@@ -138,7 +139,7 @@ class ServedStream implements PumpedStream {
       const reply = stream.take()!;
       const { batch } = reply;
       if (batch === undefined) {
-        const bytes = this.#encoder.control(reply, this.#historyQuery);
+        const bytes = this.#encoder.control(reply, this.#historyQuery, this.#stopHeartbeats !== undefined);
         pump.sent(bytes.length, 0);
         this.#isBlocked = !call.writeBytes(bytes);
       } else {
@@ -161,6 +162,8 @@ class ServedStream implements PumpedStream {
     switch (requestUnion?.kind) {
       case "createRequest":
         this.#historyQuery = requestUnion.value.history ?? this.#historyQuery;
+        if (requestUnion.value.wantsHeartbeats)
+          this.#stopHeartbeats ??= this.#server.timers.every(HEARTBEAT_MS, () => this.#sendHeartbeat());
         if (mustAwaitHistory(this.#server, requestUnion.value.history))
           this.#stream.refuse(renderStatus(statusOf("HistoryPending")));
         else this.#create(watchOf(requestUnion.value));
@@ -198,6 +201,11 @@ class ServedStream implements PumpedStream {
     this.#server.observer?.watchProgressed(this.#server.now() - startedMs);
   }
 
+  /** A stream whose buffers are full has enough data under way. */
+  #sendHeartbeat(): void {
+    if (!this.#isBlocked && !this.#call.isFinished) this.#isBlocked = !this.#call.writeBytes(encodeHeartbeat());
+  }
+
   #onGone(): void {
     this.#isGone = true;
     this.#stopTicking?.();
@@ -208,6 +216,7 @@ class ServedStream implements PumpedStream {
   #close(): void {
     this.#isGone = true;
     this.#stopTicking?.();
+    this.#stopHeartbeats?.();
     this.#pump.delete(this);
     this.#stream.onReady = undefined;
     this.#stream.onFull = undefined;

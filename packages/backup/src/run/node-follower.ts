@@ -156,8 +156,9 @@ class Follower {
   }
 
   #interrupted(): Ending {
-    const isLost = this.#stop.signal.aborted;
-    const cause = isLost ? `the watch was interrupted: ${this.#interruption?.message ?? "a new login"}` : COMPACTED;
+    // The client reports no error when it leaves a slow member, or when it replaces an expired token.
+    const why = this.#interruption?.message ?? "the client has moved it to a new stream";
+    const cause = this.#stop.signal.aborted ? `the watch was interrupted: ${why}` : COMPACTED;
     return { cause, isGap: false };
   }
 

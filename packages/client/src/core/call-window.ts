@@ -48,3 +48,19 @@ export class CallWindow {
     this.#isAdmitting = false;
   }
 }
+
+/** The place of a call that has entered the window. */
+export class Place {
+  #window: CallWindow | undefined;
+
+  constructor(window: CallWindow) {
+    this.#window = window;
+  }
+
+  /** A second call has no effect. */
+  readonly leave = (): void => {
+    const window = this.#window;
+    this.#window = undefined;
+    window?.leave();
+  };
+}

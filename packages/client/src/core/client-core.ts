@@ -28,6 +28,8 @@ export type CoreOptions = {
   /** A call fails once each endpoint is down or has failed it, instead of waiting for one to recover. */
   readonly failsFast?: boolean | undefined;
   readonly preferReplicas?: boolean | undefined;
+  /** For a proxy: the calls that it forwards may not require a leader, and then their errors do not show its loss. */
+  readonly alwaysChecksLeader?: boolean | undefined;
   readonly onEndpointChange?: ((status: EndpointStatus) => void) | undefined;
 };
 
@@ -101,7 +103,7 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
   }
 
   call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: RequestOptions = NO_OPTIONS): Operation<Res> {
-    return operationOf(this.#counted(call(this.#deps, method, request, options)));
+    return operationOf(this.#counted(this.#deps, method, request, options));
   }
 
   watch(request: WatchCreateRequest, listener: WatchListener): WatchControl {
@@ -112,7 +114,7 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
   actAs(credentials: Credentials): Caller {
     const deps = { ...this.#deps, login: this.#loginWith(credentials), barrier: new WatchBarrier() };
     return {
-      call: (method, request, options = NO_OPTIONS) => operationOf(this.#counted(call(deps, method, request, options))),
+      call: (method, request, options = NO_OPTIONS) => operationOf(this.#counted(deps, method, request, options)),
       watch: (request, listener) => startWatch(deps, request, listener),
     };
   }
@@ -159,11 +161,11 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
     );
   }
 
-  *#counted<T>(task: Task<T>): Task<T> {
+  *#counted<Req, Res>(deps: CallDeps, method: RpcMethod<Req, Res>, request: Req, options: RequestOptions): Task<Res> {
     if (this.#pendingCalls >= MAX_PENDING_CALLS) throw overloaded();
     this.#pendingCalls++;
     try {
-      return yield* task;
+      return yield* call(deps, method, request, options);
     } finally {
       if (--this.#pendingCalls === 0) this.#idle.wake(DONE);
     }

@@ -35,7 +35,7 @@ function uncertain(code: ClientErrorCode, remedy: Remedy = "none"): Failure {
   return { code, remedy, mayHaveApplied: true };
 }
 
-const NO_LEADER = "etcdserver: no leader";
+export const NO_LEADER = "etcdserver: no leader";
 const RETENTION_ADVICE =
   "Old revisions count until they are compacted. If nothing compacts them, set --auto-compaction-retention=1h on each member.";
 const TIMEOUT = uncertain("Timeout", "otherMember");

@@ -30,6 +30,8 @@ export type ProbeOptions = {
 export const UNKNOWN: Identity = { clusterId: 0n, historyId: 0n };
 
 const ANONYMOUS: CallHeaders = { token: undefined, requiresLeader: false };
+/** Errors of a probe that do not come from a working member. */
+const NOT_A_MEMBER: readonly string[] = ["Unavailable", "Timeout", "Internal", "Unimplemented"];
 const EMPTY_TXN = { compare: [], success: [], failure: [] };
 
 export function identityOf({ header, historyId = 0n, isHistoryContinued }: Identified): ReportedIdentity {
@@ -44,6 +46,15 @@ export function differ(a: Identity, b: Identity): boolean {
 
 export function describeIdentity({ clusterId, historyId }: Identity): string {
   return `cluster ${idToHex(clusterId)}${historyId === 0n ? "" : `, history ${idToHex(historyId)}`}`;
+}
+
+/** Who has responded to a probe. A read replica counts as a member here, because it serves every request. */
+export function responderOf(end: UnaryEnd<unknown>): "member" | "learner" | "timeout" | "failure" {
+  if (end.kind === "ok") return "member";
+  const { code, remedy } = classify(ClusterService.memberList.path, end.status);
+  if (remedy === "voter") return "learner";
+  if (code === "Timeout") return "timeout";
+  return NOT_A_MEMBER.includes(code) ? "failure" : "member";
 }
 
 /**

@@ -1,19 +1,24 @@
 /** The client's endpoints. It gives requests to the ready ones in turn, and to none while they are of two clusters. */
 import { assert, type Cancel } from "@quorate/base";
-import { Endpoint, type EndpointDeps, type EndpointStatus, type HistoryLink, TICK_MS } from "./endpoint.ts";
+import { type Connection, TICK_MS } from "./connection.ts";
+import { Endpoint, type EndpointDeps, type EndpointStatus, type PoolLink } from "./endpoint.ts";
 import { HistoryTracker } from "./history-tracker.ts";
 import type { Channel } from "./ports.ts";
 import { SlowMembers } from "./slow-members.ts";
 import { DONE, ignore, type Operation, Waiters } from "./task.ts";
 
-export type Picked<C extends Channel = Channel> = { readonly endpoint: Endpoint<C>; readonly channel: C };
+export type Picked<C extends Channel = Channel> = {
+  readonly endpoint: Endpoint<C>;
+  readonly connection: Connection<C>;
+};
 
 // A request goes to an endpoint with the lowest of these ranks.
 const PREFERRED = 0;
 const OTHER_ROLE = 1;
 const SLOW = 2;
 const AVOIDED = 3;
-const LEARNER = 4;
+const LEADERLESS = 4;
+const LEARNER = 5;
 
 export class EndpointPool<C extends Channel = Channel> {
   readonly history: HistoryTracker;
@@ -21,7 +26,7 @@ export class EndpointPool<C extends Channel = Channel> {
   /** Whether reads and watches want a replica. It is undefined if any member will do. */
   readonly preferReplicas: true | undefined;
   readonly #deps: EndpointDeps<C>;
-  readonly #link: HistoryLink;
+  readonly #link: PoolLink;
   readonly #changes = new Waiters();
   readonly #losses = new Waiters();
   #endpoints: readonly Endpoint<C>[] = [];
@@ -58,6 +63,8 @@ export class EndpointPool<C extends Channel = Channel> {
       knownId: () => history.current.historyId,
       isDisputed: () => history.isDisputed,
       update: () => history.update(),
+      alternativesTo: (endpoint) =>
+        this.#endpoints.flatMap((other) => (other === endpoint || other.isLearner ? [] : (other.connection() ?? []))),
     };
     this.#turn = deps.host.random.below(urls.length);
     this.use(urls);
@@ -102,8 +109,8 @@ export class EndpointPool<C extends Channel = Channel> {
 
   /**
    * Returns the next ready member, which is a replica or a voter if `wantsReplica` says so. The last resorts are one of
-   * the other role, a slow one, one that recently failed a request, and then a learner if it is accepted. `accepts` can
-   * rule out connections.
+   * the other role, a slow one, one that recently failed a request, one without a leader, and then a learner if it is
+   * accepted. `accepts` can rule out connections.
    */
   pick(acceptsLearner: boolean, accepts?: (channel: C) => boolean, wantsReplica?: boolean): Picked<C> | undefined {
     if (this.history.isDisputed) return undefined;
@@ -115,11 +122,12 @@ export class EndpointPool<C extends Channel = Channel> {
     for (let i = 1; i <= endpoints.length && bestRank > PREFERRED; i++) {
       const turn = (lastTurn + i) % endpoints.length;
       const endpoint = endpoints[turn]!;
-      const channel = endpoint.channel();
-      if (channel === undefined || (endpoint.isLearner && !acceptsLearner) || accepts?.(channel) === false) continue;
-      const rank = this.#rankOf(endpoint, nowMs, wantsReplica);
+      const connection = endpoint.connection();
+      if (connection === undefined || (endpoint.isLearner && !acceptsLearner)) continue;
+      if (accepts?.(connection.channel) === false) continue;
+      const rank = this.#rankOf(endpoint, connection, nowMs, wantsReplica);
       if (rank >= bestRank) continue;
-      best = { endpoint, channel };
+      best = { endpoint, connection };
       bestRank = rank;
       this.#turn = turn;
     }
@@ -131,13 +139,19 @@ export class EndpointPool<C extends Channel = Channel> {
     this.#turn = Math.max(0, this.#endpoints.indexOf(endpoint)) - 1;
   }
 
-  /** Whether a watch should leave the endpoint: it is slow or not a preferred replica, and a better one is ready. */
-  hasBetterThan(endpoint: Endpoint): boolean {
-    const isSlow = this.slow.has(endpoint);
+  /**
+   * Whether a watch should leave the endpoint: it is slow or not a preferred replica, and a better one is ready.
+   * @param isHeavy the watch receives so much that it may itself be the reason why its member seems slow.
+   */
+  hasBetterThan(endpoint: Endpoint, isHeavy: boolean): boolean {
+    const isSlow = this.slow.has(endpoint) && !isHeavy;
     if (!isSlow && (endpoint.isReplica || !this.preferReplicas)) return false;
     const wantsReplica = isSlow ? undefined : true;
     const nowMs = this.#deps.host.now();
-    return this.#endpoints.some((other) => this.#rankOf(other, nowMs, wantsReplica) === PREFERRED && other.channel());
+    return this.#endpoints.some((other) => {
+      const connection = other.connection();
+      return connection !== undefined && this.#rankOf(other, connection, nowMs, wantsReplica) === PREFERRED;
+    });
   }
 
   /** Why `pick` finds nothing, for an error message. */
@@ -160,9 +174,10 @@ export class EndpointPool<C extends Channel = Channel> {
     for (const endpoint of [...this.#endpoints, ...this.#retired]) endpoint.close();
   }
 
-  #rankOf(endpoint: Endpoint, nowMs: number, wantsReplica = endpoint.isReplica): number {
+  #rankOf(endpoint: Endpoint, connection: Connection, nowMs: number, wantsReplica = endpoint.isReplica): number {
     if (endpoint.isLearner) return LEARNER;
-    if (endpoint.isAvoided(nowMs)) return AVOIDED;
+    if (connection.isLeaderless) return LEADERLESS;
+    if (connection.isAvoided(nowMs)) return AVOIDED;
     if (this.slow.has(endpoint)) return SLOW;
     return endpoint.isReplica === wantsReplica ? PREFERRED : OTHER_ROLE;
   }
@@ -171,10 +186,7 @@ export class EndpointPool<C extends Channel = Channel> {
     this.#cancelTick = this.#deps.host.after(TICK_MS, () => {
       this.#scheduleTick();
       this.#retired = this.#retired.filter(({ hasConnections }) => hasConnections);
-      for (const endpoint of this.#endpoints) {
-        const canMove = this.#endpoints.some((other) => other !== endpoint && !other.isLearner && other.channel());
-        endpoint.tick(canMove, this.roundTripMs);
-      }
+      for (const endpoint of [...this.#endpoints, ...this.#retired]) endpoint.tick(this.roundTripMs);
     });
   }
 }

@@ -34,6 +34,8 @@ export type StreamListener<Res> = {
 };
 
 export interface Stream<Req> {
+  /** Changes whenever a part of a response arrives. A channel with `hasSocketPerCall` must provide it. */
+  readonly progress?: number;
   /** Sends a further request. A transport that cannot, such as `fetch`, drops it. */
   write(request: Req): void;
   /** Delivers no messages until `resume`. The member stops sending when the buffers are full. */
@@ -52,6 +54,10 @@ export interface Channel {
   readonly isEstablished?: boolean;
   /** Changes whenever a part of a response arrives, or the member takes a part of a large request. */
   readonly progress?: number;
+  /** Each call and stream may have its own socket, as with `fetch`, so a probe does not show that they are alive. */
+  readonly hasSocketPerCall?: boolean;
+  /** Gets rid of the idle sockets that a new channel to the same endpoint would otherwise use again. */
+  discardIdleSockets?(): void;
   /**
    * Sends one request and expects one response, also for the streaming method LeaseKeepAlive. Ends with
    * DeadlineExceeded after `timeoutMs`, which may be infinite.

@@ -68,7 +68,7 @@ export class Retries {
       if (headers !== undefined && picked !== undefined)
         return {
           endpoint: picked.endpoint,
-          channel: picked.channel,
+          connection: picked.connection,
           headers: isLocal ? headers.local : headers.withLeader,
         };
       const { error } = yield* this.wait(headers === undefined ? login.renew : this.#endpointChange());
@@ -88,6 +88,10 @@ export class Retries {
     return result;
   }
 
+  timedOut(): ClientError {
+    return timedOut(this.#needs.timeoutMs);
+  }
+
   errorOf({ code, advice }: Failure, message: string, cause?: unknown): ClientError {
     const isRenewable = code === "Unauthenticated" && this.#deps.login.canRenew;
     const text = advice === undefined ? message : `${message}\n${advice}`;
@@ -95,14 +99,14 @@ export class Retries {
   }
 
   /** Applies what a failure says about the endpoint or the token. Returns whether another attempt may succeed. */
-  learn({ endpoint, headers }: Route, { code, remedy }: Failure): boolean {
+  learn({ endpoint, connection, headers }: Route, { code, remedy }: Failure): boolean {
     // The token may expire once more during an outage.
     if (remedy !== "firstToken") this.#hasTriedFirstToken = false;
-    if (remedy === "otherMember") endpoint.avoid();
+    if (remedy === "otherMember") connection.avoid();
     else if (remedy === "voter") {
       endpoint.markLearner();
       // Not all local methods are served by learners, and a retry may find the same one.
-      endpoint.avoid();
+      connection.avoid();
     } else if (remedy === "newToken") return this.#deps.login.reject(headers);
     else if (remedy === "firstToken") {
       // Only once: the message also means that a request to add a user has no name.
@@ -120,7 +124,7 @@ export class Retries {
   *backOff(cause: ClientError): Task<void> {
     // Tokens expire, so only the rejection of a new one explains why a request has failed.
     const isExpiry = cause instanceof LoginError && !this.#hasReplacedToken;
-    const error = isExpiry ? timedOut(this.#needs.timeoutMs) : cause;
+    const error = isExpiry ? this.timedOut() : cause;
     this.#hasReplacedToken = cause instanceof LoginError;
     this.#hasWaited = true;
     if (this.remainingMs < 1) throw error;
@@ -160,7 +164,7 @@ export class Retries {
   #overdue(): ClientError {
     const { pool } = this.#deps;
     if (pool.pick(this.#needs.isLocal) === undefined) return new ClientError("Unavailable", pool.describe());
-    return this.#lastError ?? timedOut(this.#needs.timeoutMs);
+    return this.#lastError ?? this.timedOut();
   }
 }
 

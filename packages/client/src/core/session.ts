@@ -34,6 +34,8 @@ const MS = 1_000;
 /** The part of the TTL that a session relies on. The rest allows for late timers and for clocks of different speed. */
 const TRUSTED_PART = 0.9;
 const RENEW_PART = 1 / 3;
+/** A member that lags keeps a connection for only 5 s after a grant, unless it sees that the lease is being renewed. */
+const FIRST_RENEWAL_MS = 4_000;
 /** After this part of the TTL, a renewal is also sent to another member, or on another connection. */
 const ATTEMPT_PART = 1 / 8;
 /** A lease that took longer than this part of its TTL to confirm is renewed before a session relies on it. */
@@ -169,7 +171,7 @@ export class LeaseSession {
   *#renew(firstSentMs: number): Task<never> {
     const { host, history } = this.#rpc;
     const ttlMs = this.ttl * MS;
-    let dueMs = firstSentMs + ttlMs * RENEW_PART;
+    let dueMs = firstSentMs + Math.min(ttlMs * RENEW_PART, FIRST_RENEWAL_MS);
     for (let failures = 0, doubts = history.doubts; ; ) {
       // A restored cluster may lack the lease.
       if (doubts === history.doubts)

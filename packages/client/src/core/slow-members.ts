@@ -75,9 +75,10 @@ export class SlowMembers {
     return nowMs;
   }
 
-  ended(path: string, isWrite: boolean, sentMs: number, end: UnaryEnd<unknown>): void {
+  /** @param end is undefined if the attempt was cancelled. */
+  ended(path: string, isWrite: boolean, sentMs: number, end: UnaryEnd<unknown> | undefined): void {
     if (this.#host.now() - sentMs < SLOW_MS || this.#endpoints().length < 2 || !isRoutine(path)) return;
-    if (end.kind === "ok" && keysIn(end.response) > MAX_ROUTINE_KEYS) return;
+    if (end?.kind === "ok" && keysIn(end.response) > MAX_ROUTINE_KEYS) return;
     this.#hasSlowCall = true;
     this.#wasWriteSlow = isWrite;
   }
@@ -91,7 +92,7 @@ export class SlowMembers {
     const times = new Map<Endpoint, number>();
     const sentMs = this.#host.now();
     const voters = this.#endpoints().flatMap((endpoint) => {
-      const channel = endpoint.channel();
+      const channel = endpoint.connection()?.channel;
       return channel === undefined || endpoint.isLearner ? [] : { endpoint, channel };
     });
     let pending = voters.length;

@@ -1,5 +1,4 @@
 /** One attempt of a streaming call, as an operation that ends with the stream's status. */
-import { StatusCode } from "@quorate/base";
 import type { RpcMethod, Status, Stream } from "./ports.ts";
 import type { Route } from "./retries.ts";
 import { ignore, type Operation } from "./task.ts";
@@ -9,7 +8,7 @@ export type StreamAttempt<Req, Res> = {
   readonly request: Req;
   /** Returns a status to end the attempt with, or undefined to continue. */
   readonly onMessage: (response: Res) => Status | undefined;
-  /** Whether the attempt ends when its member stops responding and another is ready. */
+  /** Whether the attempt ends when the client leaves its connection for a better one. */
   readonly isMovable: boolean;
 };
 
@@ -20,6 +19,10 @@ export class StreamSlot<Req> {
 
   get isPaused(): boolean {
     return this.#isPaused;
+  }
+
+  get progress(): number | undefined {
+    return this.#stream?.progress;
   }
 
   pause(): void {
@@ -36,7 +39,7 @@ export class StreamSlot<Req> {
     this.#stream?.write(request);
   }
 
-  open<Res>({ endpoint, channel, headers }: Route, attempt: StreamAttempt<Req, Res>): Operation<Status> {
+  open<Res>({ connection, headers }: Route, attempt: StreamAttempt<Req, Res>): Operation<Status> {
     return (done) => {
       let isOver = false;
       let stay = ignore;
@@ -55,18 +58,15 @@ export class StreamSlot<Req> {
       };
       const onMessage = (response: Res): void => {
         if (isOver) return;
-        endpoint.responded();
+        connection.responded();
         const status = attempt.onMessage(response);
         if (status !== undefined) onEnd(status);
       };
-      const stream = channel.stream(attempt.method, attempt.request, headers, { onMessage, onEnd });
+      const stream = connection.channel.stream(attempt.method, attempt.request, headers, { onMessage, onEnd });
       if (isOver) return ignore;
       this.#stream = stream;
       if (this.#isPaused) stream.pause();
-      if (attempt.isMovable)
-        stay = endpoint.onLeave(() =>
-          onEnd({ code: StatusCode.Unavailable, message: `${endpoint.url} does not respond` }),
-        );
+      if (attempt.isMovable) stay = connection.onLeave(onEnd);
       return cancel;
     };
   }

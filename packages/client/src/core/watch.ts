@@ -26,6 +26,7 @@ import type { Status } from "./ports.ts";
 import { Retries, type Route } from "./retries.ts";
 import { StreamSlot } from "./stream.ts";
 import { attempt, ignore, type Operation, operationOf, pauseAfter, perform, race, type Task } from "./task.ts";
+import { WatchHeartbeats } from "./watch-heartbeats.ts";
 
 export type WatchListener = {
   /** The read that the watch continues. If the cluster has another history by now, the watch fails. */
@@ -71,6 +72,11 @@ const BEHIND: Status = { code: StatusCode.Unavailable, message: "the member is b
 const MOVED: Status = { code: StatusCode.Unavailable, message: "moved" };
 /** A replica is usually a little behind the voters, so a watch avoids it only after this many attempts. */
 const REPLICA_ATTEMPTS = 3;
+/**
+ * On a thin link, large responses delay all others on their connection, so that the member seems slow. A move would
+ * only discard the data in flight. So a watch stays for some time after a response of this size.
+ */
+const HEAVY = { bytes: 32 * 1024, ms: 10_000 };
 const LOWEST_KEY = new Uint8Array(1);
 const NEEDS = { isLocal: false, isRead: true, isAnonymous: false, timeoutMs: Number.POSITIVE_INFINITY } as const;
 
@@ -80,6 +86,8 @@ export class ResumingWatch implements WatchControl {
   readonly #listener: WatchListener;
   readonly #retries: Retries;
   readonly #slot = new StreamSlot<WatchRequest>();
+  readonly #heartbeats: WatchHeartbeats;
+  #heavyUntilMs = Number.NEGATIVE_INFINITY;
   /** Where the next stream starts; 0 for "now". */
   #nextRevision: number;
   /** The revision of the latest progress response, if no event has followed it. */
@@ -105,6 +113,7 @@ export class ResumingWatch implements WatchControl {
     this.#request = request;
     this.#listener = listener;
     this.#retries = new Retries(deps, NEEDS);
+    this.#heartbeats = new WatchHeartbeats(deps.host, this.#slot);
     this.#nextRevision = request.startRevision;
     this.#history = listener.after?.history;
     this.#seenRevision = listener.after?.revision ?? 0;
@@ -140,7 +149,7 @@ export class ResumingWatch implements WatchControl {
   *#run(): Task<never> {
     for (let timesBehind = 0; ; ) {
       const route = yield* this.#route();
-      const status = yield* perform(race(this.#createLimit(), this.#stream(route)));
+      const status = yield* perform(race(this.#createLimit(), this.#heartbeats.missed, this.#stream(route)));
       if (this.#fatal !== undefined) throw this.#fatal;
       timesBehind = status === BEHIND ? timesBehind + 1 : 0;
       if (status === MOVED) continue;
@@ -172,7 +181,8 @@ export class ResumingWatch implements WatchControl {
     this.#progress = 0;
     this.#isCreated = false;
     const knownId = (this.#history ?? this.#deps.pool.history.current).historyId || this.#request.history?.knownId;
-    const own = { progressNotify: true, fragment: true, history: { knownId: knownId ?? 0n } };
+    const wantsHeartbeats = route.connection.channel.hasSocketPerCall === true;
+    const own = { progressNotify: true, fragment: true, wantsHeartbeats, history: { knownId: knownId ?? 0n } };
     const value = { ...this.#request, startRevision: this.#nextRevision, ...own };
     return this.#slot.open(route, {
       method: WatchService.watch,
@@ -184,7 +194,12 @@ export class ResumingWatch implements WatchControl {
 
   /** Only right after events: the revision of an idle watch may have been compacted, and then it could not resume. */
   #leaveForBetter({ endpoint }: Route, { events, fragment }: WatchResponse): Status | undefined {
-    return events.length > 0 && !fragment && this.#deps.pool.hasBetterThan(endpoint) ? MOVED : undefined;
+    const { host, pool } = this.#deps;
+    const nowMs = host.now();
+    if (bytesIn(events) >= HEAVY.bytes) this.#heavyUntilMs = nowMs + HEAVY.ms;
+    return events.length > 0 && !fragment && pool.hasBetterThan(endpoint, nowMs < this.#heavyUntilMs)
+      ? MOVED
+      : undefined;
   }
 
   /** Tells a member that lags from a cluster that went back. Whoever may watch a key may read it. */
@@ -219,7 +234,11 @@ export class ResumingWatch implements WatchControl {
   }
 
   #receive(response: WatchResponse): Status | undefined {
-    const { header, compactRevision, cancelReason } = response;
+    const { header, compactRevision, cancelReason, heartbeatMs } = response;
+    if (heartbeatMs > 0) {
+      if (!response.created) return void this.#heartbeats.received();
+      this.#heartbeats.expect(heartbeatMs);
+    }
     const objection = response.created ? this.#checkCreated(response) : undefined;
     if (objection !== undefined) return objection;
     if (response.events.length === 0) this.#listener.onResponse?.(response);
@@ -311,6 +330,13 @@ export class ResumingWatch implements WatchControl {
     this.#fatal = error;
     return ENDED;
   }
+}
+
+function bytesIn(events: readonly Event[]): number {
+  let bytes = 0;
+  for (const { kv, prevKv } of events)
+    bytes += (kv?.key.length ?? 0) + (kv?.value.length ?? 0) + (prevKv?.value.length ?? 0);
+  return bytes;
 }
 
 function failureOf(status: Status): Failure {

@@ -7,9 +7,13 @@ import type { Identified } from "../core/identity.ts";
 import type { CallHeaders, Channel, Host, Status, StreamListener, UnaryEnd } from "../core/ports.ts";
 import type { Operation, Result } from "../core/task.ts";
 
+/** Its own `condition` overrides that of the member. */
+export type ScriptedConnection = { readonly url: string; condition?: Condition; isClosed: boolean; isClosing: boolean };
+
 /** A call or stream that has reached a member. */
 export type Received = {
   readonly url: string;
+  readonly connection: ScriptedConnection;
   /** "Put", "Watch". */
   readonly method: string;
   readonly requests: unknown[];
@@ -21,7 +25,7 @@ export type Received = {
 };
 
 /** How a member treats connections and probes. */
-export type Condition = "up" | "down" | "frozen" | "learner";
+export type Condition = "up" | "down" | "frozen" | "learner" | "leaderless" | "electing";
 
 export class ScriptedMembers {
   readonly conditions: Map<string, Condition> = new Map();
@@ -29,6 +33,7 @@ export class ScriptedMembers {
   readonly identities: Map<string, Identified> = new Map();
   /** Everything except probes, in order. */
   readonly received: Received[] = [];
+  readonly connections: ScriptedConnection[] = [];
   readonly core: ClientCore;
   nowMs = 0;
   /** Called for each addition to `received`. It must not respond at once. */
@@ -80,6 +85,8 @@ export class ScriptedMembers {
 
   #dial(url: string, onClosed: (why: string) => void): Channel {
     const calls: Received[] = [];
+    const connection = { url, isClosed: false, isClosing: false };
+    this.connections.push(connection);
     const receive = (
       path: string,
       request: unknown,
@@ -88,6 +95,7 @@ export class ScriptedMembers {
     ): Received => {
       const call: Received = {
         url,
+        connection,
         method: path.split("/")[2]!,
         requests: [request],
         headers,
@@ -101,7 +109,8 @@ export class ScriptedMembers {
         },
       };
       calls.push(call);
-      if (call.method === "MemberList" && !headers.requiresLeader) this.#after(0, () => this.#answerProbe(call));
+      if (call.method === "MemberList" && (!headers.requiresLeader || isLeaderCheck(request)))
+        this.#after(0, () => this.#answerProbe(call));
       else {
         this.received.push(call);
         this.onReceived?.(call);
@@ -109,11 +118,11 @@ export class ScriptedMembers {
       return call;
     };
     const close = (): void => {
+      connection.isClosed = true;
       for (const call of calls) call.fail(14, "connection lost");
       this.#after(0, () => onClosed("closed"));
     };
-    return {
-      isClosing: false,
+    return Object.assign(connection, {
       unary: (method, request, { headers, timeoutMs }, done) => {
         const end = (result: UnaryEnd<never>): void => {
           call.isOpen = false;
@@ -138,15 +147,22 @@ export class ScriptedMembers {
       },
       drain: () => {},
       close,
-    };
+    });
   }
 
   #answerProbe(probe: Received): void {
-    const condition = this.conditions.get(probe.url);
+    const condition = probe.connection.condition ?? this.conditions.get(probe.url);
+    const { requiresLeader } = probe.headers;
     if (!probe.isOpen) return;
     if (condition === "frozen") this.#after(100, () => this.#answerProbe(probe));
+    else if (condition === "electing" && requiresLeader) this.#after(100, () => this.#answerProbe(probe));
+    else if (condition === "leaderless" && requiresLeader) probe.fail(14, "etcdserver: no leader");
     else if (condition === "down") probe.fail(14, "connection refused");
     else if (condition === "learner") probe.fail(14, "etcdserver: rpc not supported for learner");
     else probe.respond({ members: [], ...this.identities.get(probe.url) });
   }
+}
+
+function isLeaderCheck({ linearizable, history }): boolean {
+  return !linearizable && history !== undefined;
 }

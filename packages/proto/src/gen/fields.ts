@@ -249,10 +249,10 @@ export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
   KeyValue: "bytes key, int64 create_revision int, int64 mod_revision int, int64 version int, bytes value, int64 lease",
   Event: "EventType type, KeyValue kv, KeyValue prev_kv",
   WatchRequest: "WatchCreateRequest?requestUnion create_request, WatchCancelRequest?requestUnion cancel_request, WatchProgressRequest?requestUnion progress_request",
-  WatchCreateRequest: "bytes key, bytes range_end, int64 start_revision clampedInt, bool progress_notify, FilterType* filters, bool prev_kv, int64 watch_id clampedInt, bool fragment, 1000 HistoryQuery history",
+  WatchCreateRequest: "bytes key, bytes range_end, int64 start_revision clampedInt, bool progress_notify, FilterType* filters, bool prev_kv, int64 watch_id clampedInt, bool fragment, 1000 HistoryQuery history, 1001 bool wants_heartbeats",
   WatchCancelRequest: "int64 watch_id clampedInt",
   WatchProgressRequest: "",
-  WatchResponse: "ResponseHeader header, int64 watch_id int, bool created, bool canceled, int64 compact_revision int, string cancel_reason, bool fragment, 11 Event* events, 1000 uint64 history_id, 1001 bool is_history_continued",
+  WatchResponse: "ResponseHeader header, int64 watch_id int, bool created, bool canceled, int64 compact_revision int, string cancel_reason, bool fragment, 11 Event* events, 1000 uint64 history_id, 1001 bool is_history_continued, 1002 uint32 heartbeat_ms",
 };
 
 /** The names of each enum's values, in the order of their numbers from 0. */

@@ -156,6 +156,8 @@ export type WatchCreateRequest = {
   /** Split large responses. */
   fragment: boolean;
   history?: HistoryQuery | undefined;
+  /** Ours: asks for heartbeats on this stream, which show that its connection is alive. */
+  wantsHeartbeats: boolean;
 };
 
 /** A WatchCreateRequest with defaults for what `init` leaves out. */
@@ -170,6 +172,7 @@ export function newWatchCreateRequest(init: Partial<WatchCreateRequest> = {}): W
     watchId: init.watchId ?? 0,
     fragment: init.fragment ?? false,
     history: init.history,
+    wantsHeartbeats: init.wantsHeartbeats ?? false,
   };
 }
 
@@ -192,6 +195,7 @@ export function sizeWatchCreateRequest(x: WatchCreateRequest): number {
     const length = sizeHistoryQuery(x.history);
     size += 2 + sizeNumber(length) + length;
   }
+  if (x.wantsHeartbeats) size += 3;
   return size;
 }
 
@@ -237,9 +241,13 @@ export function writeWatchCreateRequest(w: Writer, x: WatchCreateRequest): void 
     w.number(sizeHistoryQuery(x.history));
     writeHistoryQuery(w, x.history);
   }
+  if (x.wantsHeartbeats) {
+    w.number(8008);
+    w.bool(x.wantsHeartbeats);
+  }
 }
 
-const watchCreateRequestNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 1000];
+const watchCreateRequestNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 1000, 1001];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readWatchCreateRequest(r: Reader): WatchCreateRequest {
@@ -252,6 +260,7 @@ export function readWatchCreateRequest(r: Reader): WatchCreateRequest {
   let watchId = 0;
   let fragment = false;
   let history: HistoryQuery | undefined;
+  let wantsHeartbeats = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -290,6 +299,9 @@ export function readWatchCreateRequest(r: Reader): WatchCreateRequest {
         r.leave(outer);
         break;
       }
+      case 8008:
+        wantsHeartbeats = r.bool();
+        break;
       default:
         r.skip(tag, watchCreateRequestNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
@@ -304,6 +316,7 @@ export function readWatchCreateRequest(r: Reader): WatchCreateRequest {
     watchId,
     fragment,
     history,
+    wantsHeartbeats,
   };
 }
 
@@ -426,6 +439,8 @@ export type WatchResponse = {
   historyId: bigint;
   /** Ours: as in MemberListResponse. */
   isHistoryContinued: boolean;
+  /** Ours: the interval of heartbeats, if the stream has asked for them. In a `created` response it is the member's agreement. Any other response that has it is a heartbeat, which says nothing about revisions. */
+  heartbeatMs: number;
 };
 
 /** A WatchResponse with defaults for what `init` leaves out. */
@@ -441,6 +456,7 @@ export function newWatchResponse(init: Partial<WatchResponse> = {}): WatchRespon
     events: init.events ?? [],
     historyId: init.historyId ?? 0n,
     isHistoryContinued: init.isHistoryContinued ?? false,
+    heartbeatMs: init.heartbeatMs ?? 0,
   };
 }
 
@@ -463,6 +479,7 @@ export function sizeWatchResponse(x: WatchResponse): number {
   }
   if (x.historyId !== 0n) size += 2 + sizeId(x.historyId);
   if (x.isHistoryContinued) size += 3;
+  if (x.heartbeatMs !== 0) size += 2 + sizeNumber(x.heartbeatMs);
   return size;
 }
 
@@ -510,9 +527,13 @@ export function writeWatchResponse(w: Writer, x: WatchResponse): void {
     w.number(8008);
     w.bool(x.isHistoryContinued);
   }
+  if (x.heartbeatMs !== 0) {
+    w.number(8016);
+    w.number(x.heartbeatMs);
+  }
 }
 
-const watchResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 11, 1000, 1001];
+const watchResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 11, 1000, 1001, 1002];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readWatchResponse(r: Reader): WatchResponse {
@@ -526,6 +547,7 @@ export function readWatchResponse(r: Reader): WatchResponse {
   const events: Event[] = [];
   let historyId = 0n;
   let isHistoryContinued = false;
+  let heartbeatMs = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10: {
@@ -564,6 +586,9 @@ export function readWatchResponse(r: Reader): WatchResponse {
       case 8008:
         isHistoryContinued = r.bool();
         break;
+      case 8016:
+        heartbeatMs = r.uint32();
+        break;
       default:
         r.skip(tag, watchResponseNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
@@ -579,6 +604,7 @@ export function readWatchResponse(r: Reader): WatchResponse {
     events,
     historyId,
     isHistoryContinued,
+    heartbeatMs,
   };
 }
 

@@ -42,6 +42,7 @@ export function connectMembers(
       credentials: { kind: "none" },
       timeoutMs: TIMEOUT_MS,
       sync: intervalMs > 0 ? { intervalMs, mode: "replace", onSynced } : undefined,
+      alwaysChecksLeader: true,
       onEndpointChange: endpointLog(logger),
     },
     realHost,
@@ -77,10 +78,11 @@ function given({ cert, key, ca }: Credentials): Pick<ConnectionOptions, "cert" |
 /** Logs only the first of a series of failed connection attempts. */
 function endpointLog(logger: StructuredLogger): (status: EndpointStatus) => void {
   const states = new Map<string, EndpointStatus["state"]>();
-  return ({ url: endpoint, state, isLearner, problem: error }) => {
+  return ({ url: endpoint, state, isLearner, isLeaderless, problem: error }) => {
     const before = states.get(endpoint);
     states.set(endpoint, state);
-    if (state === "ready") logger.info("connected to a member", { endpoint, "is-learner": isLearner });
+    if (state === "ready" && isLeaderless) logger.warn("a member has no leader; preferring the others", { endpoint });
+    else if (state === "ready") logger.info("connected to a member", { endpoint, "is-learner": isLearner });
     else if (state === "unresponsive") logger.warn("a member does not respond", { endpoint });
     else if (before === undefined) logger.warn("a member is unreachable; retrying", { endpoint, error });
     else if (before !== "down") logger.warn("lost the connection to a member", { endpoint, error });

@@ -73,22 +73,22 @@ export class ProxiedCall implements MemberNeeds {
   }
 
   #send(member: Member): void {
-    const { endpoint, channel } = member;
+    const { connection } = member;
     const call = this.#call;
     const { deadlineMs } = call;
     const metadata = call.metadata.own;
     const timeoutMs = Math.max(1, deadlineMs - this.#deps.now());
     const options = Number.isFinite(deadlineMs) ? { metadata, timeoutMs } : { metadata };
-    const untrack = this.#method.upstream.isServerStreaming ? ignore : endpoint.trackCall();
-    const stay = endpoint.onLeave(() => this.#leave());
+    const untrack = this.#method.upstream.isServerStreaming ? ignore : connection.trackCall();
+    const stay = connection.onLeave(() => this.#leave());
     this.#hasLeft = false;
-    this.#upstream = channel.client.stream(this.#method.upstream, options, {
+    this.#upstream = connection.channel.client.stream(this.#method.upstream, options, {
       onHead: (head) => {
         this.#hasResponded = true;
         call.sendHead(head.own);
       },
       onMessage: (message) => {
-        endpoint.responded();
+        connection.responded();
         if (!this.#method.upstream.isServerStreaming) this.#response = message;
         else if (!call.write(message)) this.#upstream?.pause();
       },
@@ -110,10 +110,10 @@ export class ProxiedCall implements MemberNeeds {
     this.#upstream?.cancel();
   }
 
-  #onUnavailable({ endpoint, channel }: Member, status: Status, trailers: Metadata): void {
+  #onUnavailable({ connection }: Member, status: Status, trailers: Metadata): void {
     const { remedy, mayHaveApplied } = classify(this.#method.upstream.path, status);
-    if (remedy === "otherMember") endpoint.avoid();
-    if (this.tried.push(channel) >= MAX_ATTEMPTS || this.#hasResponded || remedy === "later")
+    if (remedy === "otherMember") connection.avoid();
+    if (this.tried.push(connection.channel) >= MAX_ATTEMPTS || this.#hasResponded || remedy === "later")
       return this.#end(status, trailers);
     if (this.#upstream?.isUnseen === true) return this.#sendOrWait();
     const other = mayHaveApplied && this.#kind() === "write" ? undefined : this.#deps.members.pick(this);

@@ -181,6 +181,6 @@ function runtimeOf(core: ClientCore, logger: StructuredLogger): ClientRuntime {
     roundTripMs: () => pool.roundTripMs,
     now: () => host.now(),
     timers: { after: (ms, wake) => host.after(ms, wake) },
-    call: withoutNeighbours(call, endpoints, () => pool.pick(true)?.channel.close()),
+    call: withoutNeighbours(call, endpoints, () => pool.pick(true)?.connection.channel.close()),
   };
 }

@@ -1,0 +1,99 @@
+/**
+ * Looks for a better connection to the same address, while the present one stays open.
+ *
+ *     defect      why another connection may help                        it is taken if
+ *     silent      A NAT or a firewall has forgotten the connection.      it responds first
+ *     stale       A load balancer may choose another member.             that member is current
+ *     disputed    DNS had an old address, which another cluster has.     it leads to another cluster
+ *     leaderless  A load balancer may choose another member.             that member has a leader
+ */
+import { type Connection, PROBE_TIMEOUT_MS, TICK_MS } from "./connection.ts";
+import { differ, type Identified, identityOf, responderOf } from "./identity.ts";
+import type { Channel, Host, UnaryEnd } from "./ports.ts";
+
+export type Defect = "silent" | "stale" | "disputed" | "leaderless";
+
+/** A new connection, and the response to its first probe. */
+export type Candidate<C extends Channel> = { readonly connection: Connection<C>; readonly end: UnaryEnd<Identified> };
+
+/** The pause between two dials doubles up to this, because all clients of a struggling member dial at once. */
+const MAX_PAUSE_MS = 4_000;
+/** A second dial helps if the first has also been lost. More would only burden a member that is frozen. */
+const MAX_DIALS = 2;
+
+export class Replacement<C extends Channel> {
+  readonly #host: Host;
+  readonly #dial: () => Connection<C>;
+  readonly #onProbed: () => void;
+  /** The new connections. The value is undefined until the member has responded. */
+  readonly #candidates = new Map<Connection<C>, UnaryEnd<Identified> | undefined>();
+  #pauseMs = TICK_MS;
+  #dialFromMs = Number.NEGATIVE_INFINITY;
+
+  /** @param onProbed is called when `search` may have a result. */
+  constructor(host: Host, dial: () => Connection<C>, onProbed: () => void) {
+    this.#host = host;
+    this.#dial = dial;
+    this.#onProbed = onProbed;
+  }
+
+  /** Call it regularly while the defect lasts. The caller owns the connection that it returns. */
+  search(present: Connection<C>, defect: Defect): Candidate<C> | undefined {
+    const nowMs = this.#host.now();
+    const isDue = nowMs >= this.#dialFromMs;
+    for (const [connection, end] of this.#candidates) {
+      if (end === undefined) continue;
+      if (!connection.channel.isClosing && isBetter(connection, present, defect)) {
+        this.#candidates.delete(connection);
+        return { connection, end };
+      }
+      // Until then its check of the leader may still succeed.
+      if (isDue) this.#discard(connection);
+    }
+    if (!isDue || this.#candidates.size >= MAX_DIALS) return undefined;
+    const isNewSearch = nowMs > this.#dialFromMs + MAX_PAUSE_MS;
+    this.#pauseMs = isNewSearch ? TICK_MS / 2 : Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
+    this.#dialFromMs = nowMs + this.#pauseMs;
+    present.channel.discardIdleSockets?.();
+    this.#open();
+    return undefined;
+  }
+
+  stop(): void {
+    for (const connection of this.#candidates.keys()) this.#discard(connection);
+  }
+
+  #open(): void {
+    let connection: Connection<C>;
+    try {
+      connection = this.#dial();
+    } catch {
+      // The present connection may still work.
+      return;
+    }
+    this.#candidates.set(connection, undefined);
+    connection.examine();
+    connection.probe({ knownId: 0n, timeoutMs: PROBE_TIMEOUT_MS, needsIdentity: true }, (end) => {
+      const responder = responderOf(end);
+      if (responder === "timeout" || responder === "failure") this.#discard(connection);
+      if (!this.#candidates.has(connection)) return;
+      this.#candidates.set(connection, end);
+      this.#onProbed();
+    });
+  }
+
+  #discard(connection: Connection<C>): void {
+    if (this.#candidates.delete(connection)) connection.channel.close();
+  }
+}
+
+function isBetter(candidate: Connection, present: Connection, defect: Defect): boolean {
+  const next = candidate.identified?.response;
+  const old = present.identified?.response ?? { header: undefined };
+  // After a restore, a member that does not know its history ID yet would pass for the earlier cluster.
+  if (defect === "silent") return !next?.isHistoryPending || !old.historyId;
+  if (next === undefined) return false;
+  if (defect === "disputed") return differ(identityOf(old), identityOf(next));
+  if (next.isStale) return false;
+  return defect === "stale" || (candidate.leader.state === "present" && next.header?.memberId !== old.header?.memberId);
+}

@@ -1,0 +1,51 @@
+/**
+ * Notices that the socket of a watch has died. With `fetch`, probes use other sockets, and a watch can send nothing
+ * after its first request. So it asks the member for heartbeats. Silence counts only once the member has agreed to send
+ * them, which etcd and releases before 0.4.0 do not.
+ */
+import { type Cancel, StatusCode } from "@quorate/base";
+import type { Host, Status } from "./ports.ts";
+import type { StreamSlot } from "./stream.ts";
+import { ignore, type Operation } from "./task.ts";
+
+/** A stream may miss this many heartbeats. The limit doubles when it is exceeded, in case the link is only congested. */
+const FIRST_LIMIT = 2;
+const MAX_LIMIT = 32;
+const SILENT: Status = { code: StatusCode.Unavailable, message: "the watch's connection is silent" };
+
+type Source = Pick<StreamSlot<unknown>, "progress" | "isPaused">;
+
+export class WatchHeartbeats {
+  readonly #host: Host;
+  readonly #source: Source;
+  #limit = FIRST_LIMIT;
+  #onSilent = ignore;
+  #cancelTimer: Cancel = ignore;
+
+  constructor(host: Host, source: Source) {
+    this.#host = host;
+    this.#source = source;
+  }
+
+  /** Ends if the present stream falls silent. */
+  readonly missed: Operation<Status> = (done) => {
+    this.#onSilent = () => done({ value: SILENT });
+    return () => this.#cancelTimer();
+  };
+
+  /** The member has agreed to send something at this interval. */
+  expect(intervalMs: number, silentIntervals = 0): void {
+    const { progress } = this.#source;
+    this.#cancelTimer = this.#host.after(intervalMs, () => {
+      // A consumer that has paused the stream does not read its heartbeats either.
+      if (progress !== this.#source.progress || this.#source.isPaused) return this.expect(intervalMs);
+      if (silentIntervals < this.#limit) return this.expect(intervalMs, silentIntervals + 1);
+      this.#limit = Math.min(2 * this.#limit, MAX_LIMIT);
+      this.#onSilent();
+    });
+  }
+
+  received(): void {
+    this.#limit = Math.max(this.#limit - 1, FIRST_LIMIT);
+  }
+}
