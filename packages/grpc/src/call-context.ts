@@ -18,6 +18,8 @@ export type CallContext = {
   readonly httpRequestTimeoutMs: number;
   /** Describes the remote end, in a form that the host defines. */
   readonly peer: unknown;
+  /** Until this time, a suspension that keeps some methods leaves the connection open. */
+  retainedUntilMs: number;
 };
 
 /** What a server's connection carries on a stream: a gRPC call, or a plain HTTP request. */

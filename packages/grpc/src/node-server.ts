@@ -60,6 +60,7 @@ const BACKLOG = 65_535;
 const DEFAULT_TICK_MS = 1_000;
 /** Flow control allows a client half of this before it has the server's SETTINGS. */
 const MAX_HELD_BYTES = 128 * 1024;
+const SUSPENDED = "the server is suspended";
 
 /** What happens to a new HTTP/2 connection. */
 type Admission = "accept" | "hold" | "refuse";
@@ -79,6 +80,8 @@ export class GrpcServer {
   #admission: Admission = "accept";
   /** Each function admits a held connection again. They count among the open sockets, which are limited. */
   readonly #held = new Set<() => void>();
+  /** The connections that a suspension has left open, each with the grace that its calls get afterwards. */
+  readonly #retained = new Map<ServerLink, number>();
   #onEmpty: (() => void) | undefined;
 
   constructor(options: GrpcServerOptions) {
@@ -137,21 +140,23 @@ export class GrpcServer {
 
   /**
    * Closes HTTP/2 connections within `graceMs` and accepts none until `resume`. HTTP/1.1 is still served.
-   * @param keptPaths a connection that has called one of these methods stays open, and only loses its other calls.
+   * @param keptPaths if there are any, a retained connection loses only the calls of other methods. It is closed when
+   * it is no longer retained.
    */
   async suspend(graceMs: number, keptPaths: readonly string[] = []): Promise<void> {
     this.#admit("refuse");
-    const ends = [...this.#links].map(({ core, link }) => {
-      if (core.hasCalled(keptPaths)) return core.prepareEnd(keptPaths);
-      core.connection.drain();
-      return (why: string) => link.destroy(why);
+    const ends = [...this.#links].map((entry) => {
+      if (keptPaths.length === 0 || !entry.core.isRetained) return dismiss(entry);
+      this.#retained.set(entry, graceMs);
+      return entry.core.prepareEnd(keptPaths);
     });
     if (ends.length === 0) return;
     await new Promise((resolve) => setTimeout(resolve, graceMs).unref());
-    for (const end of ends) end("the server is suspended");
+    for (const end of ends) end(SUSPENDED);
   }
 
   resume(): void {
+    this.#retained.clear();
     this.#admit("accept");
   }
 
@@ -266,6 +271,7 @@ export class GrpcServer {
       limits,
       onClosed: ({ message }) => {
         this.#links.delete(entry);
+        this.#retained.delete(entry);
         this.#options.onConnectionClosed?.(message);
       },
     });
@@ -304,6 +310,11 @@ export class GrpcServer {
       core.tick(nowMs);
       if (core.connection.reason !== undefined) link.schedule();
     }
+    for (const [entry, graceMs] of this.#retained) {
+      if (entry.core.isRetained) continue;
+      this.#retained.delete(entry);
+      setTimeout(dismiss(entry), graceMs, SUSPENDED).unref();
+    }
   }
 
   /** Closes every connection now, without a GOAWAY. */
@@ -315,4 +326,10 @@ export class GrpcServer {
   #checkEmpty(): void {
     if (this.#sockets.size === 0) this.#onEmpty?.();
   }
+}
+
+/** Sends a GOAWAY. Returns a function that closes the connection, whether or not its calls have ended. */
+function dismiss({ core, link }: ServerLink): (why: string) => void {
+  core.connection.drain();
+  return (why) => link.destroy(why);
 }

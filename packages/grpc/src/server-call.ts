@@ -94,9 +94,12 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     return this.#head.metadata;
   }
 
-  /** The host's description of the remote end. */
   get peer(): unknown {
     return this.#context.peer;
+  }
+
+  retainConnection(ms: number): void {
+    this.#context.retainedUntilMs = Math.max(this.#context.retainedUntilMs, this.#context.now() + ms);
   }
 
   /** Monotonic milliseconds; Infinity without a deadline. */

@@ -56,8 +56,6 @@ export class ServerConnection implements Role<Exchange, Head> {
   readonly connection: Connection<Exchange, Head>;
   readonly #options: ServerConnectionOptions;
   readonly #context: CallContext;
-  /** The paths of the methods that were called. The router bounds them. */
-  readonly #calledPaths = new Set<string>();
 
   constructor(options: ServerConnectionOptions, deps: ServerConnectionDeps) {
     const { limits, keepalive, maxReceiveBytes } = options;
@@ -71,7 +69,17 @@ export class ServerConnection implements Role<Exchange, Head> {
     const maxInflated = Math.max(1, Math.floor(limits.maxHeldBytes / maxReceiveBytes));
     const workload = new Workload({ limits, maxInflated, holdings }, connection.sender.queue, wake);
     const { httpRequestTimeoutMs } = limits;
-    this.#context = { connection, workload, deadlines, gzip, now, maxReceiveBytes, httpRequestTimeoutMs, peer };
+    this.#context = {
+      connection,
+      workload,
+      deadlines,
+      gzip,
+      now,
+      maxReceiveBytes,
+      httpRequestTimeoutMs,
+      peer,
+      retainedUntilMs: 0,
+    };
   }
 
   /** To be called about once a second. */
@@ -79,8 +87,9 @@ export class ServerConnection implements Role<Exchange, Head> {
     this.connection.tick(nowMs);
   }
 
-  hasCalled(paths: readonly string[]): boolean {
-    return paths.some((path) => this.#calledPaths.has(path));
+  /** The time that a call has asked for with `retainConnection` has not passed. */
+  get isRetained(): boolean {
+    return this.#context.now() < this.#context.retainedUntilMs;
   }
 
   /** Returns a function that ends the calls which are open now, except for those of these methods. */
@@ -103,7 +112,6 @@ export class ServerConnection implements Role<Exchange, Head> {
       this.#options.onFields?.(list.fields);
       head = parseRequestHead(list, (path) => this.#options.router.find(path));
       list.parsed = head;
-      if (head.method !== undefined) this.#calledPaths.add(head.method.descriptor.path);
     }
     if (head.isMalformed) return this.connection.fault(stream, ErrorCode.ProtocolError);
     stream.expectedBytes = head.contentLength;

@@ -62,6 +62,10 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
     return this.#awaitsLimit ? Number.POSITIVE_INFINITY : this.inner.queuedBytes;
   }
 
+  retainConnection(ms: number): void {
+    this.inner.retainConnection?.(ms);
+  }
+
   pause(): void {
     this.inner.pause();
   }

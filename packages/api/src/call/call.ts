@@ -54,6 +54,8 @@ export interface Call<Req, Res> {
   onCancel: (() => void) | undefined;
   /** Stops counting the call as running. Needed if `onCancel` is set late, as after a token was verified. */
   settle?(): void;
+  /** If the member lags within this time, it keeps the connection of this call open for renewals. */
+  retainConnection?(ms: number): void;
   /** The queued output has been sent, and more may be written. */
   onDrain: (() => void) | undefined;
   /** Delivers no messages until `resume`. */

@@ -34,6 +34,13 @@ import type { LeaseKeeper, LeaseResult } from "./keeper.ts";
 const POSITIVE_ID = (1n << 63n) - 1n;
 /** Above 2^23 entries V8 may fail to grow the lessor's Map, which would stop every member at the same entry. */
 const MAX_LEASES = 8_000_000;
+/**
+ * A member that lags keeps a connection for its renewals, but refuses its other calls. That only harms a client that
+ * renews nothing, as kube-apiserver does. So a grant retains the connection just until the first renewal can be
+ * expected, and a renewal for the lease's TTL. A lease of several minutes can wait for a new connection.
+ */
+const RETAIN_MS = { afterRequest: 5_000, max: 60_000 };
+const MS = 1_000;
 
 type KeepAliveCall = Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse>;
 
@@ -61,10 +68,12 @@ export class LeaseService {
     const server = this.#server;
     if (server.machine.parts.lessor.size >= MAX_LEASES) return failCall(call, "TooManyLeases");
     const body = { kind: "leaseGrant", value: { ID: ID === 0n ? this.#drawId() : ID, TTL } } as const;
+    call.retainConnection?.(RETAIN_MS.afterRequest);
     server.propose(call.client.caller, body, (settled) => {
       if (settled.kind === "failed") return failCall(call, settled.code);
       if (settled.kind !== "leaseGrant") fail(`a grant was settled as ${settled.kind}`);
       const header = newHeader(server, settled.revision);
+      call.retainConnection?.(RETAIN_MS.afterRequest);
       call.account?.note({ lease: leaseText(settled.id) });
       call.respond({ header, ID: settled.id, TTL: settled.ttlSeconds, error: "" });
     });
@@ -102,8 +111,10 @@ export class LeaseService {
     const header = newHeader(this.#server, store.currentRev);
     const respond = (result: LeaseResult<number>): void => {
       if (result.kind === "failed" && result.code !== "LeaseNotFound") return failCall(call, result.code);
+      if (result.kind === "ok") call.retainConnection?.(Math.min(result.value * MS, RETAIN_MS.max));
       call.write({ header, ID: id, TTL: result.kind === "ok" ? result.value : 0 });
     };
+    call.retainConnection?.(RETAIN_MS.afterRequest);
     if (!this.#leader.renew({ id, waiter: call, done: (result) => inOrder(() => respond(result)) })) queue.pause();
   }
 

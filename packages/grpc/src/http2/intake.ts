@@ -122,7 +122,8 @@ export class Intake<C> {
       this.#line(stream);
       this.#admit();
     }
-    return stream.receiveWindow + this.#allowance >= 0;
+    // An empty frame needs no window, and may end a stream whose window we have made negative.
+    return count === 0 || stream.receiveWindow + this.#allowance >= 0;
   }
 
   /** `count` bytes of the stream are used up: the peer may send as many again. */

@@ -84,7 +84,7 @@ type HttpEndpoints = { readonly handler: Handler; readonly streams: StreamedPath
 
 /** Bytes of a gRPC message beyond the largest request (etcd: grpcOverheadBytes). */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
-/** A member that lags still forwards renewals, so a client with leases keeps its connection. */
+/** A member that lags still forwards renewals, so a client that renews leases keeps its connection. */
 const LEASE_PATHS = ["/etcdserverpb.Lease/LeaseGrant", "/etcdserverpb.Lease/LeaseKeepAlive"];
 
 export class Ports {
