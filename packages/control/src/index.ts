@@ -65,7 +65,7 @@ export { type ReportingMember, reportState, STATE_PATH } from "./member/state-re
 export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from "./member-status.ts";
 export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory-tuner.ts";
 export { SPACE_PATH, type SpaceReport } from "./nospace/space-report.ts";
-export { PeerDistances, type PeerLimits, QUICK_REQUEST } from "./peer-distances.ts";
+export { LONG_REQUEST_MS, PeerDistances, type PeerLimits, QUICK_REQUEST } from "./peer-distances.ts";
 export { MISDIRECTED, receptionOf } from "./peer-reception.ts";
 export { type AddressedRequest, type Addressee, type PeerAddress, requestPeer } from "./peer-request.ts";
 export {

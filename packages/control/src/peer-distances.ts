@@ -17,6 +17,9 @@ export type PeerLimits = {
 /** The limits of a request that a nearby peer answers at once. It may be busy; etcd allows one second in total. */
 export const QUICK_REQUEST: PeerLimits = { connectMs: 500, timeoutMs: 2_000 };
 
+/** A request with a longer limit, such as that for a hash, ends early if it was lost with its connection. */
+export const LONG_REQUEST_MS = 20_000;
+
 const DEFAULT_ELECTION_MS = 1_000;
 const MEASUREMENT: PeerLimits = { connectMs: 5_000, timeoutMs: 15_000 };
 /** TCP and TLS take up to three round trips and the request one. One is to spare. */

@@ -36,14 +36,20 @@ export function requestPeer(
   done: (reply: PeerReply | undefined) => void,
 ): void {
   const headers = { ...request.headers, ...(id !== undefined && { [ADDRESSEE_HEADER]: idToHex(id) }) };
-  const next = ([url, ...rest]: readonly string[], ofOther?: PeerReply): void => {
-    if (url === undefined) return done(acceptsOthers ? ofOther : undefined);
+  const next = ([url, ...rest]: readonly string[], ofOther?: PeerReply, ofProxy?: PeerReply): void => {
+    if (url === undefined) return done((acceptsOthers ? ofOther : undefined) ?? ofProxy);
     get({ ...QUICK_REQUEST, ...request, url, headers }, (reply) => {
-      if (reply !== undefined && (id === undefined || isFrom(id, reply))) done(reply);
-      else next(rest, ofOther ?? reply);
+      if (reply !== undefined && mayBeProxyError(reply)) next(rest, ofOther, reply);
+      else if (reply !== undefined && (id === undefined || isFrom(id, reply))) done(reply);
+      else next(rest, ofOther ?? reply, ofProxy);
     });
   };
   next(peerUrls);
+}
+
+/** A reverse proxy sends these when it cannot reach its member. So they count only if no other URL does better. */
+function mayBeProxyError(reply: PeerReply): boolean {
+  return [502, 503, 504].includes(reply.status) && responderOf(reply) === undefined;
 }
 
 /** Returns undefined if the response names nobody. */

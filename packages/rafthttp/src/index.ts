@@ -10,6 +10,7 @@ export {
   type RequestHeaders,
   requestHeaders,
 } from "./headers.ts";
+export { LostRequests, STALLED_READ_TIMEOUTS } from "./lost-requests.ts";
 export {
   createMessageDecoder,
   createMessageEncoder,
@@ -20,6 +21,7 @@ export {
   type StreamEncoder,
 } from "./message-codec.ts";
 export { createMsgAppV2Decoder, createMsgAppV2Encoder, type MsgAppV2DecoderOptions } from "./msgapp-v2-codec.ts";
+export { LongRequests } from "./node-long-requests.ts";
 export { checkPeerNames } from "./node-peer-names.ts";
 export { createPeerServer } from "./node-peer-server.ts";
 export { createDialer, type Dialer, secureContextOf } from "./node-request.ts";

@@ -3,12 +3,19 @@
  * costs the event loop more than its bytes do.
  */
 import type { IncomingMessage } from "node:http";
+import { STALLED_READ_TIMEOUTS } from "./lost-requests.ts";
 
 /** The bytes that may be buffered before the sender is paused. */
 const MAX_WAITING_BYTES = 2 * 1024 * 1024;
 
-/** May be abandoned without closing the connection, so a response is still possible. @throws if the body ends early. */
-export async function* arrivals(request: IncomingMessage): AsyncGenerator<readonly Uint8Array[], void, void> {
+/**
+ * It may be abandoned without closing the connection, so a response is still possible.
+ * @throws if the body ends early, or its bytes stop. The time that the reader takes for a batch is no silence.
+ */
+export async function* arrivals(
+  request: IncomingMessage,
+  readTimeoutMs: number,
+): AsyncGenerator<readonly Uint8Array[], void, void> {
   let pieces: Uint8Array[] = [];
   let bytes = 0;
   let wake = (): void => {};
@@ -20,13 +27,22 @@ export async function* arrivals(request: IncomingMessage): AsyncGenerator<readon
   };
   // Called later: what ends the body also ends the wait.
   const end = (): void => wake();
+  // Timeouts are counted, so that a pause of this process is only one.
+  let timeouts = 0;
+  const timer = setInterval(() => {
+    timeouts++;
+    wake();
+  }, readTimeoutMs).unref();
   request.on("data", take);
   request.on("end", end);
   request.on("close", end);
   try {
     for (;;) {
+      timeouts = 0;
+      timer.refresh();
       while (pieces.length === 0) {
         if (request.readableEnded) return;
+        if (timeouts >= STALLED_READ_TIMEOUTS) request.destroy(new Error("the sender has fallen silent"));
         if (request.destroyed) throw request.errored ?? new Error("the connection ended within the body");
         await new Promise<void>((resolve) => {
           wake = resolve;
@@ -39,6 +55,7 @@ export async function* arrivals(request: IncomingMessage): AsyncGenerator<readon
       yield taken;
     }
   } finally {
+    clearInterval(timer);
     request.off("data", take);
     request.off("end", end);
     request.off("close", end);

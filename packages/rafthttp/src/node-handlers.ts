@@ -123,9 +123,11 @@ async function handlePipeline(deps: HandlerDeps, request: IncomingMessage, respo
   const refuseSize = (): void => refuseEarly(deps, request, response, 400, "error reading raft message\n");
   if (Number(request.headers["content-length"] ?? 0) > maxMessageBytes) return refuseSize();
   const queue = new ByteQueue();
-  for await (const chunk of chunksOf(request)) {
-    if (queue.length > 0) countPart(deps, request, chunk);
-    queue.push(chunk);
+  for await (const chunks of arrivals(request, deps.limits.readTimeoutMs)) {
+    for (const chunk of chunks) {
+      if (queue.length > 0) countPart(deps, request, chunk);
+      queue.push(chunk);
+    }
     if (queue.length > maxMessageBytes) return refuseSize();
   }
   let m: Message;
@@ -142,11 +144,6 @@ async function handlePipeline(deps: HandlerDeps, request: IncomingMessage, respo
 function countPart({ findPeer }: HandlerDeps, request: IncomingMessage, part: Uint8Array): void {
   const sender = findPeer(idFromHex(one(request.headers, Header.ServerFrom) ?? "") ?? 0n);
   if (sender !== undefined) sender.stats.partialBytes += part.length;
-}
-
-/** A body in chunks. Unlike the stream, it may be abandoned without closing the connection and losing the response. */
-function chunksOf(request: IncomingMessage): AsyncIterable<Uint8Array> {
-  return request.iterator({ destroyOnReturn: false });
 }
 
 /**
@@ -188,7 +185,7 @@ async function handleSnapshot(deps: HandlerDeps, request: IncomingMessage, respo
   const body = new SnapshotBody(deps.limits.maxSnapshotMessageBytes);
   let sink: SnapshotSink | undefined;
   try {
-    for await (const pieces of arrivals(request)) {
+    for await (const pieces of arrivals(request, deps.limits.readTimeoutMs)) {
       for (const bytes of pieces.flatMap((piece) => body.push(piece))) {
         if (bytes.length === 0) continue;
         if (deps.snapshots === undefined)

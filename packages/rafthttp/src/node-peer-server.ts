@@ -2,6 +2,7 @@
 import * as http from "node:http";
 import type { Socket } from "node:net";
 import { type AcceptorOptions, guardHttp, type HandshakeOptions, handshakeOf } from "@quorate/tls";
+import { withInquiries } from "./node-long-requests.ts";
 import { checkPeerNames } from "./node-peer-names.ts";
 import type { TlsOptions } from "./tls-options.ts";
 
@@ -25,7 +26,7 @@ export function createPeerServer(
   onRefused: OnRefusedPeer = () => {},
   bounds: PeerServerBounds = {},
 ): http.Server {
-  const server = http.createServer(listener);
+  const server = http.createServer(withInquiries(listener));
   server.requestTimeout = 0;
   server.headersTimeout = HEADERS_TIMEOUT_MS;
   server.keepAliveTimeout = KEEP_ALIVE_MS;

@@ -10,6 +10,7 @@ import { RafthttpError } from "./errors.ts";
 import type { Identity } from "./headers.ts";
 import { createMessageDecoder, createMessageEncoder } from "./message-codec.ts";
 import { createMsgAppV2Decoder, createMsgAppV2Encoder } from "./msgapp-v2-codec.ts";
+import { LongRequests } from "./node-long-requests.ts";
 import { Pipeline } from "./node-pipeline.ts";
 import { Prober } from "./node-prober.ts";
 import type { Dialer } from "./node-request.ts";
@@ -44,6 +45,7 @@ export class Peer {
   readonly id: bigint;
   readonly stats: PeerStats = newPeerStats();
   readonly #deps: PeerDeps;
+  readonly #longRequests: LongRequests;
   readonly #picker: UrlPicker;
   readonly #status: PeerStatus;
   readonly #refusals = new Refusals();
@@ -61,6 +63,7 @@ export class Peer {
   constructor(id: bigint, urls: readonly string[], deps: PeerDeps, withStreams: boolean) {
     this.id = id;
     this.#deps = deps;
+    this.#longRequests = new LongRequests(deps.dialer, deps.limits.readTimeoutMs);
     this.#picker = new UrlPicker(urls);
     this.#status = new PeerStatus(() => performance.now());
     this.#recvc = new RingQueue(deps.limits.receiveQueue);
@@ -99,7 +102,11 @@ export class Peer {
     const ended = (isWhole: boolean): void =>
       observer.snapshotEnded(this.id, "send", isWhole, (performance.now() - startedMs) / MS);
     observer.snapshotStarted(this.id, "send");
-    sendSnapshot({ identity, picker: this.#picker, dialer, stats: this.stats }, m, backend).then(
+    sendSnapshot(
+      { identity, picker: this.#picker, dialer, stats: this.stats, longRequests: this.#longRequests },
+      m,
+      backend,
+    ).then(
       () => {
         ended(true);
         logger.info(`sent database snapshot to ${this.#name}`);

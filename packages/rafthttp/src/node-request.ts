@@ -14,6 +14,9 @@ const MAX_ERROR_BODY_BYTES = 1024;
 /** A host that has accepted the connection is up. Its TLS handshake takes further round trips, so it gets longer. */
 const HANDSHAKE_DIAL_TIMEOUTS = 3;
 
+/** When each pooled connection last had a response. */
+const respondedAtMs = new WeakMap<object, number>();
+
 /** Opens requests to peers, over HTTP/1.1 only, on connections that are reused for short requests. */
 export type Dialer = {
   /** The agent for short requests, or a new connection for a stream. @param url the peer's; options hold the path. */
@@ -58,6 +61,7 @@ export function createDialer(
       limitDial(request, isSecure, dialTimeoutMs);
       causes.watch(request, url);
       closeIfRefused(request);
+      if (!own) discardIdleIfSilent(request, isSecure && secure ? secure.agent : httpAgent, dialTimeoutMs);
       return request;
     },
     close: () => {
@@ -77,6 +81,29 @@ function closeIfRefused(request: http.ClientRequest): void {
   });
 }
 
+/**
+ * A firewall that has forgotten one idle connection has probably forgotten all, and each would cost another request its
+ * timeout. So if a reused connection gives no response in time, those that have been idle ever since are closed.
+ */
+function discardIdleIfSilent(request: http.ClientRequest, agent: http.Agent, ms: number): void {
+  request.once("socket", (socket) => {
+    const sentMs = performance.now();
+    const { remoteAddress, remotePort } = socket;
+    const settle = (isSilent: boolean): void => {
+      clearTimeout(timer);
+      request.off("close", onSilent);
+      if (!isSilent) return void respondedAtMs.set(socket, performance.now());
+      for (const idle of Object.values(agent.freeSockets).flatMap((sockets) => sockets ?? [])) {
+        const isSamePeer = idle.remoteAddress === remoteAddress && idle.remotePort === remotePort;
+        if (isSamePeer && (respondedAtMs.get(idle) ?? 0) < sentMs) idle.destroy().emit("agentRemove");
+      }
+    };
+    const onSilent = (): void => settle(true);
+    const timer = setTimeout(onSilent, ms).unref();
+    request.once("response", () => settle(false)).once("close", onSilent);
+  });
+}
+
 /** A peer's address: the path of a Unix socket, or a host. */
 function placeOf(url: string): http.RequestOptions {
   const parsed = parseMemberUrl(url);
@@ -90,7 +117,7 @@ function placeOf(url: string): http.RequestOptions {
 /** TLS connections. Each uses the certificates that were current when it was opened, for as long as it works. */
 class SecureDials {
   readonly #tls: Partial<TlsOptions>;
-  readonly #agent: HttpsAgent;
+  readonly agent: HttpsAgent;
   #credentials: Credentials | undefined;
   #options: ConnectionOptions;
   #renewals = 0;
@@ -100,7 +127,7 @@ class SecureDials {
     this.#credentials = tls.renewed?.dialling();
     this.#options = dialOptionsOf({ ...tls, ...this.#credentials }, this.#renewals);
     // A resumed session would not verify the server's certificate again.
-    this.#agent = new HttpsAgent({ keepAlive: true, noDelay: true, maxCachedSessions: 0, ...this.#options });
+    this.agent = new HttpsAgent({ keepAlive: true, noDelay: true, maxCachedSessions: 0, ...this.#options });
   }
 
   open(url: string, options: http.RequestOptions, own: boolean): http.ClientRequest {
@@ -110,7 +137,7 @@ class SecureDials {
       ...(own && this.#options),
       ...placeOf(url),
       ...options,
-      agent: own ? false : this.#agent,
+      agent: own ? false : this.agent,
     });
     const { rules } = this.#tls;
     if (rules === undefined) return request;
@@ -123,7 +150,7 @@ class SecureDials {
   }
 
   close(): void {
-    this.#agent.destroy();
+    this.agent.destroy();
   }
 
   #renew(): void {
@@ -131,7 +158,7 @@ class SecureDials {
     if (credentials === this.#credentials) return;
     this.#credentials = credentials;
     this.#options = dialOptionsOf({ ...this.#tls, ...credentials }, ++this.#renewals);
-    Object.assign(this.#agent.options, this.#options);
+    Object.assign(this.agent.options, this.#options);
   }
 }
 
@@ -177,6 +204,8 @@ export function exchange(
     readonly onWritten?: (chunk: Uint8Array) => void;
     readonly signal?: AbortSignal | undefined;
     readonly deadlineMs: number;
+    /** Called before anything is written. */
+    readonly onOpened?: (outgoing: http.ClientRequest) => void;
   },
 ): Promise<Answer> {
   return new Promise((resolve, reject) => {
@@ -184,6 +213,7 @@ export function exchange(
     const failed = (cause: unknown): void =>
       reject(new RafthttpError("Unreachable", `${method} ${url}${path} failed: ${String(cause)}`, cause));
     const outgoing = dialer.open(url, { method, path, headers, signal }, false);
+    request.onOpened?.(outgoing);
     outgoing.setTimeout(deadlineMs, () => outgoing.destroy(new Error("no answer in time")));
     outgoing.on("error", failed);
     // The fallback if no other event fires, as after an unrequested protocol upgrade.

@@ -8,9 +8,11 @@
  * not know the format does not know the path either, so it refuses the POST even if it has replaced the peer since the
  * GET.
  */
+import type { ClientRequest } from "node:http";
 import type { Message } from "@quorate/proto";
 import { type Identity, requestHeaders } from "./headers.ts";
 import { appendMessage } from "./message-codec.ts";
+import type { LongRequests } from "./node-long-requests.ts";
 import { checkPostAnswer, type Dialer, exchange } from "./node-request.ts";
 import type { PeerStats } from "./options.ts";
 import { OutputBuffer } from "./output-buffer.ts";
@@ -49,6 +51,7 @@ export type SnapshotSenderDeps = {
   readonly picker: UrlPicker;
   readonly dialer: Dialer;
   readonly stats: PeerStats;
+  readonly longRequests: LongRequests;
 };
 
 /** Sends one snapshot; resolves once the peer has accepted it. @throws RafthttpError. */
@@ -70,6 +73,7 @@ export async function sendSnapshot(deps: SnapshotSenderDeps, m: Message, backend
       },
       signal: "format" in backend ? backend.signal : undefined,
       deadlineMs: ANSWER_WITHIN_MS,
+      onOpened: (outgoing: ClientRequest): void => deps.longRequests.watch(outgoing, url),
     };
     checkPostAnswer(await exchange(dialer, request), url);
   } catch (error) {

@@ -6,13 +6,14 @@ import {
   type AddressedRequest,
   type Addressee,
   HISTORY_HEADER,
+  LONG_REQUEST_MS,
   PeerDistances,
   type PeerGet,
   type PeerReply,
   requestPeer,
 } from "@quorate/control";
 import { streamPathOf } from "@quorate/http";
-import { createDialer, DEFAULT_LIMITS, type Dialer, type TlsOptions } from "@quorate/rafthttp";
+import { createDialer, DEFAULT_LIMITS, type Dialer, LongRequests, type TlsOptions } from "@quorate/rafthttp";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { descriptorBudget } from "@quorate/tls";
 import { ConcurrencyLimit } from "./concurrency-limit.ts";
@@ -69,6 +70,7 @@ export class PeerClient {
     MAX_WAITING,
   );
   readonly #periods = new Map<string, BatchPeriod>();
+  readonly #longRequests: LongRequests;
   #isClosed = false;
 
   constructor(tls: TlsOptions | undefined, logger?: StructuredLogger, options: PeerClientOptions = {}) {
@@ -92,6 +94,7 @@ export class PeerClient {
       },
       close: () => inner.close(),
     };
+    this.#longRequests = new LongRequests(this.dialer, DEFAULT_LIMITS.readTimeoutMs);
   }
 
   /** Resolves to undefined if the request fails or times out. */
@@ -160,6 +163,7 @@ export class PeerClient {
       if (this.#isClosed) return resolve(undefined);
       const { method, url, path, headers = {}, body, timeoutMs, connectMs = timeoutMs } = request;
       const outgoing = this.dialer.open(url, { method, path, headers }, false);
+      if (timeoutMs > LONG_REQUEST_MS) this.#longRequests.watch(outgoing, url);
       const sentMs = performance.now();
       const giveUp = (): void => {
         outgoing.destroy();
