@@ -2,7 +2,7 @@
 import type { Cancel } from "@quorate/base";
 import type { CallHeaders, Channel, RpcMethod, Stream, StreamListener, UnaryEnd, UnaryOptions } from "@quorate/client";
 import { StatusCode } from "@quorate/grpc";
-import { ClusterService } from "@quorate/proto";
+import { ClusterService, type WatchResponse } from "@quorate/proto";
 import type { AttemptLog, Outcomes } from "./attempts.ts";
 import type { ClientLink, ClientWorld, Connection } from "./client-world.ts";
 
@@ -15,6 +15,8 @@ export type ChannelDeps = {
    * them it does not recognize read replicas, and so also writes and renews leases through those.
    */
   readonly omitsLeaderHeader: boolean;
+  /** Each stream has a connection of its own, as with `fetch`. */
+  readonly hasSocketPerStream?: boolean;
 };
 
 const KV_SERVICE = "/etcdserverpb.KV/";
@@ -31,8 +33,8 @@ export class RecordingChannel implements Channel {
   #overtaking: Connection | undefined;
   readonly #onClosed: (why: string) => void;
   #state: "open" | "draining" | "closed" = "open";
-  /** One token for each open call or stream. */
-  readonly #open = new Set<object>();
+  /** The open calls and streams, each with its own connection if it has one. */
+  readonly #open = new Map<object, Connection | undefined>();
 
   constructor(deps: ChannelDeps, member: bigint, onClosed: (why: string) => void) {
     this.#deps = deps;
@@ -42,6 +44,10 @@ export class RecordingChannel implements Channel {
 
   get isClosing(): boolean {
     return this.#state !== "open";
+  }
+
+  get hasSocketPerCall(): boolean {
+    return this.#deps.hasSocketPerStream === true;
   }
 
   get progress(): number {
@@ -70,7 +76,7 @@ export class RecordingChannel implements Channel {
       sent,
     );
     const record = this.#begin(method.path, request as object, headers, call.proposals);
-    this.#open.add(call);
+    this.#open.set(call, undefined);
     return () => {
       if (!this.#open.has(call)) return;
       call.cancel();
@@ -89,11 +95,13 @@ export class RecordingChannel implements Channel {
     /** What has arrived during a pause, which is bounded by the length of the run. */
     const held: (() => void)[] = [];
     let isPaused = false;
+    let messages = 0;
     const deliver = (): void => {
       while (!isPaused && held.length > 0) held.shift()?.();
     };
     const onMessage = (response: Res): void => {
-      record?.({ kind: "ok", response });
+      messages++;
+      if (!isHeartbeat(response as object)) record?.({ kind: "ok", response });
       held.push(() => listener.onMessage(response));
       deliver();
     };
@@ -105,10 +113,14 @@ export class RecordingChannel implements Channel {
       held.length = 0;
       listener.onEnd(status);
     };
-    const stream = this.#connection.stream(method, { onMessage, onEnd }, headers);
-    this.#open.add(stream);
+    const own = this.hasSocketPerCall ? this.#connect() : undefined;
+    const stream = (own ?? this.#connection).stream(method, { onMessage, onEnd }, headers);
+    this.#open.set(stream, own);
     stream.send(request);
     return {
+      get progress() {
+        return messages + (own?.progress ?? 0);
+      },
       write: (next) => stream.send(next),
       pause: () => {
         isPaused = true;
@@ -134,8 +146,12 @@ export class RecordingChannel implements Channel {
   }
 
   #otherConnection(): Connection {
-    this.#overtaking ??= this.#deps.world.connect(this.#connection.member, { link: this.#deps.link });
+    this.#overtaking ??= this.#connect();
     return this.#overtaking;
+  }
+
+  #connect(): Connection {
+    return this.#deps.world.connect(this.#connection.member, { link: this.#deps.link });
   }
 
   #begin(path: string, request: object, { token }: CallHeaders, proposals: readonly bigint[]): Outcomes | undefined {
@@ -143,6 +159,7 @@ export class RecordingChannel implements Channel {
   }
 
   #release(call: object): void {
+    this.#open.get(call)?.close();
     if (this.#open.delete(call) && this.#state === "draining") this.drain();
   }
 
@@ -151,6 +168,11 @@ export class RecordingChannel implements Channel {
     this.#state = "closed";
     this.#connection.close();
     this.#overtaking?.close();
+    for (const own of this.#open.values()) own?.close();
     this.#deps.world.after(0, () => this.#onClosed(why));
   }
+}
+
+function isHeartbeat({ heartbeatMs = 0, created }: Partial<WatchResponse>): boolean {
+  return heartbeatMs > 0 && !created;
 }

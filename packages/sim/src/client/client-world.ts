@@ -87,6 +87,8 @@ export interface ClientWorld extends Timeline {
   endpoints(): readonly string[];
   memberAt(url: string): bigint | undefined;
   connect(member: bigint, options?: ConnectOptions): Connection;
+  /** Connections may die silently in this run. */
+  readonly forgetsConnections?: boolean;
   readonly history: HistoryRecorder;
   readonly trace: TraceSink;
 }

@@ -25,6 +25,8 @@ import { Seen } from "./seen.ts";
 const RECONFIGURE_MS = 1_000;
 /** One in this many clients also syncs its endpoints with the member list. */
 const SYNCING_EVERY = 4;
+/** Where connections are forgotten, one in this many clients watches as with `fetch`. */
+const FETCHING_EVERY = 3;
 const SYNC = { intervalMs: 4_000, mode: "replace" } as const;
 
 export type EtcdClientOptions = {
@@ -111,7 +113,14 @@ export class EtcdClient {
   #connect(): ClientCore {
     const world = this.#world;
     const { clientId, link } = this;
-    const deps = { world, link, attempts: this.#attempts, omitsLeaderHeader: this.#omitsLeaderHeader };
+    const hasSocketPerStream = world.forgetsConnections === true && clientId % FETCHING_EVERY === 0;
+    const deps = {
+      world,
+      link,
+      hasSocketPerStream,
+      attempts: this.#attempts,
+      omitsLeaderHeader: this.#omitsLeaderHeader,
+    };
     const endpoints = world.endpoints();
     const sync = clientId % SYNCING_EVERY === 0 ? SYNC : undefined;
     const core = new ClientCore(

@@ -21,6 +21,7 @@ export type ClientSideDeps = {
   readonly cluster: Cluster;
   readonly recorder: HistoryRecorder;
   readonly slow?: SlowLinks | undefined;
+  readonly forgetsConnections?: boolean;
 };
 
 /** One-way delays between a client and a member. */
@@ -42,6 +43,10 @@ export class ClientSide implements ClientWorld {
     this.trace = trace;
     const delays = { ...DELAYS, minDelayMs: deps.slow?.clientDelayMs ?? DELAYS.minDelayMs };
     this.#network = new ClientNetwork(queue, random.fork("network"), delays, (id) => this.#processOf(id));
+  }
+
+  get forgetsConnections(): boolean {
+    return this.#deps.forgetsConnections === true;
   }
 
   get nowMs(): number {
@@ -97,6 +102,10 @@ export class ClientSide implements ClientWorld {
   /** Breaks the connections of a member's clients. */
   reset(id: bigint): void {
     this.#network.reset(id);
+  }
+
+  forget(share: number): void {
+    this.#network.forget(share);
   }
 
   #processOf(id: bigint): CallHost | undefined {

@@ -41,6 +41,7 @@ export interface ClusterOps {
   crash(member: SimMember, loss: Loss): void;
   stop(member: SimMember): void;
   resetClients(member: SimMember): void;
+  forgetClients(share: number): void;
   mayDamage(member: SimMember): boolean;
   markLost(member: SimMember): void;
 }

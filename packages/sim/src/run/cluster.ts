@@ -44,6 +44,7 @@ export type ClusterDeps = {
   readonly observer: MemberObserver;
   /** A member's process has exited, so its clients lose their connections. */
   readonly onProcessEnded: (id: bigint) => void;
+  readonly onClientsForgotten?: (share: number) => void;
   readonly onClientsReset: (id: bigint) => void;
 };
 
@@ -226,6 +227,11 @@ export class Cluster implements ClusterOps {
   resetClients(member: SimMember): void {
     this.trace(member, "reset", "its clients lose their connections");
     this.#deps.onClientsReset(member.id);
+  }
+
+  forgetClients(share: number): void {
+    for (const member of this.current) this.trace(member, "reset", "connections of its clients are forgotten");
+    this.#deps.onClientsForgotten?.(share);
   }
 
   mayDamage(member: SimMember): boolean {

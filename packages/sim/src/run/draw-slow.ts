@@ -45,7 +45,7 @@ export function drawSlow(prng: Prng, hint: PlanHint): PlanHint {
     valueBytes,
   };
   const only = prng.chance(CALM_SHARE) ? [] : KINDS.filter(() => prng.chance(KIND_SHARE));
-  for (const kind of ["move", "dropLarge"] as const)
+  for (const kind of ["move", "dropLarge", "forget", "forgetClients"] as const)
     if (only.length > 0 && prng.fork(kind).chance(KIND_SHARE)) only.push(kind);
   const timeoutMs = electionMs * prng.pick([1, 2, 5]);
   const unlimited = { quotaBytes: undefined, memoryBytes: undefined, sliceUnits: undefined };

@@ -52,6 +52,7 @@ const CLAIMS = ["same", "same", "same", "unset", "unset", "3.4.0", "3.5.0", "3.6
 const DISK_LEVELS = ["low", "full", "exhausted"] as const;
 const REPLACEMENTS = ["sameUrl", "sameUrl", "newUrl", "duplicate"] as const;
 const WAYS = ["from", "from", "to", "all"] as const;
+const FORGOTTEN_PERCENT = [20, 50, 100] as const;
 const ONE_WAY = 0.3;
 
 const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
@@ -138,6 +139,18 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
     fields: { target },
     draw: ({ target }) => ({ target }),
     describe: (f) => `the clients of ${describeTarget(f.target)} lose their connections`,
+  },
+  forget: {
+    needs: PAIR,
+    fields: { target, percent: whole },
+    draw: ({ prng, target }) => ({ target, percent: prng.pick(FORGOTTEN_PERCENT) }),
+    describe: (f) => `${f.percent}% of the peer connections of ${describeTarget(f.target)} are forgotten`,
+  },
+  forgetClients: {
+    needs: ANY,
+    fields: { percent: whole },
+    draw: ({ prng }) => ({ percent: prng.pick(FORGOTTEN_PERCENT) }),
+    describe: (f) => `${f.percent}% of the clients' connections are forgotten`,
   },
   diskStall: {
     needs: ANY,

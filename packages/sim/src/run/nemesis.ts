@@ -85,14 +85,13 @@ export class Nemesis {
         return member !== undefined && this.#partition(new Set([member.id]), fault);
       }
       case "refuse":
-        return this.#refuse(fault);
       case "dropLarge":
-        return this.#dropLarge(fault);
       case "clog":
       case "reset":
-        return this.#link(fault);
       case "resetClients":
-        return this.#onRunning(fault.target, (member) => cluster.resetClients(member));
+      case "forget":
+      case "forgetClients":
+        return this.#injectConnectionFault(fault);
       case "diskStall":
         return this.#stall(fault);
       case "diskError":
@@ -131,6 +130,28 @@ export class Nemesis {
         return this.hits.restoreFrom === undefined && tryRestoreFrom(cluster, fault.disasters);
       default:
         return this.#injectStartFault(fault);
+    }
+  }
+
+  #injectConnectionFault(
+    fault: Of<"refuse" | "dropLarge" | "clog" | "reset" | "resetClients" | "forget" | "forgetClients">,
+  ): boolean {
+    const cluster = this.#cluster;
+    switch (fault.kind) {
+      case "refuse":
+        return this.#refuse(fault);
+      case "dropLarge":
+        return this.#dropLarge(fault);
+      case "clog":
+      case "reset":
+        return this.#link(fault);
+      case "resetClients":
+        return this.#onRunning(fault.target, (member) => cluster.resetClients(member));
+      case "forget":
+        return this.#onRunning(fault.target, ({ id }) => cluster.network.forget(id, fault.percent / 100));
+      case "forgetClients":
+        cluster.forgetClients(fault.percent / 100);
+        return true;
     }
   }
 

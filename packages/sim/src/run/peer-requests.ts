@@ -4,9 +4,10 @@
  */
 
 import { LEASE_BATCH_PATH, type PeerResponse } from "@quorate/api";
-import { EMPTY_BYTES, type Prng } from "@quorate/base";
+import { type Cancel, EMPTY_BYTES, type Prng } from "@quorate/base";
 import {
   isOpenToOtherHistories,
+  LONG_REQUEST_MS,
   PeerDistances,
   type PeerGet,
   type PeerLimits,
@@ -14,6 +15,7 @@ import {
   requestPeer,
 } from "@quorate/control";
 import { requestTimeoutMs } from "@quorate/member";
+import { DEFAULT_LIMITS, LostRequests } from "@quorate/rafthttp";
 import { getRequest, type PeerRequest, receiveAs } from "../member/peer-request.ts";
 import type { Timeline } from "../world/event-queue.ts";
 import type { MemberClock } from "../world/member-clock.ts";
@@ -29,7 +31,7 @@ type RequestHost = {
   readonly queue: Timeline;
   readonly roster: Roster;
   readonly names: StaleNames;
-  readonly network: Pick<SimNetwork<unknown>, "isOpen" | "slowPath">;
+  readonly network: Pick<SimNetwork<unknown>, "isOpen" | "isForgotten" | "slowPath">;
   readonly histories: { readonly admits: (to: bigint, from: bigint) => boolean };
   /** Runs a member's code. An exception ends its process. */
   readonly guard: (id: bigint, run: () => void) => void;
@@ -43,7 +45,9 @@ const USUAL_LIMITS: PeerLimits = { connectMs: 5_000, timeoutMs: 5_000 };
 type Done = (response: PeerReply | undefined) => void;
 type Caller = { readonly clock: MemberClock };
 /** What a process knows about slow links: the distances, and how many idle connections it has to each peer. */
-type Dials = { readonly distances: PeerDistances; readonly idle: Map<bigint, number> };
+type Dials = { readonly distances: PeerDistances; readonly idle: Map<bigint, number>; readonly lost: LostRequests };
+/** The process that is working on a request. */
+type Handling = { by?: object | undefined };
 
 export class PeerRequests {
   readonly #cluster: RequestHost;
@@ -98,11 +102,12 @@ export class PeerRequests {
       ping: (url, limits, done) =>
         this.#askSlowly(dials, { from, to: BigInt(url), request }, limits, (response) => done(response !== undefined)),
     });
-    const dials: Dials = { distances, idle: new Map() };
+    const lost = new LostRequests(DEFAULT_LIMITS.readTimeoutMs, (ms, wake) => this.#cluster.queue.after(ms, wake));
+    const dials: Dials = { distances, idle: new Map(), lost };
     return dials;
   }
 
-  #askSlowly({ distances, idle }: Dials, routed: RoutedRequest, limits: PeerLimits, answer: Done): void {
+  #askSlowly({ distances, idle, lost }: Dials, routed: RoutedRequest, limits: PeerLimits, answer: Done): void {
     const { queue, network } = this.#cluster;
     const { from, to } = routed;
     const sentMs = queue.nowMs;
@@ -112,6 +117,8 @@ export class PeerRequests {
     const connects = handshakeMs / 2 <= limits.connectMs;
     const done = once((response) => {
       cancelTimer();
+      stopWatching?.();
+      if (response !== undefined && stopWatching !== undefined) lost.responded();
       idle.set(to, response === undefined ? 0 : (idle.get(to) ?? 0) + 1);
       if (response !== undefined) distances.responded(String(to), queue.nowMs - sentMs);
       answer(response);
@@ -120,22 +127,43 @@ export class PeerRequests {
       distances.timedOut(String(to));
       done(undefined);
     });
-    if (connects) queue.after(handshakeMs, () => this.#exchange(routed, done));
+    const handling: Handling = {};
+    const stopWatching = limits.timeoutMs > LONG_REQUEST_MS ? this.#watch(lost, routed, handling, done) : undefined;
+    if (connects) queue.after(handshakeMs, () => this.#exchange(routed, done, handling));
   }
 
-  #exchange({ from, to: addressee, request }: RoutedRequest, done: Done): void {
-    const { roster, network, histories } = this.#cluster;
+  #watch(lost: LostRequests, { from, to }: RoutedRequest, handling: Handling, done: Done): Cancel {
+    const { roster, network } = this.#cluster;
+    return lost.watch({
+      progress: () => 0,
+      isSending: () => false,
+      inquire: (respond) => {
+        const process = roster.byId(to)?.running ?? roster.byId(to)?.repairing;
+        if (process === undefined || !network.isOpen(from, to) || !network.isOpen(to, from)) respond("unreachable");
+        else respond(handling.by === process ? "open" : "gone");
+      },
+      giveUp: () => done(undefined),
+    });
+  }
+
+  #exchange({ from, to: addressee, request }: RoutedRequest, done: Done, handling: Handling = {}): void {
+    const { roster, network, histories, queue } = this.#cluster;
+    const sentMs = queue.nowMs;
     const to = roster.byId(addressee) === undefined ? addressee : memberReached(this.#cluster, from, addressee)?.id;
     // A request to an unused address times out.
     if (to === undefined) return;
     this.#carry(from, to, request.body.length, () => {
+      if (network.isForgotten(from, to, sentMs)) return;
       const { running, repairing, version } = roster.byId(to) ?? {};
       const [server, clock] = running === undefined ? [repairing, repairing?.clock] : [running.server, running.clock];
       if (server === undefined || !network.isOpen(from, to)) return done(undefined);
-      const reply: Done = (result) =>
+      handling.by = running ?? repairing;
+      const reply: Done = (result) => {
+        handling.by = undefined;
         this.#carry(to, from, result?.body.length ?? 0, () => {
-          if (network.isOpen(to, from)) done(result);
+          if (network.isOpen(to, from) && !network.isForgotten(from, to, sentMs)) done(result);
         });
+      };
       const serve = (respond: (response: PeerResponse | undefined) => void): void => {
         if (request.path === LEASE_BATCH_PATH && version === OLD_VERSION) respond({ status: 404, body: EMPTY_BYTES });
         else if (isOpenToOtherHistories(request.path) || histories.admits(to, from)) server.servePeer(request, respond);

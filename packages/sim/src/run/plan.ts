@@ -65,6 +65,9 @@ export type Fault = { readonly atMs: number } & (
     }
   | { readonly kind: "reset"; readonly from: Slot; readonly to: Slot }
   | { readonly kind: "resetClients"; readonly target: Target }
+  /** Each open connection dies silently with this chance, and stays dead. New connections work. */
+  | { readonly kind: "forget"; readonly target: Target; readonly percent: number }
+  | { readonly kind: "forgetClients"; readonly percent: number }
   | { readonly kind: "diskStall"; readonly target: Target; readonly ms: number }
   | {
       readonly kind: "diskError";

@@ -73,6 +73,7 @@ class Simulation {
       raftTrace: onRaftTrace === undefined ? undefined : { traceEvent: (event: RaftTraceEvent) => onRaftTrace(event) },
       observer: this.#raft.observer,
       onProcessEnded: (id) => this.#clients.processEnded(id),
+      onClientsForgotten: (share) => this.#clients.forget(share),
       onClientsReset: (id) => this.#clients.reset(id),
     });
     const { slow } = plan.options.network;
@@ -83,6 +84,7 @@ class Simulation {
       cluster: this.#cluster,
       recorder: this.#recorder,
       slow,
+      forgetsConnections: plan.faults.some(({ kind }) => kind === "forgetClients"),
     });
     this.#slowLinks = slow && new SlowLinkCheck(this.#cluster, this.#clients, plan, slow);
     this.#operator = new Operator(this.#cluster, (id) => this.#clients.connection(id));

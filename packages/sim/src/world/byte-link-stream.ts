@@ -44,7 +44,7 @@ type Connection = {
   isRead: boolean;
   /** The writer considers it open. */
   isWritten: boolean;
-  /** A message was too large for the path, and all later bytes wait behind it. */
+  /** No further bytes arrive, because it was forgotten or a message was too large for the path. */
   isStuck: boolean;
   hasLost: boolean;
   lastWriteMs: number;
@@ -80,10 +80,7 @@ export class ByteStream<Image> {
     connection.lastWriteMs = nowMs;
     const before = this.#out.length;
     connection.encoder.encode(this.#out, m);
-    if (!connection.isStuck && this.#ends.path.isTooLarge(this.#out.length - before)) {
-      connection.isStuck = true;
-      this.#wire.timeline.after(DEFAULT_LIMITS.readTimeoutMs, () => this.#break(connection, "too large"));
-    }
+    if (this.#ends.path.isTooLarge(this.#out.length - before)) this.#stick(connection, "too large");
     if (!connection.isRead) this.#lose(connection, envelope, "nobody reads the stream any more");
     return true;
   }
@@ -123,7 +120,19 @@ export class ByteStream<Image> {
     if (this.#connection === undefined) return;
     const connection = this.#connection;
     this.#break(connection, why);
-    this.#wire.notify(this.#ends.from, 0, () => this.#forget(connection));
+    this.#wire.notify(this.#ends.from, 0, () => this.#closeWriter(connection));
+  }
+
+  forget(chance: number): void {
+    if (this.#connection !== undefined && this.#ends.path.random.chance(chance))
+      this.#stick(this.#connection, "forgotten");
+  }
+
+  /** The reader notices the silence after its timeout. */
+  #stick(connection: Connection, why: string): void {
+    if (connection.isStuck) return;
+    connection.isStuck = true;
+    this.#wire.timeline.after(DEFAULT_LIMITS.readTimeoutMs, () => this.#break(connection, why));
   }
 
   /** Data that has been written is still delivered, unless the path is cut. */
@@ -150,7 +159,7 @@ export class ByteStream<Image> {
 
   #connect(): void {
     const { timeline } = this.#wire;
-    if (this.#connection?.isWritten === true) this.#forget(this.#connection);
+    if (this.#connection?.isWritten === true) this.#closeWriter(this.#connection);
     this.#connection = {
       encoder: this.#codec.createEncoder(),
       decoder: this.#codec.createDecoder(),
@@ -192,11 +201,11 @@ export class ByteStream<Image> {
     this.#dialsFromMs = this.#wire.timeline.nowMs + REDIAL_MS;
     const { from, back } = this.#ends;
     const noticeMs = back.isOpen ? back.drawDelay() : WRITE_TIMEOUT_MS;
-    this.#wire.notify(from, noticeMs, () => this.#forget(connection));
+    this.#wire.notify(from, noticeMs, () => this.#closeWriter(connection));
   }
 
   /** Closes the writer's end: it has noticed the break, or has a new connection. */
-  #forget(connection: Connection): void {
+  #closeWriter(connection: Connection): void {
     if (!connection.isWritten) return;
     connection.isWritten = false;
     const { from, to, path } = this.#ends;

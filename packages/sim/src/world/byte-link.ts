@@ -49,6 +49,10 @@ export class ByteLink<Image> implements Link {
     this.#pipeline.reset(why);
   }
 
+  forget(chance: number): void {
+    for (const channel of [this.#msgapp, this.#message, this.#pipeline]) channel.forget(chance);
+  }
+
   senderEnded(): void {
     this.#msgapp.senderEnded();
     this.#message.senderEnded();

@@ -24,6 +24,7 @@ export type ConnectionDeps = {
   /** The process that accepts connections now, if any. */
   readonly process: () => CallHost | undefined;
   readonly onLost: ((why: string) => void) | undefined;
+  readonly mayBeForgotten: boolean;
   readonly onClosed: () => void;
 };
 
@@ -104,6 +105,10 @@ export class ClientConnection implements Connection {
   /** Breaks the connection, if there is one. */
   reset(): void {
     this.#session?.lose("the connection was reset");
+  }
+
+  forget(chance: number): void {
+    if (this.#deps.mayBeForgotten && this.#deps.route.up.random.chance(chance)) this.#session?.forget();
   }
 
   processEnded(): void {

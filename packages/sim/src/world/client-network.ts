@@ -48,6 +48,8 @@ export class ClientNetwork {
       route: { up: path("up"), down: path("down") },
       process: () => this.#processOf(member),
       onLost,
+      // The other connections belong to checks, which have no means to notice a silent death.
+      mayBeForgotten: link !== undefined,
       onClosed: () => void connections.open.delete(connection),
     });
     connections.open.add(connection);
@@ -62,6 +64,11 @@ export class ClientNetwork {
   /** Breaks all connections to a member. Their calls end with Unavailable. */
   reset(member: bigint): void {
     for (const connection of this.#to(member)) connection.reset();
+  }
+
+  /** Each connection of the product's clients dies silently with this chance. */
+  forget(share: number): void {
+    for (const { open } of this.#members.values()) for (const connection of open) connection.forget(share);
   }
 
   #to(member: bigint): Iterable<ClientConnection> {

@@ -63,6 +63,7 @@ export class Session {
   readonly #calls = new Map<ClientCall, Served>();
   readonly #onLost: ((why: string) => void) | undefined;
   #isLost = false;
+  #isForgotten = false;
   #hasProcess = true;
   /** The process has exited, and its responses in flight are lost. */
   #isMuted = false;
@@ -123,12 +124,19 @@ export class Session {
     });
   }
 
+  /** From now on nothing arrives in either direction, and neither end is notified. */
+  forget(): void {
+    this.#isForgotten = true;
+  }
+
   /** The process has exited. Its last responses may or may not arrive. */
   processEnded(): void {
     if (!this.#hasProcess) return;
     this.#hasProcess = false;
     this.#isMuted = this.#route.down.random.chance(LOSE_RESPONSES_CHANCE);
-    this.#down.carry(() => this.lose("the connection was closed by the member"));
+    this.#down.carry(() => {
+      if (!this.#isForgotten) this.lose("the connection was closed by the member");
+    });
   }
 
   #sinkOf(call: ClientCall, served: Served): CallSink {
@@ -159,11 +167,13 @@ export class Session {
     call.onEnd(code, message);
   }
 
-  readonly #advance = (): void => void this.progress++;
+  readonly #advance = (): void => {
+    if (!this.#isForgotten) this.progress++;
+  };
 
   #toProcess(arrive: () => void, load?: Load): void {
     this.#up.carry(() => {
-      if (this.#hasProcess && !this.#isLost) arrive();
+      if (this.#hasProcess && !this.#isLost && !this.#isForgotten) arrive();
     }, load);
   }
 
@@ -171,7 +181,7 @@ export class Session {
   #toClient(arrive: () => void, load?: Load): void {
     if (this.#isLost || !this.#hasProcess) return;
     this.#down.carry(() => {
-      if (!this.#isLost && !this.#isMuted) arrive();
+      if (!this.#isLost && !this.#isMuted && !this.#isForgotten) arrive();
     }, load);
   }
 }

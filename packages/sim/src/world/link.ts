@@ -3,6 +3,7 @@
  * reordered or replayed much later. It is decoded for each delivery, so two members never share an object.
  */
 import { decodeMessage, encodeMessage, type Message, MessageType } from "@quorate/proto";
+import { DEFAULT_LIMITS } from "@quorate/rafthttp";
 import { drawExponential } from "./network-path.ts";
 import type { Ends, Envelope, Wire } from "./network-wire.ts";
 
@@ -12,6 +13,8 @@ export interface Link {
   send(messages: readonly Message[]): void;
   /** Breaks the connections: messages in flight are lost, and the sender is notified. */
   reset(why: string): void;
+  /** Each open connection dies silently with this chance. */
+  forget(chance: number): void;
   /** The sender's process has exited. Messages in flight may still arrive. */
   senderEnded(): void;
   receiverEnded(): void;
@@ -36,6 +39,7 @@ export class MessageLink<Image> implements Link {
   readonly #ends: Ends;
   readonly #flights = new Set<Flight>();
   #replays = 0;
+  #silentUntilMs = 0;
 
   constructor(wire: Wire<Image>, ends: Ends) {
     this.#wire = wire;
@@ -55,6 +59,12 @@ export class MessageLink<Image> implements Link {
     if (last !== undefined) this.#wire.reportUnreachable(this.#ends, last.envelope, this.#ends.back.drawDelay());
   }
 
+  /** This level has no connections. It loses all messages until a stream's reader would dial again. */
+  forget(chance: number): void {
+    if (this.#ends.path.random.chance(chance))
+      this.#silentUntilMs = this.#wire.timeline.nowMs + DEFAULT_LIMITS.readTimeoutMs;
+  }
+
   senderEnded(): void {}
 
   /** A delayed message may reach the member's next process. Raft must tolerate that. */
@@ -69,6 +79,7 @@ export class MessageLink<Image> implements Link {
       this.#wire.reportUnreachable(this.#ends, envelope, 0);
       return;
     }
+    if (this.#wire.timeline.nowMs < this.#silentUntilMs) return this.#wire.lost(this.#ends, envelope, "forgotten");
     const bytes = encodeMessage(m);
     if (this.#ends.path.isTooLarge(bytes.length)) return this.#wire.lost(this.#ends, envelope, "too large");
     this.#depart({ envelope, bytes, isReplay: false }, this.#ends.path.drawDelay());

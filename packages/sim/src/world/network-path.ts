@@ -24,6 +24,8 @@ export class Path {
   readonly bandwidth: Bandwidth | undefined;
   /** The bytes of unfinished messages that have arrived, as rafthttp counts them. */
   partialBytes = 0;
+  /** When the connections of requests other than raft's were last forgotten. */
+  forgottenAtMs: number = Number.NEGATIVE_INFINITY;
   readonly #timeline: Timeline;
   readonly #delays: PathDelays;
   /** The active cuts. */

@@ -126,6 +126,22 @@ export class SimNetwork<Image> {
     snapshots.reset("reset");
   }
 
+  /** Each connection from or to a member dies silently with this chance. New connections work. */
+  forget(id: bigint, chance: number): void {
+    this.#wire.fault("reset", () => `connections of ${this.#name(id)} are forgotten`);
+    for (const { ends, link, snapshots } of eachOf(this.#directions)) {
+      if (ends.from !== id && ends.to !== id) continue;
+      link.forget(chance);
+      snapshots.forget(chance);
+      if (ends.path.random.chance(chance)) ends.path.forgottenAtMs = this.#wire.timeline.nowMs;
+    }
+  }
+
+  /** Whether the connection of a request that was sent at this time has been forgotten since. */
+  isForgotten(from: bigint, to: bigint, sentMs: number): boolean {
+    return sentMs <= this.#way(from, to).path.forgottenAtMs;
+  }
+
   /** Returns the path of a direction for traffic other than raft's, if the links are slow. */
   slowPath(from: bigint, to: bigint): Path | undefined {
     return this.#wire.options.slow && this.#way(from, to).path;

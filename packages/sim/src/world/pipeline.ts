@@ -5,7 +5,7 @@
  */
 import { RingQueue } from "@quorate/base";
 import { decodeMessage, encodeMessage, type Message } from "@quorate/proto";
-import { DEFAULT_LIMITS } from "@quorate/rafthttp";
+import { DEFAULT_LIMITS, LostRequests, STALLED_READ_TIMEOUTS } from "@quorate/rafthttp";
 import { drawExponential } from "./network-path.ts";
 import type { Ends, Envelope, Wire } from "./network-wire.ts";
 
@@ -26,6 +26,9 @@ export const MESSAGES: PipelineLimits = {
 };
 /** Raft sends one at a time. */
 export const SNAPSHOTS: PipelineLimits = { waiting: 4, active: 4, pieces: 4, meanPieceMs: 25 };
+
+/** How long an idle connection is kept. */
+const IDLE_MS = 10_000;
 
 /** A snapshot's image on a slow link. */
 export type Transfer = {
@@ -53,12 +56,16 @@ export class Pipeline<Image> {
   readonly #limits: PipelineLimits;
   readonly #waiting: RingQueue<Post<Image>>;
   readonly #active = new Set<Post<Image>>();
+  readonly #lostRequests: LostRequests;
+  /** Until then the next request takes an idle connection that is dead. */
+  #deadIdleUntilMs = 0;
 
   constructor(wire: Wire<Image>, ends: Ends, limits: PipelineLimits) {
     this.#wire = wire;
     this.#ends = ends;
     this.#limits = limits;
     this.#waiting = new RingQueue(limits.waiting);
+    this.#lostRequests = new LostRequests(DEFAULT_LIMITS.readTimeoutMs, (ms, wake) => wire.timeline.after(ms, wake));
   }
 
   send(envelope: Envelope, m: Message, image?: Image, transfer?: Transfer): void {
@@ -87,6 +94,13 @@ export class Pipeline<Image> {
     }
   }
 
+  /** The connection of each active request dies silently with this chance, and so does the idle one. */
+  forget(chance: number): void {
+    const { random } = this.#ends.path;
+    for (const post of this.#active) if (!post.isSettled && random.chance(chance)) this.#forget(post, true);
+    if (random.chance(chance)) this.#deadIdleUntilMs = this.#wire.timeline.nowMs + IDLE_MS;
+  }
+
   /** A request that has been sent completely may still arrive. */
   senderEnded(): void {
     const cutShort = [...this.#active].filter(({ isSettled, missing }) => !isSettled && missing > 1);
@@ -100,7 +114,29 @@ export class Pipeline<Image> {
     if (post === undefined) return;
     this.#active.add(post);
     post.wasOpen = this.#ends.path.isOpen;
-    this.#sendPiece(post);
+    if (this.#wire.timeline.nowMs >= this.#deadIdleUntilMs) return this.#sendPiece(post);
+    this.#deadIdleUntilMs = 0;
+    this.#forget(post, false);
+  }
+
+  /** A message times out. For a snapshot, the transport's own code decides when the sender gives up. */
+  #forget(post: Post<Image>, hasBegun: boolean): void {
+    const { readTimeoutMs } = DEFAULT_LIMITS;
+    if (post.image === undefined) return this.#lose(post, "forgotten", readTimeoutMs);
+    const { timeline, host } = this.#wire;
+    const { to, path, back } = this.#ends;
+    const droppedMs = timeline.nowMs + (hasBegun ? STALLED_READ_TIMEOUTS * readTimeoutMs : 0);
+    post.isSettled = true;
+    this.#wire.lost(this.#ends, post.envelope, "forgotten");
+    this.#lostRequests.watch({
+      progress: () => 0,
+      isSending: () => true,
+      inquire: (done) => {
+        if (path.isOpen && back.isOpen && host.isUp(to)) done(timeline.nowMs < droppedMs ? "open" : "gone");
+        else done("unreachable");
+      },
+      giveUp: () => this.#fail(post, 0),
+    });
   }
 
   #sendPiece(post: Post<Image>): void {
@@ -150,6 +186,7 @@ export class Pipeline<Image> {
   /** Reports the outcome to raft, and starts the next request. */
   #end(post: Post<Image>, isTaken: boolean): void {
     if (!this.#active.delete(post)) return;
+    if (isTaken) this.#lostRequests.responded();
     const { host } = this.#wire;
     const { from, to } = this.#ends;
     if (!isTaken) host.unreachable(from, to);
