@@ -19,6 +19,8 @@ export type LinkShape = {
 };
 
 type Direction = { busyUntilMs: number; bytesInFlight: number };
+/** `request` is the beginning of its latest HTTP/1.1 request. */
+type Relayed = { request: string; isForgotten: boolean };
 type Segment = { readonly bytes: Buffer; readonly dueMs: number };
 
 const SEGMENT_BYTES = 4 * 1024;
@@ -30,10 +32,13 @@ export class SlowLink {
   shape: LinkShape;
   /** The most that one direction has carried at a time. */
   maxBytesInFlight = 0;
+  /** In both directions together. */
+  carriedBytes = 0;
   readonly #up: Direction = { busyUntilMs: 0, bytesInFlight: 0 };
   readonly #down: Direction = { busyUntilMs: 0, bytesInFlight: 0 };
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
+  readonly #relayed = new Set<Relayed>();
 
   /** @param t closes the link when it ends. */
   constructor(shape: LinkShape, t?: TestContext) {
@@ -57,6 +62,16 @@ export class SlowLink {
     return hidden;
   }
 
+  /**
+   * Forgets open connections, as a NAT does: nothing passes any more, and neither end is told. Returns their number.
+   * @param request selects those whose latest HTTP/1.1 request contains this text.
+   */
+  forget(request = ""): number {
+    const chosen = [...this.#relayed].filter((one) => !one.isForgotten && one.request.includes(request));
+    for (const one of chosen) one.isForgotten = true;
+    return chosen.length;
+  }
+
   close(): void {
     for (const server of this.#servers) server.close();
     for (const socket of this.#sockets) socket.destroy();
@@ -69,13 +84,19 @@ export class SlowLink {
     near.once("data", (chunk: Buffer) => {
       head = chunk.toString("latin1", 0, SEGMENT_BYTES);
     });
+    const relayed = { request: "", isForgotten: false };
+    this.#relayed.add(relayed);
+    near.on("close", () => this.#relayed.delete(relayed));
+    near.on("data", (chunk: Buffer) => {
+      relayed.request = /^(GET|POST) \S+/.exec(chunk.toString("latin1", 0, 100))?.[0] ?? relayed.request;
+    });
     const shape = (): LinkShape => (head.includes(this.shape.only ?? "") ? this.shape : {});
     // A failure destroys both sockets, and their users see that.
     const forward = (from: Socket, to: Socket, direction: Direction): unknown =>
       pipeline(
         from,
         this.#sender(direction, shape),
-        (sent: AsyncIterable<Segment>) => whenDue(sent, direction),
+        (sent: AsyncIterable<Segment>) => whenDue(sent, direction, relayed),
         to,
         () => {},
       );
@@ -98,6 +119,7 @@ export class SlowLink {
           direction.busyUntilMs = startMs + (1_000 * bytes.length) / bytesPerSecond;
           await until(startMs);
         }
+        this.carriedBytes += bytes.length;
         direction.bytesInFlight += bytes.length;
         this.maxBytesInFlight = Math.max(this.maxBytesInFlight, direction.bytesInFlight);
         sender.push({ bytes, dueMs: Math.max(performance.now(), openedMs + roundTripMs) + roundTripMs / 2 });
@@ -112,12 +134,18 @@ export class SlowLink {
   }
 }
 
-async function* whenDue(segments: AsyncIterable<Segment>, direction: Direction): AsyncGenerator<Buffer> {
+async function* whenDue(
+  segments: AsyncIterable<Segment>,
+  direction: Direction,
+  relayed: Relayed,
+): AsyncGenerator<Buffer> {
   for await (const { bytes, dueMs } of segments) {
     await until(dueMs);
     direction.bytesInFlight -= bytes.length;
+    if (relayed.isForgotten) await new Promise(() => {});
     yield bytes;
   }
+  if (relayed.isForgotten) await new Promise(() => {});
 }
 
 /** A timer can fire up to a millisecond early. */

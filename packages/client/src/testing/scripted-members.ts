@@ -159,7 +159,13 @@ export class ScriptedMembers {
     else if (condition === "leaderless" && requiresLeader) probe.fail(14, "etcdserver: no leader");
     else if (condition === "down") probe.fail(14, "connection refused");
     else if (condition === "learner") probe.fail(14, "etcdserver: rpc not supported for learner");
-    else probe.respond({ members: [], ...this.identities.get(probe.url) });
+    // As behind a load balancer, each connection may lead to another member.
+    else
+      probe.respond({
+        members: [],
+        header: { memberId: BigInt(this.connections.indexOf(probe.connection)) },
+        ...this.identities.get(probe.url),
+      });
   }
 }
 

@@ -151,8 +151,12 @@ forEachTarget("client/values", (target) => {
       assert.equal(message, 'the value of "ann" does not fit the schema: age: expected a number');
       await db.put("old", "{}");
       await failsWith("FailedPrecondition", users.get("old"));
+      await db.put("typo", "{age: 3}");
+      assert.match((await failsWith("FailedPrecondition", users.get("typo"))).message, /"typo" is not JSON/);
     }
-    const [ann, old] = await db.getMany(["ann", "old"]);
+    const [ann, old, typo] = await db.getMany(["ann", "old", "typo"]);
+    await failsWith("FailedPrecondition", () => typo?.json(USER));
+    assert.throws(() => typo?.json(), SyntaxError);
     assert.equal(ann?.json(USER).age, 32);
     await failsWith("FailedPrecondition", () => old?.json(USER));
     await failsWith("InvalidArgument", () => ann?.json(SLOW_USER));

@@ -27,6 +27,10 @@ describe("control/lost-disk/guard", () => {
     assert.match(restart(newEntry()) ?? "", /^\/data is older than .* committed entry 12, and its log ends at 11/);
   });
 
+  it("asks a peer at its second URL if a proxy at the first cannot reach it", () => {
+    assert.match(restart(newEntry(), ["proxy", "a"]) ?? "", /is older than/);
+  });
+
   it("accepts it if a voter that only its log knows completed the quorum", () => {
     const change = newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: B });
     assert.equal(restart(newEntry(encodeConfChange({ kind: "v1", change }))), undefined);
@@ -34,7 +38,7 @@ describe("control/lost-disk/guard", () => {
 });
 
 /** Restarts with a backend at index 10 and a log that ends with `last` at 11. A has seen it commit entry 12. */
-function restart(last: Entry): string | undefined {
+function restart(last: Entry, peerUrls = ["a"]): string | undefined {
   const backend = new MemoryBackend();
   backend.commit({ index: 10, term: TERM });
   const lessor = { minTtlSeconds: 1, maxClockStepMs: 300, checkpointIntervalMs: undefined };
@@ -48,9 +52,13 @@ function restart(last: Entry): string | undefined {
   tracker.note(newMessage({ type: MessageType.MsgApp, from: SELF, term: TERM, commit: 12 }));
   const deps: LostDiskDeps = {
     id: SELF,
-    members: [{ id: A, peerUrls: ["a"] }],
-    get: (_request, done) =>
-      done({ status: 200, headers: {}, body: encodeUtf8(formatProgressReport(tracker.reportOn(SELF))) }),
+    members: [{ id: A, peerUrls }],
+    get: ({ url }, done) =>
+      done({
+        status: url === "proxy" ? 502 : 200,
+        headers: {},
+        body: encodeUtf8(formatProgressReport(tracker.reportOn(SELF))),
+      }),
   };
   const verdicts: (string | undefined)[] = [];
   checkRestart(deps, memberStart(log, { backend, machine }, undefined), "/data", (refusal) =>

@@ -49,6 +49,15 @@ describe("grpc/http2/link-meter", () => {
     assert.deepEqual([intake.initialWindow, stream.receiveWindow], [streamWindowBytes, streamWindowBytes]);
   });
 
+  it("accepts an empty last frame, but no data, on a stream whose window has become negative", () => {
+    const { intake, stream } = grown();
+    intake.receivedOn(stream, MIB, false);
+    intake.hold(DEFAULT_LIMITS.maxHeldTogetherBytes + 1);
+    intake.acknowledged();
+    assert.ok(stream.receiveWindow < 0);
+    assert.deepEqual([intake.receivedOn(stream, 0, true), intake.receivedOn(stream, 1, true)], [true, false]);
+  });
+
   it("narrows grown windows when too much is held, and does not grow them then", () => {
     const { intake, stream } = grown();
     intake.hold(DEFAULT_LIMITS.maxHeldTogetherBytes + 1);

@@ -5,6 +5,7 @@ import { connect, createServer } from "node:net";
 import { pipeline } from "node:stream";
 import { describe, it } from "node:test";
 import { idToHex } from "@quorate/base";
+import { GrpcClient } from "@quorate/grpc";
 import { enableAuth, LabCluster, moveLeader, STABLE_LEADER, urlOf } from "@quorate/harness";
 import { LeaseService } from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
@@ -103,10 +104,20 @@ describe("server/process-thin-links", { concurrency: true }, () => {
       await cluster.boot(member, member === leader ? [await behind(link, member)] : []);
     await moveLeader(cluster.members, leader);
     const only = `/raft/stream/msgapp/${idToHex((await slow.ready()).header.memberId)}`;
+    const connectTo = () => new GrpcClient({ host: "127.0.0.1", port: slow.place.clientPort });
+    const [granting, stopping] = [connectTo(), connectTo()];
+    t.after(() => [granting, stopping].map((client) => client.close()));
+    for (const [client, method, request] of [
+      [granting, LeaseService.leaseGrant, { ID: 1n, TTL: 3_600 }],
+      [stopping, LeaseService.leaseGrant, { ID: 2n, TTL: 15 }],
+      [stopping, LeaseService.leaseKeepAlive, { ID: 2n }],
+    ])
+      assert.equal((await new Promise((done) => client.unary(method, request, {}, done))).code, 0);
     await enableAuth(slow.client, ROOT.password);
     const lists = [[slow.clientUrl], cluster.clientUrls, [await balancerOf(t, slow, leader)]];
     const clients = await Promise.all(lists.map((endpoints) => cluster.connect({ endpoints, sync: false, ...ROOT })));
     const sessions = await Promise.all(clients.map((db) => db.session({ ttl: TTL })));
+    sessions.push(await (await cluster.connect({ endpoints: lists[0], sync: false, ...ROOT })).session({ ttl: 21 }));
     const keepers = [];
     for (const endpoints of lists.slice(0, 2)) {
       const { ID } = await clients[1].call(LeaseService.leaseGrant, { ID: 0n, TTL });
@@ -124,6 +135,10 @@ describe("server/process-thin-links", { concurrency: true }, () => {
     await slow.logged("far behind the leader");
     const before = renewals();
     await slow.wait("two TTLs pass", () => renewals() > before + 6 || undefined);
+    await slow.wait(
+      "those that renew nothing must leave",
+      () => (granting.isClosing && stopping.isClosing) || undefined,
+    );
     for (const { signal } of sessions) signal.throwIfAborted();
     assert.match(await renewAnonymously(), /user name is empty/);
     await assert.rejects(clients[0].get("k", { timeoutMs: 500 }), /no connection available|no response/);

@@ -1,4 +1,4 @@
-/** Time limits that fail on long or thin links. */
+/** Time limits that fail on long or thin links, and missing ones on dead connections. */
 import type { Mutant } from "../mutant.ts";
 
 const CALM = { slow: true, only: [], voters: 3, spares: 0, replicas: false, durationMs: 15_000 } as const;
@@ -24,6 +24,24 @@ export const SLOW_LINK_MUTANTS: readonly Mutant[] = [
     module: "member/dist/reads.js",
     find: "this.#round?.ids.includes(id)",
     replace: "this.#round?.ids.at(-1) === id",
+  },
+  {
+    name: "lost-snapshot-awaited",
+    bug: "The sender waited for a snapshot whose connection had been forgotten, and never sent it again.",
+    expects: "C11 liveness",
+    hint: { only: [], favour: ["forget"], voters: 3, member: { snapshotCount: 10, catchUpEntries: 1 } },
+    module: "rafthttp/dist/lost-requests.js",
+    find: "request.giveUp();",
+    replace: "",
+  },
+  {
+    name: "silent-watch-trusted",
+    bug: "A watch stayed on its dead socket, because the probes succeeded on another.",
+    expects: "C11 liveness",
+    hint: { only: [], favour: ["forgetClients"], voters: 1 },
+    module: "client/dist/core/watch-heartbeats.js",
+    find: "this.#onSilent();",
+    replace: "",
   },
   {
     name: "client-ignores-progress",

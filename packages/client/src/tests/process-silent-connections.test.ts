@@ -1,0 +1,135 @@
+/** The client behind a relay that forgets connections, and behind proxies. The tests wait side by side. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { ETCD_RELEASES, LabCluster, LabProxy, spawnMember, suiteCluster, urlOf } from "@quorate/harness";
+import { encodeUtf8, KVService, newPutRequest, newRangeRequest } from "@quorate/proto";
+import { freePort, SlowLink, tempFolder, until } from "@quorate/testkit";
+import { connect as connectByFetch } from "../fetch-connect.ts";
+import { connect } from "../node-connect.ts";
+import { Relay } from "../testing/node-relay.ts";
+import { PATIENT_MS, times } from "../testing/node-suite.ts";
+
+const TRANSPORTS = { gRPC: connect, fetch: connectByFetch };
+
+async function clientAt(t, port, open = connect) {
+  const db = await open({ endpoints: [urlOf(port)], sync: false, connectTimeoutMs: PATIENT_MS, timeoutMs: 30_000 });
+  t.after(() => db.close({ force: true }));
+  return db;
+}
+
+/** Starts `gateway` or `grpc-proxy`, and returns its port. */
+async function proxyOf(t, command, members, program) {
+  const [port, dir] = [await freePort(), tempFolder()];
+  const endpoints = members.map(({ place }) => `127.0.0.1:${place.clientPort}`);
+  const flags = [command, "start", `--listen-addr=127.0.0.1:${port}`, `--endpoints=${endpoints}`];
+  const proxy = spawnMember(flags, join(dir, "proxy.log"), program);
+  t.after(() => proxy.stop("SIGKILL"));
+  return port;
+}
+
+/** Resolves when a lease of the default TTL that is granted now has expired. */
+async function ttlPasses(db, key) {
+  const { revision } = await db.put(key, "", { ttl: 10 });
+  for await (const { type } of db.watch({ key, fromRevision: revision })) if (type === "delete") return;
+}
+
+/** Three members, and a function that cuts one of them off from its peers. */
+async function cuttableCluster(t) {
+  const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 3 });
+  const relays = new Map();
+  for (const member of cluster.members) {
+    const port = await freePort();
+    relays.set(member, await Relay.start(port, member.place.peerPort));
+    t.after(() => relays.get(member).close());
+    await cluster.boot(member, [`--listen-peer-urls=${urlOf(port)}`]);
+  }
+  const ids = await Promise.all(cluster.members.map(async (member) => (await member.ready()).header.memberId));
+  const cutOff = (lonely) => {
+    for (const [member, relay] of relays)
+      member === lonely ? relay.lose("everything") : relay.block(ids[cluster.members.indexOf(lonely)]);
+  };
+  return { cluster, cutOff };
+}
+
+describe("client/process-silent-connections", { concurrency: true }, () => {
+  const single = suiteCluster({ mode: "spawned", size: 1 });
+
+  async function behindRelay(t, open) {
+    const { clientPort } = single.members[0].place;
+    const link = new SlowLink({}, t);
+    return { link, db: await clientAt(t, await link.open(clientPort), open), near: await clientAt(t, clientPort) };
+  }
+
+  for (const [transport, open] of Object.entries(TRANSPORTS)) {
+    it(`keeps a lock when all connections are forgotten, over ${transport}`, async (t) => {
+      const { link, db, near } = await behindRelay(t, open);
+      // With `fetch`, this leaves many idle sockets.
+      await Promise.all(times(30, () => db.get("k")));
+      const lock = await db.lock(`lock-${transport}`);
+      link.forget();
+      await ttlPasses(near, `clock-${transport}`);
+      lock.signal.throwIfAborted();
+      await db.put("k", "", { guard: lock.guard });
+    });
+  }
+
+  it("resumes a view over fetch when only its own connection is forgotten, and leaves an idle one alone", async (t) => {
+    const { link, db, near } = await behindRelay(t, connectByFetch);
+    const interrupted = [];
+    const viewOf = (prefix) => db.view({ prefix, onStatus: (error) => error && interrupted.push(prefix) });
+    const view = await viewOf("lost");
+    await view.waitFor((await near.put("lost", "1")).revision);
+    assert.equal(link.forget("/v3/watch"), 1);
+    await viewOf("idle");
+    await Promise.all([view.waitFor((await near.put("lost", "2")).revision), ttlPasses(near, "clock")]);
+    assert.deepEqual(interrupted, ["lost"]);
+  });
+
+  it("sends no heartbeats to a client that has not asked for them", async (t) => {
+    const { clientUrl, place } = single.members[0];
+    const body = JSON.stringify({ create_request: { key: btoa("plain") } });
+    const response = await fetch(`${clientUrl}/v3/watch`, { method: "POST", body });
+    await (await clientAt(t, place.clientPort)).put("plain", "", { ttl: 5 });
+    let text = "";
+    for await (const chunk of response.body) {
+      text += Buffer.from(chunk);
+      if (text.includes("DELETE")) break;
+    }
+    assert.doesNotMatch(text, /heartbeat/i);
+  });
+
+  for (const { minor, program, skip } of ETCD_RELEASES) {
+    it(`keeps a lock through the gRPC proxy of etcd ${minor}`, { skip }, async (t) => {
+      const db = await clientAt(t, await proxyOf(t, "grpc-proxy", single.members, program));
+      const lock = await db.lock(`lock-${minor}`);
+      await ttlPasses(db, `clock-${minor}`);
+      lock.signal.throwIfAborted();
+    });
+  }
+
+  it("leaves a member that is cut off behind the gateway", async (t) => {
+    const { cluster, cutOff } = await cuttableCluster(t);
+    const [lonely, other] = await cluster.followers();
+    const port = await proxyOf(t, "gateway", [lonely, other]);
+    const [db, near] = [await clientAt(t, port), await clientAt(t, other.place.clientPort)];
+    assert.equal((await db.maintenance.status()).memberId, (await lonely.ready()).header.memberId);
+    const [lock, view] = [await db.lock("lock"), await db.view({ prefix: "k" })];
+    const proxy = await LabProxy.start([`--endpoints=${cluster.clientUrls}`], join(tempFolder(), "proxy.log"));
+    t.after(() => proxy.stop());
+    cutOff(lonely);
+    await ttlPasses(near, "clock");
+
+    await t.test("and so does grpc-proxy, for calls that do not require a leader", async () => {
+      for (let i = 0; i < 6; i++) await proxy.client().call(KVService.put, newPutRequest({ key: encodeUtf8("k") }));
+    });
+    await view.waitFor((await near.put("k", "")).revision);
+    lock.signal.throwIfAborted();
+
+    await other.kill();
+    await until(() => proxy.log.split("has no leader").length > 2, "no member has a leader", PATIENT_MS);
+    const read = newRangeRequest({ key: encodeUtf8("missing"), serializable: true });
+    assert.equal((await proxy.client().call(KVService.range, read)).count, 0);
+    assert.equal(await db.get("missing", { serializable: true }), undefined);
+  });
+});
