@@ -2,9 +2,11 @@
  * `npm run bench -- queue [--rounds N --seconds N --finished N --redis PATH]`: jobs per second of `quorate/client` on
  * one member, and of BullMQ on one Redis that syncs every write. It installs BullMQ in a temporary folder. Then it
  * compares a queue that has finished many jobs with a new one, on Quorate and on etcd. The sides take turns.
+ * `--baseline DIR` adds the member and the client of another built version to the comparison with BullMQ.
  */
 import { createRequire } from "node:module";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import type * as Library from "@quorate/client";
 import { LabCluster } from "@quorate/harness";
@@ -28,12 +30,16 @@ type BullMq = {
 const BULLMQ = ["bullmq@6.9.0", "ioredis@5"];
 const VALUE = "v".repeat(256);
 const AT_ONCE = [1, 64];
+/** A member reaches its full speed after about 4,000 requests of a kind. */
+const WARM_UP_JOBS = 5_000;
+const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
 const { values } = parseArgs({
   options: {
     rounds: { type: "string", default: "3" },
     seconds: { type: "string", default: "3" },
     finished: { type: "string", default: "100000" },
+    baseline: { type: "string" },
     redis: { type: "string", default: findProgram("redis-server") ?? "" },
   },
 });
@@ -41,9 +47,9 @@ const [rounds, limitMs] = [Number(values.rounds), Number(values.seconds) * 1_000
 if (!(rounds >= 1 && limitMs > 0)) throw new Error("--rounds and --seconds must be positive");
 if (values.redis === "") throw new Error("install redis-server, or name it with --redis");
 
-async function quorate(endpoint: string, name: string, sharedLease = true): Promise<Subject> {
+async function quorate(endpoint: string, name: string, sharedLease = true, root = ROOT): Promise<Subject> {
   // This is the bundle that users install.
-  const { connect } = (await import(new URL("../../dist/client.js", import.meta.url).href)) as typeof Library;
+  const { connect } = (await import(pathToFileURL(join(root, "dist/client.js")).href)) as typeof Library;
   const db = await connect({ endpoints: [endpoint] });
   const queue = db.queue(name);
   return {
@@ -61,6 +67,13 @@ function bullMq({ Queue, Worker }: BullMq, port: number, name: string): Subject 
     work: (concurrency, handler) => new Worker(name, handler, { connection, concurrency }),
     close: () => queue.close(),
   };
+}
+
+async function warmUp(subject: Subject): Promise<void> {
+  let worked = 0;
+  for (let i = 0; i < WARM_UP_JOBS; i++) await subject.push();
+  await (await workUntil(subject, 1, () => ++worked === WARM_UP_JOBS)).close();
+  await subject.close();
 }
 
 /** Pushes until the time is up, and then works until it is up again or the queue is empty. Returns both rates. */
@@ -141,29 +154,39 @@ function print(...lines: readonly string[]): void {
 const [folder, port] = [tempFolder(), await freePort()];
 await commandOutput("npm", ["install", "--prefix", folder, "--no-audit", "--ignore-scripts", ...BULLMQ]);
 const library = createRequire(join(folder, "package.json"))("bullmq") as BullMq;
-const cluster = await LabCluster.start({ mode: "spawned", size: 1 });
-const durable = ["--dir", cluster.root, "--save", "", "--appendonly", "yes", "--appendfsync", "always"];
+const roots = values.baseline === undefined ? [ROOT] : [ROOT, resolve(values.baseline)];
+const clusters: LabCluster[] = [];
+for (const root of roots) {
+  const program = [process.execPath, join(root, "dist/quorate.js")];
+  clusters.push(await LabCluster.start({ mode: "spawned", size: 1, program }));
+}
+const durable = ["--dir", clusters[0]!.root, "--save", "", "--appendonly", "yes", "--appendfsync", "always"];
 const redis = spawnLogged([values.redis, "--bind", "127.0.0.1", "--port", `${port}`, ...durable], join(folder, "log"));
 try {
   await until(() => redis.output().includes("Ready to accept connections"), redis.output);
   const version = /Redis version=([\d.]+)/.exec(redis.output())?.[1];
-  const opens = [
-    (name: string) => quorate(cluster.clientUrls[0]!, name),
-    (name: string) => bullMq(library, port, name),
-    (name: string) => quorate(cluster.clientUrls[0]!, `${name}-leases`, false),
-  ];
+  const sides = (sharedLease: boolean) =>
+    roots.map(
+      (root, i) => (name: string) => quorate(clusters[i]!.clientUrls[0]!, `${name}-${sharedLease}`, sharedLease, root),
+    );
+  const opens = [(name: string) => bullMq(library, port, name), ...sides(true), ...sides(false)];
+  for (const open of opens) await warmUp(await open("warm-up"));
   print(`Node.js ${process.versions.node}, ${BULLMQ[0]}, Redis ${version}, ${rounds} rounds`);
   print("| jobs per second | Quorate | BullMQ | ratio |", "|---|---|---|---|");
   for (const atOnce of AT_ONCE) {
-    const [shared, theirs, separate] = await takeTurns(
+    const [theirs, ...ours] = await takeTurns(
       opens.map((open) => async (round) => measure(await open(`queue-${atOnce}-${round}`), atOnce)),
     );
-    print(rowOf(`push, ${atOnce} at a time`, 0, shared, theirs), rowOf(`work, ${atOnce} at a time`, 1, shared, theirs));
-    print(rowOf("the same without `sharedLease`", 1, separate, theirs));
+    for (const i of roots.keys()) {
+      const label = i === 0 ? "" : "baseline: ";
+      print(rowOf(`${label}push, ${atOnce} at a time`, 0, ours[i], theirs));
+      print(rowOf(`${label}work, ${atOnce} at a time`, 1, ours[i], theirs));
+      print(rowOf(`${label}the same without \`sharedLease\``, 1, ours[roots.length + i], theirs));
+    }
   }
 } finally {
   await redis.stop("SIGKILL");
-  await cluster.stop();
+  for (const cluster of clusters) await cluster.stop();
 }
 if (Number(values.finished) > 0) {
   print("", `| jobs per second | after ${values.finished} jobs | new queue | ratio |`, "|---|---|---|---|");
