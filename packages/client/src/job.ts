@@ -29,7 +29,6 @@ export class Job extends Leased {
   readonly guard: Comparison;
   readonly #claim: Claim;
   readonly #entry: Entry;
-  #isDetached = false;
 
   /** @internal */
   constructor(scope: Scope, claim: Claim) {
@@ -96,7 +95,6 @@ export class Job extends Leased {
 
   override detach(): void {
     if (this.#claim.isLeaseShared) refuseSharedLease("job.detach()");
-    this.#isDetached = true;
     super.detach();
   }
 
@@ -120,11 +118,6 @@ export class Job extends Leased {
     await this.revoke(why);
     if (applied !== "yes") throw applied === "no" ? jobLost() : outcomeUnknown(jobLost());
   }
-
-  /** A transaction or a worker may have revoked the lease already. */
-  protected override async revoke(why: string): Promise<void> {
-    if (!this.#isDetached) await promiseOf(this.#claim.close(new ClientError("Closed", why)));
-  }
 }
 
 /** A job as `queue.list` or `queue.get` has found it. */
@@ -134,7 +127,7 @@ export class JobInfo {
   readonly value: StoredBytes;
   /** Counts the attempts that have begun. */
   readonly attempts: number;
-  /** Tells why the last attempt of a delayed or failed job has failed. */
+  /** The latest error of one of its attempts. */
   readonly error: string | undefined;
   /** What is left of the delay of a delayed job. */
   readonly delayMs: number | undefined;

@@ -31,7 +31,7 @@ export type WorkOptions = {
   readonly sharedLease?: boolean | undefined;
   /** Closes the worker. */
   readonly signal?: AbortSignal | undefined;
-  /** Gets the cause of each failed attempt with its job, and without a job each refusal that the worker outlasts. */
+  /** Gets the cause of each failed attempt with its job, and without a job each error that holds the worker up. */
   readonly onError?: ((error: unknown, job: Job | undefined) => void) | undefined;
 };
 

@@ -3,24 +3,20 @@
  * There is no timer: only those that arrive while earlier ones are under way share a request.
  */
 import { DONE, type Operation, operationOf, type Result, type Task } from "../task.ts";
-import type { Bidder, Taker } from "./bidder.ts";
 import type { Claim } from "./claim.ts";
+import type { Claimer } from "./claimer.ts";
 import type { Front } from "./front.ts";
-import type { Slots } from "./slots.ts";
 
 type Finished = {
   readonly claim: Claim;
-  readonly slots: Slots;
+  readonly wantsNext: () => boolean;
   /** It is undefined once the call is cancelled. */
   done: ((result: Result<Claim | undefined>) => void) | undefined;
   next?: Claim;
 };
 
-/** A further request is sent only if it is full. */
-const MAX_PENDING_REQUESTS = 1;
-
 export class Acks {
-  readonly #bidder: Bidder;
+  readonly #claimer: Claimer;
   readonly #front: () => Front | undefined;
   readonly #onEnd: () => void;
   /** It has at most one entry for each slot of a worker. */
@@ -31,16 +27,16 @@ export class Acks {
    * @param front returns undefined if no job may be claimed in the same request.
    * @param onEnd called after each request, which may have given reserved jobs back.
    */
-  constructor(bidder: Bidder, front: () => Front | undefined, onEnd: () => void) {
-    this.#bidder = bidder;
+  constructor(claimer: Claimer, front: () => Front | undefined, onEnd: () => void) {
+    this.#claimer = claimer;
     this.#front = front;
     this.#onEnd = onEnd;
   }
 
-  /** Tries once, and gives the next job if it has won one. Unless `claim.isAcked` afterwards, call `claim.ack`. */
-  finish(claim: Claim, slots: Slots): Operation<Claim | undefined> {
+  /** Tries once, and gives the next job if it has claimed one. Unless `claim.isAcked` afterwards, call `claim.ack`. */
+  finish(claim: Claim, wantsNext: () => boolean): Operation<Claim | undefined> {
     return (done) => {
-      const finished: Finished = { claim, slots, done };
+      const finished: Finished = { claim, wantsNext, done };
       this.#waiting.push(finished);
       this.#sendIfDue();
       return () => {
@@ -50,9 +46,10 @@ export class Acks {
   }
 
   #sendIfDue(): void {
-    const { maxBids } = this.#bidder;
-    if (this.#waiting.length < (this.#pendingRequests < MAX_PENDING_REQUESTS ? 1 : maxBids)) return;
-    const batch = this.#waiting.splice(0, maxBids);
+    const { maxOps } = this.#claimer;
+    // A further request is sent only if it is full.
+    if (this.#waiting.length < (this.#pendingRequests === 0 ? 1 : maxOps)) return;
+    const batch = this.#waiting.splice(0, maxOps);
     this.#pendingRequests++;
     operationOf(this.#send(batch))(({ error }) => {
       this.#pendingRequests--;
@@ -65,19 +62,21 @@ export class Acks {
   }
 
   *#send(batch: readonly Finished[]): Task<unknown> {
-    const bidder = this.#bidder;
+    const claimer = this.#claimer;
     const acks = batch.map(({ claim }) => claim);
     const front = this.#front();
     // A job that was lost may be free, and one request cannot both delete and claim it.
-    const mayBid = front !== undefined && !bidder.mustCheckOrder && !acks.some(({ name }) => front.isFree(name));
-    const bids = mayBid ? bidder.plan(front, batch.map(takerOf), batch.length) : [];
-    return yield* bids.length + acks.length === 1 ? acks[0]!.ack() : bidder.send({ front, bids, acks, places: [] });
+    const mayClaim = front && !claimer.mustCheckOrder(front) && !acks.some(({ name }) => front.isFree(name));
+    const requests = mayClaim ? claimer.plan(front, batch.filter(isWaiting).length) : [];
+    if (requests.length + acks.length === 1) return yield* acks[0]!.ack();
+    const nextReceiver = (): ((claim: Claim) => void) | undefined => {
+      const finished = batch.find(isWaiting);
+      return finished && ((claim) => (finished.next = claim));
+    };
+    return yield* claimer.send({ front, requests, acks, places: [], nextReceiver });
   }
 }
 
-function takerOf(finished: Finished): Taker {
-  const receive = (claim: Claim): void => {
-    finished.next = claim;
-  };
-  return { slots: finished.slots, accept: () => finished.done && receive };
+function isWaiting({ done, next, wantsNext }: Finished): boolean {
+  return done !== undefined && next === undefined && wantsNext();
 }

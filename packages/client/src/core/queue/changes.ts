@@ -4,21 +4,23 @@ import { type Event, EventType, type KeyValue, KVService } from "@quorate/proto"
 import { ClientError } from "../errors.ts";
 import { nextChange } from "../next-change.ts";
 import { rangeAt, rangeOp, rowsAt, together } from "../requests.ts";
-import { IDEMPOTENT, persist } from "../rpc.ts";
+import { IDEMPOTENT } from "../rpc.ts";
 import { operationOf, pauseAfter, perform, race, type Task } from "../task.ts";
 import { Front, JOB_FOLDERS, type Page, type Row, type Update } from "./front.ts";
 import type { JobQueue } from "./job-queue.ts";
-import { DUE, numberAtStart } from "./layout.ts";
+import { DUE, type Layout, numberAtStart } from "./layout.ts";
 
-export type Change =
+export type Listener = {
+  readonly separatesSuspects: boolean;
   /** Anything may have changed: the watch has just begun, or was interrupted. This front replaces the last one. */
-  | { readonly kind: "reset"; readonly front: Front }
-  | { readonly kind: "advanced" }
-  | { readonly kind: "unclaimed"; readonly name: string }
+  readonly onReset: (front: Front) => void;
+  /** The front has changed, and the claims of these jobs have ended. */
+  readonly onAdvance: (unclaimed: readonly string[]) => void;
   /** A job was delayed until `due`. The creation of the clock is reported with an infinite time. */
-  | { readonly kind: "timer"; readonly due: number }
-  /** The watch or a read was refused, and will be tried again. */
-  | { readonly kind: "error"; readonly error: ClientError };
+  readonly onTimer: (due: number) => void;
+  /** The watch or a read has failed, and both will start again. */
+  readonly onError: (error: ClientError) => void;
+};
 
 /** etcd counts all further keys for each page, so a consumer that stays reads larger ones. */
 const FIRST_PAGE_KEYS = 256;
@@ -26,89 +28,69 @@ const PAGE_KEYS = 1_024;
 const FOLDERS = [...JOB_FOLDERS, "waiters"] as const;
 const PREFIXES = FOLDERS.map((folder) => `${folder}/`);
 
-export function* followChanges(queue: JobQueue, onChange: (change: Change) => void): Task<never> {
+export function* followChanges(queue: JobQueue, listener: Listener): Task<never> {
   const { host } = queue.rpc;
   for (let failures = 0; ; ) {
     try {
-      const askedMs = host.now();
-      const first = yield* persist(host, () => readPage(queue, ""));
-      yield* new Follower(queue, new Front(first, askedMs), onChange).run(first.revision);
+      yield* followOneFront(queue, listener);
       failures = 0;
     } catch (error) {
       if (!(error instanceof ClientError) || error.code === "Closed") throw error;
-      onChange({ kind: "error", error });
+      listener.onError(error);
       yield* perform(pauseAfter(host, error, failures++));
     }
   }
 }
 
-class Follower {
-  readonly #queue: JobQueue;
-  readonly #front: Front;
-  readonly #onChange: (change: Change) => void;
+/** Returns when the watch may have missed something. */
+function* followOneFront(queue: JobQueue, listener: Listener): Task<void> {
+  const { rpc, layout } = queue;
+  const sentMs = rpc.host.now();
+  const first = yield* readPage(queue, "");
+  const front = new Front(first, sentMs, listener.separatesSuspects);
   /** The page that is being read, and the changes of its names that the watch has reported meanwhile. */
-  #reading: { readonly from: string; readonly missed: Update[] } | undefined;
-
-  constructor(queue: JobQueue, front: Front, onChange: (change: Change) => void) {
-    this.#queue = queue;
-    this.#front = front;
-    this.#onChange = onChange;
-  }
-
-  /** Returns when the watch may have missed something. */
-  *run(revision: number): Task<void> {
-    const { rpc, layout } = this.#queue;
-    const watch = nextChange(rpc, layout.range(), revision, (events) => {
-      if (events.length > 0) this.#take(events);
-      return false;
-    });
-    try {
-      yield* perform(race<void>(watch, operationOf(this.#readAhead())));
-    } finally {
-      this.#front.close();
-    }
-  }
-
-  *#readAhead(): Task<never> {
-    const front = this.#front;
-    this.#onChange({ kind: "reset", front });
+  let reading: { readonly from: string; readonly missed: Update[] } | undefined;
+  const watch = nextChange(rpc, layout.range(), first.revision, (events) => {
+    if (events.length === 0) return false;
+    const updates = updatesOf(layout, events, listener.onTimer);
+    for (const one of updates)
+      if (reading && one.folder !== "waiters" && one.name >= reading.from) reading.missed.push(one);
+    front.advance(updates, events.at(-1)!.kv!.modRevision);
+    listener.onAdvance(updates.filter(({ folder, row }) => folder === "claims" && !row).map(({ name }) => name));
+    return false;
+  });
+  function* readAhead(): Task<never> {
+    listener.onReset(front);
     for (;;) {
       yield* front.until(() => front.needsPage);
-      yield* persist(this.#queue.rpc.host, () => this.#readNext(front.bound!));
-      this.#onChange({ kind: "advanced" });
+      reading = { from: front.bound!, missed: [] };
+      const page = yield* readPage(queue, reading.from);
+      // Many jobs may have returned meanwhile, and lowered the bound.
+      if (front.bound === reading.from) front.addPage(page, reading.missed);
+      reading = undefined;
+      listener.onAdvance([]);
     }
   }
-
-  *#readNext(from: string): Task<void> {
-    const missed: Update[] = [];
-    this.#reading = { from, missed };
-    const page = yield* readPage(this.#queue, from);
-    this.#reading = undefined;
-    // Many jobs may have returned meanwhile, and lowered the bound.
-    if (this.#front.bound === from) this.#front.addPage(page, missed);
+  try {
+    yield* perform(race<void>(watch, operationOf(readAhead())));
+  } finally {
+    front.close();
   }
+}
 
-  #take(events: readonly Event[]): void {
-    const updates: Update[] = [];
-    const changes: Change[] = [];
-    for (const { type, kv } of events) {
-      const path = latin1FromBytes(kv!.key, this.#queue.layout.prefix.length);
-      const folder = FOLDERS[PREFIXES.findIndex((prefix) => path.startsWith(prefix))];
-      const isPut = type === EventType.PUT;
-      if (folder !== undefined) {
-        const name = path.slice(folder.length + 1);
-        const update = { folder, name, row: isPut ? rowOf(folder, kv!) : undefined, revision: kv!.modRevision };
-        updates.push(update);
-        if (this.#reading && folder !== "waiters" && name >= this.#reading.from) this.#reading.missed.push(update);
-        if (folder === "claims" && !isPut) changes.push({ kind: "unclaimed", name });
-      } else if (isPut && path.startsWith("timers/"))
-        changes.push({ kind: "timer", due: numberAtStart(path.slice("timers/".length)) });
-      else if (path === "clock" && kv!.version === 1) changes.push({ kind: "timer", due: Number.POSITIVE_INFINITY });
-    }
-    this.#front.advance(updates, events.at(-1)!.kv!.modRevision);
-    for (const change of changes) this.#onChange(change);
-    this.#onChange({ kind: "advanced" });
+function updatesOf(layout: Layout, events: readonly Event[], onTimer: Listener["onTimer"]): Update[] {
+  const updates: Update[] = [];
+  for (const { type, kv } of events) {
+    const path = latin1FromBytes(kv!.key, layout.prefix.length);
+    const folder = FOLDERS[PREFIXES.findIndex((prefix) => path.startsWith(prefix))];
+    const isPut = type === EventType.PUT;
+    if (folder !== undefined) {
+      const name = path.slice(folder.length + 1);
+      updates.push({ folder, name, row: isPut ? rowOf(folder, kv!) : undefined, revision: kv!.modRevision });
+    } else if (isPut && path.startsWith("timers/")) onTimer(numberAtStart(path.slice("timers/".length)));
+    else if (path === "clock" && kv!.version === 1) onTimer(Number.POSITIVE_INFINITY);
   }
+  return updates;
 }
 
 /** The first page also has the wait list. */

@@ -1,5 +1,5 @@
 /** A job that a consumer has taken, and the writes that end that. Each of them applies only while the claim exists. */
-import { EMPTY_BYTES, equalBytes } from "@quorate/base";
+import { bytesFromLatin1, EMPTY_BYTES, equalBytes } from "@quorate/base";
 import {
   type Compare,
   type KeyValue,
@@ -11,17 +11,16 @@ import {
 import { ClientError, clusterChanged, outcomeUnknown } from "../errors.ts";
 import { createdAt, firstKey, hasValue, putOp, rangeOp, together } from "../requests.ts";
 import { IDEMPOTENT, persistentCall } from "../rpc.ts";
-import { type HeldSession, REVOKE_TIMEOUT_MS } from "../session.ts";
+import { REVOKE_TIMEOUT_MS, revokeLease } from "../session.ts";
 import { attempt, type Operation, operationOf, perform, type Result, race, type Task } from "../task.ts";
-import { type Bid, releaseOp, wasDelayed } from "./bids.ts";
+import { type Claimed, wasDelayed } from "./claim-request.ts";
+import { ClaimSession } from "./claim-session.ts";
 import { delayFrom } from "./clock.ts";
 import { Flag } from "./flag.ts";
-import type { FreeJob } from "./front.ts";
 import type { JobQueue } from "./job-queue.ts";
 import { DUE, type Folder, type Note } from "./layout.ts";
-import { SharedSession } from "./shared-session.ts";
 
-type Taken = Pick<Claim, "job" | "token" | "isLeaseShared"> & { readonly free: FreeJob; readonly bid: Bid };
+type Taken = Pick<Claim, "job" | "token" | "isLeaseShared"> & Pick<Claimed, "request" | "free">;
 
 /** What becomes of a job that is not done. It fails for good unless there is a delay. */
 export type Move = { readonly note: Note; readonly delayMs?: number };
@@ -39,12 +38,12 @@ export class Claim {
   readonly job: KeyValue;
   /** The first delivery of a job is attempt 1. */
   readonly attempt: number;
-  /** The error of the previous attempt, if that had one. */
+  /** The latest error of an earlier attempt. */
   readonly lastError: string | undefined;
   /** The revision at which the claim was made. */
   readonly token: number;
-  /** The job returns to the queue when this ends. */
-  readonly session: HeldSession;
+  readonly session: ClaimSession;
+  readonly isSuspect: boolean;
   readonly isLeaseShared: boolean;
   /** It compares the claim's value. A lease may be shared, and a restored cluster uses its revisions again. */
   readonly guard: Compare;
@@ -61,13 +60,12 @@ export class Claim {
   /** Counts this consumer's pending writes that may delete the claim. */
   #endings = 0;
   /** The claim may have ended during those writes, which `verify` checks after them. */
-  #isSuspect = false;
+  #mustVerify = false;
   /** It is raised when the latest call of `move` has ended. */
   #moving: Flag | undefined;
-  /** It exists from the first call of `close`, and is raised when that has ended. */
-  #closed: Flag | undefined;
 
-  constructor(queue: JobQueue, { free, bid, job, token, isLeaseShared }: Taken) {
+  constructor(queue: JobQueue, taken: Taken, onGivenUp: (reason: ClientError) => void) {
+    const { free, request, job, token, isLeaseShared } = taken;
     this.queue = queue;
     this.name = free.name;
     this.job = job;
@@ -75,9 +73,10 @@ export class Claim {
     this.lastError = free.note.error;
     this.token = token;
     this.isLeaseShared = isLeaseShared;
-    this.session = isLeaseShared ? new SharedSession(queue.rpc.host, bid.lease, () => this.#release()) : bid.lease;
-    this.guard = hasValue(queue.layout.key("claims", free.name), bid.mark);
-    this.#mark = bid.mark;
+    this.isSuspect = free.isSuspect;
+    this.session = new ClaimSession(request.lease, () => this.#delete(), onGivenUp);
+    this.#mark = bytesFromLatin1(request.mark);
+    this.guard = hasValue(queue.layout.key("claims", free.name), this.#mark);
     this.#wasDelayed = wasDelayed(free);
     this.#delayedAt = this.#wasDelayed ? job.createRevision : undefined;
   }
@@ -94,7 +93,7 @@ export class Claim {
     return this.isAcked || this.isMoved;
   }
 
-  /** These finish the job. They must be sent with `guard`, after `beginWrite` or through `acking`. */
+  /** These finish the job. They must be sent with `guard`, after `beginWrite` or through `ending`. */
   ackOps(): RequestOp[] {
     return [...this.#leave("delayed", DUE), ...this.queue.layout.freeId(this.name)];
   }
@@ -105,18 +104,13 @@ export class Claim {
     return (applied) => {
       this.#note(kind, applied);
       this.#endings--;
-      if (this.#isSuspect) this.verify();
+      if (this.#mustVerify) this.verify();
     };
-  }
-
-  /** Runs a write that may finish the job, and records whether it did. */
-  acking<T>(write: Operation<T>, hasAcked: (response: T) => boolean): Task<T> {
-    return this.#ending("ack", write, hasAcked);
   }
 
   /** Finishes the job, and may be called again. Throws `LockLost` if this consumer has lost the job instead. */
   *ack(timeoutMs?: number): Task<void> {
-    if (!this.isAcked) yield* this.acking(operationOf(this.#sendAck(timeoutMs)), () => true);
+    if (!this.isAcked) yield* this.ending("ack", operationOf(this.#sendAck(timeoutMs)), () => true);
   }
 
   /** Delays the job or makes it fail, and may be called again. Returns "no" if the claim had ended otherwise. */
@@ -136,33 +130,27 @@ export class Claim {
 
   /** Ends the session if the claim's key is gone. It is called whenever that may have happened. */
   verify(): void {
-    this.#isSuspect = this.#endings > 0;
-    if (this.#isSuspect || this.#isOver) return;
+    this.#mustVerify = this.#endings > 0;
+    if (this.#mustVerify || this.#isOver) return;
     const read = operationOf(persistentCall(this.queue.rpc, KVService.txn, together(this.#reads())));
     const check = race(this.session.ended, read);
     check((result) => {
       if (result.error !== undefined || this.#isHeldIn(result.value) || this.#isOver) return;
-      if (this.#endings > 0) this.#isSuspect = true;
-      else this.close(jobLost());
+      if (this.#endings > 0) this.#mustVerify = true;
+      else this.session.close(jobLost());
     });
   }
 
-  /** Ends the session now, and frees the job once. The returned operation only waits for that, and never fails. */
-  close(reason: ClientError): Operation<undefined> {
-    if (this.#closed === undefined) {
-      this.#closed = new Flag();
-      operationOf(this.session.close(reason, REVOKE_TIMEOUT_MS))(() => this.#closed?.raise());
-    }
-    return this.#closed.raised;
-  }
-
-  #release(): Task<unknown> | undefined {
+  *#delete(): Task<unknown> {
     const { rpc, layout } = this.queue;
-    if (this.#isOver) return undefined;
-    return persistentCall(rpc, KVService.txn, together([releaseOp(layout, this.name, this.#mark)]));
+    if (!this.isLeaseShared) return yield* revokeLease(rpc, this.session.id, REVOKE_TIMEOUT_MS);
+    if (this.#isOver) return;
+    const txn = { compare: [this.guard], success: layout.deleteFrom(this.name, "claims"), failure: [] };
+    return yield* perform(rpc.call(KVService.txn, txn, { ...IDEMPOTENT, timeoutMs: REVOKE_TIMEOUT_MS }));
   }
 
-  *#ending<T>(kind: "ack" | "move", write: Operation<T>, hasEnded: (response: T) => boolean): Task<T> {
+  /** Runs a write that may end the claim, and records whether it did. */
+  *ending<T>(kind: "ack" | "move", write: Operation<T>, hasEnded: (response: T) => boolean): Task<T> {
     const end = this.beginWrite(kind);
     let applied: Applied = "maybe";
     try {
@@ -213,7 +201,7 @@ export class Claim {
     const txn = { ...(yield* this.#moveRequest(move, timeoutMs)), failure: this.#reads() };
     const options = { ...IDEMPOTENT, timeoutMs, onUnknown: () => this.#note("move", "maybe") };
     const write = this.queue.rpc.call(KVService.txn, txn, options);
-    const response = yield* this.#ending("move", write, ({ succeeded }) => succeeded);
+    const response = yield* this.ending("move", write, ({ succeeded }) => succeeded);
     if (response.succeeded || !this.#isHeldIn(response)) return false;
     this.#delayedAt = firstKey(response, 2)?.createRevision;
     return true;

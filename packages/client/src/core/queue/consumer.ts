@@ -1,5 +1,5 @@
 /**
- * Serves all calls of one client that wait for a job of one queue, with one watch and one wait list entry. It claims
+ * Serves the calls of one client that wait for a job of one queue, with one watch and one wait list entry. It claims
  * jobs for several of them in one request. It also tells the holders of jobs when their claims are gone.
  */
 import type { Cancel } from "@quorate/base";
@@ -23,125 +23,145 @@ import {
   type Task,
 } from "../task.ts";
 import { Acks } from "./acks.ts";
-import { Bidder, type Taker } from "./bidder.ts";
-import { type Change, followChanges } from "./changes.ts";
+import { followChanges } from "./changes.ts";
 import type { Claim } from "./claim.ts";
+import { Claimer } from "./claimer.ts";
 import { Flag } from "./flag.ts";
 import type { Front } from "./front.ts";
 import type { JobQueue } from "./job-queue.ts";
 import { type LeasePlan, SpareLeases } from "./leases.ts";
-import { removeLeftover } from "./leftovers.ts";
-import type { Slots } from "./slots.ts";
+import { removeAbandoned, removeLeftover } from "./leftovers.ts";
 import { Timekeeper } from "./timekeeper.ts";
 import { WaitList } from "./wait-list.ts";
 
+/** A serial worker has a concurrency of 1. The order of the jobs is not checked for concurrent ones. */
+export type ConsumerPlan = LeasePlan & { readonly serves: "take" | "serial workers" | "concurrent workers" };
+
 /** A brief wait joins the wait list only after it has lost a race, so that polling an empty queue writes nothing. */
-type Waiting = Taker & { readonly isBrief: boolean; readonly done: (result: Result<Claim>) => void };
+type Waiting = { readonly isBrief: boolean; readonly done: (result: Result<Claim>) => void };
 
 /** A loop that calls `take` again within this time keeps its watch and its place. */
 const LINGER_MS = 100;
 const MAX_CLEANUPS = 32;
+const SWEEPS_PER_TTL = 3;
+/** These end a worker. They need a change to the program or to its user, unlike a full cluster or a restore. */
+const FATAL: readonly string[] = ["Closed", "PermissionDenied", "Unauthenticated", "AuthFailed", "InvalidArgument"];
 
 export class Consumer {
   readonly acks: Acks;
+  readonly claimer: Claimer;
+  readonly #plan: ConsumerPlan;
+  readonly #noSuspect: Flag;
   readonly #queue: JobQueue;
   readonly #onStop: () => void;
   readonly #leases: SpareLeases;
-  readonly #bidder: Bidder;
   readonly #waitList: WaitList;
   readonly #timekeeper: Timekeeper;
-  /** Oldest first. */
-  readonly #takers = new Set<Waiting>();
+  /** Oldest first. A worker has at most one for each slot. */
+  readonly #calls = new Set<Waiting>();
   /** This is raised if there may be something else to do. */
   readonly #changed = new Flag();
   /** This is raised while no lease without a job exists or is being granted. */
-  readonly #clean = new Flag();
+  readonly #clean = new Flag(true);
   #front: Front | undefined;
-  /** While there are workers, it keeps its front and a shared lease even between their jobs. */
-  #workers = 0;
+  /** The `onError` of each worker. While there is one, the front and a shared lease are kept between jobs. */
+  readonly #workers = new Set<(error: ClientError) => void>();
   #hasLostRace = false;
   /** It leaves the wait list without lingering. */
-  #isLeaving = false;
+  readonly #leaving = new Flag();
   #isClosing = false;
   #cancel: Cancel | undefined;
 
   /** @param onStop called when it has ended, after which it takes no calls. */
-  constructor(queue: JobQueue, plan: LeasePlan, onStop: () => void) {
+  constructor(queue: JobQueue, plan: ConsumerPlan, noSuspect: Flag, onStop: () => void) {
+    this.#plan = plan;
+    this.#noSuspect = noSuspect;
     this.#queue = queue;
     this.#onStop = onStop;
     this.#leases = new SpareLeases(queue.rpc, plan);
-    this.#bidder = new Bidder(queue, this.#leases, () => this.#changed.raise());
+    this.claimer = new Claimer({
+      queue,
+      noSuspect,
+      leases: this.#leases,
+      keepsOrder: plan.serves !== "concurrent workers",
+      onChange: () => this.#changed.raise(),
+      onError: (error) => this.#report(error),
+    });
     this.acks = new Acks(
-      this.#bidder,
+      this.claimer,
       () => (plan.sharedLease ? this.#front : undefined),
-      () => this.#wakeTakers(),
+      () => this.#wakeCalls(),
     );
     const waitList = new WaitList(queue.rpc.host);
     this.#waitList = waitList;
     this.#timekeeper = new Timekeeper(queue, () =>
-      this.#takers.size > 0 ? waitList.patienceMs : waitList.randomPatienceMs(),
+      this.#calls.size > 0 ? waitList.patienceMs : waitList.randomPatienceMs(),
     );
-    this.#clean.raise();
   }
 
-  /** Waits for the oldest job that nobody has claimed, through outages. A worker passes its slots. */
-  take(isBrief: boolean, slots?: Slots): Operation<Claim> {
+  /** Waits for the oldest job that nobody has claimed, through outages. */
+  take(isBrief: boolean): Operation<Claim> {
     return (done) => {
-      if (this.#isClosing || this.#takers.size >= MAX_PENDING_CALLS) {
+      if (this.#isClosing || (this.#plan.serves === "take" && this.#calls.size >= MAX_PENDING_CALLS)) {
         done({ error: this.#isClosing ? clientClosed() : overloaded() });
         return ignore;
       }
-      const calledMs = slots === undefined ? this.#queue.rpc.host.now() : undefined;
-      const taker = { isBrief, done, slots, calledMs, accept: () => this.#acceptFor(slots) };
-      this.#takers.add(taker);
-      this.#isLeaving = false;
+      const call = { isBrief, done };
+      if (this.#plan.serves === "take") this.claimer.requireOrder();
+      this.#calls.add(call);
+      this.#leaving.lower();
       this.#changed.raise();
       if (this.#cancel === undefined) this.#start();
       return () => {
-        if (this.#takers.delete(taker) && this.#takers.size === 0) this.#changed.raise();
+        if (this.#calls.delete(call) && this.#calls.size === 0) this.#changed.raise();
       };
     };
   }
 
   /** Registers a worker, and returns a function that removes it. */
-  addWorker(): Cancel {
-    this.#workers++;
+  addWorker(onError: (error: ClientError) => void): Cancel {
+    this.#workers.add(onError);
     return () => {
-      this.#workers--;
+      this.#workers.delete(onError);
       this.#changed.raise();
     };
   }
 
-  /** A worker has made a job free again, which must be first even if the watch has not reported that yet. */
-  noteReturn(): void {
-    this.#bidder.noteReturn();
-  }
-
   /** Leaves the wait list now if no call is waiting. What cannot be removed in a few seconds is left to expire. */
   *tidy(): Task<void> {
-    if (this.#takers.size > 0) return;
-    this.#isLeaving = true;
+    if (this.#calls.size > 0) return;
     if (this.#leases.place !== undefined) this.#clean.lower();
+    this.#leaving.raise();
     this.#changed.raise();
     const both = allSettled([perform(this.#clean.raised), perform(this.#timekeeper.resting.raised)]);
     yield* perform(race<unknown>(operationOf(both), delay(this.#queue.rpc.host, REVOKE_TIMEOUT_MS)));
   }
 
   *close(): Task<void> {
-    for (const claim of this.#leases.isShared ? [...this.#bidder.held.values()] : []) claim.close(clientClosed());
+    for (const claim of [...this.claimer.held.values()]) claim.session.close(clientClosed());
     this.#isClosing = true;
-    this.#failTakers(clientClosed());
+    this.#failCalls(clientClosed());
     yield* this.tidy();
     this.#stop(clientClosed());
   }
 
   #start(): void {
     this.#cancel = ignore;
-    const tasks = [
-      this.#timekeeper.run((error) => this.#failTakers(error)),
-      followChanges(this.#queue, (change) => this.#note(change)),
-      this.#serve(),
-    ];
+    const { held } = this.claimer;
+    const onError = (error: ClientError): void => this.#report(error);
+    const onAdvance = (unclaimed: readonly string[]): void => {
+      for (const name of unclaimed) held.get(name)?.verify();
+      this.#wakeCalls();
+    };
+    const onTimer = (due: number): void => this.#timekeeper.notice(due);
+    const onReset = (front: Front): void => {
+      this.#front = front;
+      onTimer(0);
+      onAdvance([...held.keys()]);
+    };
+    const listener = { separatesSuspects: this.#plan.serves !== "take", onReset, onAdvance, onTimer, onError };
+    const tasks = [this.#timekeeper.run(onError), followChanges(this.#queue, listener), this.#serve()];
+    if (this.#leases.isShared) tasks.push(this.#sweep());
     this.#cancel = race<void>(...tasks.map(operationOf<void>))(({ error }) => this.#stop(error ?? clientClosed()));
   }
 
@@ -152,70 +172,69 @@ export class Consumer {
     this.#leases.stop(reason);
     this.#clean.raise();
     this.#timekeeper.resting.raise();
-    this.#failTakers(reason);
+    this.#failCalls(reason);
   }
 
-  #failTakers(error: ClientError): void {
-    const takers = [...this.#takers];
-    this.#takers.clear();
-    for (const { done } of takers) done({ error });
+  #failCalls(error: ClientError): void {
+    const calls = [...this.#calls];
+    this.#calls.clear();
+    for (const { done } of calls) done({ error });
     this.#changed.raise();
   }
 
-  /** The oldest call of that worker, or of `take`, gets the job. So a bid also serves the successor of a poll. */
-  #acceptFor(slots: Slots | undefined): ((claim: Claim) => void) | undefined {
-    for (const taker of this.#takers)
-      if (taker.slots === slots && this.#takers.delete(taker)) return (value) => taker.done({ value });
-    return undefined;
+  /** `take` waits only through outages. Workers outlast most errors, and learn of those that keep them waiting. */
+  #report(error: ClientError): void {
+    const cause = underlying(error) as ClientError;
+    if (!isRecoverable(error) && (this.#plan.serves === "take" || FATAL.includes(cause.code))) this.#failCalls(cause);
+    else if (this.#calls.size > 0) for (const onError of this.#workers) onError(cause);
   }
 
-  #wakeTakers(): void {
-    if (this.#takers.size > 0) this.#changed.raise();
+  /** The oldest call gets the job. So the claim for a poll that has ended also serves its successor. */
+  readonly #nextReceiver = (): ((claim: Claim) => void) | undefined => {
+    const [call] = this.#calls;
+    return call && this.#calls.delete(call) ? (value) => call.done({ value }) : undefined;
+  };
+
+  #wakeCalls(): void {
+    if (this.#calls.size > 0) this.#changed.raise();
   }
 
-  #note(change: Change): void {
-    switch (change.kind) {
-      case "reset":
-        this.#front = change.front;
-        for (const claim of this.#bidder.held.values()) claim.verify();
-        this.#timekeeper.notice(0);
-        return this.#wakeTakers();
-      case "advanced":
-        return this.#wakeTakers();
-      case "unclaimed":
-        return this.#bidder.held.get(change.name)?.verify();
-      case "timer":
-        return this.#timekeeper.notice(change.due);
-      case "error":
-        return this.#failTakers(change.error);
+  *#sweep(): Task<never> {
+    for (;;) {
+      yield* perform(delay(this.#queue.rpc.host, (this.#plan.ttl * 1_000) / SWEEPS_PER_TTL));
+      const lease = this.#leases.at(0);
+      // The handlers of a lost lease have until its expiry to stop.
+      if (lease) yield* attempt(race(lease.ended, operationOf(removeAbandoned(this.#queue, lease.id, this.claimer))));
     }
   }
 
   get #isInUse(): boolean {
-    return this.#bidder.held.size > 0 || (this.#workers > 0 && !this.#isClosing);
+    return this.claimer.held.size > 0 || (this.#workers.size > 0 && !this.#isClosing);
   }
 
   /** Ends when nobody waits for a job or holds one. */
   *#serve(): Task<void> {
-    for (let failures = 0; this.#takers.size > 0 || (yield* this.#rest()); ) {
+    for (let failures = 0; this.#calls.size > 0 || (yield* this.#rest()); ) {
       const { error } = yield* attempt(operationOf(this.#step()));
       if (error === undefined) failures = 0;
       else if (error.reason === "Closed") throw clientClosed();
-      else if (isRecoverable(error) || error.reason === "LeaseNotFound")
-        yield* perform(pauseAfter(this.#queue.rpc.host, error, failures++));
-      else this.#failTakers(underlying(error) as ClientError);
+      else {
+        if (error.reason !== "LeaseNotFound") this.#report(error);
+        const pause = pauseAfter(this.#queue.rpc.host, error, failures++);
+        if (this.#calls.size > 0) yield* perform(race(this.#leaving.raised, pause));
+      }
     }
   }
 
-  /** Waits for a taker. Returns false if this consumer is no longer needed. */
+  /** Waits for a call. Returns false if this consumer is no longer needed. */
   *#rest(): Task<boolean> {
     const { host } = this.#queue.rpc;
-    while (this.#takers.size === 0) {
+    while (this.#calls.size === 0) {
       this.#changed.lower();
-      if (!this.#isLeaving) yield* perform(race(this.#changed.raised, delay(host, LINGER_MS)));
+      if (!this.#leaving.isRaised) yield* perform(race(this.#changed.raised, delay(host, LINGER_MS)));
       if (this.#changed.isRaised) continue;
-      if (!this.#bidder.isWithdrawing) yield* this.#leave();
-      if (this.#isInUse || this.#bidder.isWithdrawing) yield* perform(this.#changed.raised);
+      if (!this.claimer.isWithdrawing) yield* this.#leave();
+      if (this.#isInUse || this.claimer.isWithdrawing) yield* perform(this.#changed.raised);
       else yield* perform(race(this.#changed.raised, this.#timekeeper.resting.raised));
       if (!this.#changed.isRaised) return false;
     }
@@ -239,13 +258,12 @@ export class Consumer {
   /** Does one thing: joins the wait list, waits, cleans up, or claims jobs. */
   *#step(): Task<void> {
     const waitList = this.#waitList;
-    yield* this.#leases.dropEnded();
-    if (this.#takers.size === 0) return;
+    this.#leases.dropEnded();
     this.#changed.lower();
     const front = this.#front;
-    if (front?.isReady !== true || this.#bidder.isWithdrawing) return yield* this.#wait();
+    if (front?.isReady !== true || this.claimer.isWithdrawing) return yield* this.#wait();
     waitList.update(front.waitList, this.#leases.place);
-    const waitMs = waitList.waitMs(front.work);
+    const waitMs = waitList.waitMs(front.work(this.#noSuspect.isRaised));
     if (!waitList.isJoined && this.#needsPlace(waitMs) && (yield* this.#join(front))) return;
     if (waitMs > 0) return yield* this.#wait(waitMs);
     const leftovers = front.leftovers.slice(0, MAX_CLEANUPS);
@@ -256,12 +274,13 @@ export class Consumer {
   }
 
   #needsPlace(waitMs: number): boolean {
-    return this.#hasLostRace || (waitMs > 0 && [...this.#takers].some(({ isBrief }) => !isBrief));
+    return this.#hasLostRace || (waitMs > 0 && [...this.#calls].some(({ isBrief }) => !isBrief));
   }
 
   *#wait(ms: number = Number.POSITIVE_INFINITY): Task<void> {
     const lease = this.#leases.at(0);
-    yield* attempt(race(this.#changed.raised, delay(this.#queue.rpc.host, ms), ...(lease ? [lease.ended] : [])));
+    const ends = [...(lease ? [lease.ended] : []), ...(this.#noSuspect.isRaised ? [] : [this.#noSuspect.raised])];
+    yield* attempt(race(this.#changed.raised, delay(this.#queue.rpc.host, ms), ...ends));
   }
 
   /** Returns false if the cluster is full. The consumer then waits outside the wait list. */
@@ -288,12 +307,12 @@ export class Consumer {
   }
 
   *#claim(front: Front): Task<void> {
-    const bidder = this.#bidder;
-    yield* this.#grant(front.peek(Math.min(bidder.maxBids, this.#takers.size)).length);
-    const bids = bidder.plan(front, this.#takers, this.#takers.size);
-    if (bids.length === 0) return yield* this.#wait();
-    const places = this.#waitList.leave().slice(0, bidder.maxBids + 1);
+    const { claimer } = this;
+    yield* this.#grant(front.peek(Math.min(claimer.maxClaims, this.#calls.size), this.#noSuspect.isRaised).length);
+    const requests = claimer.plan(front, this.#calls.size);
+    if (requests.length === 0) return yield* this.#wait();
+    const places = this.#waitList.leave().slice(0, claimer.maxOps + 1);
     this.#hasLostRace = false;
-    this.#hasLostRace = !(yield* bidder.send({ front, bids, acks: [], places }));
+    this.#hasLostRace = !(yield* claimer.send({ front, requests, acks: [], places, nextReceiver: this.#nextReceiver }));
   }
 }

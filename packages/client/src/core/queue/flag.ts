@@ -3,7 +3,11 @@ import { DONE, ignore, type Operation, Waiters } from "../task.ts";
 
 export class Flag {
   readonly #waiters = new Waiters();
-  #isRaised = false;
+  #isRaised: boolean;
+
+  constructor(isRaised = false) {
+    this.#isRaised = isRaised;
+  }
 
   get isRaised(): boolean {
     return this.#isRaised;

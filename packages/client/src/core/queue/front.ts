@@ -43,6 +43,7 @@ export type FreeJob = {
   /** The last change of the key that counts its attempts, or 0 if there is none. */
   readonly countRevision: number;
   readonly note: Note & { readonly unfinished: number };
+  readonly isSuspect: boolean;
 };
 
 /** A key that does not belong in the queue (leftovers.ts). */
@@ -59,14 +60,17 @@ type Entry = Record<JobFolder, Row | undefined> & {
 const MIN_FREE = 128;
 /** With more than this, the newer half is forgotten, and read again later. */
 const MAX_FREE = 2_048;
+/** A job is suspect after this many attempts in a row without a result. One is usual after a deploy or an outage. */
+const SUSPECT_FROM = 2;
 
 export class Front {
-  /** When its first read was sent. It has everything that happened before. */
-  readonly askedMs: number;
+  readonly #separatesSuspects: boolean;
   /** It has every name below the bound that has a key. */
   readonly #entries = new Map<string, Entry>();
-  /** The names of the free entries, in order, except those that a bid has reserved. */
+  /** The names of the free entries, in order, except reserved ones and suspects. */
   readonly #free: string[] = [];
+  /** The same for the suspects. Like the running jobs that they were, they never keep later jobs from being read. */
+  readonly #suspects: string[] = [];
   /** Oldest first. */
   readonly #waiters = new Set<string>();
   /** By the job's name, or by `/NAME` for a waiter. */
@@ -75,11 +79,14 @@ export class Front {
   #bound: string | undefined = "";
   /** The watch has reported all changes up to this revision. */
   #watchedTo: number;
+  /** It has all changes that were made before this time. */
+  #currentMs: number;
   #lastPageRevision = 0;
   #isClosed = false;
 
-  constructor(first: Page, askedMs: number) {
-    this.askedMs = askedMs;
+  constructor(first: Page, sentMs: number, separatesSuspects: boolean) {
+    this.#currentMs = sentMs;
+    this.#separatesSuspects = separatesSuspects;
     this.#watchedTo = first.revision;
     this.addPage(first, []);
   }
@@ -95,17 +102,18 @@ export class Front {
 
   /** Whether it tells what to do next. */
   get isReady(): boolean {
-    return !this.#isClosed && (this.#bound === undefined || this.work !== undefined);
+    return !this.#isClosed && (this.#bound === undefined || this.work(false) !== undefined);
   }
 
-  /** Whether all its parts are of one revision. */
-  get isConsistent(): boolean {
-    return this.#watchedTo >= this.#lastPageRevision;
+  /** Whether all its parts are of one revision, which is not older than this time. */
+  isCurrentAt(ms: number): boolean {
+    return this.#currentMs >= ms && this.#watchedTo >= this.#lastPageRevision;
   }
 
-  /** A text that stays the same for as long as nobody does the next thing. It is undefined if there is none. */
-  get work(): string | undefined {
-    const [name] = this.#leftovers.size > 0 ? this.#leftovers.keys() : this.#free;
+  /** Returns a text that stays the same for as long as nobody does the next thing, or undefined if there is none. */
+  work(withSuspect: boolean): string | undefined {
+    const [leftover] = this.#leftovers.keys();
+    const name = leftover ?? this.#free[0] ?? (withSuspect ? this.#suspects[0] : undefined);
     return name === undefined ? undefined : `${name} ${this.#entries.get(name)?.revision}`;
   }
 
@@ -143,28 +151,28 @@ export class Front {
   }
 
   /** Waits until it has a write that has changed the queue at this revision. */
-  reach(revision: number): Task<void> {
-    return this.until(() => this.#watchedTo >= revision);
+  *reach(revision: number, sentMs: number = this.#currentMs): Task<void> {
+    yield* this.until(() => this.#watchedTo >= revision);
+    this.#currentMs = Math.max(this.#currentMs, sentMs);
   }
 
   isFree(name: string): boolean {
-    return this.#free[this.#placeOf(name)] === name;
+    return [this.#free, this.#suspects].some((names) => names[placeOf(names, name)] === name);
   }
 
-  /** Returns the oldest free jobs. */
-  peek(count: number): FreeJob[] {
+  /** Returns the oldest free jobs, with at most one suspect among them. */
+  peek(count: number, withSuspect: boolean): FreeJob[] {
     if (this.#isClosed || this.#leftovers.size > 0) return [];
-    return this.#free.slice(0, count).map((name) => freeJobOf(name, this.#entries.get(name)!));
+    const [names, suspect] = [this.#free.slice(0, count), this.#suspects[0]];
+    if (withSuspect && suspect !== undefined) setListed(names, suspect, true);
+    return names.slice(0, count).map((name) => freeJobOf(name, this.#entries.get(name)!, name === suspect));
   }
 
-  /** Hides the oldest free jobs until their next change. A bid that tries one makes a change, or has missed one. */
-  reserve(count: number): void {
-    this.#free.splice(0, count);
-  }
-
-  /** Offers a reserved job again, which no bid has tried. */
-  restore({ name, revision }: FreeJob): void {
-    if (this.#entries.get(name)?.revision === revision) this.#setFree(name, true);
+  /** A reserved job is hidden until its next change. A request that tries it makes a change, or has missed one. */
+  setReserved(jobs: readonly FreeJob[], isReserved: boolean): void {
+    for (const { name, revision, isSuspect } of jobs)
+      if (this.#entries.get(name)?.revision === revision)
+        setListed(isSuspect ? this.#suspects : this.#free, name, !isReserved);
   }
 
   /** A write has removed them, which the watch may not have reported yet. */
@@ -216,7 +224,10 @@ export class Front {
       entry.revision = revision;
       if ((job ?? entry.tries ?? entry.claims) === undefined) this.#entries.delete(name);
       else this.#entries.set(name, entry);
-      this.#setFree(name, job !== undefined && entry.claims === undefined);
+      const isFree = job !== undefined && entry.claims === undefined;
+      const isSuspect = isFree && this.#separatesSuspects && isSuspectEntry(entry);
+      setListed(this.#free, name, isFree && !isSuspect);
+      setListed(this.#suspects, name, isSuspect);
       const leftover = leftoverOf(name, entry);
       if (leftover === undefined) this.#leftovers.delete(name);
       else this.#leftovers.set(name, leftover);
@@ -225,33 +236,33 @@ export class Front {
     touched.clear();
   }
 
-  #setFree(name: string, isFree: boolean): void {
-    const at = this.#placeOf(name);
-    if (isFree && this.#free[at] !== name) this.#free.splice(at, 0, name);
-    else if (!isFree && this.#free[at] === name) this.#free.splice(at, 1);
-  }
-
-  #placeOf(name: string): number {
-    const free = this.#free;
-    // Most changes concern running jobs, which are older than all free ones.
-    if (name <= (free[0] ?? name)) return 0;
-    let low = 0;
-    for (let high = free.length; low < high; ) {
-      const middle = (low + high) >> 1;
-      if (free[middle]! < name) low = middle + 1;
-      else high = middle;
-    }
-    return low;
-  }
-
   #lowerBound(bound: string): void {
     this.#bound = bound;
+    this.#suspects.length = placeOf(this.#suspects, bound);
     for (const name of this.#entries.keys()) {
       if (name < bound) continue;
       this.#entries.delete(name);
       this.#leftovers.delete(name);
     }
   }
+}
+
+function setListed(names: string[], name: string, isListed: boolean): void {
+  const at = placeOf(names, name);
+  if (isListed && names[at] !== name) names.splice(at, 0, name);
+  else if (!isListed && names[at] === name) names.splice(at, 1);
+}
+
+function placeOf(names: readonly string[], name: string): number {
+  // Most changes concern running jobs, which are older than all free ones.
+  if (name <= (names[0] ?? name)) return 0;
+  let low = 0;
+  for (let high = names.length; low < high; ) {
+    const middle = (low + high) >> 1;
+    if (names[middle]! < name) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 function newEntry(): Entry {
@@ -264,11 +275,24 @@ function leftoverOf(name: string, { jobs, tries, claims }: Entry): Leftover | un
   return undefined;
 }
 
-function freeJobOf(name: string, { jobs, tries, [DUE]: due, revision }: Entry): FreeJob {
-  if (jobs === undefined)
-    return { name, revision, createRevision: undefined, countRevision: due!.modRevision, note: noteIn(due) };
+function freeJobOf(name: string, entry: Entry, isSuspect: boolean): FreeJob {
+  const { jobs, tries, revision } = entry;
+  const countRevision = (jobs === undefined ? entry[DUE] : tries)?.modRevision ?? 0;
+  return { name, revision, createRevision: jobs?.createRevision, countRevision, note: noteOf(entry), isSuspect };
+}
+
+function noteOf({ jobs, tries, [DUE]: due }: Entry): FreeJob["note"] {
+  if (jobs === undefined) return noteIn(due);
   // A result would have taken the job out of `jobs/`. If a client of 0.2.1 has put it back, its count is a new key.
   const attempts = triesIn(tries);
-  const note = { attempts, unfinished: Math.min(attempts, tries?.version ?? 0) };
-  return { name, revision, createRevision: jobs.createRevision, countRevision: tries?.modRevision ?? 0, note };
+  return { attempts, unfinished: Math.min(attempts, tries?.version ?? 0) };
+}
+
+function isSuspectEntry(entry: Entry): boolean {
+  try {
+    return noteOf(entry).unfinished >= SUSPECT_FROM;
+  } catch {
+    // The record has a newer format, which `peek` reports.
+    return false;
+  }
 }

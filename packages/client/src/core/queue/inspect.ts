@@ -32,7 +32,7 @@ export function* getJob(queue: JobQueue, id: string, timeoutMs?: number): Task<L
   if (job !== undefined) return { name, state, row: job, attempts: triesIn(tries) };
   if (failed !== undefined) return { name, state: "failed", row: failed, ...noteIn(error) };
   if (delayed === undefined) return undefined;
-  if (due !== undefined) return { name, state, row: delayed, attempts: noteIn(due).attempts };
+  if (due !== undefined) return { name, state, row: delayed, ...noteIn(due) };
   const { revision } = response.header!;
   const found = yield* findTimer(queue, name, timeoutMs, revision);
   const timer = found && (yield* perform(readForWrite(rpc, { key: found.key, revision }, timeoutMs))).kvs[0];

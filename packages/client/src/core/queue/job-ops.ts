@@ -73,7 +73,7 @@ export function* sendWithJobs(txn: TxnRequest, { rpc, timeoutMs, send }: Sender)
     let write = pushes[0] === undefined ? send(whole) : operationOf(sendWithinQuota(whole, pushes[0].queue, send));
     for (const claim of claims) {
       const isOwn = ({ step }: Applied): boolean => step.kind === "ack" && step.claim === claim;
-      write = operationOf(claim.acking(write, (response) => applied(response).some(isOwn)));
+      write = operationOf(claim.ending("ack", write, (response) => applied(response).some(isOwn)));
     }
     const response = yield* perform(write);
     const inner = txnAt(response, 0)!;
@@ -89,7 +89,7 @@ export function* sendWithJobs(txn: TxnRequest, { rpc, timeoutMs, send }: Sender)
 /** Gives up the leases of the jobs that a transaction has finished. */
 export function* closeAcked(txn: TxnRequest): Task<void> {
   const claims = stepsIn(txn, []).flatMap((step) => (step.kind === "ack" && step.claim.isAcked ? step.claim : []));
-  for (const closed of claims.map((claim) => claim.close(jobAcked()))) yield* perform(closed);
+  for (const closed of claims.map((claim) => claim.session.close(jobAcked()))) yield* closed;
 }
 
 export function hasJobOps(txn: TxnRequest): boolean {

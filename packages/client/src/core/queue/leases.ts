@@ -2,7 +2,7 @@
 import { ClientError } from "../errors.ts";
 import { persist, type Rpc } from "../rpc.ts";
 import { type LeaseSession, openSession, revokeLease } from "../session.ts";
-import { allSettled, type Task } from "../task.ts";
+import { allSettled, ignore, operationOf, type Task } from "../task.ts";
 
 /** `ttl` is in seconds. */
 export type LeasePlan = { readonly ttl: number; readonly sharedLease?: boolean | undefined };
@@ -25,12 +25,12 @@ export class SpareLeases {
     return this.#spares[0]?.id.toString(16);
   }
 
-  /** Returns the lease for the bid at this position of a request. */
+  /** Returns the lease for the claim at this position of a batch. */
   at(index: number): LeaseSession | undefined {
     return this.#spares[this.isShared ? 0 : index];
   }
 
-  /** Prepares for `count` bids. Fewer leases will do, as under a limit on leases, but not none. */
+  /** Prepares for `count` claims. Fewer leases will do, as under a limit on leases, but not none. */
   *grant(count: number): Task<void> {
     const length = Math.max(0, (this.isShared ? 1 : count) - this.#spares.length);
     const [first] = yield* allSettled(Array.from({ length }, () => this.#grantOne()));
@@ -43,11 +43,11 @@ export class SpareLeases {
   }
 
   /** A shared lease is left to expire, so that its handlers have time to stop. */
-  *dropEnded(): Task<void> {
+  dropEnded(): void {
     const ended = this.#spares.filter(({ isAlive }) => !isAlive);
     if (ended.length === 0) return;
     if (this.isShared) this.#spares = [];
-    else yield* this.revoke(ended);
+    else operationOf(this.revoke(ended))(ignore);
   }
 
   *revoke(leases: readonly LeaseSession[] = this.#spares): Task<void> {

@@ -1,13 +1,15 @@
 /**
- * Removes the keys that others leave in a queue. A consumer of format 1 finishes a job without deleting its count and
+ * Removes the keys that are left in a queue. A consumer of format 1 finishes a job without deleting its count and
  * its ID, and a tool that copies keys without their leases makes claims that would never end.
  */
 import { latin1FromBytes } from "@quorate/base";
-import { type Compare, type KeyValue, KVService } from "@quorate/proto";
+import { type Compare, type KeyValue, KVService, LeaseService } from "@quorate/proto";
 import { underlying } from "../errors.ts";
-import { createdAt, deleteOp, modifiedAt, rangeOp } from "../requests.ts";
+import { getMany } from "../get-many.ts";
+import { createdAt, deleteOp, hasValue, modifiedAt, rangeOp } from "../requests.ts";
 import { IDEMPOTENT, readForWrite } from "../rpc.ts";
-import { attempt, perform, type Task } from "../task.ts";
+import { allSettled, attempt, perform, type Task } from "../task.ts";
+import type { Claimer } from "./claimer.ts";
 import type { Leftover } from "./front.ts";
 import type { JobQueue } from "./job-queue.ts";
 import { givenIdOf } from "./layout.ts";
@@ -29,6 +31,22 @@ export function* removeLeftover(queue: JobQueue, { folder, name, modRevision }: 
   const id = givenIdOf(name);
   if (id !== undefined) yield* freeIdIfDone(queue, id);
   yield* removeUnchanged(queue, row, createdAt(queue.layout.key("jobs", name), 0));
+}
+
+/**
+ * Deletes the claims on a shared lease that its consumer does not keep, and that would last for as long as it runs.
+ * Such a claim was abandoned, could not be released or withdrawn, or has come back with a restore.
+ */
+export function* removeAbandoned(queue: JobQueue, lease: bigint, { held, marks }: Claimer): Task<void> {
+  const { rpc, layout } = queue;
+  const prefix = latin1FromBytes(layout.key("claims", ""));
+  const { keys } = yield* perform(rpc.call(LeaseService.leaseTimeToLive, { ID: lease, keys: true }));
+  const unknown = keys.filter(
+    (key) => latin1FromBytes(key).startsWith(prefix) && !held.has(latin1FromBytes(key, prefix.length)),
+  );
+  const rows = yield* getMany(rpc, unknown, { revision: 0, serializable: false, timeoutMs: undefined });
+  const abandoned = rows.flatMap((row) => (row?.lease === lease && !marks.has(latin1FromBytes(row.value)) ? row : []));
+  yield* allSettled(abandoned.map((row) => removeUnchanged(queue, row, hasValue(row.key, row.value))));
 }
 
 function* removeUnchanged(

@@ -98,7 +98,7 @@ export class JobPages {
     if (this.#state === "failed") return yield* this.#withNotes(names, "failed", "errors", noteIn);
     const jobs = yield* this.#withNotes(names, "jobs", "tries", (row) => ({ attempts: triesIn(row) }));
     const others = names.filter((name) => !jobs.some((job) => job.name === name));
-    const due = yield* this.#withNotes(others, "delayed", DUE, (row) => ({ attempts: noteIn(row).attempts }));
+    const due = yield* this.#withNotes(others, "delayed", DUE, noteIn);
     return [...jobs, ...due].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 

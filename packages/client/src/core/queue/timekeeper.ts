@@ -3,7 +3,7 @@
  * afterwards. Every consumer has a timekeeper, which leaves each write to those ahead in the wait list for a while.
  */
 import { type KeyValue, KVService } from "@quorate/proto";
-import { type ClientError, underlying } from "../errors.ts";
+import type { ClientError } from "../errors.ts";
 import { deleteOp, firstKey, modifiedAt, rangeOp, rowsAt, together } from "../requests.ts";
 import { IDEMPOTENT } from "../rpc.ts";
 import { allSettled, attempt, delay, operationOf, pauseAfter, perform, race, type Task } from "../task.ts";
@@ -28,7 +28,7 @@ const REFUSALS: readonly string[] = ["NoSpace", "Corrupt", "RequestTooLarge", "P
 
 export class Timekeeper {
   /** This is lowered from a write until nothing more is to be written. Stopping then could leave the clock behind. */
-  readonly resting: Flag = new Flag();
+  readonly resting: Flag = new Flag(true);
   readonly #queue: JobQueue;
   readonly #patienceMs: () => number;
   readonly #changed = new Flag();
@@ -42,7 +42,6 @@ export class Timekeeper {
   constructor(queue: JobQueue, patienceMs: () => number) {
     this.#queue = queue;
     this.#patienceMs = patienceMs;
-    this.resting.raise();
   }
 
   /** Notes that a job may have been delayed until `due`. */
@@ -58,7 +57,7 @@ export class Timekeeper {
       const result = yield* attempt(operationOf(this.#catchUp()));
       this.resting.raise();
       if (result.error !== undefined) {
-        if (REFUSALS.includes(result.error.reason)) onRefused(underlying(result.error) as ClientError);
+        if (REFUSALS.includes(result.error.reason)) onRefused(result.error);
         yield* perform(pauseAfter(host, result.error, failures++));
       } else {
         failures = 0;
@@ -141,7 +140,7 @@ export class Timekeeper {
   *#endDelay(timer: KeyValue): Task<boolean> {
     const { rpc, layout } = this.#queue;
     const { name } = layout.timerOf(timer);
-    const success = [deleteOp(timer.key), layout.putDue(name, { attempts: noteIn(timer).attempts })];
+    const success = [deleteOp(timer.key), layout.putDue(name, noteIn(timer))];
     const txn = { compare: [modifiedAt(timer.key, timer.modRevision)], success, failure: [] };
     return (yield* perform(rpc.call(KVService.txn, txn, IDEMPOTENT))).succeeded;
   }

@@ -1,5 +1,5 @@
 /** Runs a handler for each job, and decides after each attempt whether the job is done, delayed or failed. */
-import { asClientError, ClientError, isRecoverable } from "../errors.ts";
+import { asClientError, ClientError, isRecoverable, underlying } from "../errors.ts";
 import {
   allSettled,
   attempt,
@@ -20,7 +20,6 @@ import { Flag } from "./flag.ts";
 import type { JobQueue } from "./job-queue.ts";
 import type { Note } from "./layout.ts";
 import type { LeasePlan } from "./leases.ts";
-import { Slots } from "./slots.ts";
 
 /** What a handler has thrown. */
 export type Thrown = { readonly cause: unknown };
@@ -39,14 +38,13 @@ export type WorkPlan = LeasePlan & {
 
 const NO_RESULT =
   "the last attempt ended without a result: its worker died, lost or released the job, or could not write";
-/** These need a change to the program or to its user, unlike a full cluster or a restore in progress. */
-const FATAL: readonly string[] = ["Closed", "PermissionDenied", "Unauthenticated", "AuthFailed", "InvalidArgument"];
+/** A cluster refuses writes with these codes until its alarm ends. */
+const ALARMS: readonly string[] = ["NoSpace", "Corrupt"];
 
 export class QueueWorker {
   readonly #queue: JobQueue;
   readonly #consumers: Consumers;
   readonly #plan: WorkPlan;
-  readonly #slots: Slots;
   /** The reason of every signal that fires after an attempt. A new error for each would cost more than the job. */
   readonly #over = new ClientError("Closed", "the attempt is over");
   readonly #stopping = new Flag();
@@ -55,14 +53,14 @@ export class QueueWorker {
     this.#queue = queue;
     this.#consumers = consumers;
     this.#plan = plan;
-    this.#slots = new Slots(plan.attempts);
   }
 
   /** Ends after `stop` or a fatal error, when the running jobs are finished. */
   *run(): Task<void> {
     if (this.#stopping.isRaised) return;
-    const consumer = this.#consumers.of(this.#queue, this.#plan);
-    const remove = consumer.addWorker();
+    const serves = this.#plan.concurrency === 1 ? "serial workers" : "concurrent workers";
+    const consumer = this.#consumers.of(this.#queue, { ...this.#plan, serves });
+    const remove = consumer.addWorker((error) => this.#plan.onError(error));
     let results: Result<void>[];
     try {
       results = yield* allSettled(Array.from({ length: this.#plan.concurrency }, () => this.#runSlot(consumer)));
@@ -74,66 +72,51 @@ export class QueueWorker {
   }
 
   stop(): void {
-    this.#slots.isClosed = true;
     this.#stopping.raise();
   }
 
   *#runSlot(consumer: Consumer): Task<void> {
+    const take = race(this.#stopping.raised, consumer.take(false));
     // The next job need not wait for the revocation of the last one's lease.
-    let lastClosed: Operation<undefined> | undefined;
+    let lastClosed: Task<void> | undefined;
     try {
-      for (let claim = yield* this.#take(consumer); claim !== undefined; ) {
+      for (let claim = yield* perform(take); claim !== undefined; ) {
         const next: Claim | undefined = yield* this.#process(consumer, claim);
-        if (lastClosed !== undefined) yield* perform(lastClosed);
-        lastClosed = claim.isAcked ? claim.close(this.#over) : undefined;
-        claim = next ?? (yield* this.#take(consumer));
+        if (lastClosed !== undefined) yield* lastClosed;
+        lastClosed = claim.isAcked ? claim.session.close(this.#over) : undefined;
+        claim = next ?? (yield* perform(take));
       }
-      if (lastClosed !== undefined) yield* perform(lastClosed);
+      if (lastClosed !== undefined) yield* lastClosed;
     } finally {
       this.stop();
-    }
-  }
-
-  /** Returns undefined once the worker is stopping. */
-  *#take(consumer: Consumer): Task<Claim | undefined> {
-    const stopped = this.#stopping.raised;
-    for (let failures = 0; ; failures++) {
-      const taken = yield* attempt(race(stopped, consumer.take(false, this.#slots)));
-      if (taken.error === undefined) return taken.value;
-      if (FATAL.includes(taken.error.code)) throw taken.error;
-      this.#plan.onError(taken.error);
-      yield* perform(race(stopped, pauseAfter(this.#queue.rpc.host, taken.error, failures)));
     }
   }
 
   /** Returns the next job, if the acknowledgement has claimed one. */
   *#process(consumer: Consumer, claim: Claim): Task<Claim | undefined> {
     let next: Claim | undefined;
-    let move: Move | undefined;
     try {
-      try {
-        move = yield* this.#attempt(claim);
-        if (move !== undefined) yield* this.#store(claim, () => claim.move(move!));
-        else if (!claim.isAcked) {
-          const combined = yield* attempt(consumer.acks.finish(claim, this.#slots));
-          if (combined.error === undefined) next = combined.value;
-          else if (this.#hasGivenUp(claim)) throw combined.error;
-          if (!claim.isAcked) yield* this.#store(claim, () => claim.ack());
-        }
-      } catch (cause) {
-        const error = asClientError(cause);
-        this.#plan.onError(error, claim);
-        // A job whose result cannot be stored returns only after its TTL, so that it does not block the others.
-        if (!claim.isAcked && error.code !== "LockLost" && move?.delayMs !== 0) return next;
+      const move = yield* this.#attempt(claim);
+      if (move !== undefined) yield* this.#store(claim, () => claim.move(move));
+      else if (!claim.isAcked) {
+        const combined = yield* attempt(consumer.acks.finish(claim, () => !this.#stopping.isRaised));
+        if (combined.error === undefined) next = combined.value;
+        else if (!this.#mayRetry(claim)) throw combined.error;
+        if (!claim.isAcked) yield* this.#store(claim, () => claim.ack());
       }
-      const closed = claim.close(this.#over);
-      if (!claim.isAcked) yield* perform(closed);
-      if (!claim.isAcked && (move?.delayMs === 0 || !claim.isMoved)) consumer.noteReturn();
-      return next;
+      const closed = claim.session.close(this.#over);
+      if (!claim.isAcked) yield* closed;
+    } catch (cause) {
+      const error = asClientError(cause);
+      this.#plan.onError(error, claim);
+      // After other errors the claim is abandoned. If the job returned at once, it would block the others.
+      if (error.code === "LockLost") yield* claim.session.close(this.#over);
     } finally {
       claim.session.stop(this.#over);
-      this.#slots.leave();
+      if (!claim.isAcked) consumer.claimer.requireOrder();
+      if (claim.isSuspect) this.#consumers.noSuspect.raise();
     }
+    return next;
   }
 
   /** Returns undefined if the job is done. */
@@ -158,7 +141,7 @@ export class QueueWorker {
     const late = (): ClientError => new ClientError("Timeout", `the job did not end within ${timeoutMs} ms`);
     const result = yield* attempt(within(this.#queue.rpc.host, timeoutMs, handle(claim), late));
     if (result.error !== undefined) {
-      claim.session.stop(result.error);
+      claim.session.timeOut(result.error);
       return { cause: result.error };
     }
     if (result.value !== undefined || claim.isAcked || claim.decision || claim.session.isAlive) return result.value;
@@ -166,17 +149,21 @@ export class QueueWorker {
     return { cause: (yield* attempt(claim.session.ended)).error };
   }
 
-  /** Repeats a write through an outage, after which the cluster extends the lease. After `stop` it tries for a TTL. */
+  /** Repeats a write through an outage, and through an alarm until the worker is stopped or the claim has ended. */
   *#store(claim: Claim, write: () => Task<unknown>): Task<void> {
     for (let failures = 0; ; failures++) {
       const { error } = yield* attempt(operationOf(write()));
       if (error === undefined) return;
-      if (!isRecoverable(error) || this.#hasGivenUp(claim)) throw error;
-      yield* perform(pauseAfter(this.#queue.rpc.host, error, failures));
+      const awaitsAlarm = ALARMS.includes(error.reason) && claim.session.isKept && !this.#stopping.isRaised;
+      if (!awaitsAlarm && !(isRecoverable(error) && this.#mayRetry(claim))) throw error;
+      if (failures === 0) this.#plan.onError(underlying(error));
+      const pause = pauseAfter(this.#queue.rpc.host, error, failures);
+      yield* perform(awaitsAlarm ? race(this.#stopping.raised, pause) : pause);
     }
   }
 
-  #hasGivenUp(claim: Claim): boolean {
-    return this.#stopping.isRaised && !claim.session.isAlive;
+  /** The cluster extends the lease after an outage, so only a worker that is stopping gives up with the lease. */
+  #mayRetry({ session }: Claim): boolean {
+    return session.isKept || !this.#stopping.isRaised;
   }
 }

@@ -113,7 +113,7 @@ export function* leave(ctx: ClientContext, random: Prng, hold: Hold): Script {
 }
 
 /** Renewals are confirmed late, and then not at all. The session must end before its lease can. */
-export function* holdWhileCutOff(ctx: ClientContext, random: Prng, { session }: Pick<Claim, "session">): Script {
+export function* holdWhileCutOff(ctx: ClientContext, random: Prng, { session }: Claim | Hold): Script {
   const { link, host } = ctx.client;
   const ttlMs = session.ttl * 1_000;
   link.lagMs = random.below(ttlMs / 5);

@@ -1,40 +1,41 @@
 /** The requests that claim free jobs, and that undo a claim which nobody has received. */
+import { bytesFromLatin1 } from "@quorate/base";
 import type { Compare, KeyValue, RequestOp, TxnRequest, TxnResponse } from "@quorate/proto";
 import { createdAt, firstKey, hasValue, modifiedAt, putOp, rangeOp, together, txnAt, txnOp } from "../requests.ts";
 import type { LeaseSession } from "../session.ts";
 import type { FreeJob } from "./front.ts";
 import { DUE, type Layout, type Note } from "./layout.ts";
 
-/** A bid claims the first of its jobs that is still free, so that consumers who saw the same ones all get one. */
-export type Bid = {
+/** It claims the first of its jobs that is still free, so that consumers who saw the same ones all get one. */
+export type ClaimRequest = {
+  /** A suspect is always the only one. */
   readonly jobs: FreeJob[];
   readonly lease: LeaseSession;
-  /** The value of the claim. No other bid has it. */
-  readonly mark: Uint8Array;
+  /** The value of the claim. No other request has it. */
+  readonly mark: string;
 };
 
-export function bidOp(layout: Layout, bid: Bid, at = 0): RequestOp {
-  const job = bid.jobs[at]!;
+/** The row with the job's value is missing if somebody has deleted that of a delayed job. */
+export type Claimed = { readonly request: ClaimRequest; readonly free: FreeJob; readonly row: KeyValue | undefined };
+
+export function claimOp(layout: Layout, request: ClaimRequest, at = 0): RequestOp {
+  const job = request.jobs[at]!;
   const { name, note } = job;
   const claim = layout.key("claims", name);
   return txnOp({
     compare: [...isUnchanged(layout, job), createdAt(claim, 0)],
     success: [
       rangeOp({ key: layout.key(wasDelayed(job) ? "delayed" : "jobs", name) }),
-      putOp({ key: claim, value: bid.mark, lease: bid.lease.id }),
-      putCount(layout, job, { attempts: note.attempts + 1, unfinished: note.unfinished + 1 }),
+      putOp({ key: claim, value: bytesFromLatin1(request.mark), lease: request.lease.id }),
+      putCount(layout, job, { ...note, attempts: note.attempts + 1, unfinished: note.unfinished + 1 }),
     ],
-    failure: at + 1 < bid.jobs.length ? [bidOp(layout, bid, at + 1)] : [],
+    failure: at + 1 < request.jobs.length ? [claimOp(layout, request, at + 1)] : [],
   });
 }
 
-/** Tells which of its jobs a bid has won, if any. The row is missing if somebody has deleted a delayed job's value. */
-export function winOf(
-  response: TxnResponse | undefined,
-  at = 0,
-): { readonly at: number; readonly row: KeyValue | undefined } | undefined {
-  if (response === undefined) return undefined;
-  return response.succeeded ? { at, row: firstKey(response, 0) } : winOf(txnAt(response, 0), at + 1);
+export function claimedIn(request: ClaimRequest, response: TxnResponse | undefined, at = 0): Claimed | undefined {
+  if (response?.succeeded) return { request, free: request.jobs[at]!, row: firstKey(response, 0) };
+  return response && claimedIn(request, txnAt(response, 0), at + 1);
 }
 
 /** Whether its value is under `delayed/`. */
@@ -43,10 +44,10 @@ export function wasDelayed({ createRevision }: FreeJob): boolean {
 }
 
 /**
- * Frees the job that the bid has won, if any, and takes back the attempt.
- * @param fences also rewrites the counts that the bid compares, so that it fails if it has yet to arrive.
+ * Frees the job that the request has claimed, if any, and takes back the attempt.
+ * @param fences also rewrites the counts that the request compares, so that it fails if it has yet to arrive.
  */
-export function withdrawal(layout: Layout, { jobs, mark }: Bid, fences: boolean): TxnRequest {
+export function withdrawal(layout: Layout, { jobs, mark }: ClaimRequest, fences: boolean): TxnRequest {
   const undo = (job: FreeJob): RequestOp => {
     const { name, note } = job;
     // A client of 0.2.1 may have moved the job to `jobs/`.
@@ -57,18 +58,12 @@ export function withdrawal(layout: Layout, { jobs, mark }: Bid, fences: boolean)
     });
     const fence = txnOp({ compare: isUnchanged(layout, job), success: [putCount(layout, job, note)], failure: [] });
     return txnOp({
-      compare: [hasValue(layout.key("claims", name), mark)],
+      compare: [hasValue(layout.key("claims", name), bytesFromLatin1(mark))],
       success: [...layout.deleteFrom(name, "claims"), putBack],
       failure: fences ? [fence] : [],
     });
   };
   return together(jobs.map(undo));
-}
-
-/** Only deletes the claim, which a full cluster allows too. */
-export function releaseOp(layout: Layout, name: string, mark: Uint8Array): RequestOp {
-  const compare = [hasValue(layout.key("claims", name), mark)];
-  return txnOp({ compare, success: layout.deleteFrom(name, "claims"), failure: [] });
 }
 
 function isUnchanged(layout: Layout, { name, createRevision, countRevision }: FreeJob): Compare[] {
