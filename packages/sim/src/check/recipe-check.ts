@@ -8,6 +8,7 @@ import type { History, Operation, Violation } from "../history/history.ts";
 import { COUNTER_KEY, callsOf, EXPIRING_PREFIX, REGISTRY_PREFIX, registrationOf } from "../history/recipe-call.ts";
 import { isSameKv } from "./difference.ts";
 import { Findings } from "./findings.ts";
+import { checkIdleWorkers } from "./idle-worker-check.ts";
 import { checkJobs } from "./job-check.ts";
 import type { LeaseCheckOptions } from "./lease-check.ts";
 import { type CheckContext, changesUnder, isBefore, type Replay } from "./replay.ts";
@@ -25,7 +26,7 @@ export function checkRecipes(history: History, replay: Replay, leases: LeaseChec
   checkCounter(run);
   checkExpiry(run, leases);
   checkGetMany(run);
-  return run.findings.violations;
+  return [...run.findings.violations, ...checkIdleWorkers(history, replay)];
 }
 
 /**

@@ -7,7 +7,7 @@ import type { Moment } from "./moment.ts";
 
 export const REGISTRY_PREFIX = "services/";
 export const QUEUE_NAME = "work";
-export const WORKER = { queue: "tasks", attempts: 3, backoffMs: 1_000 } as const;
+export const WORKER = { queue: "tasks", attempts: 3, backoffMs: 1_000, probeMs: 250 } as const;
 export const EFFECTS_PREFIX = "effects/";
 export const DONE_PREFIX = "done/";
 export const COUNTER_KEY = "misc/count";
@@ -34,6 +34,8 @@ type Kinds = {
   readonly submit: { readonly value: string; readonly delayMs: number; readonly isStored: boolean | undefined };
   /** A worker has called its handler. */
   readonly run: { readonly value: string; readonly attempt: number; readonly postpones: boolean };
+  /** A worker has a free slot, and nothing holds it up. Its watch has reported all changes up to `revision`. */
+  readonly idle: { readonly revision: number; readonly sinceMs: number };
   /** The process of a worker or a producer has ended without cleaning up. */
   readonly restart: object;
   readonly increment: {

@@ -24,6 +24,7 @@ const GUARANTEES: Readonly<Record<string, string>> = {
   C34: "A backup belongs to one cluster: a fork is not saved, and in doubt nothing is deleted or restored by default.",
   C35: "Scaling down keeps a quorum, and only a removed member gives up its data.",
   C36: "A read replica never votes, raises no alarm, and waits its turn for a snapshot.",
+  C39: "A worker with a free slot soon gets a waiting job that is not suspect.",
 };
 const OTHER_GUARANTEE = "The rule holds at every moment of every run.";
 

@@ -36,6 +36,7 @@ import { DONE_PREFIX, EFFECTS_PREFIX, WORKER } from "../../history/recipe-call.t
 import { prefixed } from "../requests/keys.ts";
 import { range, rethrowBug, run, type Script, sleep } from "../script.ts";
 import { type ClientContext, type CreateTurn, sideRequest } from "./context.ts";
+import { IdleProbe } from "./idle-probe.ts";
 import { holdWhileCutOff } from "./lock.ts";
 import { ENDS_A_WAIT, outlast, randomTtl, recordCall, report, until, untilRead } from "./recipe.ts";
 
@@ -45,8 +46,12 @@ const MAX_BACKLOG = 8;
 const MAX_WORK_MS = 200;
 const MAX_DELAY_MS = 3_000;
 const TIMEOUT_MS = 3_000;
+/** A worker reports these while it waits for the cluster or for a login. */
+const OUTAGES: readonly string[] = ["Unavailable", "Timeout", "Overloaded", "Unauthenticated"];
 const IDS = 12;
 const PLAIN_JOB = "plain";
+/** It kills two processes, and then hangs as a suspect. */
+const DEADLY_JOB = "deadly";
 const BULK_JOB = `${PLAIN_JOB} bulk`;
 const BULK_SHARE = 0.1;
 /** This is more than a consumer reads at first. */
@@ -70,7 +75,7 @@ function* produce(ctx: ClientContext, random: Prng, busy: Busy): Script {
   if (busy.hasBulk && busy.bulkRequests < BULK.requests) return yield* produceBulk(ctx, busy);
   const read = yield* range(ctx, newRangeRequest(ALL_KEYS));
   if (read === undefined || countIn(read, ["jobs", "delayed"]) >= MAX_BACKLOG || ctx.isStopping()) return;
-  const kind = random.chance(0.4) ? PLAIN_JOB : "";
+  const kind = random.chance(0.4) ? PLAIN_JOB : random.chance(0.1) ? DEADLY_JOB : "";
   const [value, called] = [concatBytes([bytesFromLatin1(kind), ctx.inputs.values.next()]), world.history.now()];
   const id = random.chance(0.4) ? `id${random.below(IDS)}` : undefined;
   const delayMs = random.chance(0.3) ? random.below(MAX_DELAY_MS) : 0;
@@ -121,36 +126,41 @@ type End = "crashed" | "drained" | "alarm";
 function* runProcess(ctx: ClientContext, random: Prng, busy: Busy): Script<End> {
   const crashed = new Waiters();
   let end = "crashed" as End;
+  const concurrency = busy.hasBulk ? BULK.concurrency : 1 + random.below(3);
+  const probe = new IdleProbe(ctx, concurrency);
   const stop = (why: End): void => {
     end = why;
+    probe.stop();
     worker.stop();
   };
-  const worker: QueueWorker = new QueueWorker(
-    new JobQueue(ctx.client.core, WORKER.queue),
-    new Consumers(() => ignore),
-    {
-      concurrency: busy.hasBulk ? BULK.concurrency : 1 + random.below(3),
-      sharedLease: random.chance(0.6),
-      attempts: WORKER.attempts,
-      backoffMs: () => WORKER.backoffMs,
-      timeoutMs: TIMEOUT_MS,
-      ttl: randomTtl(random),
-      handle: (claim) =>
-        detached(
-          ctx,
-          handle(ctx, random, claim, () => crashed.wake(DONE)),
+  const worker: QueueWorker = new QueueWorker(new JobQueue(probe, WORKER.queue), new Consumers(() => ignore), {
+    concurrency,
+    sharedLease: random.chance(0.6),
+    attempts: WORKER.attempts,
+    backoffMs: () => WORKER.backoffMs,
+    timeoutMs: TIMEOUT_MS,
+    ttl: randomTtl(random),
+    handle: (claim) =>
+      operationOf(
+        probe.occupy(
+          detached(
+            ctx,
+            handle(ctx, random, claim, () => crashed.wake(DONE)),
+          ),
         ),
-      onError: (error, claim) => {
-        if (!(error instanceof ClientError)) return;
-        ctx.world.after(0, () => rethrowBug({ error }));
-        if (ENDS_A_WAIT.includes(error.reason)) stop("alarm");
-        else if (claim === undefined) report(ctx, "wait ended", `stopped waiting: ${error.code}, ${error.message}`);
-      },
+      ),
+    onError: (error, claim) => {
+      if (!(error instanceof ClientError)) return;
+      ctx.world.after(0, () => rethrowBug({ error }));
+      if (ENDS_A_WAIT.includes(error.reason)) stop("alarm");
+      else if (claim === undefined && !OUTAGES.includes(error.code))
+        report(ctx, "wait ended", `stopped waiting: ${error.code}, ${error.message}`);
     },
-  );
+  });
   const cancel = operationOf(drain(ctx, busy))(() => stop("drained"));
   yield* outlast(ctx, worker.run(), crashed.next);
   cancel();
+  probe.stop();
   if (end !== "drained") restart(ctx);
   return end;
 }
@@ -185,9 +195,14 @@ function* handle(ctx: ClientContext, random: Prng, claim: Claim, crash: () => vo
   const value = latin1FromBytes(claim.job.value);
   const isPlain = value.startsWith(PLAIN_JOB);
   const dice = ctx.isStopping() ? Number.POSITIVE_INFINITY : random.below(value.startsWith(BULK_JOB) ? 2_000 : 100);
-  const postpones = dice >= 44 && dice < 50;
+  const postpones = dice >= 44 && dice < 50 && !value.startsWith(DEADLY_JOB);
   recordCall(ctx, history.now(), { kind: "run", value, attempt: claim.attempt, postpones });
   yield* sleep(ctx, random.below(MAX_WORK_MS));
+  if (value.startsWith(DEADLY_JOB) && !ctx.isStopping()) {
+    if (claim.attempt < WORKER.attempts) crash();
+    else yield* sleep(ctx, TIMEOUT_MS);
+    return { cause: "a deadly job" };
+  }
   // Only a new process gets a token after auth was enabled.
   if (dice < (ctx.client.lacksToken ? 15 : 5)) crash();
   if (dice < 35) return { cause: "a fault of the job" };
