@@ -82,8 +82,9 @@ export class Timekeeper {
   #waitBefore({ id, graceMs = 0 }: Write): number {
     if (!this.resting.isRaised) return 0;
     const nowMs = this.#queue.rpc.host.now();
-    if (this.#undone?.id !== id) this.#undone = { id, untilMs: nowMs + graceMs + this.#patienceMs() };
-    return Math.floor(this.#undone.untilMs - nowMs);
+    if (this.#undone?.id !== id) this.#undone = { id, untilMs: nowMs + this.#patienceMs() };
+    // The grace is measured again with each read, because one that has waited through an outage makes it far too long.
+    return Math.min(MAX_POLL_MS, Math.floor(this.#undone.untilMs + graceMs - nowMs));
   }
 
   /** The timers are read before the clock, so none is compared with a time from before it was set. */
