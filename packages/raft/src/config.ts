@@ -69,7 +69,7 @@ export type Config = {
    * from a partition does not disrupt a healthy leader (thesis 9.6).
    */
   readonly preVote?: boolean;
-  /** How reads are confirmed. Default: `safe`. `leaseBased` needs `checkQuorum` and assumes bounded clock drift. */
+  /** How reads are confirmed. Default: `safe`. `leaseBased` needs `checkQuorum`, and its reads can be stale. */
   readonly readOnlyOption?: ReadOnlyOption;
   readonly logger?: Logger;
   /** Randomizes election timeouts. Default: a generator seeded with the id. */

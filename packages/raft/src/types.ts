@@ -32,7 +32,12 @@ export function stateTypeName(state: StateType): string {
 /** The kind of a campaign. In a transfer, voters ignore the leader lease. */
 export type CampaignType = "preElection" | "election" | "transfer";
 
-/** How linearizable reads are confirmed: by a heartbeat quorum, or by the leader lease, which relies on clocks. */
+/**
+ * How reads are confirmed. `safe` asks a quorum, and is linearizable. With `leaseBased`, a member responds alone for as
+ * long as it considers itself the leader. As in etcd's raft, such a read can be stale even with perfect clocks: the
+ * target of a leadership transfer is elected without waiting for the lease, and a partitioned leader can take two
+ * election timeouts to step down, while the others can elect a new one after one. Clock drift and pauses add to that.
+ */
 export type ReadOnlyOption = "safe" | "leaseBased";
 
 /** The outcome of sending a snapshot. */
