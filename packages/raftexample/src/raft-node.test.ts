@@ -16,8 +16,8 @@ import {
   newSnapshotMetadata,
   type Snapshot,
 } from "@quorate/proto";
-import { MemoryStorage, type Node, type Ready, startNode } from "@quorate/raft";
-import { newMembers, ReadyLoop } from "@quorate/replicate";
+import { type Node, type Ready, startNode } from "@quorate/raft";
+import { newMembers, ReadyLoop, SizedLog } from "@quorate/replicate";
 import { Channel } from "./channel.ts";
 import type { Commit, ProposeRequest } from "./kv-store.ts";
 import { RaftNode, type RaftNodeDeps, SNAPSHOT_CATCH_UP_ENTRIES } from "./raft-node.ts";
@@ -40,7 +40,7 @@ class Harness {
   readonly snapshotsSent: Message[] = [];
   readonly snapshotsSaved: Snapshot[] = [];
   readonly held: Held[] = [];
-  readonly storage = new MemoryStorage();
+  readonly storage = new SizedLog();
   readonly members = newMembers();
   readonly proposeC = new Channel<ProposeRequest>("proposeC");
   readonly node: Node;
@@ -108,7 +108,8 @@ class Harness {
     };
     const start = { confState: newConfState(), appliedIndex: 0, snapshotIndex: 0 };
     const publish = (entries: Commit): void => void commitC.send(entries);
-    this.raftNode = loop === "RaftNode" ? new RaftNode(deps, start) : new ReadyLoop({ ...deps, publish }, start);
+    const host = { now: () => 0, nextTurn: (turn: () => void) => void this.#turns.push(turn) };
+    this.raftNode = loop === "RaftNode" ? new RaftNode(deps, start) : new ReadyLoop({ ...deps, publish }, start, host);
     if (this.raftNode instanceof RaftNode) this.raftNode.serveChannels();
     else
       this.proposeC.receive(({ data, dropped }) => this.node.propose(data, (error) => error && dropped(error.message)));
@@ -179,9 +180,18 @@ function remove(id: bigint, nodeId: bigint): ReturnType<typeof add> {
 for (const loop of LOOPS)
   describe(`raftexample/raft-node: ${loop}`, () => {
     describe("the order of a Ready", () => {
+      // ReadyLoop publishes one entry at a time, so that it can end a slice after any of them.
+      const isSliced = loop === "ReadyLoop";
+      const commits = isSliced ? ["commit a", "applied 3", "commit b"] : ["commit a b"];
+
       it("starts a new cluster with its members, from the log", async () => {
         const h = new Harness(loop, 1n, [1n, 2n]);
-        assert.deepEqual(await h.happened(), ["save 2 sync", `addPeer 2 ${url(2n)}`, "applied 2"]);
+        assert.deepEqual(await h.happened(), [
+          "save 2 sync",
+          ...(isSliced ? ["applied 1"] : []),
+          `addPeer 2 ${url(2n)}`,
+          "applied 2",
+        ]);
         assert.deepEqual(
           [...h.members.urls],
           [
@@ -198,7 +208,11 @@ for (const loop of LOOPS)
         h.append(["a", "b"], 4);
         assert.deepEqual(await h.happened(), ["save 2 sync"]);
         h.held[0]?.resolve();
-        assert.deepEqual((await h.happened()).slice(0, 3), ["send MsgAppResp", "commit a b", "applied 4"]);
+        assert.deepEqual((await h.happened()).slice(0, commits.length + 2), [
+          "send MsgAppResp",
+          ...commits,
+          "applied 4",
+        ]);
       });
 
       it("does not count the leader's own copy before it is saved", async () => {
@@ -221,7 +235,8 @@ for (const loop of LOOPS)
         h.node.proposeConfChange(add(8n, 2n));
         h.propose("c");
         const events = (await h.happened()).filter((event) => !event.startsWith("save") && !event.startsWith("send"));
-        assert.deepEqual(events.slice(0, 3), ["commit a b", `addPeer 2 ${url(2n)}`, "confChange 8 done"]);
+        const expected = [...commits, ...(isSliced ? ["applied 4"] : []), `addPeer 2 ${url(2n)}`, "confChange 8 done"];
+        assert.deepEqual(events.slice(0, expected.length), expected);
       });
 
       it("reports read states with their contexts", async () => {

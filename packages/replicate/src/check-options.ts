@@ -20,6 +20,7 @@ const OPTIONS: readonly (keyof ReplicaOptions<unknown>)[] = [
   "transport",
   "cluster",
   "snapshotEvery",
+  "snapshotEveryBytes",
   "timeoutMs",
   "heartbeatMs",
   "logger",
@@ -68,7 +69,8 @@ export function checkOptions<Result, Command>(options: ReplicaOptions<Result, Co
   checkFunctions("the state machine", machine, ["apply", "snapshot", restore]);
   if (typeof storage !== "function") throw bad("storage is missing: pass fileStorage(folder), or memoryStorage()");
   if (typeof transport !== "function") throw bad("transport is missing: pass httpTransport()");
-  for (const name of ["snapshotEvery", "timeoutMs"] as const) checkNumber(name, options[name], Number.MAX_SAFE_INTEGER);
+  for (const name of ["snapshotEvery", "snapshotEveryBytes", "timeoutMs"] as const)
+    checkNumber(name, options[name], Number.MAX_SAFE_INTEGER);
   checkNumber("heartbeatMs", options.heartbeatMs);
   checkNumber("the version of the state machine", machine.version);
   checkType("join", options.join, "boolean");

@@ -19,5 +19,6 @@ export { type CommittedEntry, Publisher } from "./publisher.ts";
 export { RaftMember } from "./raft-member.ts";
 export { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "./ready-loop.ts";
 export { receiverFor } from "./receiver.ts";
+export { SizedLog } from "./sized-log.ts";
 export { snapshotHead, splitSnapshot } from "./snapshot-data.ts";
 export { SNAPSHOT_CATCH_UP_ENTRIES, Snapshots } from "./snapshots.ts";

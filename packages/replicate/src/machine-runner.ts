@@ -2,7 +2,7 @@
  * Runs the program's state machine: applies each command once, decides what an exception means, and makes and restores
  * snapshots. It owns all replicated state except the membership. The machine gets only copies of the log's memory.
  */
-import { assert, messageOf } from "@quorate/base";
+import { messageOf } from "@quorate/base";
 import type { Codec, OwnBytes } from "./codec.ts";
 import type { LoggedCommand } from "./command-codec.ts";
 import { CommandIds, type StoredId } from "./command-ids.ts";
@@ -14,7 +14,7 @@ import type { Outcome } from "./proposals.ts";
 import type { Applied, StateMachine } from "./replica.ts";
 import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "./replica-snapshot.ts";
 import { Sessions } from "./sessions.ts";
-import { chunksOf, collect, oneChunk, saveIfLarge } from "./state-stream.ts";
+import { chunksOf, collect, oneChunk, saveIfLarge, storedState } from "./state-stream.ts";
 
 /** Ids that are serialized or parsed in one turn of the event loop. */
 const IDS_PER_TURN = 2_000;
@@ -33,11 +33,17 @@ export class MachineRunner<Result, Command> {
   readonly #sessions = new Sessions();
   readonly #ids: CommandIds<Result>;
   #requiredVersion = 0;
+  #stateBytes = 0;
   #isStopped = false;
 
   constructor(deps: MachineRunnerDeps<Result, Command>) {
     this.#deps = deps;
     this.#ids = new CommandIds(deps.codec ?? {});
+  }
+
+  /** The size of the machine's state when it was last saved or restored. */
+  get stateBytes(): number {
+    return this.#stateBytes;
   }
 
   /** Returns undefined for a repeated entry whose result is unknown. Throws if this replica must stop. */
@@ -57,7 +63,7 @@ export class MachineRunner<Result, Command> {
     const { machine, members, states } = this.#deps;
     const head = { members: encodeMembers(members), sessions: this.#sessions.list(), version: this.#requiredVersion };
     const ids = this.#ids.list();
-    const state = await saveIfLarge(this.#untilStopped(chunksOf(machine.snapshot())), states, index);
+    const state = await saveIfLarge(this.#metered(chunksOf(machine.snapshot())), states, index);
     const idLists: Uint8Array[] = [];
     for (let at = 0; at < ids.length; at += IDS_PER_TURN) {
       if (at > 0) await this.#nextTurn();
@@ -74,10 +80,8 @@ export class MachineRunner<Result, Command> {
     this.#requiredVersion = 0;
     this.#require(head.version, `the snapshot at index ${index}`);
     this.#sessions.replace(head.sessions);
-    const chunks = state === undefined ? states?.read(index) : oneChunk(new Uint8Array(state));
-    assert(chunks !== undefined, "a storage that has saved a state apart from its snapshot can read it");
-    if (machine.restoreStream !== undefined)
-      await machine.restoreStream(this.#untilStopped(chunks) as AsyncIterable<OwnBytes>);
+    const chunks = this.#metered(state === undefined ? storedState(states, index) : oneChunk(new Uint8Array(state)));
+    if (machine.restoreStream !== undefined) await machine.restoreStream(chunks as AsyncIterable<OwnBytes>);
     else await machine.restore?.((await collect(chunks)) as OwnBytes);
     this.#ids.clear();
     for (const [i, list] of idLists.entries()) {
@@ -117,12 +121,16 @@ export class MachineRunner<Result, Command> {
     throw new ReplicaError("BadMachine", "apply() returned a promise: the next command would not wait for it");
   }
 
-  async *#untilStopped(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  /** Measures a state while it passes, and aborts it when this replica stops. */
+  async *#metered(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     let count = 0;
+    let bytes = 0;
     for await (const chunk of chunks) {
       if (this.#isStopped && count++ > 0) throw new ReplicaError("Stopped", "this replica is stopping");
+      bytes += chunk.length;
       yield chunk;
     }
+    this.#stateBytes = bytes;
   }
 
   #nextTurn(): Promise<void> {

@@ -18,13 +18,17 @@ class MemoryLog {
 
   open(): ReplicaStorage {
     const index = this.#snapshot?.metadata.index ?? 0;
+    const restored = {
+      isNew: this.#isNew,
+      snapshot: this.#snapshot,
+      hardState: this.#hardState,
+      entries: this.#entries.filter((entry) => entry.index > index),
+      peerInfo: this.#peerInfo,
+    };
     return {
-      restored: {
-        isNew: this.#isNew,
-        snapshot: this.#snapshot,
-        hardState: this.#hardState,
-        entries: this.#entries.filter((entry) => entry.index > index),
-        peerInfo: this.#peerInfo,
+      restored,
+      dropRestoredEntries: () => {
+        restored.entries = [];
       },
       savePeerInfo: async (peerInfo) => {
         this.#isNew = false;

@@ -39,7 +39,8 @@ export async function openFiles(folder: string, owner: Identity): Promise<Durabl
     const peerInfo = names.includes(PEER_INFO_NAME) ? await readPeerInfo(join(dir.snap, PEER_INFO_NAME)) : undefined;
     return {
       ...storage,
-      restored: { ...storage.restored, peerInfo },
+      // It stays the same object, because `dropRestoredEntries` empties that one.
+      restored: Object.assign(storage.restored, { peerInfo }),
       savePeerInfo: (bytes) => writePeerInfo(dir.snap, bytes),
       states: stateFiles(dir.snap),
       release: (index) => storage.release(index).then(() => removeOldStates(dir.snap, index)),

@@ -64,8 +64,8 @@ function blockSink(file: SnapDbSink): StateSink {
 }
 
 const REMEDY =
-  "put it back from a copy, or remove this replica, move its folder aside, and add it again under a new id; " +
-  "keep the old folder until the new replica has caught up";
+  "if the replica cannot start, put the file back from a copy, or remove this replica, move its folder aside, " +
+  "and add it again under a new id; keep the old folder until the new replica has caught up";
 
 async function* readBlocks(path: string): AsyncGenerator<Uint8Array> {
   const damaged = (problem: string, cause?: unknown): StorageError =>
@@ -78,6 +78,8 @@ async function* readBlocks(path: string): AsyncGenerator<Uint8Array> {
       const block = length > BLOCK_BYTES ? undefined : await readAt(file, at + HEAD_BYTES, length);
       if (block === undefined || crc32(block, 0) !== head?.readUInt32BE(4))
         throw damaged(`it is damaged or cut short at byte ${at}`);
+      // Zeros in place of a block's head look like the last block.
+      if (length === 0 && at + HEAD_BYTES < (await file.stat()).size) throw damaged(`it is damaged at byte ${at}`);
       if (length === 0) return;
       at += HEAD_BYTES + length;
       yield new Uint8Array(block.buffer);

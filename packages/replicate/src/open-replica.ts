@@ -2,8 +2,7 @@
  * Assembles a replica from its state machine, its ports and a member of a raft group. replica.ts says what it
  * guarantees.
  */
-import { crc32c, EMPTY_BYTES, messageOf, silentLogger, silentTrace } from "@quorate/base";
-import type { Message } from "@quorate/proto";
+import { crc32c, hasCode, messageOf, silentLogger, silentTrace } from "@quorate/base";
 import { NONE, StateType } from "@quorate/raft";
 import { unlessAborted } from "./abort.ts";
 import type { ChangeError } from "./changes.ts";
@@ -17,15 +16,20 @@ import type { Host, Identity, ReplicaStorage, ReplicaTransport } from "./ports.t
 import { Proposals } from "./proposals.ts";
 import type { CommittedEntry } from "./publisher.ts";
 import { type Application, RaftMember } from "./raft-member.ts";
-import { ReadyLoop } from "./ready-loop.ts";
+import { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "./ready-loop.ts";
 import { receiverFor } from "./receiver.ts";
 import type { CallOptions, ProposeOptions, Replica, ReplicaEnd, ReplicaOptions, ReplicaStatus } from "./replica.ts";
-import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "./replica-snapshot.ts";
+import { type SavedStates, sendSnapshot } from "./snapshot-sender.ts";
 import { ELECTION_TICKS } from "./start-raft.ts";
-import { collect } from "./state-stream.ts";
 import { checkConditions } from "./version-gate.ts";
 
-const DEFAULTS = { cluster: "replicate", snapshotEvery: 10_000, timeoutMs: 7_000, heartbeatMs: 100 };
+const DEFAULTS = {
+  cluster: "replicate",
+  snapshotEvery: 10_000,
+  snapshotEveryBytes: 64 * 1024 * 1024,
+  timeoutMs: 7_000,
+  heartbeatMs: 100,
+};
 const PROPOSE_OPTIONS = ["id", "version"];
 
 /** Resolves once the state is restored and others can reach the replica. If it throws, nothing is left running. */
@@ -65,6 +69,8 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
   readonly #runner: MachineRunner<Result, Command>;
   readonly #proposals: Proposals<Result>;
   readonly #timeoutMs: number;
+  /** The constructor of the member creates it. */
+  #loop!: ReadyLoop;
   #notified = { leader: NONE, term: 0 };
 
   constructor(options: ReplicaOptions<Result, Command>, parts: Parts) {
@@ -195,10 +201,13 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     return {
       members: this.members,
       version: this.#options.machine.version ?? 0,
-      createLoop: (deps, start) => new ReadyLoop({ ...deps, publish: (entries) => this.#publish(entries) }, start),
+      createLoop: (deps, start) => this.#createLoop(deps, start),
       getSnapshot: (index) => this.#runner.snapshot(index),
       recover: (data, index) => this.#runner.restore(data, index),
-      sendSnapshot: (message) => this.#sendSnapshot(message),
+      sendSnapshot: (message) => {
+        const acceptsStreams = this.member.peers.statusOf(message.to)?.acceptsStreams ?? false;
+        return sendSnapshot(message, this.#saved, this.#parts.transport, acceptsStreams);
+      },
       onLeader: (leader) => {
         this.#notifyLeaderChange(leader);
         if (leader !== NONE) this.#proposals.leaderChanged();
@@ -211,6 +220,23 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
         return new Promise((done) => this.#parts.host.nextTurn(done));
       },
     };
+  }
+
+  #createLoop(deps: Omit<ReadyLoopDeps, "publish">, start: StartPoint): ReadyLoop {
+    const minBytes = this.#options.snapshotEveryBytes ?? DEFAULTS.snapshotEveryBytes;
+    const all: ReadyLoopDeps = {
+      ...deps,
+      publish: (entries) => this.#publish(entries),
+      // Snapshots by size thus write about as many bytes as the log does, however large the state is.
+      snapshotBytes: () => Math.max(minBytes, this.#runner.stateBytes),
+      isTransient: (error) => !hasCode(error, "BadMachine") && !this.member.isStopping,
+    };
+    this.#loop = new ReadyLoop(all, start, this.#parts.host);
+    return this.#loop;
+  }
+
+  get #saved(): SavedStates {
+    return { states: this.#parts.storage.states, snapshots: this.#loop.snapshots };
   }
 
   #publish(entries: readonly CommittedEntry[]): void {
@@ -228,20 +254,6 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     this.#notified = { leader, term };
     const event = { leader: leader === NONE ? undefined : Number(leader), isLeader: leader === BigInt(id), term };
     if (onLeaderChange) this.#parts.host.nextTurn(() => onLeaderChange(event));
-  }
-
-  /** A state that is stored separately is streamed if both sides can do that, and otherwise put into the message. */
-  async #sendSnapshot(message: Message): Promise<void> {
-    const { storage, transport } = this.#parts;
-    const { snapshot, to } = message;
-    const parts = decodeReplicaSnapshot(snapshot?.data ?? EMPTY_BYTES);
-    if (snapshot === undefined || parts.state !== undefined || storage.states === undefined)
-      return transport.send([message]);
-    const state = storage.states.read(snapshot.metadata.index);
-    if (transport.sendSnapshot !== undefined && this.member.peers.statusOf(to)?.acceptsStreams)
-      return transport.sendSnapshot(message, state);
-    const data = encodeReplicaSnapshot({ ...parts, state: await collect(state) });
-    transport.send([{ ...message, snapshot: { ...snapshot, data } }]);
   }
 }
 

@@ -21,6 +21,8 @@ export type OpenStorage = (owner: Identity) => Promise<ReplicaStorage>;
 /** A replica's durable log. Calls take effect in order. A rejection is fatal: the replica ends. */
 export type ReplicaStorage = {
   readonly restored: Restored;
+  /** Called once the replica has read `restored.entries`. Empty that list, so that its memory can be freed. */
+  readonly dropRestoredEntries?: () => void;
   /**
    * Resolves once saved, and on stable storage if `mustSync`. The entries replace all saved entries from the first
    * one's index on. Without a HardState, the previous one stays.

@@ -13,12 +13,14 @@ import { LeaderTransfers } from "./leader-transfers.ts";
 import { LinearizableReads } from "./linearizable-reads.ts";
 import { type Members, newMembers, votersOf } from "./members.ts";
 import { MembershipPolicy } from "./membership-policy.ts";
+import { Addresses } from "./peers/addresses.ts";
 import { PeerView } from "./peers/peer-view.ts";
 import { mark } from "./peers/status.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "./ports.ts";
 import { encodeReadContext, readNumberOf } from "./read-context.ts";
 import type { ReadyLoop, ReadyLoopDeps, StartPoint } from "./ready-loop.ts";
 import type { ReplicaEnd } from "./replica.ts";
+import type { SizedLog } from "./sized-log.ts";
 import { ELECTION_TICKS, isEmpty, type RaftOptions, replayLog, startRaft } from "./start-raft.ts";
 
 /** A removed member keeps running for this many ticks, so that the others learn that its removal is committed. */
@@ -72,6 +74,8 @@ export class RaftMember {
   readonly reads: LinearizableReads;
   readonly transfers: LeaderTransfers;
   readonly peers: PeerView;
+  readonly addresses: Addresses;
+  readonly log: SizedLog;
   readonly #options: RaftMemberOptions;
   readonly #parts: RaftMemberParts;
   readonly #loop: Loop;
@@ -90,7 +94,7 @@ export class RaftMember {
     this.ended = new Promise((resolve) => {
       this.#resolveEnded = resolve;
     });
-    const { timeoutMs, origin, tickMs } = options;
+    const { id, firstMembers, timeoutMs, origin, tickMs, logger } = options;
     const { host, storage, application, transport } = parts;
     const { now } = host;
     this.changes = new Changes({
@@ -109,9 +113,10 @@ export class RaftMember {
     const { restored } = storage;
     const { snapshot } = restored;
     const log = replayLog(restored);
+    this.log = log;
     const { members } = application;
     const { index, confState } = log.snapshot().metadata;
-    this.#firstMembers = { ...newMembers(), urls: new Map(options.firstMembers) };
+    this.#firstMembers = { ...newMembers(), urls: new Map(firstMembers) };
     const restoring = snapshot && application.recover(snapshot.data ?? EMPTY_BYTES, index);
     // Reads must not wait for an entry to be applied: there may be none after the snapshot.
     if (restoring instanceof Promise) this.#restoring = restoring.then(() => this.reads.applied(index));
@@ -137,9 +142,9 @@ export class RaftMember {
     });
     const start = { confState, appliedIndex: index, snapshotIndex: index, snapshot, restoring: this.#restoring };
     this.#loop = application.createLoop(this.#loopDeps(log), start);
-    // The options may name a leader that is newer than the snapshot.
-    for (const [id, url] of new Map([...options.firstMembers, ...members.urls]))
-      if (id !== options.id && !members.removed.has(id)) transport.addPeer(id, url);
+    storage.dropRestoredEntries?.();
+    this.addresses = new Addresses({ id, configured: firstMembers, members, transport, logger });
+    this.addresses.update();
     this.#timers.push(host.every(tickMs, () => this.#guard(() => this.#tick())));
     host.nextTurn(() => this.#guard(() => this.peers.tick()));
   }
@@ -232,7 +237,7 @@ export class RaftMember {
     });
   }
 
-  #loopDeps(log: MemoryStorage): Omit<ReadyLoopDeps, "publish"> {
+  #loopDeps(log: SizedLog): Omit<ReadyLoopDeps, "publish"> {
     const { id, snapshotCount, catchUpEntries, origin, logger, trace } = this.#options;
     const { storage, transport, application } = this.#parts;
     return {
@@ -246,8 +251,8 @@ export class RaftMember {
           transport.send(messages);
         },
         sendSnapshot: (message) => this.#sendSnapshot(message),
-        addPeer: (peer, url) => transport.addPeer(peer, url),
-        removePeer: (peer) => transport.removePeer(peer),
+        addPeer: () => this.addresses.update(),
+        removePeer: () => this.addresses.update(),
       },
       members: application.members,
       snapshotCount,
@@ -288,15 +293,11 @@ export class RaftMember {
 
   /** Restores a snapshot from the leader, in which the members may have changed. */
   #recover(data: Uint8Array, index: number): unknown {
-    const { application, transport } = this.#parts;
-    const former = new Map([...this.#options.firstMembers, ...application.members.urls]);
     // No read may see a state that is half restored.
     this.reads.applied(0);
     this.peers.outcomes.restartAt(index);
-    const restoring = application.recover(data, index);
-    const { urls, removed } = application.members;
-    for (const [id, url] of former) if (removed.has(id) || (urls.get(id) ?? url) !== url) transport.removePeer(id);
-    for (const [id, url] of urls) if (id !== this.#options.id) transport.addPeer(id, url);
+    const restoring = this.#parts.application.recover(data, index);
+    this.addresses.update();
     return restoring;
   }
 

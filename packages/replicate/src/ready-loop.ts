@@ -20,12 +20,12 @@ import {
   LogBacklog,
   type Node,
   type Ready,
-  type ReadyParts,
   StateType,
   type Status,
   splitReady,
 } from "@quorate/raft";
 import { withCallbacks } from "@quorate/storage";
+import { ApplyQueue, type ApplyQueueDeps } from "./apply-queue.ts";
 import { Publisher, type PublisherDeps } from "./publisher.ts";
 import { Snapshots, type SnapshotsDeps } from "./snapshots.ts";
 import { ELECTION_TICKS } from "./start-raft.ts";
@@ -69,34 +69,34 @@ export type StartPoint = {
   readonly restoring?: Promise<void> | undefined;
 };
 
-type Apply = NonNullable<ReadyParts["apply"]>;
-
-/**
- * Work that is deferred while the state machine restores a snapshot. Raft bounds the entries, since they are not
- * reported as applied.
- */
-type Deferred = { snapshot: Snapshot | undefined; readonly applies: Apply[] };
-
 export class ReadyLoop {
+  readonly snapshots: Snapshots;
   readonly #deps: ReadyLoopDeps;
   readonly #appends: AppendLine;
   readonly #publisher: Publisher;
-  readonly #snapshots: Snapshots;
+  readonly #applies: ApplyQueue;
   #isLeader = false;
   readonly #backlog = new LogBacklog(ELECTION_TICKS);
-  #deferred: Deferred | undefined;
-  #restoring: Promise<void> = Promise.resolve();
   #stopped = false;
 
-  constructor(deps: ReadyLoopDeps, start: StartPoint) {
+  constructor(deps: ReadyLoopDeps, start: StartPoint, host: ApplyQueueDeps["host"]) {
     this.#deps = deps;
     this.#publisher = new Publisher(deps, start);
-    this.#snapshots = new Snapshots(deps, start, {
-      applied: () => (this.#stopped || this.#deferred !== undefined ? undefined : this.#publisher),
+    this.snapshots = new Snapshots(deps, start, {
+      applied: () => (this.#stopped || this.#applies.isRestoring ? undefined : this.#publisher),
       status: () => deps.node.status(),
       onFailed: (error) => this.#fatal(error),
     });
-    if (start.restoring !== undefined) this.#deferUntil(start.restoring, []);
+    this.#applies = new ApplyQueue(
+      {
+        publisher: this.#publisher,
+        host,
+        respond: (responses) => this.#respond(responses),
+        afterSlice: () => this.snapshots.maybeSave(),
+        onFailed: (error) => this.#fatal(error),
+      },
+      start.restoring,
+    );
     const log = withCallbacks(deps.log, (error) => this.#fatal(error));
     this.#appends = new AppendLine(
       {
@@ -130,6 +130,13 @@ export class ReadyLoop {
 
   tick(): void {
     this.#backlog.tick();
+    this.snapshots.tick();
+  }
+
+  /** Resolves with a durable snapshot of all that is applied now. It starts later, since the caller may be `apply`. */
+  requestSnapshot(): Promise<Snapshot> {
+    this.#applies.wake();
+    return this.snapshots.request(this.appliedIndex);
   }
 
   serveReady(ready: Ready): void {
@@ -146,7 +153,7 @@ export class ReadyLoop {
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#deps.node.stop();
-    await Promise.all([this.#snapshots.settled(), this.#restoring]);
+    await Promise.all([this.snapshots.settled(), this.#applies.stop()]);
   }
 
   #serve(ready: Ready): void {
@@ -158,45 +165,12 @@ export class ReadyLoop {
     if (append !== undefined) this.#append(append);
     // Send without waiting for the disk. A leader's own copy counts only once it is durable (thesis 10.2.1).
     this.#send(messages);
-    if (apply !== undefined) this.#apply(apply);
+    if (apply !== undefined) this.#applies.add(apply);
     for (const { requestCtx, index } of ready.readStates) this.#deps.onReadState(requestCtx, index);
   }
 
-  #apply(apply: Apply): void {
-    if (this.#deferred !== undefined) return void this.#deferred.applies.push(apply);
-    this.#publisher.publishEntries(apply.entries);
-    this.#respond(apply.responses);
-    this.#snapshots.maybeSave();
-  }
-
-  #restore(snapshot: Snapshot, applies: Apply[] = []): void {
-    if (this.#deferred !== undefined) {
-      // The newer snapshot covers the deferred entries.
-      for (const { responses } of this.#deferred.applies.splice(0)) this.#respond(responses);
-      this.#deferred.snapshot = snapshot;
-      return;
-    }
-    const restoring = this.#publisher.publishSnapshot(snapshot);
-    if (restoring !== undefined) this.#deferUntil(restoring, applies);
-    else for (const apply of applies) this.#apply(apply);
-  }
-
-  /** Raft continues meanwhile: this member votes and appends, but applies nothing. */
-  #deferUntil(restoring: Promise<void>, applies: Apply[]): void {
-    const deferred: Deferred = { snapshot: undefined, applies };
-    this.#deferred = deferred;
-    const resume = (): void => {
-      if (this.#stopped) return;
-      this.#deferred = undefined;
-      if (deferred.snapshot !== undefined) return this.#restore(deferred.snapshot, applies);
-      for (const apply of applies) this.#apply(apply);
-      this.#snapshots.maybeSave();
-    };
-    this.#restoring = restoring.then(resume).catch((error: unknown) => this.#fatal(error));
-  }
-
   #append(append: Append): void {
-    if (append.snapshot !== undefined) this.#snapshots.received(append.snapshot.metadata.index);
+    if (append.snapshot !== undefined) this.snapshots.received(append.snapshot.metadata.index);
     this.#backlog.add(append);
     this.#appends.add(append);
     this.#trace("wal.save", append.entries);
@@ -209,8 +183,8 @@ export class ReadyLoop {
     this.#backlog.remove(append);
     this.#deps.storage.save({ ...append, snapshot: snapshot && { ...snapshot, data: undefined } });
     if (snapshot !== undefined) {
-      this.#snapshots.saved(snapshot);
-      this.#restore(snapshot);
+      this.snapshots.saved(snapshot);
+      this.#applies.restore(snapshot);
     }
     this.#trace("raftNode.appended", entries);
     this.#respond(responses);
@@ -235,7 +209,7 @@ export class ReadyLoop {
   }
 
   #sendSnapshot(m: Message): void {
-    const full = this.#snapshots.withSaved(m);
+    const full = this.snapshots.withSaved(m);
     if (full === undefined) this.#deps.node.reportSnapshot(m.to, "failure");
     else this.#deps.peers.sendSnapshot(full);
   }
@@ -243,6 +217,7 @@ export class ReadyLoop {
   #fatal(error: unknown): void {
     if (this.#stopped) return;
     this.#stopped = true;
+    void this.#applies.stop();
     this.#deps.logger.error(`raft node stops: ${messageOf(error)}`);
     this.#deps.onFatal(error);
   }

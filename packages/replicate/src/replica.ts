@@ -25,7 +25,7 @@ export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array 
   readonly apply: (command: Command, index: number) => Result;
   /**
    * The state at the moment of the call. The bytes may come later, but commands that are applied meanwhile must not
-   * show in them.
+   * show in them. If it throws, the replica keeps its log and tries again later.
    */
   readonly snapshot: () => State | Promise<State>;
   /** Replaces the whole state by that of a snapshot. A promise is awaited. Required unless there is `restoreStream`. */
@@ -49,7 +49,7 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   readonly id: number;
   /**
    * The URL of each member, by id. An id is a whole number from 1 and is never reused. All initial members must be
-   * given the same list.
+   * given the same list. A URL that is given here is used instead of the one with which that member was added.
    */
   readonly members: Readonly<Record<number, string>>;
   /** True for a replica that was added to a running cluster. */
@@ -63,6 +63,11 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   readonly cluster?: string | undefined;
   /** Commands between two snapshots. Default: 10,000. */
   readonly snapshotEvery?: number | undefined;
+  /**
+   * A snapshot is also taken after this many bytes of commands, or after as many as the state has if that is more.
+   * Default: 64 MiB.
+   */
+  readonly snapshotEveryBytes?: number | undefined;
   /** The timeout of each call. Default: 7,000. */
   readonly timeoutMs?: number | undefined;
   /** A leader that is silent for ten to twenty heartbeats is replaced. Default: 100. */

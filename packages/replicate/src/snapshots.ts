@@ -1,10 +1,13 @@
 /**
  * Decides when this replica saves a snapshot and how much of the log it keeps. A follower that needs a snapshot gets
- * the saved one, so a join costs the state machine nothing.
+ * the saved one, so a join costs the state machine nothing. If the state machine fails to give a snapshot, the log is
+ * kept and a later attempt follows: all replicas try at about the same index, so ending would end them all.
  */
-import { EMPTY_BYTES, type Logger } from "@quorate/base";
+import { EMPTY_BYTES, type Logger, messageOf } from "@quorate/base";
 import type { ConfState, Message, Snapshot } from "@quorate/proto";
-import type { MemoryStorage, Status } from "@quorate/raft";
+import type { Status } from "@quorate/raft";
+import { ReplicaError } from "./errors.ts";
+import type { SizedLog } from "./sized-log.ts";
 
 /** Entries before a snapshot that stay in memory, so that a follower that lags a little needs no snapshot. */
 export const SNAPSHOT_CATCH_UP_ENTRIES = 5_000;
@@ -13,10 +16,20 @@ export const SNAPSHOT_CATCH_UP_ENTRIES = 5_000;
  */
 const MAX_RETAINED_BYTES = 64 * 1024 * 1024;
 const MAX_RETAINED_ENTRIES = 500_000;
+/** The pause after a failed attempt doubles from the first number to the second. */
+const MIN_RETRY_TICKS = 10;
+const MAX_RETRY_TICKS = 600;
+/** A disk that damages every file must not make the state save itself all the time. */
+const REPAIR_TICKS = 100;
+const MAX_REQUESTS = 1_024;
 
 export type SnapshotsDeps = {
-  readonly storage: MemoryStorage;
+  readonly storage: SizedLog;
   readonly snapshotCount: number;
+  /** A snapshot is also due after this many bytes of entries. Half as many are kept before it. Default: no limit. */
+  readonly snapshotBytes?: () => number;
+  /** Whether to try again after this error of `getSnapshot`, which needs calls of `tick`. Default: never. */
+  readonly isTransient?: (error: unknown) => boolean;
   /** Default: SNAPSHOT_CATCH_UP_ENTRIES. */
   readonly catchUpEntries?: number;
   /** Serializes the members and the state, which is at `index` when this is called, for `recover`. */
@@ -40,15 +53,33 @@ type Loop = {
   readonly onFailed: (error: unknown) => void;
 };
 
+/** A caller who waits for a durable snapshot at `index` or later. */
+type Request = {
+  readonly index: number;
+  readonly resolve: (snapshot: Snapshot) => void;
+  readonly reject: (error: unknown) => void;
+};
+
 export class Snapshots {
   readonly #deps: SnapshotsDeps;
   readonly #loop: Loop;
   /** The index of the snapshot that each follower was sent, until it has caught up. */
   readonly #sent = new Map<bigint, number>();
+  readonly #requests = new Set<Request>();
+  /** The newest snapshot. It is durable unless `#saving` is set. */
   #saved: Snapshot | undefined;
-  #lastIndex: number;
+  /** The index of the newest durable snapshot. */
+  #savedIndex: number;
   #receivedIndex = 0;
   #saving: Promise<void> | undefined;
+  /** The state of `#saved` could not be read, so a new snapshot is due even without a new entry. */
+  #isUnreadable = false;
+  #problem: string | undefined;
+  /** Failed attempts in a row. */
+  #failures = 0;
+  /** Ticks until the next attempt after a failure, and until the next one that replaces an unreadable state. */
+  #retryTicks = 0;
+  #repairTicks = 0;
 
   constructor(
     deps: SnapshotsDeps,
@@ -57,25 +88,69 @@ export class Snapshots {
   ) {
     this.#deps = deps;
     this.#loop = loop;
-    this.#lastIndex = start.snapshotIndex;
+    this.#savedIndex = start.snapshotIndex;
     this.#saved = start.snapshot;
+  }
+
+  get savedIndex(): number {
+    return this.#savedIndex;
+  }
+
+  /** Why the last attempt failed, or the saved state is unreadable. The next snapshot clears it. */
+  get problem(): string | undefined {
+    return this.#problem;
   }
 
   /** A snapshot from the leader is on its way to the log. A snapshot of an older state must not follow it. */
   received(index: number): void {
-    this.#lastIndex = index;
     this.#receivedIndex = index;
   }
 
+  /** Records that a snapshot is durable. */
   saved(snapshot: Snapshot): void {
+    const { index } = snapshot.metadata;
+    if (index < this.#savedIndex) return;
     this.#saved = snapshot;
+    this.#savedIndex = index;
+    this.#isUnreadable = false;
+    this.#problem = undefined;
+    this.#failures = 0;
+    this.#retryTicks = 0;
+    for (const request of this.#requests)
+      if (request.index <= index && this.#requests.delete(request)) request.resolve(snapshot);
+  }
+
+  reportUnreadable(index: number, error: unknown): void {
+    if (index !== this.#savedIndex || this.#isUnreadable) return;
+    this.#isUnreadable = true;
+    this.#problem = `the snapshot at index ${index} cannot be read, so a new one is taken: ${messageOf(error)}`;
+    this.#deps.logger.error(this.#problem);
+  }
+
+  /** Resolves with a durable snapshot at `index` or later. The next `maybeSave` starts it. */
+  async request(index: number): Promise<Snapshot> {
+    if (this.#saved?.metadata.index === index && index === this.#savedIndex && !this.#isUnreadable) return this.#saved;
+    if (this.#requests.size >= MAX_REQUESTS) throw new ReplicaError("Busy", "too many calls wait for a snapshot");
+    return new Promise((resolve, reject) => void this.#requests.add({ index, resolve, reject }));
+  }
+
+  rejectRequests(error: unknown): void {
+    for (const { reject } of this.#requests) reject(error);
+    this.#requests.clear();
+  }
+
+  tick(): void {
+    if (this.#retryTicks > 0) this.#retryTicks--;
+    if (this.#repairTicks > 0 && this.#saving === undefined) this.#repairTicks--;
+    this.maybeSave();
   }
 
   /** Starts a snapshot if one is due and none is in progress. Later entries are applied meanwhile. */
   maybeSave(): void {
     const { applied, onFailed } = this.#loop;
     const point = this.#saving === undefined ? applied() : undefined;
-    if (point === undefined || point.appliedIndex - this.#lastIndex < this.#deps.snapshotCount) return;
+    if (point === undefined || !this.#isDue(point.appliedIndex)) return;
+    if (this.#isUnreadable) this.#repairTicks = REPAIR_TICKS;
     this.#saving = this.#save(point).then(() => {
       this.#saving = undefined;
       this.maybeSave();
@@ -86,10 +161,11 @@ export class Snapshots {
     await this.#saving;
   }
 
-  /** Puts the saved snapshot into a MsgSnap. */
+  /** Puts the saved snapshot into a MsgSnap. Returns undefined if there is none to send now. */
   withSaved(m: Message): Message | undefined {
     const saved = this.#saved;
-    if (saved === undefined) return undefined;
+    // If no new snapshot can be taken, the old one is worth another try: the read may have failed only once.
+    if (saved === undefined || (this.#isUnreadable && this.#failures === 0)) return undefined;
     const { index, confState } = saved.metadata;
     this.#sent.set(m.to, index);
     if (confState.voters.includes(m.to) || confState.learners.includes(m.to)) return { ...m, snapshot: saved };
@@ -99,21 +175,55 @@ export class Snapshots {
     return { ...m, snapshot: { ...saved, metadata } };
   }
 
+  #isDue(index: number): boolean {
+    const { storage, snapshotCount } = this.#deps;
+    if (index < this.#receivedIndex) return false;
+    if (this.#requests.size > 0) return true;
+    if (this.#retryTicks > 0) return false;
+    if (this.#failures > 0 || (this.#isUnreadable && this.#repairTicks === 0)) return true;
+    return index - this.#savedIndex >= snapshotCount || storage.bytesBetween(this.#savedIndex, index) >= this.#maxBytes;
+  }
+
+  get #maxBytes(): number {
+    return this.#deps.snapshotBytes?.() ?? Number.POSITIVE_INFINITY;
+  }
+
   async #save({ appliedIndex: index, confState }: AppliedPoint): Promise<void> {
-    const { storage, log, logger, getSnapshot, catchUpEntries = SNAPSHOT_CATCH_UP_ENTRIES } = this.#deps;
-    logger.info(`start snapshot [applied index: ${index} | last snapshot index: ${this.#lastIndex}]`);
-    this.#lastIndex = index;
-    const data = await getSnapshot(index);
-    if (index <= this.#receivedIndex) return;
-    const snapshot = storage.createSnapshot(index, confState, EMPTY_BYTES);
-    this.#saved = { ...snapshot, data };
+    const { storage, log, logger, getSnapshot } = this.#deps;
+    logger.info(`start snapshot [applied index: ${index} | last snapshot index: ${this.#savedIndex}]`);
+    const data = await getSnapshot(index).catch((error: unknown) => this.#retryLater(index, error));
+    if (data === undefined || index < this.#receivedIndex) return;
+    // Only the unreadable state had to be written again. The log has its snapshot already.
+    if (index === this.#saved?.metadata.index) return this.saved({ ...this.#saved, data });
+    const snapshot = { ...storage.createSnapshot(index, confState, EMPTY_BYTES), data };
+    this.#saved = snapshot;
     await log.saveSnapshot({ ...snapshot, data: new Uint8Array(data) });
-    const compactIndex = this.#retainForFollowers(index - catchUpEntries);
+    this.saved(snapshot);
+    const compactIndex = this.#retainForFollowers(this.#catchUpStart(index));
     if (compactIndex >= storage.firstIndex()) {
       storage.compact(compactIndex);
       logger.info(`compacted log at index ${compactIndex}`);
     }
     await log.release(index);
+  }
+
+  #retryLater(index: number, error: unknown): undefined {
+    if (!this.#deps.isTransient?.(error)) throw error;
+    // A snapshot from the leader has replaced the state that was being saved.
+    if (index < this.#receivedIndex) return;
+    this.#retryTicks = Math.min(MIN_RETRY_TICKS * 2 ** this.#failures++, MAX_RETRY_TICKS);
+    this.#problem = `the snapshot at index ${index} failed: ${messageOf(error)}`;
+    this.#deps.logger.error(`${this.#problem}; the log is kept until a later attempt succeeds`);
+    this.rejectRequests(error);
+  }
+
+  /** Returns the index after which the entries before a snapshot are within their limits of count and bytes. */
+  #catchUpStart(index: number): number {
+    const { storage, catchUpEntries = SNAPSHOT_CATCH_UP_ENTRIES } = this.#deps;
+    const maxBytes = this.#maxBytes / 2;
+    let start = Math.max(index - catchUpEntries, storage.firstIndex() - 1);
+    while (storage.bytesBetween(start, index) > maxBytes) start++;
+    return start;
   }
 
   /** Returns the index up to which the log in memory can be compacted. */
@@ -135,6 +245,6 @@ export class Snapshots {
     const count = upTo - after;
     if (count <= 0) return true;
     if (count > MAX_RETAINED_ENTRIES || after + 1 < storage.firstIndex()) return false;
-    return storage.entries(after + 1, upTo + 1, MAX_RETAINED_BYTES).length === count;
+    return storage.bytesBetween(after, upTo) <= MAX_RETAINED_BYTES;
   }
 }

@@ -1,13 +1,14 @@
 /** Starts or restarts a member's raft node from its storage, and holds raft's settings. */
 import { assert, type Logger, Prng, type TracePoints } from "@quorate/base";
 import { type HardState, newHardState, type Snapshot } from "@quorate/proto";
-import { type Config, MemoryStorage, type Node, type NodeDeps, restartNode, startNode } from "@quorate/raft";
+import { type Config, type MemoryStorage, type Node, type NodeDeps, restartNode, startNode } from "@quorate/raft";
 import type { Restored } from "./ports.ts";
+import { SizedLog } from "./sized-log.ts";
 
 export const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 1;
 const MAX_SIZE_PER_MESSAGE = 1024 * 1024;
-/** The most that is applied in one turn of the event loop. */
+/** The most that raft hands out for applying at a time. */
 const MAX_APPLIED_BYTES = 256 * 1024;
 const MAX_PROBE_BYTES = 16 * 1024;
 const MAX_INFLIGHT_MESSAGES = 512;
@@ -33,8 +34,8 @@ export function isEmpty({ snapshot, hardState, entries }: Restored): boolean {
 }
 
 /** Loads the snapshot, HardState and entries into memory, like replayWAL in etcd's raftexample. */
-export function replayLog({ snapshot, hardState, entries }: Restored): MemoryStorage {
-  const log = new MemoryStorage();
+export function replayLog({ snapshot, hardState, entries }: Restored): SizedLog {
+  const log = new SizedLog();
   log.save({
     // The state machine has its data.
     snapshot: snapshot && { ...snapshot, data: undefined },

@@ -1,5 +1,5 @@
 /** Streams a machine's state as chunks: from the result of `snapshot()` into a storage, and back into one array. */
-import { concatBytes, isBytes } from "@quorate/base";
+import { assert, concatBytes, isBytes } from "@quorate/base";
 import { nameOf } from "./check-options.ts";
 import { ReplicaError } from "./errors.ts";
 import type { StateSink, StateStore } from "./ports.ts";
@@ -67,6 +67,11 @@ export async function saveIfLarge(
     throw error;
   }
   return sink === undefined ? concatBytes(held) : undefined;
+}
+
+export function storedState(store: StateStore | undefined, index: number): AsyncIterable<Uint8Array> {
+  assert(store !== undefined, "a storage that has saved a state apart from its snapshot can read it");
+  return store.read(index);
 }
 
 export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {

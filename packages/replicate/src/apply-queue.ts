@@ -1,0 +1,109 @@
+/**
+ * Feeds committed entries and received snapshots to the state machine, in order and in slices of time.
+ *
+ * An entry is never applied in the turn that committed it, because a transport writes only at the end of a turn. If the
+ * leader ran a slow command first, its followers would see only silence. Now they run that command at the same time.
+ */
+import type { Message, Snapshot } from "@quorate/proto";
+import type { ReadyParts } from "@quorate/raft";
+import type { Host } from "./ports.ts";
+import type { Publisher } from "./publisher.ts";
+
+/** A turn starts no further entry after this long. */
+const SLICE_MS = 5;
+
+type Apply = NonNullable<ReadyParts["apply"]>;
+
+export type ApplyQueueDeps = {
+  readonly publisher: Publisher;
+  readonly host: Pick<Host, "now" | "nextTurn">;
+  /** Reports to raft that a batch is done. */
+  readonly respond: (responses: readonly Message[]) => void;
+  /** Called after each slice, when the state machine is between two entries. */
+  readonly afterSlice: () => void;
+  readonly onFailed: (error: unknown) => void;
+};
+
+export class ApplyQueue {
+  readonly #deps: ApplyQueueDeps;
+  /** Raft bounds these batches, since they are not reported as applied. */
+  readonly #batches: Apply[] = [];
+  /** The number of entries of the first batch that are applied. */
+  #position = 0;
+  /** Set while the state machine restores a snapshot. This member then votes and appends, but applies nothing. */
+  #restoring: Promise<void> | undefined;
+  /** The newest snapshot that arrived during that restore. */
+  #nextSnapshot: Snapshot | undefined;
+  #isScheduled = false;
+  #isStopped = false;
+
+  constructor(deps: ApplyQueueDeps, restoring: Promise<void> | undefined) {
+    this.#deps = deps;
+    this.#pauseFor(restoring);
+  }
+
+  get isRestoring(): boolean {
+    return this.#restoring !== undefined;
+  }
+
+  add(batch: Apply): void {
+    this.#batches.push(batch);
+    this.wake();
+  }
+
+  /** The snapshot covers all waiting entries, so they are dropped. */
+  restore(snapshot: Snapshot): void {
+    this.#position = 0;
+    for (const { responses } of this.#batches.splice(0)) this.#deps.respond(responses);
+    if (this.isRestoring) this.#nextSnapshot = snapshot;
+    else this.#pauseFor(this.#deps.publisher.publishSnapshot(snapshot));
+  }
+
+  /** Schedules a slice, which may be empty. */
+  wake(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#deps.host.nextTurn(() => {
+      this.#isScheduled = false;
+      try {
+        if (!this.#isStopped && !this.isRestoring) this.#applySlice();
+      } catch (error) {
+        this.#deps.onFailed(error);
+      }
+    });
+  }
+
+  /** Applies nothing more, and resolves once no snapshot is being restored. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#restoring;
+  }
+
+  #applySlice(): void {
+    const { publisher, host, respond, afterSlice } = this.#deps;
+    const endMs = host.now() + SLICE_MS;
+    for (let batch = this.#batches[0]; batch !== undefined; batch = this.#batches[0]) {
+      publisher.publishEntries([batch.entries[this.#position++]!]);
+      if (this.#isStopped) return;
+      if (this.#position === batch.entries.length) {
+        this.#position = 0;
+        this.#batches.shift();
+        respond(batch.responses);
+      }
+      if (host.now() >= endMs) break;
+    }
+    if (this.#batches.length > 0) this.wake();
+    afterSlice();
+  }
+
+  #pauseFor(restoring: Promise<void> | undefined): void {
+    const resume = (): void => {
+      if (this.#isStopped) return;
+      const next = this.#nextSnapshot;
+      this.#nextSnapshot = undefined;
+      this.#pauseFor(next && this.#deps.publisher.publishSnapshot(next));
+      this.wake();
+    };
+    this.#restoring = restoring?.then(resume).catch(this.#deps.onFailed);
+  }
+}

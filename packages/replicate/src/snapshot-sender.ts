@@ -1,0 +1,41 @@
+/** Sends the saved snapshot to a follower, and notices when its state cannot be read from the storage. */
+import { EMPTY_BYTES } from "@quorate/base";
+import type { Message } from "@quorate/proto";
+import type { ReplicaTransport, StateStore } from "./ports.ts";
+import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "./replica-snapshot.ts";
+import type { Snapshots } from "./snapshots.ts";
+import { collect, storedState } from "./state-stream.ts";
+
+export type SavedStates = { readonly states: StateStore | undefined; readonly snapshots: Snapshots };
+
+/** Yields the state that is stored beside the snapshot at `index`. A failure of the consumer is not reported. */
+export async function* readSavedState({ states, snapshots }: SavedStates, index: number): AsyncGenerator<Uint8Array> {
+  let isReading = true;
+  try {
+    for await (const chunk of storedState(states, index)) {
+      // A Node stream throws its own errors into the generator that it reads.
+      isReading = false;
+      yield chunk;
+      isReading = true;
+    }
+  } catch (error) {
+    if (isReading) snapshots.reportUnreadable(index, error);
+    throw error;
+  }
+}
+
+/** A state that is stored separately is streamed if both sides can do that, and otherwise put into the message. */
+export async function sendSnapshot(
+  message: Message,
+  saved: SavedStates,
+  transport: ReplicaTransport,
+  acceptsStreams: boolean,
+): Promise<void> {
+  const { snapshot } = message;
+  const parts = decodeReplicaSnapshot(snapshot?.data ?? EMPTY_BYTES);
+  if (snapshot === undefined || parts.state !== undefined) return transport.send([message]);
+  const state = readSavedState(saved, snapshot.metadata.index);
+  if (transport.sendSnapshot !== undefined && acceptsStreams) return transport.sendSnapshot(message, state);
+  const data = encodeReplicaSnapshot({ ...parts, state: await collect(state) });
+  transport.send([{ ...message, snapshot: { ...snapshot, data } }]);
+}
