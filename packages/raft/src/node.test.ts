@@ -57,6 +57,23 @@ describe("raft/node", () => {
     }
   });
 
+  it("drops a proposal for one term, if another leader is elected while it is queued", () => {
+    const host = TurnHost.leader();
+    const term = host.node.status()?.hardState.term ?? 0;
+    const codes: (string | undefined)[] = [];
+    const propose = (inTerm: number) => host.node.proposeAsLeader(textBytes("a"), inTerm, (e) => codes.push(e?.code));
+    propose(term - 1);
+    propose(term);
+    host.settle();
+    assert.deepEqual(codes.splice(0), ["ProposalDropped", undefined]);
+    propose(term);
+    propose(term + 1);
+    host.node.step(newMessage({ type: T.MsgHeartbeat, from: 2n, to: 1n, term: term + 1 }));
+    host.settle();
+    assert.deepEqual(codes, ["ProposalDropped", "ProposalDropped"]);
+    assert.ok(host.readys.every(({ messages }) => messages.every(({ type }) => type !== T.MsgProp)));
+  });
+
   it("delivers the next Ready only after advance", () => {
     const host = new TurnHost({ manual: true });
     host.node.campaign();

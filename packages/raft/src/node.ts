@@ -63,6 +63,8 @@ export type Proposal = {
   readonly done: ProposalDone | undefined;
   /** Set for a configuration change. It is never batched, so that its rejection affects no other proposal. */
   readonly change?: ConfChangeAny;
+  /** Set if only the leader of this term may append it. */
+  readonly term?: number;
   cancelled: boolean;
 };
 
@@ -106,6 +108,15 @@ export class Node {
     if (this.#config.trace?.active) this.#config.trace.emit("Node.propose", this.#config.id, {});
     checkBytes("data", data);
     return this.#enqueueProposal({ message: proposalOf(newEntry({ data })), done, cancelled: false });
+  }
+
+  /**
+   * Like `propose`, but the payload is never forwarded. It fails with `ProposalDropped` unless this member is the
+   * leader of `term` when the proposal leaves the queue.
+   */
+  proposeAsLeader(data: Uint8Array, term: number, done?: ProposalDone): Proposal {
+    checkBytes("data", data);
+    return this.#enqueueProposal({ message: proposalOf(newEntry({ data })), done, term, cancelled: false });
   }
 
   /** Proposes a configuration change. On the leader, `done` receives an error if the change is rejected. */
@@ -249,6 +260,10 @@ export class Node {
     while (batch.length < MAX_BATCHED_PROPOSALS && this.#propc.length > 0) {
       const proposal = this.#propc.shift() as Proposal;
       if (proposal.cancelled) continue;
+      if (proposal.term !== undefined && !this.#leads(proposal.term)) {
+        proposal.done?.(new RaftError("ProposalDropped", `raft: not the leader of term ${proposal.term}`));
+        continue;
+      }
       if (proposal.change !== undefined) {
         this.#stepBatch(batch);
         return this.#stepBatch([proposal]);
@@ -256,6 +271,11 @@ export class Node {
       batch.push(proposal);
     }
     this.#stepBatch(batch);
+  }
+
+  #leads(term: number): boolean {
+    const { lead, hardState } = this.#raw.basicStatus();
+    return lead === this.#config.id && hardState.term === term;
   }
 
   #stepBatch(batch: readonly Proposal[]): void {
