@@ -117,7 +117,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "fronts",
     "testkit",
   ],
-  replicate: ["base", "proto", "raft", "member", "control", "storage", "rafthttp"],
+  replicate: ["base", "proto", "raft", "member", "control", "storage", "tls", "rafthttp"],
   raftexample: ["base", "proto", "raft", "storage", "replicate"],
 };
 

@@ -10,7 +10,7 @@ import type { Host } from "./ports.ts";
 import type { Publisher } from "./publisher.ts";
 
 /** A turn starts no further entry after this long. */
-const SLICE_MS = 5;
+export const SLICE_MS = 5;
 
 type Apply = NonNullable<ReadyParts["apply"]>;
 

@@ -25,6 +25,8 @@ const OPTIONS: readonly (keyof ReplicaOptions<unknown>)[] = [
   "heartbeatMs",
   "logger",
   "onLeaderChange",
+  "leaderTask",
+  "digestEvery",
 ];
 
 /** The members by id, in the same order on every replica. */
@@ -63,20 +65,40 @@ export function checkCommand(command: unknown): asserts command is Uint8Array {
 
 export function checkOptions<Result, Command>(options: ReplicaOptions<Result, Command>): void {
   checkNames("startReplica", options, OPTIONS);
-  const { id, members, machine, codec, storage, transport, logger } = options;
+  checkPlace(options);
+  checkMachine(options);
+  if (typeof options.transport !== "function") throw bad("transport is missing: pass httpTransport()");
+  for (const name of ["snapshotEvery", "snapshotEveryBytes", "digestEvery", "timeoutMs"] as const)
+    checkNumber(name, options[name], Number.MAX_SAFE_INTEGER);
+  if (options.digestEvery) checkFunctions("the state machine", options.machine, ["digest"]);
+  checkNumber("heartbeatMs", options.heartbeatMs);
+  checkType("join", options.join, "boolean");
+  checkType("onLeaderChange", options.onLeaderChange, "function");
+  checkType("leaderTask", options.leaderTask, "function");
+}
+
+type Place = Pick<ReplicaOptions<unknown>, "id" | "members" | "cluster" | "storage" | "logger">;
+
+/** Checks the options that say which replica this is, and where its data is. */
+export function checkPlace(options: Place): void {
+  const { id, members, logger } = options;
   if (!membersOf(members).has(idOf(id))) throw bad(`the members lack this one, ${id}`);
+  checkStorage(options);
+  if (logger !== undefined && logger !== null) checkFunctions("the logger", logger, ["debug", "info", "warn", "error"]);
+}
+
+export function checkStorage({ storage, cluster }: Pick<Place, "storage" | "cluster">): void {
+  if (typeof storage !== "function") throw bad("storage is missing: pass fileStorage(folder), or memoryStorage()");
+  checkType("cluster", cluster, "string");
+}
+
+export function checkMachine<Result, Command>(
+  options: Pick<ReplicaOptions<Result, Command>, "machine" | "codec">,
+): void {
+  const { machine, codec } = options;
   const restore = machine?.restoreStream === undefined ? "restore" : "restoreStream";
   checkFunctions("the state machine", machine, ["apply", "snapshot", restore]);
-  if (typeof storage !== "function") throw bad("storage is missing: pass fileStorage(folder), or memoryStorage()");
-  if (typeof transport !== "function") throw bad("transport is missing: pass httpTransport()");
-  for (const name of ["snapshotEvery", "snapshotEveryBytes", "timeoutMs"] as const)
-    checkNumber(name, options[name], Number.MAX_SAFE_INTEGER);
-  checkNumber("heartbeatMs", options.heartbeatMs);
   checkNumber("the version of the state machine", machine.version);
-  checkType("join", options.join, "boolean");
-  checkType("cluster", options.cluster, "string");
-  checkType("onLeaderChange", options.onLeaderChange, "function");
-  if (logger !== undefined && logger !== null) checkFunctions("the logger", logger, ["debug", "info", "warn", "error"]);
   if (codec === undefined) return;
   const hasResults = codec?.encodeResult !== undefined || codec?.decodeResult !== undefined;
   checkFunctions("the codec", codec, ["encode", "decode", ...(hasResults ? ["encodeResult", "decodeResult"] : [])]);
@@ -118,13 +140,13 @@ export function bad(message: string): ReplicaError {
   return new ReplicaError("BadOption", message);
 }
 
-function checkNumber(name: string, given: number | undefined, max: number = MAX_NUMBER): void {
+export function checkNumber(name: string, given: number | undefined, max: number = MAX_NUMBER): void {
   const value = given ?? 1;
   if (!Number.isSafeInteger(value) || value < 1) throw bad(`${name} is a whole number from 1, not ${String(value)}`);
   if (value > max) throw bad(`${name} is at most ${max}, not ${value}`);
 }
 
-function checkFunctions(what: string, value: object | undefined, names: readonly string[]): void {
+export function checkFunctions(what: string, value: object | undefined, names: readonly string[]): void {
   const missing = names.find((name) => typeof (value as Record<string, unknown> | undefined)?.[name] !== "function");
   if (missing !== undefined) throw bad(`${what} has no function "${missing}"`);
 }

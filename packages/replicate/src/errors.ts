@@ -11,7 +11,7 @@ export type ReplicaErrorCode =
   | "Busy"
   /** The call timed out: there is no leader or no quorum. */
   | "TimedOut"
-  /** The signal was aborted. */
+  /** The signal of the call, or of its leader task, was aborted. */
   | "Aborted"
   /** The change or command is not allowed with the current members; the message says why. */
   | "Refused"
@@ -19,9 +19,11 @@ export type ReplicaErrorCode =
   | "Stopped"
   /** An option or argument is invalid. */
   | "BadOption"
+  /** The backup is damaged or incomplete. */
+  | "BadBackup"
   /** The transport cannot listen on its address. */
   | "ListenFailed"
-  /** The storage holds the data of another replica, or of another cluster. */
+  /** The storage holds the data of another replica, of another cluster, or of another backup than its peers have. */
   | "Foreign"
   /** The storage was wiped, or is an old copy. This replica ends, because its vote could lose commands. */
   | "LostData"

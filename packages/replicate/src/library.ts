@@ -4,7 +4,9 @@ export { Rejection, ReplicaError, type ReplicaErrorCode } from "./errors.ts";
 export { type MemoryNetwork, memoryNetwork, memoryStorage } from "./memory.ts";
 export { fileStorage } from "./node-file-storage.ts";
 export { type HttpTransportOptions, httpTransport, type TransportTls } from "./node-http-transport.ts";
+export { recoverReplica, restoreReplica } from "./node-offline.ts";
 export { startReplica } from "./node-start-replica.ts";
+export type { LogEnd, NewReplica, RecoverOptions, RestoreOptions, StoredReplica } from "./offline.ts";
 export type {
   Identity,
   OpenStorage,
@@ -16,15 +18,21 @@ export type {
   StateSink,
   StateStore,
 } from "./ports.ts";
+export { inspectReplica } from "./recover.ts";
 export type {
   CallOptions,
   Divergence,
   LeaderChange,
+  LeaderTerm,
+  PeerProgress,
   ProposeOptions,
   Replica,
   ReplicaEnd,
   ReplicaOptions,
   ReplicaStatus,
+  SnapshotPoint,
   State,
   StateMachine,
 } from "./replica.ts";
+export type { SimulationOptions, SimulationReport } from "./simulation/options.ts";
+export { simulate } from "./simulation/simulate.ts";

@@ -2,7 +2,8 @@
  * Runs the program's state machine: applies each command once, decides what an exception means, and makes and restores
  * snapshots. It owns all replicated state except the membership. The machine gets only copies of the log's memory.
  */
-import { messageOf } from "@quorate/base";
+import { isBytes, messageOf } from "@quorate/base";
+import { nameOf } from "./check-options.ts";
 import type { Codec, OwnBytes } from "./codec.ts";
 import type { LoggedCommand } from "./command-codec.ts";
 import { CommandIds, type StoredId } from "./command-ids.ts";
@@ -23,16 +24,22 @@ export type MachineRunnerDeps<Result, Command> = {
   readonly machine: StateMachine<Result, Applied<Command>, OwnBytes>;
   readonly codec: Codec<Command, Result> | undefined;
   readonly members: Members;
-  readonly states: StateStore | undefined;
   readonly host: Pick<Host, "nextTurn">;
   readonly onThrown: (index: number) => void;
 };
+
+export function checkedDigest(digest: unknown): string | Uint8Array {
+  if (typeof digest === "string" || isBytes(digest)) return digest;
+  if (digest instanceof Promise) digest.catch(() => undefined);
+  throw new ReplicaError("BadMachine", `digest() gives a string or a Uint8Array, not ${nameOf(digest)}`);
+}
 
 export class MachineRunner<Result, Command> {
   readonly #deps: MachineRunnerDeps<Result, Command>;
   readonly #sessions = new Sessions();
   readonly #ids: CommandIds<Result>;
   #requiredVersion = 0;
+  #restoreId: string | undefined;
   #stateBytes = 0;
   #isStopped = false;
 
@@ -44,6 +51,10 @@ export class MachineRunner<Result, Command> {
   /** The size of the machine's state when it was last saved or restored. */
   get stateBytes(): number {
     return this.#stateBytes;
+  }
+
+  get restoreId(): string | undefined {
+    return this.#restoreId;
   }
 
   /** Returns undefined for a repeated entry whose result is unknown. Throws if this replica must stop. */
@@ -59,8 +70,8 @@ export class MachineRunner<Result, Command> {
   }
 
   /** Captures all state synchronously, before the first `await`. */
-  async snapshot(index: number): Promise<Uint8Array> {
-    const { machine, members, states } = this.#deps;
+  async snapshot(index: number, states: StateStore | undefined): Promise<Uint8Array> {
+    const { machine, members } = this.#deps;
     const head = { members: encodeMembers(members), sessions: this.#sessions.list(), version: this.#requiredVersion };
     const ids = this.#ids.list();
     const state = await saveIfLarge(this.#metered(chunksOf(machine.snapshot())), states, index);
@@ -69,14 +80,15 @@ export class MachineRunner<Result, Command> {
       if (at > 0) await this.#nextTurn();
       idLists.push(toJson(ids.slice(at, at + IDS_PER_TURN)));
     }
-    return encodeReplicaSnapshot({ ...head, idLists, state });
+    return encodeReplicaSnapshot({ ...head, restoreId: this.#restoreId, idLists, state });
   }
 
-  /** Replaces the members synchronously, before the first `await`. */
-  async restore(data: Uint8Array, index: number): Promise<void> {
-    const { machine, members, states } = this.#deps;
+  /** Replaces the members and the restore id synchronously, before the first `await`. */
+  async restore(data: Uint8Array, index: number, states: StateStore | undefined): Promise<void> {
+    const { machine, members } = this.#deps;
     const { state, idLists, ...head } = decodeReplicaSnapshot(data);
     replaceMembers(members, decodeMembers(head.members));
+    this.#restoreId = head.restoreId;
     this.#requiredVersion = 0;
     this.#require(head.version, `the snapshot at index ${index}`);
     this.#sessions.replace(head.sessions);

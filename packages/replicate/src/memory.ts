@@ -73,20 +73,23 @@ export type MemoryNetwork = {
 };
 
 export function memoryNetwork(): MemoryNetwork {
-  const receivers = new Map<bigint, Receiver>();
+  /** A message reaches only the replicas of its sender's cluster. */
+  const clusters = new Map<bigint, Map<bigint, Receiver>>();
   const isolated = new Set<bigint>();
   const heal = (id: number): void => void isolated.delete(BigInt(id));
-  const deliver = (from: bigint, receiver: Receiver, m: Message): void => {
-    const isDelivered = !isolated.has(from) && !isolated.has(m.to) && tryProcess(receivers.get(m.to), m);
+  const deliver = (from: bigint, receiver: Receiver, m: Message, peer: Receiver | undefined): void => {
+    const isDelivered = !isolated.has(from) && !isolated.has(m.to) && tryProcess(peer, m);
     if (!isDelivered) receiver.reportUnreachable(m.to);
     if (m.type === MessageType.MsgSnap) receiver.reportSnapshot(m.to, isDelivered ? "finish" : "failure");
   };
   return {
-    transport: async ({ id }, receiver) => {
+    transport: async ({ id, clusterId }, receiver) => {
+      const receivers = clusters.get(clusterId) ?? new Map<bigint, Receiver>();
+      clusters.set(clusterId, receivers);
       receivers.set(id, receiver);
       return {
         send: (messages) => {
-          for (const m of messages) deliver(id, receiver, m);
+          for (const m of messages) deliver(id, receiver, m, receivers.get(m.to));
         },
         addPeer: () => undefined,
         removePeer: () => undefined,

@@ -5,6 +5,7 @@ import { MessageType } from "@quorate/proto";
 import { bindAddress, createPeerServer, Transport } from "@quorate/rafthttp";
 import { addressOf, bad, checkNames, checkType } from "./check-options.ts";
 import { ReplicaError } from "./errors.ts";
+import { type Certificates, certificateFiles, fixedCertificates } from "./node-certificates.ts";
 import type { Identity, OpenTransport, Receiver, ReplicaTransport } from "./ports.ts";
 
 /** The etcd version that is advertised to peers. */
@@ -12,7 +13,7 @@ const PROTOCOL_VERSION = "3.5.30";
 /** A state that is not streamed travels inside the snapshot message, which etcd's 64 MiB would cap. */
 const MAX_SNAPSHOT_MESSAGE_BYTES = 1 << 30;
 
-/** Certificates, in PEM. */
+/** Certificates in PEM or, for `tlsFiles`, the paths of their files. */
 export type TransportTls = {
   /** Used as both the server and the client certificate. */
   readonly cert: string;
@@ -24,6 +25,8 @@ export type TransportTls = {
 export type HttpTransportOptions = {
   /** For members whose URLs begin with https. */
   readonly tls?: TransportTls | undefined;
+  /** Like `tls`, but from files. When they change, new connections use the new certificates, without a restart. */
+  readonly tlsFiles?: TransportTls | undefined;
   /**
    * Where to listen, such as `0.0.0.0:7000` behind NAT or in a container. Default: the host and port of the replica's
    * own URL.
@@ -34,20 +37,23 @@ export type HttpTransportOptions = {
 type Address = { readonly host: string; readonly port: number };
 
 export function httpTransport(options: HttpTransportOptions = {}): OpenTransport {
-  checkNames("httpTransport", options, ["tls", "listen"]);
-  const { tls } = options;
-  if (tls !== undefined) checkTls(tls);
+  checkNames("httpTransport", options, ["tls", "tlsFiles", "listen"]);
+  const { tls, tlsFiles } = options;
+  if (tls !== undefined) checkTls("tls", tls);
+  if (tlsFiles !== undefined) checkTls("tlsFiles", tlsFiles);
+  if (tls !== undefined && tlsFiles !== undefined) throw bad("pass either tls or tlsFiles");
   const address = options.listen === undefined ? undefined : listenAddress(options.listen);
   return async (self, receiver) => {
-    if (self.url.startsWith("https:") !== (tls !== undefined))
+    if (self.url.startsWith("https:") !== ((tls ?? tlsFiles) !== undefined))
       throw bad("certificates are for URLs with https, and needed for these");
-    return openHttpTransport(self, receiver, { tls, address });
+    const certificates = tlsFiles ? certificateFiles(tlsFiles, self.logger) : tls && fixedCertificates(tls);
+    return openHttpTransport(self, receiver, { certificates, address });
   };
 }
 
-function checkTls(tls: TransportTls): void {
-  checkNames("httpTransport's tls", tls, ["cert", "key", "ca"]);
-  for (const name of ["cert", "key", "ca"] as const) if (!tls[name]) throw bad(`tls.${name} is missing`);
+function checkTls(option: string, tls: TransportTls): void {
+  checkNames(`httpTransport's ${option}`, tls, ["cert", "key", "ca"]);
+  for (const name of ["cert", "key", "ca"] as const) if (!tls[name]) throw bad(`${option}.${name} is missing`);
 }
 
 /** Without a host it listens on all interfaces. */
@@ -59,7 +65,7 @@ function listenAddress(listen: string): Address {
 }
 
 type OpenOptions = {
-  readonly tls?: TransportTls | undefined;
+  readonly certificates?: Certificates | undefined;
   readonly address?: Address | undefined;
   /** Receives the trace points of the write path. */
   readonly trace?: TracePoints;
@@ -68,12 +74,13 @@ type OpenOptions = {
 export async function openHttpTransport(
   { id, clusterId, url, logger }: Identity,
   receiver: Receiver,
-  { tls, address = addressOf(url), trace = silentTrace }: OpenOptions,
+  { certificates, address = addressOf(url), trace = silentTrace }: OpenOptions,
 ): Promise<ReplicaTransport> {
   if (address === undefined) throw bad(`${url} is no URL of a member`);
   const { createState } = receiver;
   const snapshots = createState === undefined ? {} : { snapshots: { openSink: createState } };
-  const secure = tls === undefined ? undefined : { ...tls, clientCertAuth: true };
+  const pem = certificates && ((): TransportTls => certificates().pem);
+  const secure = pem && { ...pem(), renewed: { serving: pem, dialling: pem }, clientCertAuth: true };
   const transport = new Transport(
     {
       identity: { id, clusterId, version: PROTOCOL_VERSION, urls: [url] },
@@ -96,6 +103,7 @@ export async function openHttpTransport(
     sendSnapshot: (message, state) => transport.sendSnapshot(message, state),
     addPeer: (peer, at) => transport.addPeer(peer, [at]),
     removePeer: (peer) => transport.removePeer(peer),
+    certificateExpiresAt: () => certificates?.().expiresAt,
     close: () => {
       transport.stop();
       const closed = new Promise<void>((done) => server.close(() => done()));

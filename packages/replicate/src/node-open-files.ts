@@ -1,4 +1,5 @@
 /** Opens a member's folder: takes its lock, checks its owner, and gives access to its log, states and peer info. */
+import { existsSync } from "node:fs";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";
@@ -27,6 +28,8 @@ const REPLACE_REPLICA =
 export async function openFiles(folder: string, owner: Identity): Promise<DurableStorage & ReplicaStorage> {
   const { id: nodeId, clusterId, logger } = owner;
   const dir = dataDir(folder);
+  if (owner.mustExist && !existsSync(dir.wal))
+    throw new ReplicaError("BadOption", `${folder} is not the folder of a replica`);
   const lock = await lockDataDir(folder);
   let opened: DurableStorage | undefined;
   try {

@@ -2,29 +2,53 @@
  * Assembles a replica from its state machine, its ports and a member of a raft group. replica.ts says what it
  * guarantees.
  */
-import { crc32c, hasCode, messageOf, silentLogger, silentTrace } from "@quorate/base";
-import { NONE, StateType } from "@quorate/raft";
+import { EMPTY_BYTES, hasCode, messageOf, silentLogger, silentTrace, toHex } from "@quorate/base";
+import type { Snapshot } from "@quorate/proto";
+import { NONE } from "@quorate/raft";
 import { unlessAborted } from "./abort.ts";
+import { encodeBackup } from "./backup-format.ts";
 import type { ChangeError } from "./changes.ts";
-import { checkCommand, checkedUrl, checkOptions, conditionsOf, idOf, membersOf, signalOf } from "./check-options.ts";
+import {
+  bad,
+  checkCommand,
+  checkedUrl,
+  checkOptions,
+  conditionsOf,
+  idOf,
+  membersOf,
+  signalOf,
+} from "./check-options.ts";
 import { decodeCommand } from "./command-codec.ts";
 import { ReplicaError } from "./errors.ts";
+import { DEFAULT_CLUSTER, identityOf } from "./identity.ts";
+import { Leadership } from "./leadership.ts";
 import type { ReadError } from "./linearizable-reads.ts";
-import { MachineRunner } from "./machine-runner.ts";
+import { checkedDigest, MachineRunner } from "./machine-runner.ts";
+import { memberStatus } from "./member-status.ts";
 import { newMembers } from "./members.ts";
-import type { Host, Identity, ReplicaStorage, ReplicaTransport } from "./ports.ts";
+import { restoreMarkOf } from "./peers/peer-store.ts";
+import type { Host, ReplicaStorage, ReplicaTransport } from "./ports.ts";
 import { Proposals } from "./proposals.ts";
 import type { CommittedEntry } from "./publisher.ts";
 import { type Application, RaftMember } from "./raft-member.ts";
 import { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "./ready-loop.ts";
 import { receiverFor } from "./receiver.ts";
-import type { CallOptions, ProposeOptions, Replica, ReplicaEnd, ReplicaOptions, ReplicaStatus } from "./replica.ts";
-import { type SavedStates, sendSnapshot } from "./snapshot-sender.ts";
-import { ELECTION_TICKS } from "./start-raft.ts";
+import type {
+  CallOptions,
+  ProposeOptions,
+  Replica,
+  ReplicaEnd,
+  ReplicaOptions,
+  ReplicaStatus,
+  SnapshotPoint,
+} from "./replica.ts";
+import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "./replica-snapshot.ts";
+import { readSavedState, type SavedStates, sendSnapshot } from "./snapshot-sender.ts";
+import { ELECTION_TICKS, isEmpty } from "./start-raft.ts";
+import { oneChunk } from "./state-stream.ts";
 import { checkConditions } from "./version-gate.ts";
 
 const DEFAULTS = {
-  cluster: "replicate",
   snapshotEvery: 10_000,
   snapshotEveryBytes: 64 * 1024 * 1024,
   timeoutMs: 7_000,
@@ -38,13 +62,13 @@ export async function openReplica<Result, Command = Uint8Array>(
   host: Host,
 ): Promise<Replica<Result, Command>> {
   checkOptions(options);
-  const url = membersOf(options.members).get(idOf(options.id)) as string;
-  const clusterId = BigInt(crc32c(new TextEncoder().encode(options.cluster ?? DEFAULTS.cluster)));
-  const identity: Identity = { id: idOf(options.id), clusterId, url, logger: options.logger ?? silentLogger };
+  const identity = identityOf(options);
   const storage = await options.storage(identity);
   let transport: ReplicaTransport | undefined;
   let running: RunningReplica<Result, Command> | undefined;
   try {
+    if (isEmpty(storage.restored) && restoreMarkOf(storage.restored) !== undefined)
+      throw bad(`the restore or recovery of replica ${options.id} did not finish; repeat it`);
     transport = await options.transport(
       identity,
       receiverFor(() => running?.member, storage.states),
@@ -56,6 +80,7 @@ export async function openReplica<Result, Command = Uint8Array>(
     throw error;
   }
   await running.member.restored();
+  running.leadership.start();
   return running;
 }
 
@@ -64,6 +89,7 @@ type Parts = { readonly host: Host; readonly storage: ReplicaStorage; readonly t
 class RunningReplica<Result, Command> implements Replica<Result, Command> {
   readonly members = newMembers();
   readonly member: RaftMember;
+  readonly leadership: Leadership;
   readonly #options: ReplicaOptions<Result, Command>;
   readonly #parts: Parts;
   readonly #runner: MachineRunner<Result, Command>;
@@ -71,32 +97,33 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
   readonly #timeoutMs: number;
   /** The constructor of the member creates it. */
   #loop!: ReadyLoop;
-  #notified = { leader: NONE, term: 0 };
 
   constructor(options: ReplicaOptions<Result, Command>, parts: Parts) {
     const { machine, codec } = options;
     const snapshotEvery = options.snapshotEvery ?? DEFAULTS.snapshotEvery;
     const timeoutMs = options.timeoutMs ?? DEFAULTS.timeoutMs;
     const tickMs = options.heartbeatMs ?? DEFAULTS.heartbeatMs;
-    const { host, storage } = parts;
+    const { host } = parts;
     const { members } = this;
     const origin = host.newOrigin();
     this.#options = options;
     this.#parts = parts;
     this.#timeoutMs = timeoutMs;
     const onThrown = (index: number): void => this.member.peers.outcomes.threw(index);
-    this.#runner = new MachineRunner({ machine, codec, members, states: storage.states, host, onThrown });
+    this.#runner = new MachineRunner({ machine, codec, members, host, onThrown });
     this.#proposals = new Proposals({
       origin: new DataView(origin.buffer, origin.byteOffset).getBigUint64(0),
       now: host.now,
       timeoutMs,
-      propose: (data, done) => this.member.node.propose(data, done),
+      propose: (data, term, done) =>
+        term === undefined ? this.member.node.propose(data, done) : this.member.node.proposeAsLeader(data, term, done),
       check: (conditions, waitedMs) => {
         const { peers, leader } = this.member;
         const hasWaited = waitedMs >= Math.min(ELECTION_TICKS * tickMs, timeoutMs / 2);
         return checkConditions(conditions, { members, peers, hasLeader: leader !== NONE, hasWaited });
       },
     });
+    this.leadership = this.#createLeadership();
     this.member = new RaftMember(
       {
         id: idOf(options.id),
@@ -118,12 +145,16 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     return this.member.ended;
   }
 
-  async propose(command: Command, options?: ProposeOptions): Promise<Result> {
+  propose(command: Command, options?: ProposeOptions): Promise<Result> {
+    return this.#propose(command, options, undefined);
+  }
+
+  async #propose(command: Command, options: ProposeOptions | undefined, term: number | undefined): Promise<Result> {
     const { codec } = this.#options;
     const bytes = codec === undefined ? command : codec.encode(command);
     checkCommand(bytes);
     const signal = this.#begin("propose", options, PROPOSE_OPTIONS);
-    const { result, giveUp } = this.#proposals.propose(bytes, options && conditionsOf(options));
+    const { result, giveUp } = this.#proposals.propose(bytes, options && conditionsOf(options), term);
     return unlessAborted(result, signal, () => giveUp("the signal was aborted"));
   }
 
@@ -139,6 +170,10 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
 
   async addMember(id: number, url: string, options?: CallOptions): Promise<void> {
     const signal = this.#begin("addMember", options);
+    // The check of the log knows only the URLs with which the members were added.
+    for (const other of this.members.urls.keys())
+      if (other !== idOf(id) && this.#options.members[Number(other)] === url && this.members.urls.get(other) !== url)
+        throw new ReplicaError("Refused", `member ${other} has moved to ${url}`);
     await awaitChange(this.member.changes.add(idOf(id), checkedUrl(url)), signal);
   }
 
@@ -154,28 +189,44 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     await unlessAborted(this.member.transfers.to(idOf(id), this.#timeoutMs), signal, aborted);
   }
 
+  async snapshot(options?: CallOptions): Promise<SnapshotPoint> {
+    return { index: (await this.#takeSnapshot(this.#begin("snapshot", options))).metadata.index };
+  }
+
+  async *backup(options?: CallOptions): AsyncGenerator<Uint8Array> {
+    const signal = this.#begin("backup", options);
+    const { data, metadata } = await this.#takeSnapshot(signal);
+    const { index } = metadata;
+    const parts = decodeReplicaSnapshot(data ?? EMPTY_BYTES);
+    const id = toHex(this.#parts.host.newOrigin());
+    const term = this.member.status()?.hardState.term ?? metadata.term;
+    const chunks = encodeBackup({
+      header: { id, cluster: this.#options.cluster ?? DEFAULT_CLUSTER, index, term },
+      data: encodeReplicaSnapshot({ ...parts, state: undefined }),
+      state: parts.state === undefined ? readSavedState(this.#saved, index) : oneChunk(parts.state),
+    });
+    for await (const chunk of chunks) {
+      if (signal?.aborted) throw aborted(signal.reason);
+      yield chunk;
+    }
+  }
+
   status(): ReplicaStatus | undefined {
-    const status = this.member.status();
+    const status = memberStatus(this.member);
     if (status === undefined) return undefined;
-    const { id, lead, raftState, hardState } = status;
-    const { peers, knownMembers } = this.member;
-    const records = [...knownMembers.urls.keys()].map((member) => [member, peers.recordOf(member)?.version] as const);
+    const { savedIndex, problem } = this.#loop.snapshots;
     return {
-      id: Number(id),
-      role: ROLES[raftState],
-      leader: lead === NONE ? undefined : Number(lead),
-      term: hardState.term,
-      committed: hardState.commit,
-      applied: this.member.appliedIndex,
-      members: Object.fromEntries(knownMembers.urls),
-      learners: [...knownMembers.learners].map(Number),
-      versions: Object.fromEntries(records.filter(([, version]) => version !== undefined)),
-      diverged: [...peers.differences].map(([member, difference]) => ({ member: Number(member), ...difference })),
+      ...status,
+      snapshot: savedIndex === 0 ? undefined : { index: savedIndex, bytes: this.#runner.stateBytes },
+      snapshotError: problem,
+      leaderTaskError: this.leadership.taskError,
+      certificateExpiresAt: this.#parts.transport.certificateExpiresAt?.(),
     };
   }
 
   async stop(): Promise<void> {
     this.member.end({ reason: "stopped" });
+    this.leadership.update();
     await this.ended;
   }
 
@@ -197,24 +248,60 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     return new ReplicaError("Stopped", failure === undefined ? message : `${message}: ${messageOf(failure)}`, failure);
   }
 
+  /** It covers all that is known to be committed: after a restart, the state is old until the log is applied again. */
+  #takeSnapshot(signal: AbortSignal | undefined): Promise<Snapshot> {
+    const index = this.member.status()?.hardState.commit ?? 0;
+    if (index === 0 || this.member.peers.isFounding) throw new ReplicaError("Refused", "this replica has no data yet");
+    return unlessAborted(this.#loop.requestSnapshot(index), signal, aborted);
+  }
+
+  #createLeadership(): Leadership {
+    const { id, onLeaderChange, leaderTask, logger } = this.#options;
+    const task = (term: number, signal: AbortSignal): unknown => {
+      const propose = (command: Command, options?: ProposeOptions): Promise<Result> =>
+        signal.aborted ? Promise.reject(aborted(signal.reason)) : this.#propose(command, options, term);
+      return leaderTask?.({ term, signal, propose });
+    };
+    return new Leadership({
+      id: idOf(id),
+      host: this.#parts.host,
+      current: () => {
+        const status = this.member.status();
+        return status && { leader: status.lead, term: status.hardState.term };
+      },
+      appliedTerm: () => this.member.appliedTerm,
+      isStopping: () => this.member.isStopping,
+      onChange: onLeaderChange,
+      task: leaderTask && task,
+      onTaskEnded: () => this.#proposals.endLeaderTask(),
+      logger: logger ?? silentLogger,
+    });
+  }
+
   #application(): Application {
+    const { states } = this.#parts.storage;
     return {
       members: this.members,
       version: this.#options.machine.version ?? 0,
+      restoreId: () => this.#runner.restoreId,
       createLoop: (deps, start) => this.#createLoop(deps, start),
-      getSnapshot: (index) => this.#runner.snapshot(index),
-      recover: (data, index) => this.#runner.restore(data, index),
+      getSnapshot: (index) => this.#runner.snapshot(index, states),
+      recover: (data, index) => this.#runner.restore(data, index, states),
       sendSnapshot: (message) => {
         const acceptsStreams = this.member.peers.statusOf(message.to)?.acceptsStreams ?? false;
         return sendSnapshot(message, this.#saved, this.#parts.transport, acceptsStreams);
       },
       onLeader: (leader) => {
-        this.#notifyLeaderChange(leader);
+        this.leadership.update();
         if (leader !== NONE) this.#proposals.leaderChanged();
       },
-      expire: () => this.#proposals.expire(),
+      expire: () => {
+        this.leadership.update();
+        this.#proposals.expire();
+      },
       stop: () => {
-        this.#notifyLeaderChange(NONE);
+        this.leadership.stop();
+        this.#loop.snapshots.rejectRequests(this.#stopped("this replica is stopping"));
         this.#runner.stop();
         this.#proposals.stop(this.#stopped("this replica is stopping").message);
         return new Promise((done) => this.#parts.host.nextTurn(done));
@@ -227,6 +314,11 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     const all: ReadyLoopDeps = {
       ...deps,
       publish: (entries) => this.#publish(entries),
+      onApplied: (index) => {
+        deps.onApplied(index);
+        this.#takeDigest(index);
+        this.leadership.applied();
+      },
       // Snapshots by size thus write about as many bytes as the log does, however large the state is.
       snapshotBytes: () => Math.max(minBytes, this.#runner.stateBytes),
       isTransient: (error) => !hasCode(error, "BadMachine") && !this.member.isStopping,
@@ -246,25 +338,20 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     }
   }
 
-  /** The listener runs in a turn of its own, so that neither its calls nor its exceptions disturb raft. */
-  #notifyLeaderChange(leader: bigint): void {
-    const { onLeaderChange, id } = this.#options;
-    const term = this.member.status()?.hardState.term ?? this.#notified.term;
-    if (leader === this.#notified.leader && (leader === NONE || term === this.#notified.term)) return;
-    this.#notified = { leader, term };
-    const event = { leader: leader === NONE ? undefined : Number(leader), isLeader: leader === BigInt(id), term };
-    if (onLeaderChange) this.#parts.host.nextTurn(() => onLeaderChange(event));
+  /** An exception only skips one comparison. It would come on all replicas at once, so it must not end them. */
+  #takeDigest(index: number): void {
+    const { machine, digestEvery, logger } = this.#options;
+    if (!digestEvery || index % digestEvery !== 0) return;
+    try {
+      this.member.peers.digests.add(index, checkedDigest(machine.digest?.()));
+    } catch (error) {
+      if (hasCode(error, "BadMachine")) throw error;
+      logger?.error(`the digest at index ${index} failed: ${messageOf(error)}`);
+    }
   }
 }
 
 const MAY_TAKE_EFFECT = "the change may still take effect";
-
-const ROLES = {
-  [StateType.Follower]: "follower",
-  [StateType.Candidate]: "candidate",
-  [StateType.PreCandidate]: "candidate",
-  [StateType.Leader]: "leader",
-} as const;
 
 function aborted(reason: unknown): ReplicaError {
   return new ReplicaError("Aborted", "the signal was aborted", reason);

@@ -13,6 +13,8 @@ export type Identity = {
   /** Where the other replicas reach this one. */
   readonly url: string;
   readonly logger: Logger;
+  /** The storage is opened only to be read, so a missing one need not be created. `url` is then empty. */
+  readonly mustExist?: boolean;
 };
 
 /** Opens the replica's storage, which is empty at the first start. Only one process may have it open. */
@@ -85,6 +87,8 @@ export type ReplicaTransport = {
   readonly sendSnapshot?: (message: Message, state: AsyncIterable<Uint8Array>) => void;
   readonly addPeer: (id: bigint, url: string) => void;
   readonly removePeer: (id: bigint) => void;
+  /** Returns the value for the status field of this name. */
+  readonly certificateExpiresAt?: () => number | undefined;
   readonly close: () => Promise<void>;
 };
 

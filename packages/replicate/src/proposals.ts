@@ -1,6 +1,7 @@
 /**
  * The pending commands and their callers. A command waits here until the members meet its conditions. If it may have
- * been lost, it is proposed again under the same sequence number, and applied once (sessions.ts).
+ * been lost, it is proposed again under the same sequence number, and applied once (sessions.ts). A command of the
+ * leader task is appended in its term or not at all, and at most once.
  */
 import { Slab } from "@quorate/base";
 import type { Proposal, ProposalDone, RaftError } from "@quorate/raft";
@@ -24,11 +25,13 @@ type Waiter<Result> = {
   readonly reject: (error: unknown) => void;
   readonly deadline: number;
   readonly data: Uint8Array;
+  /** Set for a command of the leader task. */
+  readonly term: number | undefined;
   /** Undefined once they are met. */
   conditions: Conditions | undefined;
   /** The latest attempt. */
   proposal: Proposal | undefined;
-  /** When to propose it again; undefined while it waits for a leader. */
+  /** When to propose it again; undefined while it waits for a leader, or if it must not be repeated. */
   retryAt: number | undefined;
   /** Raft has accepted an attempt, so the command may be in the log. */
   mayBeInLog: boolean;
@@ -38,7 +41,7 @@ export type ProposalsOptions = {
   readonly origin: bigint;
   readonly now: () => number;
   readonly timeoutMs: number;
-  readonly propose: (data: Uint8Array, done: ProposalDone) => Proposal;
+  readonly propose: (data: Uint8Array, term: number | undefined, done: ProposalDone) => Proposal;
   /** Returns true if a command with these conditions may be proposed, false to check again later, or an error. */
   readonly check: (conditions: Conditions, waitedMs: number) => boolean | ReplicaError;
 };
@@ -63,6 +66,7 @@ export class Proposals<Result> {
   propose(
     command: Uint8Array,
     conditions: Conditions | undefined,
+    term: number | undefined,
   ): { readonly result: Promise<Result>; readonly giveUp: (why: string) => ReplicaError } {
     if (this.#waiting.size >= MAX_PENDING_COMMANDS) {
       const busy = new ReplicaError("Busy", "too many commands wait for their result");
@@ -73,7 +77,7 @@ export class Proposals<Result> {
       const { origin, now, timeoutMs } = this.#options;
       while (this.#oldest < sequence && !this.#waiting.has(this.#oldest)) this.#oldest++;
       const data = encodeCommand({ id: { origin, sequence, oldest: this.#oldest }, conditions, command }, this.#blocks);
-      const waiter = { resolve, reject, deadline: now() + timeoutMs, data, conditions };
+      const waiter = { resolve, reject, deadline: now() + timeoutMs, data, term, conditions };
       this.#send(sequence, { ...waiter, proposal: undefined, retryAt: undefined, mayBeInLog: false });
     });
     return { result, giveUp: (why) => this.#giveUp(sequence, "Aborted", why) };
@@ -104,6 +108,11 @@ export class Proposals<Result> {
     }
   }
 
+  endLeaderTask(): void {
+    for (const [sequence, { term }] of this.#waiting)
+      if (term !== undefined) this.#giveUp(sequence, "Aborted", "the leader task has ended");
+  }
+
   stop(why: string): void {
     for (const sequence of [...this.#waiting.keys()]) this.#giveUp(sequence, "Stopped", why);
   }
@@ -119,10 +128,10 @@ export class Proposals<Result> {
       waiter.conditions = undefined;
     }
     waiter.retryAt = undefined;
-    waiter.proposal = this.#options.propose(waiter.data, (error) => {
+    waiter.proposal = this.#options.propose(waiter.data, waiter.term, (error) => {
       waiter.retryAt = this.#options.now();
       if (error !== undefined) return this.#refused(sequence, waiter, error);
-      waiter.retryAt += RETRY_MS;
+      waiter.retryAt = waiter.term === undefined ? waiter.retryAt + RETRY_MS : undefined;
       waiter.mayBeInLog = true;
     });
   }

@@ -44,6 +44,8 @@ export type Application = {
   readonly members: Members;
   /** The version of the state machine, which is reported to peers. */
   readonly version?: number;
+  /** The restore id in the snapshot that `recover` was last called with. */
+  readonly restoreId?: () => string | undefined;
   /** Creates the loop that handles Readys and applies committed entries. */
   readonly createLoop: (deps: Omit<ReadyLoopDeps, "publish">, start: StartPoint) => Loop;
   /** Captures the members and the state at the call. Later entries may be applied while they are serialized. */
@@ -189,6 +191,11 @@ export class RaftMember {
     return this.#loop.appliedIndex;
   }
 
+  /** The term of the last applied entry; 0 while a snapshot from the leader is being restored. */
+  get appliedTerm(): number {
+    return this.appliedIndex < this.log.firstIndex() - 1 ? 0 : this.log.term(this.appliedIndex);
+  }
+
   /** Undefined once it has ended. */
   status(): Status | undefined {
     return this.node.status();
@@ -220,12 +227,14 @@ export class RaftMember {
   #createPeerView(log: MemoryStorage): PeerView {
     const { id, origin, firstMembers, isJoining, logger } = this.#options;
     const { storage, transport, application, host } = this.#parts;
+    const bootstraps = isEmpty(storage.restored) && !isJoining;
     return new PeerView({
       id,
       origin,
       version: application.version ?? 0,
       acceptsStreams: storage.states !== undefined && transport.sendSnapshot !== undefined,
-      isFounding: isEmpty(storage.restored) && !isJoining && firstMembers.size > 1,
+      isFounding: bootstraps && firstMembers.size > 1,
+      lineage: { restoreId: application.restoreId?.(), isBlank: log.lastIndex() === 0 && !bootstraps },
       storage,
       log,
       members: () => this.knownMembers,

@@ -18,6 +18,10 @@ describe("replicate/random-schedules", () => {
       removals: 0,
       newCommands: 0,
       restores: 0,
+      failedSnapshots: 0,
+      taskCommands: 0,
+      recoveries: 0,
+      restoredBackups: 0,
     };
     const first = drawSeed();
     for (let seed = first; seed < first + SCHEDULES; seed++) {

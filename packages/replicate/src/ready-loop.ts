@@ -133,10 +133,10 @@ export class ReadyLoop {
     this.snapshots.tick();
   }
 
-  /** Resolves with a durable snapshot of all that is applied now. It starts later, since the caller may be `apply`. */
-  requestSnapshot(): Promise<Snapshot> {
+  /** Resolves with a durable snapshot at `index` or later. It starts in another turn: the caller may be `apply`. */
+  requestSnapshot(index: number): Promise<Snapshot> {
     this.#applies.wake();
-    return this.snapshots.request(this.appliedIndex);
+    return this.snapshots.request(index);
   }
 
   serveReady(ready: Ready): void {

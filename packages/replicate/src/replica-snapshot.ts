@@ -4,7 +4,8 @@
  *   | members, JSON | header, JSON | lists of command ids, JSON ... | the machine's state, unless stored separately |
  *
  * A snapshot that needs only the sessions has just their list as its header. That is format 2, which a legacy replica
- * reads; it fails on any other header, instead of misreading the rest.
+ * reads; it fails on any other header, instead of misreading the rest. Format 5 is format 4 with a restore id, which
+ * release 0.3.0 would drop. Only a cluster that was restored or recovered writes it.
  */
 import { concatBytes } from "@quorate/base";
 import { fromJson, toJson } from "./json.ts";
@@ -15,13 +16,16 @@ export type ReplicaSnapshot = {
   readonly sessions: unknown[];
   /** The highest version that an applied command required. */
   readonly version: number;
+  /** Identifies the restore or recovery with which this cluster began, if any. */
+  readonly restoreId?: string | undefined;
   readonly idLists: readonly Uint8Array[];
   /** Undefined if it is in the storage's `states`. */
   readonly state: Uint8Array | undefined;
 };
 
 type Header = {
-  readonly format: typeof FORMAT;
+  readonly format: number;
+  readonly restoreId: string | undefined;
   readonly sessions: unknown[];
   readonly version: number;
   readonly idLists: number;
@@ -29,11 +33,14 @@ type Header = {
 };
 
 const FORMAT = 4;
+const RESTORED_FORMAT = 5;
 
-export function encodeReplicaSnapshot({ members, sessions, version, idLists, state }: ReplicaSnapshot): Uint8Array {
+export function encodeReplicaSnapshot(snapshot: ReplicaSnapshot): Uint8Array {
+  const { members, sessions, version, restoreId, idLists, state } = snapshot;
+  const format = restoreId === undefined ? FORMAT : RESTORED_FORMAT;
   const hasState = state !== undefined;
-  const header: Header = { format: FORMAT, sessions, version, idLists: idLists.length, hasState };
-  const isPlain = hasState && version === 0 && idLists.length === 0;
+  const header: Header = { format, restoreId, sessions, version, idLists: idLists.length, hasState };
+  const isPlain = hasState && version === 0 && idLists.length === 0 && restoreId === undefined;
   const parts = [members, toJson(isPlain ? sessions : header), ...idLists].map(withLength);
   return concatBytes(hasState ? [...parts, state] : parts);
 }
@@ -49,12 +56,14 @@ export function decodeReplicaSnapshot(data: Uint8Array): ReplicaSnapshot {
   const members = next();
   const header = fromJson(next()) as Header | unknown[];
   if (Array.isArray(header)) return { members, sessions: header, version: 0, idLists: [], state: rest };
-  if (header.format !== FORMAT) throw new RangeError("the snapshot was written by a newer release of quorate");
+  if (header.format !== FORMAT && header.format !== RESTORED_FORMAT)
+    throw new RangeError("the snapshot was written by a newer release of quorate");
   const idLists = Array.from({ length: header.idLists }, next);
   return {
     members,
     sessions: header.sessions,
     version: header.version,
+    restoreId: header.restoreId,
     idLists,
     state: header.hasState ? rest : undefined,
   };

@@ -33,6 +33,11 @@ export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array 
   /** Called instead of `restore`. The chunk boundaries differ from those of `snapshot`. */
   readonly restoreStream?: (chunks: AsyncIterable<Bytes>) => Promise<unknown>;
   /**
+   * Returns a summary of the state, such as a hash, that is equal for equal states. `simulate` uses it, and so do
+   * replicas with the option `digestEvery`.
+   */
+  readonly digest?: (() => string | Uint8Array) | undefined;
+  /**
    * A whole number from 1 that commands can require. With it, any exception of `apply` other than a `Rejection` ends
    * the replica.
    */
@@ -68,14 +73,39 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
    * Default: 64 MiB.
    */
   readonly snapshotEveryBytes?: number | undefined;
+  /**
+   * Replicas compare their machines' `digest` at each index that is a multiple of this number. Give all the same one.
+   * Default: never.
+   */
+  readonly digestEvery?: number | undefined;
   /** The timeout of each call. Default: 7,000. */
   readonly timeoutMs?: number | undefined;
   /** A leader that is silent for ten to twenty heartbeats is replaced. Default: 100. */
   readonly heartbeatMs?: number | undefined;
   /** Without one, nothing is logged. */
   readonly logger?: Logger | undefined;
-  /** Called when this replica learns of a new leader, loses its leader, or ends. */
+  /**
+   * Called when this replica learns of a new leader, loses its leader, or ends, but never before `startReplica` has
+   * resolved. A replica reports itself only once it has applied the commands of all earlier leaders.
+   */
   readonly onLeaderChange?: ((event: LeaderChange) => void) | undefined;
+  /**
+   * Called each time that this replica has become the leader, and has applied the commands of all earlier leaders. If
+   * it throws or rejects, its signal is aborted, and it is called again after a second.
+   */
+  readonly leaderTask?: ((leader: LeaderTerm<Result, Command>) => unknown) | undefined;
+};
+
+/** What a leader task gets. */
+export type LeaderTerm<Result, Command = Uint8Array> = {
+  readonly term: number;
+  /** Aborted when this replica notices that it no longer leads, or stops. */
+  readonly signal: AbortSignal;
+  /**
+   * Like the replica's `propose`, but the command is applied before every command of a later leader, or not at all.
+   * Once the signal is aborted, it fails with `Aborted`, or with `OutcomeUnknown` if it is in the log already.
+   */
+  readonly propose: (command: Command, options?: ProposeOptions) => Promise<Result>;
 };
 
 export type LeaderChange = {
@@ -98,14 +128,26 @@ export type ProposeOptions = CallOptions & {
   readonly version?: number | undefined;
 };
 
-/** `apply` threw for a command on one replica, and did not on another. */
+/** `apply` threw for a command on one replica, and did not on another; or their digests differ. */
 export type Divergence = {
   readonly member: number;
-  /** The first such command. */
+  /** The first such command, or the index of the first digests that were found to differ. */
   readonly index: number;
-  /** The outcome on this replica. */
-  readonly here: "applied" | "thrown";
+  /** The outcome on this replica, or `digest`. */
+  readonly here: "applied" | "thrown" | "digest";
 };
+
+export type PeerProgress = {
+  /** The time since this replica last accepted a message from the peer. A healthy one sends one at each heartbeat. */
+  readonly silentMs: number;
+  /** The applied index that the peer last reported. */
+  readonly applied: number | undefined;
+  /** The last index that is known to be on the peer's disk. Only the leader knows it. */
+  readonly stored: number | undefined;
+};
+
+/** The index of the last entry that a snapshot contains. */
+export type SnapshotPoint = { readonly index: number };
 
 export type ReplicaStatus = {
   readonly id: number;
@@ -123,6 +165,18 @@ export type ReplicaStatus = {
   readonly versions: Readonly<Record<number, number>>;
   /** The members whose state differs from this replica's. Empty in a healthy cluster. */
   readonly diverged: readonly Divergence[];
+  /** The other members, by id. */
+  readonly peers: Readonly<Record<number, PeerProgress>>;
+  /** The bytes of the commands in the log in memory. */
+  readonly logBytes: number;
+  /** The newest snapshot, and the size of the machine's state in it. */
+  readonly snapshot: (SnapshotPoint & { readonly bytes: number }) | undefined;
+  /** Why the last snapshot failed or cannot be read. The next one that succeeds clears it. */
+  readonly snapshotError: string | undefined;
+  /** The last exception of the leader task in this term. */
+  readonly leaderTaskError: string | undefined;
+  /** When this replica's certificate or its CA expires, in milliseconds like `Date.now()`. Undefined without TLS. */
+  readonly certificateExpiresAt: number | undefined;
 };
 
 /** How a replica ended: by `stop`, because the others removed it, or because it could not continue. */
@@ -145,6 +199,13 @@ export type Replica<Result, Command = Uint8Array> = {
   removeMember(id: number, options?: CallOptions): Promise<void>;
   /** Resolves once that member is the leader. */
   transferLeadership(id: number, options?: CallOptions): Promise<void>;
+  /** Saves a snapshot of all that this replica knows to be committed. It needs no quorum, and has no timeout. */
+  snapshot(options?: CallOptions): Promise<SnapshotPoint>;
+  /**
+   * Yields such a snapshot as the bytes for `restoreReplica`. Await `read()` first, if the backup must have every
+   * acknowledged command.
+   */
+  backup(options?: CallOptions): AsyncIterable<Uint8Array>;
   /** Undefined once it has ended. */
   status(): ReplicaStatus | undefined;
   /** Resolves when the replica has ended, whatever the reason, and never rejects. */

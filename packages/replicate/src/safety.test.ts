@@ -7,8 +7,8 @@ import { jsonCodec } from "./codec.ts";
 import { CommandIds, MAX_COMMAND_IDS } from "./command-ids.ts";
 import { Rejection } from "./errors.ts";
 import { statusIn } from "./peers/status.ts";
+import { Disk, World } from "./simulation/world.ts";
 import { Cluster, MEMBERS, Sentence, text, textOf, url } from "./testing/cluster.ts";
-import { Disk, World } from "./testing/world.ts";
 
 const ALL = [1, 2, 3];
 const LETTERS = [..."abcdefghijklmno"];

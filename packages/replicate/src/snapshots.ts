@@ -127,7 +127,7 @@ export class Snapshots {
     this.#deps.logger.error(this.#problem);
   }
 
-  /** Resolves with a durable snapshot at `index` or later. The next `maybeSave` starts it. */
+  /** Resolves with a durable snapshot at `index` or later. `maybeSave` starts it once that index is applied. */
   async request(index: number): Promise<Snapshot> {
     if (this.#saved?.metadata.index === index && index === this.#savedIndex && !this.#isUnreadable) return this.#saved;
     if (this.#requests.size >= MAX_REQUESTS) throw new ReplicaError("Busy", "too many calls wait for a snapshot");
@@ -178,7 +178,7 @@ export class Snapshots {
   #isDue(index: number): boolean {
     const { storage, snapshotCount } = this.#deps;
     if (index < this.#receivedIndex) return false;
-    if (this.#requests.size > 0) return true;
+    for (const request of this.#requests) if (request.index <= index) return true;
     if (this.#retryTicks > 0) return false;
     if (this.#failures > 0 || (this.#isUnreadable && this.#repairTicks === 0)) return true;
     return index - this.#savedIndex >= snapshotCount || storage.bytesBetween(this.#savedIndex, index) >= this.#maxBytes;

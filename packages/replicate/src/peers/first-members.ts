@@ -7,7 +7,7 @@ import { type Message, MessageType } from "@quorate/proto";
 import { confChangeOfEntry, type MemoryStorage } from "@quorate/raft";
 
 /** No leader is elected in this term. */
-const BOOTSTRAP_TERM = 1;
+export const BOOTSTRAP_TERM = 1;
 
 /** The sorted ids, as one string. */
 export function listOf(ids: Iterable<bigint>): string {

@@ -1,6 +1,6 @@
 /** What a replica keeps beside its log: the id of its storage, and what it knows about its peers. */
 import { fromJson, toJson } from "../json.ts";
-import type { ReplicaStorage } from "../ports.ts";
+import type { ReplicaStorage, Restored } from "../ports.ts";
 import { isEmpty } from "../start-raft.ts";
 import type { Difference } from "./outcomes.ts";
 import type { PeerRecord } from "./status.ts";
@@ -10,7 +10,23 @@ type Stored = {
   readonly startedEmpty: boolean;
   readonly peers: readonly (readonly [string, PeerRecord])[];
   readonly differences: readonly (readonly [string, Difference])[];
+  /** Set by a restore: empty at first, and then the position of the snapshot that it is about to save. */
+  readonly restoreMark?: string;
 };
+
+function storedIn({ isNew, peerInfo }: Restored): Stored | undefined {
+  return isNew || peerInfo === undefined ? undefined : (fromJson(peerInfo) as Stored);
+}
+
+export function restoreMarkOf(restored: Restored): string | undefined {
+  return storedIn(restored)?.restoreMark;
+}
+
+/** The storage counts as having started empty, so peers refuse a replica that is restored a second time. */
+export async function markRestore(storage: ReplicaStorage, disk: string, restoreMark: string): Promise<void> {
+  const stored: Stored = { disk, startedEmpty: true, peers: [], differences: [], restoreMark };
+  await storage.savePeerInfo?.(toJson(stored));
+}
 
 export class PeerStore {
   readonly disk: string;
@@ -29,8 +45,7 @@ export class PeerStore {
   /** @param run A random string, which becomes the storage's id if it has none. */
   constructor(storage: ReplicaStorage, run: string, onSaved: () => void, onFailed: (error: unknown) => void) {
     const { restored } = storage;
-    const bytes = restored.isNew ? undefined : restored.peerInfo;
-    const stored = bytes && (fromJson(bytes) as Stored);
+    const stored = storedIn(restored);
     this.#storage = storage;
     this.#onSaved = onSaved;
     this.#onFailed = onFailed;

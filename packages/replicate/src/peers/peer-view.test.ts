@@ -23,6 +23,7 @@ async function failuresAtRestart(typeOfUnapplied: EntryType): Promise<unknown[]>
   const failures: unknown[] = [];
   const view = new PeerView({
     ...{ id: 1n, origin, version: 0, acceptsStreams: false, isFounding: false, storage, log, logger: silentLogger },
+    lineage: {},
     members: () => members,
     appliedIndex: () => 1,
     host: { now: () => 0, nextTurn: () => {} },

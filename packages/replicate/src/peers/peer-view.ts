@@ -12,7 +12,9 @@ import type { MemoryStorage } from "@quorate/raft";
 import { ReplicaError } from "../errors.ts";
 import { type Members, votersOf } from "../members.ts";
 import type { Host, ReplicaStorage } from "../ports.ts";
+import { Digests } from "./digests.ts";
 import { contradictsFirstMembers, firstMembersIn, listOf } from "./first-members.ts";
+import { Lineage, type LineageStatus } from "./lineage.ts";
 import { type Difference, Outcomes } from "./outcomes.ts";
 import { PeerStore, withStringKeys } from "./peer-store.ts";
 import { isFromLegacy, type PeerRecord, type PeerStatus, type StartCheck, statusIn, statusMessage } from "./status.ts";
@@ -27,6 +29,7 @@ export type PeerViewDeps = {
   readonly version: number;
   readonly acceptsStreams: boolean;
   readonly isFounding: boolean;
+  readonly lineage: LineageStatus;
   readonly storage: ReplicaStorage;
   /** What is on this replica's disk. */
   readonly log: MemoryStorage;
@@ -44,6 +47,8 @@ type Peer = {
   /** The peer has accepted this replica's run, or is a legacy replica, which cannot check it. */
   hasAccepted: boolean;
   lastActiveMs: number;
+  /** Unlike `lastActiveMs`, this ignores what other peers report. At first it is when the peer became known. */
+  lastReceivedMs: number;
   status: PeerStatus | undefined;
   startCheck: StartCheck | undefined;
   compared: number;
@@ -52,6 +57,8 @@ type Peer = {
 
 export class PeerView {
   readonly outcomes: Outcomes = new Outcomes();
+  readonly digests: Digests = new Digests();
+  readonly #lineage: Lineage;
   readonly #deps: PeerViewDeps;
   readonly #run: string;
   readonly #store: PeerStore;
@@ -68,6 +75,7 @@ export class PeerView {
 
   constructor(deps: PeerViewDeps) {
     this.#deps = deps;
+    this.#lineage = new Lineage(deps.lineage);
     this.#run = toHex(deps.origin);
     this.#store = new PeerStore(deps.storage, this.#run, () => this.#sendDue(), deps.onFailed);
     this.#acks = new PeerAckTracker(deps.log);
@@ -101,6 +109,11 @@ export class PeerView {
     return id === this.#deps.id || (this.#peers.get(id)?.lastActiveMs ?? ms) > ms;
   }
 
+  silentMs(id: bigint): number {
+    const nowMs = this.#deps.host.now();
+    return Math.round(nowMs - (this.#peers.get(id)?.lastReceivedMs ?? nowMs));
+  }
+
   /** Returns whether to pass the message to raft. */
   receive(message: Message): boolean {
     const { from } = message;
@@ -112,13 +125,14 @@ export class PeerView {
       return false;
     }
     if (isFromLegacy(message)) this.#noteLegacy(from, peer);
+    if (peer.hasAccepted && !this.#lineage.admit(message, peer.status)) return false;
     if (peer.hasAccepted && contradictsFirstMembers(message, this.#deps.log)) {
       const problem = `began with other first members than the cluster that replica ${from} leads`;
       this.#fail("BadOption", `replica ${this.#deps.id} ${problem}; ${REPLACE_IT}, with join: true`);
       return false;
     }
     this.#acks.note(message);
-    if (peer.hasAccepted) peer.lastActiveMs = this.#deps.host.now();
+    if (peer.hasAccepted) this.#noteContact(peer);
     return peer.hasAccepted;
   }
 
@@ -147,6 +161,7 @@ export class PeerView {
     const peer = {
       hasAccepted: false,
       lastActiveMs: Number.NEGATIVE_INFINITY,
+      lastReceivedMs: this.#deps.host.now(),
       status: undefined,
       startCheck: undefined,
       compared: 0,
@@ -156,20 +171,50 @@ export class PeerView {
     return peer;
   }
 
+  #noteContact(peer: Peer): void {
+    peer.lastActiveMs = this.#deps.host.now();
+    peer.lastReceivedMs = peer.lastActiveMs;
+  }
+
   #receiveStatus(id: bigint, peer: Peer, status: PeerStatus): void {
     const isNewRun = status.run !== peer.status?.run;
     if (isNewRun) peer.compared = 0;
     peer.status = status;
-    if (isNewRun || peer.startCheck === undefined) peer.startCheck = this.#checkStart(id, status);
     // A new run gets a reply at once. A sender that is no member gets one at the next tick, as members do.
     peer.isStatusDue = true;
     if (isNewRun) this.#deps.host.nextTurn(() => this.#sendDue(peer));
+    if (this.#lineage.isForeign(status)) return this.#refuseForeign(id, peer, isNewRun);
+    if (isNewRun || peer.startCheck === undefined) peer.startCheck = this.#checkStart(id, status);
     if (!peer.hasAccepted && status.startCheck?.run === this.#run) this.#applyStartCheck(id, peer, status.startCheck);
     if (this.#isFounding && peer.hasAccepted && !this.#isStopped) this.#checkBootstrap(id, status);
     if (peer.startCheck === undefined || peer.startCheck.problem !== undefined) return;
-    peer.lastActiveMs = this.#deps.host.now();
+    this.#noteContact(peer);
     this.#learn(id, status);
     this.#compareOutcomes(id, peer, status);
+    this.#compareDigests(id, status);
+  }
+
+  /** Nothing is recorded about a foreign peer, so that it can still be restored from the right backup. */
+  #refuseForeign(id: bigint, peer: Peer, isNewRun: boolean): void {
+    const { id: self, members, logger } = this.#deps;
+    peer.startCheck = undefined;
+    const knownDisk = peer.status?.records.find(([other]) => other === `${self}`)?.[1].disk ?? this.#store.disk;
+    if (this.#isFounding && knownDisk !== this.#store.disk) return this.#failAsWiped(id);
+    const problem = `replicas ${self} and ${id} were not restored from the same backup with the same members`;
+    const voters = votersOf(members());
+    const foreign = voters.filter((voter) => this.#lineage.isForeign(this.statusOf(voter)));
+    if (this.#isFounding) this.#fail("Foreign", `${problem}; restore replica ${self} too, or start it with join: true`);
+    else if (2 * foreign.length > voters.length && !foreign.some((voter) => this.statusOf(voter)?.isFounding))
+      this.#fail("Foreign", `${problem}; restore all replicas from one backup`);
+    else if (isNewRun) logger.error(`${problem}, so they ignore each other`);
+  }
+
+  /** Another version of the state machine may compute its digest in another way. */
+  #compareDigests(id: bigint, { digest, version }: PeerStatus): void {
+    if (digest === undefined || version !== this.#deps.version || !this.digests.compare(id, digest)) return;
+    this.#deps.logger.error(
+      `replicas have diverged: the digests of replicas ${this.#deps.id} and ${id} differ at index ${digest.index}`,
+    );
   }
 
   /** Returns undefined while this replica does not know enough. */
@@ -185,13 +230,7 @@ export class PeerView {
 
   #applyStartCheck(id: bigint, peer: Peer, { problem, report }: StartCheck): void {
     const self = `replica ${this.#deps.id}`;
-    if (problem === "lostData") {
-      const advice = `put its storage back, or ${REPLACE_IT}`;
-      return this.#fail(
-        "LostData",
-        `${self} has lost its data: replica ${id} knows it with another storage; ${advice}`,
-      );
-    }
+    if (problem === "lostData") return this.#failAsWiped(id);
     if (problem === "mustJoin" && this.#isFounding) {
       const advice = "add it with addMember, and start it with join: true";
       return this.#fail("BadOption", `${self} is not among the first members of replica ${id}'s cluster; ${advice}`);
@@ -249,7 +288,12 @@ export class PeerView {
     );
   }
 
-  #fail(code: "LostData" | "BadOption", message: string): void {
+  #failAsWiped(witness: bigint): void {
+    const problem = `replica ${this.#deps.id} has lost its data: replica ${witness} knows it with another storage`;
+    this.#fail("LostData", `${problem}; put its storage back, or ${REPLACE_IT}`);
+  }
+
+  #fail(code: "LostData" | "BadOption" | "Foreign", message: string): void {
     this.#isStopped = true;
     this.#deps.onFailed(new ReplicaError(code, message));
   }
@@ -291,6 +335,7 @@ export class PeerView {
    */
   #forget(id: bigint): void {
     this.#peers.delete(id);
+    this.digests.differences.delete(id);
     const { peers, differences } = this.#store;
     if (peers.size > MAX_PEERS / 2) peers.delete(id);
     if (differences.delete(id)) this.#store.save();
@@ -330,6 +375,7 @@ export class PeerView {
     const applied = this.#deps.appliedIndex();
     const active = [...this.#peers].filter(([, { lastActiveMs }]) => Number.isFinite(lastActiveMs));
     return {
+      ...this.#lineage.own,
       run: this.#run,
       disk,
       startedEmpty,
@@ -343,6 +389,7 @@ export class PeerView {
       silentMs: active.map(([id, { lastActiveMs }]) => [`${id}`, Math.ceil(host.now() - lastActiveMs)]),
       startCheck,
       compared,
+      digest: this.digests.newestUpTo(status?.applied ?? 0),
       outcomes:
         status?.startCheck?.run === this.#run
           ? this.outcomes.report(status.compared, Math.min(applied, status.applied))

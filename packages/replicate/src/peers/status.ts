@@ -4,6 +4,8 @@
  */
 import { type Message, MessageType, newMessage } from "@quorate/proto";
 import { fromJson, toJson } from "../json.ts";
+import type { Digest } from "./digests.ts";
+import type { LineageStatus } from "./lineage.ts";
 import type { OutcomeReport } from "./outcomes.ts";
 
 const STATUS_TYPE = 100 as MessageType;
@@ -38,7 +40,7 @@ export type StartCheck = {
 };
 
 /** Member ids are decimal strings. */
-export type PeerStatus = {
+export type PeerStatus = LineageStatus & {
   /** Random for each start. */
   readonly run: string;
   readonly disk: string;
@@ -60,6 +62,8 @@ export type PeerStatus = {
   /** The index up to which the sender has compared the recipient's outcomes. */
   readonly compared: number;
   readonly outcomes?: OutcomeReport | undefined;
+  /** The sender's newest digest at an index that the recipient has applied. */
+  readonly digest?: Digest | undefined;
 };
 
 export function statusMessage(from: bigint, to: bigint, status: PeerStatus): Message {

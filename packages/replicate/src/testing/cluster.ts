@@ -1,7 +1,7 @@
 /** A test cluster: a few replicas of a small state machine in a simulated `World`. */
-import { Prng } from "@quorate/base";
+import { type Logger, Prng, silentLogger } from "@quorate/base";
 import type { Replica, ReplicaEnd, ReplicaOptions, State, StateMachine } from "../replica.ts";
-import { World } from "./world.ts";
+import { World } from "../simulation/world.ts";
 
 export const url = (id: number): string => `http://10.0.0.${id}:7000`;
 export const MEMBERS: Readonly<Record<number, string>> = { 1: url(1), 2: url(2), 3: url(3) };
@@ -34,12 +34,13 @@ export class Sentence implements StateMachine<string> {
 export type Overrides = Partial<ReplicaOptions<string>> & { readonly make?: (id: number) => Sentence };
 
 export class Cluster {
-  readonly world: World = new World(new Prng("open-replica"));
+  readonly world: World;
   readonly machines: Map<number, Sentence> = new Map();
   readonly #replicas = new Map<number, Replica<string>>();
   readonly #overrides: Overrides;
 
-  constructor(overrides: Overrides) {
+  constructor(overrides: Overrides, seed = "open-replica") {
+    this.world = new World(new Prng(seed));
     this.#overrides = overrides;
   }
 
@@ -92,4 +93,10 @@ export class Cluster {
   at(id: number): Replica<string> {
     return this.#replicas.get(id) as Replica<string>;
   }
+}
+
+/** Returns a logger that appends its warnings and errors to `lines`. */
+export function loggerInto(lines: string[]): Logger {
+  const add = (line: string): void => void lines.push(line);
+  return { ...silentLogger, warn: add, error: add };
 }

@@ -1,21 +1,25 @@
 /**
  * One random schedule for whole replicas: clients write, retry and read while replicas crash, lose their disks, are
  * replaced and upgraded, and save and restore snapshots slowly. Nothing acknowledged may be lost, and nothing may be
- * applied twice.
+ * applied twice. Some schedules then lose the whole cluster, and continue from one survivor or from a backup.
  */
 import { assert, hasCode, messageOf, Prng } from "@quorate/base";
+import { EntryType, type Message, MessageType } from "@quorate/proto";
 import { jsonCodec } from "../codec.ts";
+import { decodeCommand } from "../command-codec.ts";
 import { Rejection } from "../errors.ts";
-import type { Replica, ReplicaEnd, StateMachine } from "../replica.ts";
+import { fromJson } from "../json.ts";
+import { inspectReplica } from "../recover.ts";
+import type { LeaderTerm, Replica, ReplicaEnd, StateMachine } from "../replica.ts";
+import { type Disk, World } from "../simulation/world.ts";
 import { collect } from "../state-stream.ts";
-import { type Disk, World } from "./world.ts";
 
 const STEPS = 150;
 const FIRST = [1, 2, 3];
 const MAX_ID = 7;
 
-/** A command that is `isNew` makes version 1 throw a TypeError. */
-type Command = { readonly n: number; readonly isNew?: boolean; readonly isRejected?: boolean };
+/** A command that is `isNew` makes version 1 throw a TypeError. One with a `term` comes from the leader task. */
+type Command = { readonly n: number; readonly isNew?: boolean; readonly isRejected?: boolean; readonly term?: number };
 
 type Running = { readonly replica: Replica<number, Command>; readonly journal: Journal };
 
@@ -29,7 +33,11 @@ export type Tally = Record<
   | "promotions"
   | "removals"
   | "newCommands"
-  | "restores",
+  | "restores"
+  | "failedSnapshots"
+  | "taskCommands"
+  | "recoveries"
+  | "restoredBackups",
   number
 >;
 
@@ -37,20 +45,30 @@ const url = (id: number): string => `http://10.0.0.${id}:7000`;
 const membersOf = (ids: readonly number[]): Record<number, string> =>
   Object.fromEntries(ids.map((id) => [id, url(id)]));
 
+/** A machine calls these in its `apply`, `snapshot` and `restoreStream`. They take time, and `snapshot` may throw. */
+type Hooks = {
+  readonly apply?: () => void;
+  readonly snapshot?: () => Promise<void>;
+  readonly restore?: () => Promise<void>;
+};
+
 /** Records the commands that it applies. The result is a command's position. */
 class Journal implements StateMachine<number, Command> {
   commands: number[] = [];
   readonly version: number;
-  readonly #pause: () => Promise<void>;
-  readonly #tally: Tally;
+  readonly #hooks: Hooks;
 
-  constructor(version: number, pause: () => Promise<void>, tally: Tally) {
+  constructor(version: number, hooks: Hooks) {
     this.version = version;
-    this.#pause = pause;
-    this.#tally = tally;
+    this.#hooks = hooks;
+  }
+
+  digest(): string {
+    return this.commands.join();
   }
 
   apply({ n, isNew, isRejected }: Command): number {
+    this.#hooks.apply?.();
     if (isNew && this.version < 2) throw new TypeError("an unknown command");
     if (isRejected) throw new Rejection("rejected");
     return this.commands.push(n);
@@ -59,14 +77,13 @@ class Journal implements StateMachine<number, Command> {
   async *snapshot(): AsyncGenerator<Uint8Array> {
     const bytes = new TextEncoder().encode(JSON.stringify(this.commands));
     yield bytes.subarray(0, 100);
-    await this.#pause();
+    await this.#hooks.snapshot?.();
     yield bytes.subarray(100);
   }
 
   async restoreStream(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    this.#tally.restores++;
     this.commands = [];
-    await this.#pause();
+    await this.#hooks.restore?.();
     this.commands = JSON.parse(new TextDecoder().decode(await collect(chunks))) as number[];
   }
 }
@@ -78,7 +95,12 @@ class Schedule {
   /** Undefined while it starts. */
   readonly #running = new Map<number, Running | undefined>();
   /** The ids of all past, present and requested members. */
-  readonly #ids = [...FIRST];
+  #ids = [...FIRST];
+  /** The members with which the current cluster began. */
+  #first = FIRST;
+  #disasters = 0;
+  /** The newest leader task of each running replica, also after it has ended. */
+  readonly #tasks = new Map<number, LeaderTerm<number, Command>>();
   readonly #versions = new Map<number, number>();
   /** The original disks of wiped replicas. They are put back when the faults end. */
   readonly #lostDisks = new Map<number, Disk>();
@@ -99,17 +121,101 @@ class Schedule {
     this.#removable = prng.pick(FIRST);
     this.#snapshotEvery = prng.pick([3, 10, 40]);
     // Raft relies on the transport's report for a snapshot, so those are not dropped here.
-    this.#world.filter = (message) => (message.snapshot === undefined && prng.chance(this.#loss) ? undefined : message);
+    this.#world.filter = (message) => {
+      this.#checkTerms(message);
+      return message.snapshot === undefined && prng.chance(this.#loss) ? undefined : message;
+    };
   }
 
   async run(): Promise<void> {
     for (const id of FIRST) this.#start(id);
     await this.#world.pass(0);
-    for (let step = 0; step < STEPS; step++) {
+    await this.#steps(STEPS);
+    this.#check(await this.#heal());
+    while (this.#prng.chance(0.3)) {
+      await this.#steps(this.#prng.below(STEPS / 3));
+      await (this.#prng.chance(0.5) ? this.#recover() : this.#restore());
+      await this.#steps(STEPS / 3);
+      this.#check(await this.#heal());
+    }
+  }
+
+  async #steps(count: number): Promise<void> {
+    for (let step = 0; step < count; step++) {
       await this.#act(this.#prng.pick(this.#ids));
       await this.#world.pass(this.#prng.below(120));
     }
-    this.#check(await this.#heal());
+  }
+
+  get #cluster(): string {
+    return `cluster-${this.#disasters}`;
+  }
+
+  /** The newest of all logs has every acknowledged command. Any other has at least what its replica had applied. */
+  async #recover(): Promise<void> {
+    const running = new Map(this.#running);
+    for (const id of this.#ids) await this.#kill(id);
+    const survivors = [];
+    for (const [id, disk] of new Map([...this.#world.disks, ...this.#lostDisks])) {
+      const from = { id, cluster: this.#cluster, storage: disk.offline };
+      const end = await inspectReplica(from).catch(ignore);
+      if (end) survivors.push({ from, ...end });
+    }
+    const [newest] = survivors.toSorted((a, b) => b.term - a.term || b.index - a.index);
+    const { from } = this.#prng.pick(survivors);
+    const applied = running.get(from.id)?.journal.commands.length ?? 0;
+    this.#beginCluster([1], from === newest?.from ? Number.POSITIVE_INFINITY : applied);
+    const place = { id: 1, members: membersOf([1]), cluster: this.#cluster };
+    await this.#world.recover({ ...place, from, machine: new Journal(2, {}), codec: jsonCodec<Command>() });
+    this.#tally.recoveries++;
+  }
+
+  async #restore(): Promise<void> {
+    const source = this.#running.get(this.#prng.pick(this.#ids));
+    const applied = source?.journal.commands.length ?? 0;
+    const backup = source && (await this.#world.until(collect(source.replica.backup()).catch(ignore)));
+    if (!backup) return;
+    await this.#steps(this.#prng.below(10));
+    for (const id of this.#ids) await this.#kill(id);
+    this.#beginCluster(FIRST, applied);
+    for (const id of FIRST)
+      await this.#world.restore({ id, members: membersOf(FIRST), cluster: this.#cluster, backup });
+    this.#tally.restoredBackups++;
+  }
+
+  /** @param kept is the number of commands that the new cluster must have. */
+  #beginCluster(first: number[], kept: number): void {
+    this.#reconnect(0);
+    this.#disasters++;
+    this.#first = first;
+    this.#ids = [...first];
+    this.#world.disks.clear();
+    this.#lostDisks.clear();
+    for (const id of FIRST) this.#versions.set(id, 2);
+    // The new cluster must recognize the ids of the commands that it has, and apply the lost ones.
+    for (const n of [...this.#acknowledged.keys()].slice(-6))
+      if (n % 2 === 0) this.#toRetry.push({ n, isRejected: false });
+    for (const [n, position] of this.#acknowledged) if (position > kept) this.#acknowledged.delete(n);
+  }
+
+  /** A forwarded entry has term 0, so this also finds a command of the leader task that is forwarded. */
+  #checkTerms({ entries, type }: Message): void {
+    if (type !== MessageType.MsgApp && type !== MessageType.MsgProp) return;
+    for (const entry of entries) {
+      if (entry.type !== EntryType.EntryNormal || !entry.data?.length) continue;
+      const { n, term = entry.term } = fromJson(decodeCommand(entry.data).command) as Command;
+      if (term !== entry.term) this.#problems.push(`command ${n} of term ${term} has an entry of term ${entry.term}`);
+    }
+  }
+
+  #writeAsLeader({ term, propose }: LeaderTerm<number, Command>): void {
+    // It is odd, like the number of every command without an id.
+    const n = -1 - 2 * ++this.#last;
+    const acknowledged = (position: number): void => {
+      this.#acknowledged.set(n, position);
+      this.#tally.taskCommands++;
+    };
+    propose({ n, term }).then(acknowledged, (error) => hasCode(error, "OutcomeUnknown") || this.#withoutEffect.push(n));
   }
 
   async #act(id: number): Promise<void> {
@@ -125,16 +231,40 @@ class Schedule {
     else if (prng.chance(0.08)) this.#reconnect(prng.pick([0, 0, 0.1]));
     else if (prng.chance(0.07)) this.#changeMembers(running);
     else if (prng.chance(0.2)) this.#read(running);
+    else if (this.#tasks.has(id) && prng.chance(0.3)) this.#writeAsLeader(this.#tasks.get(id)!);
     else for (let n = prng.below(3); n >= 0; n--) this.#write(running);
   }
 
-  #start(id: number): void {
+  #hooksOf(id: number): Hooks {
     const pause = async (): Promise<void> => {
       if (this.#prng.chance(0.4)) await this.#world.sleep(id, this.#prng.below(1_500));
     };
-    const journal = new Journal(this.#versions.get(id) ?? (FIRST.includes(id) ? 1 : 2), pause, this.#tally);
-    const isFirst = FIRST.includes(id);
-    const options = { id, members: membersOf(isFirst ? FIRST : this.#ids), join: !isFirst, timeoutMs: 1_500 };
+    return {
+      apply: () => this.#world.spend(this.#prng.pick([0, 0, 0, 5])),
+      snapshot: () => {
+        if (!this.#prng.chance(0.05)) return pause();
+        this.#tally.failedSnapshots++;
+        throw new Error("the database is locked");
+      },
+      restore: () => {
+        this.#tally.restores++;
+        return pause();
+      },
+    };
+  }
+
+  #start(id: number): void {
+    const isFirst = this.#first.includes(id);
+    const journal = new Journal(this.#versions.get(id) ?? (isFirst ? 1 : 2), this.#hooksOf(id));
+    const options = {
+      id,
+      members: membersOf(isFirst ? this.#first : this.#ids),
+      cluster: this.#cluster,
+      join: !isFirst,
+      timeoutMs: 1_500,
+      digestEvery: 5,
+      leaderTask: (leader: LeaderTerm<number, Command>) => this.#tasks.set(id, leader),
+    };
     const started = (replica: Replica<number, Command>): void => {
       this.#running.set(id, { replica, journal });
       void replica.ended.then((end) => this.#ended(id, end));
@@ -155,6 +285,7 @@ class Schedule {
   async #kill(id: number): Promise<void> {
     this.#tally.crashes++;
     this.#running.delete(id);
+    this.#tasks.delete(id);
     await this.#world.kill(id);
     if (this.#prng.chance(0.7)) this.#world.reportDown(id);
   }
@@ -163,6 +294,8 @@ class Schedule {
   async #wipe(id: number): Promise<void> {
     const disk = this.#world.disks.get(id);
     if (disk === undefined || this.#lostDisks.size > 0) return;
+    // The only first member would begin a new cluster without asking anybody.
+    if (this.#first.length === 1 && id === 1) return;
     for (const other of this.#ids) if (other !== id && !(await this.#hasOnRecord(other, id))) return;
     await this.#kill(id);
     this.#lostDisks.set(id, disk);
@@ -269,7 +402,7 @@ class Schedule {
       if (status.diverged.length > 0) this.#problems.push(`replica ${status.id} reports a divergence`);
     }
     if (leader.committed < Math.max(...statuses.map(({ committed }) => committed))) return undefined;
-    this.#tally.promotions += Object.keys(leader.members).filter((id) => !FIRST.includes(Number(id))).length;
+    this.#tally.promotions += Object.keys(leader.members).filter((id) => !this.#first.includes(Number(id))).length;
     return members as Running[];
   }
 

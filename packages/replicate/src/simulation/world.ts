@@ -1,13 +1,16 @@
 /**
- * Simulated time, disks and network for tests of replicas. A replica can be killed between any two steps; the writes
+ * Simulated time, disks and network for replicas. A replica can be killed between any two steps; the writes
  * that its disk had not acknowledged may then be lost.
  */
 import type { Cancel, Prng } from "@quorate/base";
 import type { Message } from "@quorate/proto";
 import { type MemoryNetwork, memoryNetwork, memoryStorage } from "../memory.ts";
+import type { RecoverOptions, RestoreOptions } from "../offline.ts";
 import { openReplica } from "../open-replica.ts";
 import type { Host, OpenStorage, OpenTransport, Receiver, StateStore } from "../ports.ts";
-import type { Replica, ReplicaOptions } from "../replica.ts";
+import { recover } from "../recover.ts";
+import type { Replica, ReplicaOptions, SnapshotPoint } from "../replica.ts";
+import { restore } from "../restore.ts";
 
 const WAIT_MS = 20;
 const MAX_WAITS = 600_000 / WAIT_MS;
@@ -30,6 +33,8 @@ const MIN_STATE_BYTES = 200;
 export class Disk {
   readonly open: OpenStorage = memoryStorage();
   readonly states: Map<number, readonly Uint8Array[]> = new Map();
+  /** Opens it for an offline function, whose writes complete at once. */
+  readonly offline: OpenStorage = storageOn(this, (_what, save) => save());
 }
 
 export class World {
@@ -40,6 +45,7 @@ export class World {
   filter: (message: Message) => Message | undefined = (message) => message;
   readonly #prng: Prng;
   readonly #runs = new Map<number, Run>();
+  readonly #exclusive: (() => Promise<void>)[] = [];
   #nowMs = 0;
 
   constructor(prng: Prng) {
@@ -53,10 +59,32 @@ export class World {
     const { id } = options;
     const run = new Run();
     this.#runs.set(id, run);
-    const disk = this.disks.get(id) ?? new Disk();
-    this.disks.set(id, disk);
-    const storage = slow(disk, run);
+    const disk = this.disks.get(id) ?? this.#newDisk(id);
+    const storage = storageOn(disk, (what, save) => new Promise((done) => void run.writes.push({ what, save, done })));
     return openReplica({ ...options, storage, transport: this.#transportOf(run) }, this.#hostOf(run));
+  }
+
+  /** Gives the replica a new disk, with the backup on it. */
+  restore(options: Omit<RestoreOptions, "storage">): Promise<SnapshotPoint> {
+    return restore({ ...options, storage: this.#newDisk(options.id).offline }, this.#hostOf(new Run()));
+  }
+
+  /** Gives the replica a new disk, with the survivor's data on it. */
+  recover<Result, Command = Uint8Array>(
+    options: Omit<RecoverOptions<Result, Command>, "storage">,
+  ): Promise<SnapshotPoint> {
+    const host = { ...this.#hostOf(new Run()), nextTurn: (wake: () => void) => wake() };
+    return recover({ ...options, storage: this.#newDisk(options.id).offline }, host);
+  }
+
+  /** Runs work that takes real time before the next turn of any replica, one piece of work after another. */
+  exclusively<T>(work: () => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => void this.#exclusive.push(() => work().then(resolve, reject)));
+  }
+
+  /** Advances the clock within a turn, as slow code does. */
+  spend(ms: number): void {
+    this.#nowMs += ms;
   }
 
   get nowMs(): number {
@@ -126,6 +154,12 @@ export class World {
     return promise;
   }
 
+  #newDisk(id: number): Disk {
+    const disk = new Disk();
+    this.disks.set(id, disk);
+    return disk;
+  }
+
   #run(id: number): Run {
     const run = this.#runs.get(id);
     if (run === undefined) throw new Error(`replica ${id} is not running`);
@@ -143,6 +177,11 @@ export class World {
   async #settle(): Promise<void> {
     for (let isBusy = true; isBusy; ) {
       await new Promise((done) => setImmediate(done));
+      const work = this.#exclusive.shift();
+      if (work !== undefined) {
+        await work();
+        continue;
+      }
       const due = [...this.#runs.values()].flatMap(({ turns }) => turns.splice(0));
       isBusy = due.length > 0;
       for (const turn of due) turn();
@@ -195,12 +234,10 @@ export class World {
   }
 }
 
-/** Wraps a disk so that its writes are queued until the world completes them, in order. */
-function slow({ open, states }: Disk, run: Run): OpenStorage {
+/** Wraps a disk so that each of its writes goes through `queued`. */
+function storageOn({ open, states }: Disk, queued: (what: string, save: Write["save"]) => Promise<void>): OpenStorage {
   return async (owner) => {
     const disk = await open(owner);
-    const queued = (what: string, save: () => Promise<void>): Promise<void> =>
-      new Promise((done) => void run.writes.push({ what, save, done }));
     const store: StateStore = {
       minBytes: MIN_STATE_BYTES,
       create: async (index) => {

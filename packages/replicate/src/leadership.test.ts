@@ -1,0 +1,83 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { MessageType } from "@quorate/proto";
+import type { LeaderTerm } from "./replica.ts";
+import { Cluster, MEMBERS, Sentence, text } from "./testing/cluster.ts";
+
+/** Returns a cluster that replica 1 leads, and the runs of its task. */
+async function withTask(work: (run: number) => void = () => {}): Promise<[Cluster, LeaderTerm<string>[]]> {
+  const cluster = await Cluster.of([2, 3]);
+  await cluster.lead(2);
+  const runs: LeaderTerm<string>[] = [];
+  await cluster.start(1, { leaderTask: (leader) => work(runs.push(leader)) });
+  await cluster.lead(1);
+  await cluster.say(1, "a");
+  return [cluster, runs];
+}
+
+describe("replicate/leadership", () => {
+  for (const ids of [[1], [1, 2, 3]])
+    it(`reports nothing during a slow start, and leads only with its whole state, among ${ids.length}`, async () => {
+      const members = Object.fromEntries(ids.map((id) => [id, MEMBERS[id] as string]));
+      const cluster = await Cluster.of(ids, { members, snapshotEvery: 5 });
+      for (const word of "abcd") await cluster.say(1, word);
+      await cluster.wait(500);
+      const { world } = cluster;
+      await world.kill(1);
+      const machine = new Sentence();
+      machine.restore = (bytes) => world.sleep(1, 5_000).then(() => Sentence.prototype.restore.call(machine, bytes));
+      const seen: string[] = [];
+      const starting = world.start({
+        ...{ id: 1, members, machine },
+        onLeaderChange: ({ isLeader }) => (isLeader || seen.length === 0) && seen.push(`event ${machine.words}`),
+        leaderTask: () => seen.push(`task ${machine.words}`),
+      });
+      const replica = await world.until(starting.finally(() => seen.push("started")));
+      await world.until(replica.transferLeadership(1));
+      await cluster.wait(500);
+      assert.deepEqual(seen, ["started", "event a,b,c,d", "task a,b,c,d"]);
+    });
+
+  it("neither forwards nor repeats the commands of a deposed leader's task", async () => {
+    const [cluster, runs] = await withTask();
+    const { propose, signal } = runs[0]!;
+    assert.equal(await cluster.world.until(propose(text("b"))), "a b");
+    cluster.world.network.cut(1);
+    const expired = assert.rejects(propose(text("expire")), { code: "OutcomeUnknown" });
+    await cluster.say(2, "renew");
+    cluster.world.network.heal(1);
+    await cluster.world.until(expired);
+    assert.ok(signal.aborted);
+    await cluster.lead(1);
+    await cluster.wait(3_000);
+    await assert.rejects(propose(text("late")), { code: "Aborted" });
+    assert.equal(await cluster.world.until(runs[1]!.propose(text("c"))), "a b renew c");
+  });
+
+  it("refuses a command that is proposed when the news of another leader is already queued", async () => {
+    const [cluster, runs] = await withTask();
+    let refused: Promise<void> | undefined;
+    cluster.world.filter = (message) => {
+      if (message.to !== 1n || message.term <= runs[0]!.term) return message;
+      if (message.type !== MessageType.MsgApp) return refused && message;
+      assert.ok(refused !== undefined || !runs[0]!.signal.aborted);
+      refused ??= assert.rejects(runs[0]!.propose(text("expire")), { code: "Aborted" });
+      return message;
+    };
+    await cluster.lead(2);
+    assert.equal(await cluster.say(1, "renew"), "a renew");
+    assert.ok(refused !== undefined);
+    await refused;
+  });
+
+  it("starts a failed task again after a pause, and aborts it when the replica stops", async () => {
+    const [cluster, runs] = await withTask((run) => assert.ok(run > 1, "a bug"));
+    const aborted = (): boolean[] => runs.map(({ signal }) => signal.aborted);
+    assert.deepEqual([aborted(), cluster.at(1).status()?.leaderTaskError], [[true], "a bug"]);
+    await cluster.wait(3_000);
+    assert.deepEqual(aborted(), [true, false]);
+    const stopped = cluster.at(1).stop();
+    assert.deepEqual(aborted(), [true, true]);
+    await cluster.world.until(stopped);
+  });
+});

@@ -1,0 +1,111 @@
+/**
+ * Tells the program who leads, and runs its leader task. A replica that was just elected may not have applied the
+ * commands of earlier leaders yet. So it counts as the leader only once it has applied an entry of its own term.
+ */
+import { type Logger, messageOf } from "@quorate/base";
+import { NONE } from "@quorate/raft";
+import type { Host } from "./ports.ts";
+import type { LeaderChange } from "./replica.ts";
+
+/** A task that has failed is started again after this long. */
+const RESTART_MS = 1_000;
+
+export type LeadershipDeps = {
+  readonly id: bigint;
+  readonly host: Pick<Host, "now" | "nextTurn">;
+  /** Returns raft's current view, or undefined once raft has stopped. */
+  readonly current: () => { readonly leader: bigint; readonly term: number } | undefined;
+  readonly appliedTerm: () => number;
+  readonly isStopping: () => boolean;
+  readonly onChange: ((event: LeaderChange) => void) | undefined;
+  readonly task: ((term: number, signal: AbortSignal) => unknown) | undefined;
+  /** Fails the pending commands of the task, whose signal has just been aborted. */
+  readonly onTaskEnded: () => void;
+  readonly logger: Logger;
+};
+
+export class Leadership {
+  readonly #deps: LeadershipDeps;
+  #state: "starting" | "running" | "stopped" = "starting";
+  #reported = { leader: NONE, term: 0 };
+  /** The term in which this replica was elected, while it has applied no entry of that term. */
+  #awaitedTerm: number | undefined;
+  /** Aborts the run of the task that belongs to `#reported`. */
+  #run: AbortController | undefined;
+  #failure: { readonly message: string; readonly atMs: number } | undefined;
+
+  constructor(deps: LeadershipDeps) {
+    this.#deps = deps;
+  }
+
+  /** The last exception of the task in the current term. */
+  get taskError(): string | undefined {
+    return this.#failure?.message;
+  }
+
+  /** Nothing is reported before this call. Make it in the turn in which the program gets its replica. */
+  start(): void {
+    if (this.#state === "starting") this.#state = "running";
+    this.update();
+  }
+
+  stop(): void {
+    this.#state = "stopped";
+    this.#report(NONE, this.#deps.current()?.term ?? this.#reported.term);
+  }
+
+  /** Called after each entry. */
+  applied(): void {
+    if (this.#awaitedTerm !== undefined && this.#deps.appliedTerm() >= this.#awaitedTerm) this.update();
+  }
+
+  /** Called when the leader changes, and at each tick: raft announces no change while this replica's disk hangs. */
+  update(): void {
+    const { id, current, appliedTerm, isStopping, host } = this.#deps;
+    const view = this.#state === "running" ? current() : undefined;
+    if (view === undefined) return;
+    const isBehind = view.leader === id && appliedTerm() < view.term;
+    this.#awaitedTerm = isBehind ? view.term : undefined;
+    this.#report(isBehind ? NONE : view.leader, view.term);
+    if (isStopping()) return this.#endTask();
+    const isPaused = this.#failure !== undefined && host.now() - this.#failure.atMs < RESTART_MS;
+    if (this.#reported.leader === id && this.#run === undefined && !isPaused) this.#startTask(view.term);
+  }
+
+  /** The listener runs in a turn of its own, so that neither its calls nor its exceptions disturb raft. */
+  #report(leader: bigint, term: number): void {
+    const { id, onChange, host } = this.#deps;
+    if (leader === this.#reported.leader && (leader === NONE || term === this.#reported.term)) return;
+    this.#reported = { leader, term };
+    this.#failure = undefined;
+    const event = { leader: leader === NONE ? undefined : Number(leader), isLeader: leader === id, term };
+    if (onChange) host.nextTurn(() => onChange(event));
+    this.#endTask();
+  }
+
+  #startTask(term: number): void {
+    const { task, host } = this.#deps;
+    if (!task) return;
+    this.#run = new AbortController();
+    const { signal } = this.#run;
+    const run = async (): Promise<unknown> => (signal.aborted ? undefined : task(term, signal));
+    host.nextTurn(() => void run().catch((error: unknown) => this.#taskFailed(signal, error)));
+  }
+
+  #taskFailed(signal: AbortSignal, error: unknown): void {
+    this.update();
+    // An exception is the usual way in which a task reacts to its signal.
+    if (signal.aborted) return;
+    this.#failure = { message: messageOf(error), atMs: this.#deps.host.now() };
+    this.#deps.logger.error(`the leader task failed, and will be started again: ${this.#failure.message}`);
+    this.#endTask();
+  }
+
+  #endTask(): void {
+    const run = this.#run;
+    if (run === undefined) return;
+    this.#run = undefined;
+    run.abort();
+    this.#deps.onTaskEnded();
+  }
+}

@@ -1,0 +1,51 @@
+/** Builds the part of a replica's status that comes from raft and from its peers. */
+import { NONE, StateType } from "@quorate/raft";
+import type { RaftMember } from "./raft-member.ts";
+import type { Divergence, PeerProgress, ReplicaStatus } from "./replica.ts";
+
+const ROLES = {
+  [StateType.Follower]: "follower",
+  [StateType.Candidate]: "candidate",
+  [StateType.PreCandidate]: "candidate",
+  [StateType.Leader]: "leader",
+} as const;
+
+type MemberStatus = Omit<ReplicaStatus, "snapshot" | "snapshotError" | "leaderTaskError" | "certificateExpiresAt">;
+
+/** Returns undefined once the member has ended. */
+export function memberStatus(member: RaftMember): MemberStatus | undefined {
+  const status = member.status();
+  if (status === undefined) return undefined;
+  const { id: self, lead, raftState, hardState, progress } = status;
+  const { peers, knownMembers, addresses } = member;
+  const byMember = <T>(get: (id: bigint) => T | undefined): Record<number, T> =>
+    Object.fromEntries(
+      [...knownMembers.urls.keys()].map((id) => [id, get(id)] as const).filter(([, value]) => value !== undefined),
+    );
+  const progressOf = (id: bigint): PeerProgress => ({
+    silentMs: peers.silentMs(id),
+    applied: peers.statusOf(id)?.applied,
+    stored: progress.get(id)?.match,
+  });
+  return {
+    id: Number(self),
+    role: ROLES[raftState],
+    leader: lead === NONE ? undefined : Number(lead),
+    term: hardState.term,
+    committed: hardState.commit,
+    applied: member.appliedIndex,
+    members: byMember((id) => addresses.urlOf(id)),
+    learners: [...knownMembers.learners].map(Number),
+    versions: byMember((id) => peers.recordOf(id)?.version),
+    diverged: divergences(member),
+    peers: byMember((id) => (id === self ? undefined : progressOf(id))),
+    logBytes: member.log.bytes,
+  };
+}
+
+/** Lists each member once. A difference of outcomes is preferred, because it names the command. */
+function divergences({ peers }: RaftMember): Divergence[] {
+  const found = new Map<bigint, Omit<Divergence, "member">>(peers.differences);
+  for (const [id, index] of peers.digests.differences) if (!found.has(id)) found.set(id, { index, here: "digest" });
+  return [...found].map(([id, difference]) => ({ member: Number(id), ...difference }));
+}

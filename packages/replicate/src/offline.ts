@@ -1,0 +1,38 @@
+/** The options and results of the functions that work on the storage of a stopped replica. They are public API. */
+import type { Logger } from "@quorate/base";
+import type { OpenStorage } from "./ports.ts";
+import type { ReplicaOptions, State } from "./replica.ts";
+
+/** A stopped replica, named by the options with which it ran. */
+export type StoredReplica = {
+  readonly id: number;
+  readonly cluster?: string | undefined;
+  readonly storage: OpenStorage;
+};
+
+/** The last entry of a log. The newer of two logs has the higher term or, with equal terms, the higher index. */
+export type LogEnd = { readonly term: number; readonly index: number };
+
+/** A replica of a new cluster. Start it afterwards with the same values. */
+export type NewReplica = {
+  readonly id: number;
+  /** The voters of the new cluster. They need not have the ids or URLs of the old one. */
+  readonly members: Readonly<Record<number, string>>;
+  /** A name that no earlier cluster had. It keeps the old replicas out. */
+  readonly cluster: string;
+  /** It must be empty. */
+  readonly storage: OpenStorage;
+  readonly logger?: Logger | undefined;
+};
+
+export type RestoreOptions = NewReplica & {
+  /** The bytes of `replica.backup()`. Every member needs the same backup. */
+  readonly backup: State;
+};
+
+/** `members` lists only this replica. `machine` is a new one with an empty state, and is of no use afterwards. */
+export type RecoverOptions<Result, Command = Uint8Array> = NewReplica &
+  Pick<ReplicaOptions<Result, Command>, "machine" | "codec"> & {
+    /** The survivor, which may be a learner. Its data is only read. */
+    readonly from: StoredReplica;
+  };

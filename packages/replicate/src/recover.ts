@@ -1,0 +1,78 @@
+/**
+ * Makes a new cluster of one replica from the storage of a survivor. It applies the survivor's whole log, because the
+ * commit index on disk lags behind what was acknowledged, and then restores the result like a backup.
+ *
+ * Appending removals to the old log, as the server does, would not do here. It would keep the cluster's name, so a
+ * member that the survivor has never heard of could still reach it. A copy also leaves the only data untouched.
+ */
+import { EMPTY_BYTES, toHex } from "@quorate/base";
+import { EntryType } from "@quorate/proto";
+import { SLICE_MS } from "./apply-queue.ts";
+import { bad, checkMachine, checkNames, checkStorage } from "./check-options.ts";
+import { decodeCommand } from "./command-codec.ts";
+import { DEFAULT_CLUSTER, identityOf } from "./identity.ts";
+import { MachineRunner } from "./machine-runner.ts";
+import { newMembers } from "./members.ts";
+import type { LogEnd, RecoverOptions, StoredReplica } from "./offline.ts";
+import type { Host, ReplicaStorage } from "./ports.ts";
+import type { SnapshotPoint } from "./replica.ts";
+import { decodeReplicaSnapshot } from "./replica-snapshot.ts";
+import { checkNewReplica, createReplica, NEW_REPLICA_OPTIONS, withStorage } from "./restore.ts";
+
+/** Returns where the log of a stopped replica ends, so that you can choose the survivor with the newest one. */
+export async function inspectReplica(replica: StoredReplica): Promise<LogEnd> {
+  checkStored("inspectReplica", replica);
+  return withSurvivor(replica, async (_storage, end) => end);
+}
+
+export async function recover<Result, Command>(
+  options: RecoverOptions<Result, Command>,
+  host: Host,
+): Promise<SnapshotPoint> {
+  checkNames("recoverReplica", options, [...NEW_REPLICA_OPTIONS, "from", "machine", "codec"]);
+  const { from, machine, codec } = options;
+  checkStored("recoverReplica's from", from);
+  const cluster = from.cluster ?? DEFAULT_CLUSTER;
+  checkNewReplica(options, cluster);
+  checkMachine(options);
+  if (Object.keys(options.members).length > 1)
+    throw bad("members must list only the recovered replica; add the others with addMember once it runs");
+  return withSurvivor(from, (old, { index, term }) => {
+    const runner = new MachineRunner({ machine, codec, members: newMembers(), host, onThrown: () => {} });
+    const save = async (states: ReplicaStorage["states"]) => {
+      await replay(old, runner, host);
+      return decodeReplicaSnapshot(await runner.snapshot(index, states));
+    };
+    const highestTerm = Math.max(term, old.restored.hardState.term);
+    return createReplica(options, { id: toHex(host.newOrigin()), cluster, index, term: highestTerm, save }, host);
+  });
+}
+
+function checkStored(call: string, replica: StoredReplica): void {
+  checkNames(call, replica, ["id", "cluster", "storage"]);
+  checkStorage(replica);
+}
+
+function withSurvivor<T>(from: StoredReplica, work: (storage: ReplicaStorage, end: LogEnd) => Promise<T>): Promise<T> {
+  return withStorage(from.storage({ ...identityOf(from), mustExist: true }), async (storage) => {
+    const last = storage.restored.entries.at(-1) ?? storage.restored.snapshot?.metadata;
+    if (last === undefined) throw bad(`the storage of replica ${from.id} has no data`);
+    return work(storage, { term: last.term, index: last.index });
+  });
+}
+
+/** Membership changes are skipped, because the new cluster has its own members. */
+async function replay<Result, Command>(
+  { restored: { snapshot, entries }, states }: ReplicaStorage,
+  runner: MachineRunner<Result, Command>,
+  host: Host,
+): Promise<void> {
+  if (snapshot !== undefined) await runner.restore(snapshot.data ?? EMPTY_BYTES, snapshot.metadata.index, states);
+  let startedMs = host.now();
+  for (const { type, data = EMPTY_BYTES, index } of entries) {
+    if (type === EntryType.EntryNormal && data.length > 0) runner.apply(decodeCommand(data), index);
+    if (host.now() - startedMs < SLICE_MS) continue;
+    await new Promise<void>((done) => host.nextTurn(done));
+    startedMs = host.now();
+  }
+}

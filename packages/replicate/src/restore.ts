@@ -1,0 +1,96 @@
+/**
+ * Writes the first snapshot of a new cluster into an empty storage. It has the index, the state and the command ids of
+ * its source, but new members and a restore id (peers/lineage.ts).
+ *
+ * The first write marks the storage, and the last one makes the snapshot valid. A replica refuses to start in between,
+ * since it would take the storage for empty and begin a cluster without data.
+ */
+import { toHex } from "@quorate/base";
+import { newConfState, newHardState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
+import { type BackupHeader, BackupReader } from "./backup-format.ts";
+import { bad, checkNames, checkPlace, membersOf } from "./check-options.ts";
+import { clusterIdOf, identityOf } from "./identity.ts";
+import { encodeMembers, newMembers } from "./members.ts";
+import type { NewReplica, RestoreOptions } from "./offline.ts";
+import { BOOTSTRAP_TERM } from "./peers/first-members.ts";
+import { markRestore, restoreMarkOf } from "./peers/peer-store.ts";
+import type { Host, ReplicaStorage, StateStore } from "./ports.ts";
+import type { SnapshotPoint } from "./replica.ts";
+import { decodeReplicaSnapshot, encodeReplicaSnapshot, type ReplicaSnapshot } from "./replica-snapshot.ts";
+import { isEmpty } from "./start-raft.ts";
+import { saveIfLarge } from "./state-stream.ts";
+
+export const NEW_REPLICA_OPTIONS: readonly (keyof NewReplica)[] = ["id", "members", "cluster", "storage", "logger"];
+
+type Source = BackupHeader & {
+  /** Returns the snapshot, after it has put a large state into the new storage's `states`. */
+  readonly save: (states: StateStore | undefined) => Promise<ReplicaSnapshot>;
+};
+
+export async function restore(options: RestoreOptions, host: Pick<Host, "newOrigin">): Promise<SnapshotPoint> {
+  checkNames("restoreReplica", options, [...NEW_REPLICA_OPTIONS, "backup"]);
+  const reader = new BackupReader(options.backup);
+  try {
+    // This comes first, because the error of a stream that nobody reads would end the process.
+    const { header, data, state } = await reader.read();
+    checkNewReplica(options, header.cluster);
+    const save: Source["save"] = async (states) => ({
+      ...decodeReplicaSnapshot(data),
+      state: await saveIfLarge(state, states, header.index),
+    });
+    return await createReplica(options, { ...header, save }, host);
+  } finally {
+    await reader.close();
+  }
+}
+
+export function checkNewReplica(options: NewReplica, oldCluster: string): void {
+  checkPlace(options);
+  if (typeof options.cluster === "string" && clusterIdOf(options.cluster) !== clusterIdOf(oldCluster)) return;
+  throw bad(`cluster must be a new name, so that the replicas of ${JSON.stringify(oldCluster)} are refused`);
+}
+
+export function createReplica(
+  options: NewReplica,
+  source: Source,
+  host: Pick<Host, "newOrigin">,
+): Promise<SnapshotPoint> {
+  const { index } = source;
+  const term = Math.max(source.term, BOOTSTRAP_TERM) + 1;
+  const urls = new Map(membersOf(options.members));
+  const voters = [...urls.keys()];
+  const position = `${term}/${index}`;
+  return withStorage(options.storage(identityOf(options)), async (storage) => {
+    if (!isEmpty(storage.restored)) throw bad(`the new storage of replica ${options.id} is not empty`);
+    // An interrupted attempt may have left a snapshot, which would become valid unless this one overwrites it.
+    const earlier = restoreMarkOf(storage.restored) ?? "";
+    if (earlier !== "" && earlier !== position)
+      throw bad(`the new storage of replica ${options.id} has an unfinished restore of other data; delete it first`);
+    const disk = toHex(host.newOrigin());
+    await markRestore(storage, disk, earlier);
+    const data = encodeReplicaSnapshot({
+      ...(await source.save(storage.states)),
+      members: encodeMembers({ ...newMembers(), urls }),
+      restoreId: `${source.id}/${voters.join()}`,
+    });
+    await markRestore(storage, disk, position);
+    const metadata = newSnapshotMetadata({ index, term, confState: newConfState({ voters }) });
+    await storage.saveSnapshot(newSnapshot({ metadata, data }));
+    await storage.save(newHardState({ term, commit: index }), [], true);
+    return { index };
+  });
+}
+
+/** Closes the storage after the work. An error of the work matters more than one from closing. */
+export async function withStorage<T>(
+  opening: Promise<ReplicaStorage>,
+  work: (storage: ReplicaStorage) => Promise<T>,
+): Promise<T> {
+  const storage = await opening;
+  const result = await work(storage).catch(async (error: unknown) => {
+    await storage.close().catch(() => undefined);
+    throw error;
+  });
+  await storage.close();
+  return result;
+}

@@ -1,0 +1,58 @@
+/** Compares what all machines of a simulation showed at each index, and keeps the first mistake. */
+import { messageOf } from "@quorate/base";
+
+const MAX_SHOWN = 200;
+
+export type Observation = {
+  readonly what: "result" | "state";
+  /** The index of the last command that the machine has. */
+  readonly index: number;
+  readonly value: string;
+  /** The machine's state began with a snapshot. */
+  readonly wasRestored: boolean;
+};
+
+export class Observations {
+  /** The first mistake, and the exception behind it, if any. */
+  mistake: { readonly message: string; readonly cause: unknown } | undefined;
+  snapshots = 0;
+  restores = 0;
+  /** The applied commands, by index. */
+  readonly commands: Map<number, { readonly text: string; readonly isRejected: boolean }> = new Map();
+  readonly #first = { result: new Map<number, Observation>(), state: new Map<number, Observation>() };
+
+  fail(message: string, cause?: unknown): void {
+    this.mistake ??= { message: cause === undefined ? message : `${message}: ${messageOf(cause)}`, cause };
+  }
+
+  /** @param problem describes a difference, if the caller knows its cause. */
+  add(seen: Observation, problem?: string): void {
+    const { what, index, value } = seen;
+    const first = this.#first[what].get(index) ?? seen;
+    this.#first[what].set(index, first);
+    if (first.value === value) return;
+    const orSnapshot = first.wasRestored || seen.wasRestored ? ", or a snapshot lacks a part of the state" : "";
+    const cause = problem ?? `replicas have diverged, so apply() is not deterministic${orSnapshot}`;
+    this.fail(`${cause}. After ${this.commandAt(index)}, the ${what} is ${difference(first.value, value)}`);
+  }
+
+  commandAt(index: number): string {
+    const text = this.commands.get(index)?.text.slice(0, MAX_SHOWN);
+    return text === undefined ? "no command" : `the command ${text} at index ${index}`;
+  }
+
+  /** The cluster was restored from a backup, so later indexes will get other commands. */
+  forgetAfter(index: number): void {
+    for (const map of [this.commands, this.#first.result, this.#first.state])
+      for (const at of map.keys()) if (at > index) map.delete(at);
+  }
+}
+
+/** Shows two different texts around their first difference. */
+function difference(a: string, b: string): string {
+  let at = 0;
+  while (a[at] === b[at]) at++;
+  const start = Math.max(0, at - MAX_SHOWN / 2);
+  const [one, other] = [a, b].map((text) => text.slice(start, start + MAX_SHOWN).replace(/\p{Cc}/gu, "."));
+  return `${one} on one machine, and ${other} on another`;
+}

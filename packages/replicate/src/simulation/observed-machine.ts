@@ -1,0 +1,194 @@
+/**
+ * Stands between a simulated replica and the user's machine, and reports each result and state. The machine may use
+ * real files, whose timing must not change the run. So the world stands still while its promises are awaited.
+ */
+import { concatBytes, isBytes, latin1FromBytes, messageOf, toHex } from "@quorate/base";
+import type { OwnBytes } from "../codec.ts";
+import { Rejection } from "../errors.ts";
+import { fromJson, toJson } from "../json.ts";
+import { checkedDigest } from "../machine-runner.ts";
+import type { StateMachine } from "../replica.ts";
+import { splitLength, withLength } from "../snapshot-data.ts";
+import { chunksOf } from "../state-stream.ts";
+import type { Observations } from "./observations.ts";
+
+const BAD_SNAPSHOT = "a snapshot does not restore to the state at the call of snapshot()";
+const BAD_RESTORE = "a restore does not replace the whole state of a machine that has applied commands";
+
+/** One of the user's machines, with the callbacks that belong to it. */
+export type Subject<Command> = {
+  readonly machine: StateMachine<unknown, Command, OwnBytes>;
+  readonly check: () => void;
+  readonly close: () => unknown;
+};
+
+export type ObservedMachineDeps<Command> = {
+  readonly create: () => Subject<Command>;
+  readonly observations: Observations;
+  readonly exclusively: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Lets some simulated time pass. It never resolves if the replica crashes meanwhile. */
+  readonly pause: () => Promise<void>;
+};
+
+export class ObservedMachine<Command> implements StateMachine<unknown, Command> {
+  readonly version: number | undefined;
+  readonly #deps: ObservedMachineDeps<Command>;
+  readonly #subject: Subject<Command>;
+  /** The index of the last command in the state. It precedes the user's bytes in each snapshot. */
+  #index = 0;
+  #wasRestored = false;
+  /** Reads the rest of the snapshot that is in progress. */
+  #readRest: (() => Promise<Uint8Array>) | undefined;
+
+  constructor(deps: ObservedMachineDeps<Command>) {
+    this.#deps = deps;
+    this.#subject = deps.create();
+    this.version = this.#subject.machine.version;
+  }
+
+  apply(command: Command, index: number): unknown {
+    const text = describe(command);
+    this.#index = index;
+    try {
+      const value = this.#subject.machine.apply(command, index);
+      this.#applied(text, describe(value), false);
+      return value;
+    } catch (error) {
+      this.#applied(text, `the exception ${describe(messageOf(error))}`, true);
+      const { observations } = this.#deps;
+      if (this.version !== undefined && !(error instanceof Rejection))
+        observations.fail(`apply() threw something other than a Rejection for ${observations.commandAt(index)}`, error);
+      throw error;
+    }
+  }
+
+  /** Commands are applied between the first chunk and the others, as they are in a real replica. */
+  async snapshot(): Promise<Uint8Array> {
+    const index = this.#index;
+    await this.#run("snapshot()", async () => {
+      await this.#observeState();
+      this.#readRest = await beginSnapshot(this.#subject.machine);
+    });
+    await this.#deps.pause();
+    const bytes = await this.#run("snapshot()", () => this.#finishSnapshot());
+    if (bytes === undefined) throw new Error("the state was replaced during its snapshot");
+    await this.#run("restoring a snapshot", () => this.#verify(bytes, index));
+    return concatBytes([withLength(toJson(index)), bytes]);
+  }
+
+  restore(data: Uint8Array): Promise<void> {
+    const [index, bytes] = splitLength(data);
+    return this.#run("restoring a snapshot", async () => {
+      await restoreInto(this.#subject.machine, bytes);
+      // The replica discards a snapshot that a restore has overtaken, so that one may fail.
+      await this.#finishSnapshot().catch(() => undefined);
+      this.#index = fromJson(index) as number;
+      this.#wasRestored = true;
+      this.#deps.observations.restores++;
+      await this.#observeState(BAD_RESTORE);
+    });
+  }
+
+  /** Compares the last state, and closes the machine. Its replica must not run any more. */
+  async close(): Promise<void> {
+    try {
+      await this.#finishSnapshot();
+      await this.#observeState();
+    } catch (error) {
+      this.#deps.observations.fail("reading the state failed", error);
+    }
+    await this.#subject.close();
+  }
+
+  #applied(text: string, result: string, isRejected: boolean): void {
+    const { observations } = this.#deps;
+    const { machine, check } = this.#subject;
+    const point = { index: this.#index, wasRestored: this.#wasRestored };
+    observations.commands.set(point.index, { text, isRejected });
+    observations.add({ ...point, what: "result", value: result });
+    try {
+      if (machine.digest !== undefined) observations.add({ ...point, what: "state", value: digestOf(machine) });
+      check();
+    } catch (error) {
+      observations.fail(`check() or digest() failed after ${observations.commandAt(point.index)}`, error);
+    }
+  }
+
+  async #finishSnapshot(): Promise<Uint8Array | undefined> {
+    const readRest = this.#readRest;
+    this.#readRest = undefined;
+    return readRest?.();
+  }
+
+  async #verify(bytes: Uint8Array, index: number): Promise<void> {
+    const { create, observations } = this.#deps;
+    const { machine, close } = create();
+    try {
+      await restoreInto(machine, bytes);
+      observations.add({ what: "state", index, value: await stateOf(machine), wasRestored: true }, BAD_SNAPSHOT);
+      observations.snapshots++;
+    } finally {
+      await close();
+    }
+  }
+
+  async #observeState(problem?: string): Promise<void> {
+    const value = await stateOf(this.#subject.machine);
+    this.#deps.observations.add({ what: "state", index: this.#index, value, wasRestored: this.#wasRestored }, problem);
+  }
+
+  #run<T>(what: string, work: () => Promise<T>): Promise<T> {
+    return this.#deps.exclusively(work).catch((error: unknown) => {
+      this.#deps.observations.fail(`${what} failed`, error);
+      throw error;
+    });
+  }
+}
+
+type AnyMachine = Omit<StateMachine<unknown, never, OwnBytes>, "apply">;
+
+/** Reads the first chunk, and returns a function that reads the others. The machine may reuse a chunk's memory. */
+async function beginSnapshot(machine: AnyMachine): Promise<() => Promise<Uint8Array>> {
+  const chunks = chunksOf(machine.snapshot())[Symbol.asyncIterator]();
+  const first = await chunks.next();
+  return async () => {
+    const parts: Uint8Array[] = [];
+    for (let next = first; !next.done; next = await chunks.next()) parts.push(new Uint8Array(next.value));
+    return concatBytes(parts);
+  };
+}
+
+async function restoreInto(machine: AnyMachine, bytes: Uint8Array): Promise<void> {
+  await (machine.restoreStream === undefined ? machine.restore?.(bytes.slice()) : machine.restoreStream(thirds(bytes)));
+}
+
+/** A real replica does not keep the boundaries of the chunks either. */
+async function* thirds(bytes: Uint8Array): AsyncGenerator<OwnBytes> {
+  const size = Math.ceil(bytes.length / 3);
+  for (let at = 0; at < bytes.length; at += size) yield bytes.slice(at, at + size);
+}
+
+async function stateOf(machine: AnyMachine): Promise<string> {
+  if (machine.digest !== undefined) return digestOf(machine);
+  const readRest = await beginSnapshot(machine);
+  return latin1FromBytes(await readRest());
+}
+
+function digestOf(machine: AnyMachine): string {
+  const digest = checkedDigest(machine.digest?.());
+  return isBytes(digest) ? toHex(digest) : digest;
+}
+
+/** Returns a command or result as text. Values that JSON cannot show, such as cycles, count as equal. */
+function describe(value: unknown): string {
+  const plain = (_key: string, item: unknown): unknown => {
+    if (item instanceof Map || item instanceof Set) return [...item];
+    if (isBytes(item)) return latin1FromBytes(item);
+    return typeof item === "bigint" ? `${item}` : item;
+  };
+  try {
+    return JSON.stringify(value, plain) ?? "undefined";
+  } catch {
+    return "a value that is not JSON";
+  }
+}

@@ -1,0 +1,34 @@
+/** The options and the report of `simulate`. They are public API. */
+import type { Codec, OwnBytes } from "../codec.ts";
+import type { Applied, StateMachine } from "../replica.ts";
+
+export type SimulationOptions<
+  Command = Uint8Array,
+  Machine extends StateMachine<unknown, Applied<Command>, OwnBytes> = StateMachine<unknown, Applied<Command>, OwnBytes>,
+> = {
+  /** A whole number. The same seed gives the same commands and faults. */
+  readonly seed: number;
+  /** Returns a new machine with an empty state. Several exist at a time, so each needs its own files. */
+  readonly machine: () => Machine;
+  /** Returns the next command. `random(n)` draws a whole number from 0 to n - 1 from the seed. */
+  readonly command: (random: (n: number) => number) => Command;
+  readonly codec?: Pick<Codec<Command, unknown>, "encode" | "decode"> | undefined;
+  /** The number of commands to propose. Default: 100. */
+  readonly commands?: number | undefined;
+  /** Called after each command. Throw if an invariant of your state is broken. */
+  readonly check?: ((machine: Machine) => void) | undefined;
+  /** Called when a machine is no longer used. A promise is awaited. */
+  readonly close?: ((machine: Machine) => unknown) | undefined;
+};
+
+/** What happened in a simulation that found no mistake. */
+export type SimulationReport = {
+  /** The commands for which `apply` returned, and those for which it threw. Faults keep some from being applied. */
+  readonly applied: number;
+  readonly rejected: number;
+  readonly crashes: number;
+  readonly partitions: number;
+  /** The snapshots that were verified, and those that a replica restored. */
+  readonly snapshots: number;
+  readonly restores: number;
+};

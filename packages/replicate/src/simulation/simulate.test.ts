@@ -1,0 +1,121 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { drawSeed } from "@quorate/testkit";
+import { fromJson, toJson } from "../json.ts";
+import { jsonCodec, Rejection, type State, simulate } from "../library.ts";
+
+type Saved = { readonly next: number; readonly tickets: [number, number][] };
+
+/** Issues numbered tickets. The command 0 returns the oldest one. */
+class Tickets {
+  readonly version = 1;
+  next = 1;
+  tickets: [number, number][] = [];
+
+  apply(guest: number): unknown {
+    if (guest > 0) return this.tickets.push([this.next, this.note(guest)]) && this.next++;
+    if (this.tickets.shift() === undefined) throw new Rejection("there is no ticket");
+    return "returned";
+  }
+
+  note(guest: number): number {
+    return guest;
+  }
+
+  snapshot(): State {
+    return toJson({ next: this.next, tickets: this.tickets });
+  }
+
+  restore(bytes: Uint8Array): unknown {
+    return Object.assign(this, fromJson(bytes));
+  }
+}
+
+let clock = 0;
+const MISTAKES: Record<string, readonly [typeof Tickets, RegExp]> = {
+  "an apply that reads a clock": [
+    class extends Tickets {
+      override note = () => clock++;
+    },
+    /apply\(\) is not deterministic/,
+  ],
+  "a snapshot that lacks a field": [
+    class extends Tickets {
+      override snapshot = () => toJson({ tickets: this.tickets });
+    },
+    /a snapshot lacks a part of the state/,
+  ],
+  "a snapshot that shows later commands": [
+    class extends Tickets {
+      override *snapshot() {
+        yield Uint8Array.of(32);
+        yield super.snapshot() as Uint8Array;
+      }
+    },
+    /does not restore to the state at the call/,
+  ],
+  "a restore that keeps old data": [
+    class extends Tickets {
+      override restore(bytes: Uint8Array) {
+        const { next, tickets } = fromJson(bytes) as Saved;
+        return Object.assign(this, { next, tickets: [...this.tickets, ...tickets] });
+      }
+    },
+    /does not replace the whole state/,
+  ],
+  "an exception that would end every replica": [
+    class extends Tickets {
+      override note = (guest: number) => Number(1n / BigInt(guest - 2));
+    },
+    /other than a Rejection for the command 2 at index/,
+  ],
+};
+
+describe("replicate/simulate", () => {
+  const seed = drawSeed();
+  const options = { seed, codec: jsonCodec<number>(), command: (random: (n: number) => number) => random(3) };
+
+  it(`passes a correct machine, and repeats the run however long its promises take (seed=${seed})`, async () => {
+    const run = async (turns: number) => {
+      const trace: number[] = [];
+      let open = 0;
+      class Slow extends Tickets {
+        readonly number = open++;
+        override async restore(bytes: Uint8Array) {
+          for (let n = 0; n < turns; n++) await nextTurn();
+          super.restore(bytes);
+        }
+      }
+      const check = ({ number, next }: Slow) => void trace.push(number, next);
+      const report = await simulate({
+        ...options,
+        commands: 200,
+        machine: () => new Slow(),
+        check,
+        close: () => open--,
+      });
+      assert.equal(open, 0);
+      return { report, trace };
+    };
+    const first = await run(0);
+    assert.deepEqual(await run(7), first);
+    const { applied, crashes, partitions, snapshots, restores } = first.report;
+    assert.ok(Math.min(applied, crashes, partitions, snapshots, restores) > 0);
+  });
+
+  for (const [name, [Machine, message]] of Object.entries(MISTAKES))
+    it(`finds ${name}`, async () => {
+      const running = simulate({ ...options, commands: 2_000, machine: () => new Machine() });
+      await assert.rejects(running, { code: "BadMachine", message });
+    });
+
+  it("reports a broken invariant with its seed, and refuses options that would test nothing", async () => {
+    const [machine, shared] = [() => new Tickets(), new Tickets()];
+    await assert.rejects(simulate({ ...options, machine, check: ({ next }) => assert.ok(next < 5, "sold out") }), {
+      message: new RegExp(`^seed ${seed}: check.*sold out$`),
+    });
+    for (const wrong of [{ machine: () => shared }, { codec: undefined }, { seed: Number.NaN }, { commands: 0 }])
+      await assert.rejects(simulate({ ...options, machine, ...wrong }), { code: "BadOption" });
+  });
+});

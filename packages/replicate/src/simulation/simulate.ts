@@ -1,0 +1,199 @@
+/** Runs the user's machine on three simulated replicas, and chooses the faults from one seed. */
+import { Prng } from "@quorate/base";
+import {
+  bad,
+  checkCommand,
+  checkFunctions,
+  checkMachine,
+  checkNames,
+  checkNumber,
+  checkType,
+} from "../check-options.ts";
+import type { OwnBytes } from "../codec.ts";
+import { ReplicaError } from "../errors.ts";
+import type { Applied, Replica, StateMachine } from "../replica.ts";
+import { collect } from "../state-stream.ts";
+import { Observations } from "./observations.ts";
+import { ObservedMachine, type Subject } from "./observed-machine.ts";
+import type { SimulationOptions, SimulationReport } from "./options.ts";
+import { World } from "./world.ts";
+
+const IDS = [1, 2, 3];
+const MEMBERS = Object.fromEntries(IDS.map((id) => [id, `http://replica-${id}:1`]));
+const DEFAULT_COMMANDS = 100;
+/** Calls outlast every fault. */
+const TIMEOUT_MS = 300_000;
+const FAULTS = ["partition", "crash", "partition", "crashAll", "restore"] as const;
+
+/**
+ * Tests a state machine under crashes, partitions and restores, with simulated time, disks and network. States are
+ * compared by their `digest` or, without one, by the bytes of their snapshots.
+ * @throws ReplicaError `BadMachine`, with the seed, if results or states differ between replicas, if a snapshot does
+ * not restore to the same state, or if `check` throws.
+ */
+export async function simulate<
+  Command = Uint8Array,
+  Machine extends StateMachine<unknown, Applied<Command>, OwnBytes> = StateMachine<unknown, Applied<Command>, OwnBytes>,
+>(options: SimulationOptions<Command, Machine>): Promise<SimulationReport> {
+  checkNames("simulate", options, ["seed", "machine", "command", "codec", "commands", "check", "close"]);
+  if (!Number.isSafeInteger(options.seed)) throw bad(`seed is a whole number, not ${String(options.seed)}`);
+  checkFunctions("the argument of simulate", options, ["machine", "command"]);
+  checkNumber("commands", options.commands);
+  for (const name of ["check", "close"] as const) checkType(name, options[name], "function");
+  const used = new WeakSet<Machine>();
+  const create = (): Subject<Applied<Command>> => {
+    const machine = options.machine();
+    checkMachine<unknown, Command>({ machine, codec: options.codec });
+    if (used.has(machine)) throw bad("machine must return a new state machine at each call");
+    used.add(machine);
+    return { machine, check: () => options.check?.(machine), close: () => options.close?.(machine) };
+  };
+  return new Simulation<Command>({ ...options, create }).run();
+}
+
+type Plan<Command> = Pick<SimulationOptions<Command>, "seed" | "command" | "codec" | "commands"> & {
+  readonly create: () => Subject<Applied<Command>>;
+};
+
+class Simulation<Command> {
+  readonly #plan: Plan<Command>;
+  readonly #prng: Prng;
+  readonly #commandPrng: Prng;
+  readonly #world: World;
+  readonly #observations = new Observations();
+  readonly #machines = new Map<number, ObservedMachine<Applied<Command>>>();
+  readonly #replicas = new Map<number, Replica<unknown, Command>>();
+  /** The number of commands that are still to be proposed. */
+  #remaining: number;
+  #cluster = 1;
+  #crashes = 0;
+  #partitions = 0;
+
+  constructor(plan: Plan<Command>) {
+    this.#plan = plan;
+    this.#prng = new Prng(plan.seed);
+    this.#commandPrng = this.#prng.fork("commands");
+    this.#world = new World(this.#prng.fork("world"));
+    this.#remaining = plan.commands ?? DEFAULT_COMMANDS;
+  }
+
+  async run(): Promise<SimulationReport> {
+    const observations = this.#observations;
+    try {
+      await this.#heal();
+      // The faults take turns, so that even a short run has each kind.
+      for (let n = this.#prng.below(FAULTS.length); this.#remaining > 0 && observations.mistake === undefined; n++) {
+        await this.#propose(1 + this.#prng.below(8));
+        await this.#inject(FAULTS[n % FAULTS.length]!, this.#prng.pick(IDS));
+        await this.#heal();
+      }
+    } catch (error) {
+      // A mistake can end a replica, whose calls then fail.
+      if (observations.mistake === undefined) throw error;
+    } finally {
+      await this.#kill(IDS);
+    }
+    const { mistake, commands, snapshots, restores } = observations;
+    if (mistake) throw new ReplicaError("BadMachine", `seed ${this.#plan.seed}: ${mistake.message}`, mistake.cause);
+    const rejected = [...commands.values()].filter(({ isRejected }) => isRejected).length;
+    const faults = { crashes: this.#crashes, partitions: this.#partitions };
+    return { applied: commands.size - rejected, rejected, ...faults, snapshots, restores };
+  }
+
+  async #inject(fault: (typeof FAULTS)[number], id: number): Promise<void> {
+    switch (fault) {
+      case "partition":
+        this.#partitions++;
+        this.#world.network.cut(id);
+        return this.#continueWithout(id);
+      case "crash":
+        this.#crashes++;
+        await this.#kill([id]);
+        return this.#continueWithout(id);
+      case "crashAll":
+        this.#crashes += IDS.length;
+        return this.#kill(IDS);
+      case "restore":
+        return this.#restoreFrom(id);
+    }
+  }
+
+  /** The others often get so far ahead that the absent replica needs their snapshot. */
+  async #continueWithout(absent: number): Promise<void> {
+    await this.#read(IDS.filter((id) => id !== absent));
+    await this.#propose(this.#prng.below(30));
+  }
+
+  async #restoreFrom(source: number): Promise<void> {
+    const backup = await this.#until(collect(this.#replicas.get(source)!.backup()));
+    await this.#kill(IDS);
+    this.#cluster++;
+    for (const id of IDS) {
+      const { index } = await this.#world.restore({ ...this.#placeOf(id), backup });
+      this.#observations.forgetAfter(index);
+    }
+  }
+
+  async #propose(count: number): Promise<void> {
+    const { codec, command: draw } = this.#plan;
+    for (let n = 0; n < count && this.#remaining > 0; n++) {
+      this.#remaining--;
+      const command = draw((bound) => this.#commandPrng.below(bound));
+      // The errors of `propose` are ignored, so an invalid command must be noticed here.
+      const bytes = codec === undefined ? command : codec.encode(command);
+      checkCommand(bytes);
+      codec?.decode(new Uint8Array(bytes));
+      const replica = this.#prng.pick([...this.#replicas.values()]);
+      replica.propose(command).catch(() => undefined);
+      await this.#world.pass(this.#prng.below(100));
+    }
+  }
+
+  async #heal(): Promise<void> {
+    for (const id of IDS) {
+      this.#world.network.heal(id);
+      if (!this.#replicas.has(id)) await this.#start(id);
+    }
+    await this.#read(IDS);
+  }
+
+  async #read(ids: readonly number[]): Promise<void> {
+    await this.#until(Promise.all(ids.map((id) => this.#replicas.get(id)!.read())));
+  }
+
+  /** A call fails before its replica has ended, so the reason is taken from the error. */
+  #until<T>(call: Promise<T>): Promise<T> {
+    return this.#world.until(call).catch((error: unknown) => {
+      this.#observations.fail("a replica failed", error);
+      throw error;
+    });
+  }
+
+  async #start(id: number): Promise<void> {
+    const world = this.#world;
+    const machine = new ObservedMachine({
+      create: this.#plan.create,
+      observations: this.#observations,
+      exclusively: (work) => world.exclusively(work),
+      pause: () => world.sleep(id, this.#prng.below(300)),
+    });
+    this.#machines.set(id, machine);
+    const settings = { codec: this.#plan.codec, snapshotEvery: 4 + this.#prng.below(12), timeoutMs: TIMEOUT_MS };
+    const starting = world.start<unknown, Command>({ ...this.#placeOf(id), ...settings, machine });
+    this.#replicas.set(id, await this.#until(starting));
+  }
+
+  async #kill(ids: readonly number[]): Promise<void> {
+    for (const id of ids) {
+      const machine = this.#machines.get(id);
+      this.#machines.delete(id);
+      this.#replicas.delete(id);
+      await this.#world.kill(id);
+      await machine?.close();
+    }
+  }
+
+  #placeOf(id: number): { readonly id: number; readonly members: typeof MEMBERS; readonly cluster: string } {
+    return { id, members: MEMBERS, cluster: `simulation-${this.#cluster}` };
+  }
+}
