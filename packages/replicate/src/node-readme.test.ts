@@ -135,14 +135,23 @@ describe("replicate/readme", () => {
     assert.equal((await bank.balances(3))["ann"], 10);
   });
 
-  it("shows a backup that restores", async () => {
+  it("shows a backup that restores, and a recovery", async () => {
     writeFileSync(join(bank.folder, "backup.mjs"), program("backup.mjs"));
     const { exited, output } = spawnNode(["backup.mjs"], join(bank.folder, "backup.log"), bank.folder);
     assert.equal((await exited).code, 0, output());
   });
 
-  it("shows a TypeScript program that compiles against the package's types, and runs", async () => {
-    writeFileSync(join(bank.folder, "queue.mts"), program("queue.mts"));
+  it("shows a state on disk whose retries get their first outcomes after a restart", () => {
+    writeFileSync(join(bank.folder, "disk.mjs"), program("disk.mjs"));
+    for (const run of ["start", "restart"]) {
+      const { stdout, stderr } = spawnSync(process.execPath, ["disk.mjs"], { cwd: bank.folder, encoding: "utf8" });
+      assert.equal(stdout + stderr, "ann is yours\nann is taken\n", run);
+    }
+  });
+
+  it("shows TypeScript programs that compile against the package's types, and run", async () => {
+    const files = ["queue.mts", "simulate.mts"];
+    for (const file of files) writeFileSync(join(bank.folder, file), program(file));
     const flags = ["--strict", "--module", "nodenext", "--target", "es2022", "--types", "node"];
     const args = [
       join(ROOT, "node_modules/typescript/bin/tsc"),
@@ -150,9 +159,11 @@ describe("replicate/readme", () => {
       "--typeRoots",
       join(ROOT, "node_modules/@types"),
     ];
-    const compiled = spawnSync(process.execPath, [...args, "queue.mts"], { cwd: bank.folder, encoding: "utf8" });
+    const compiled = spawnSync(process.execPath, [...args, ...files], { cwd: bank.folder, encoding: "utf8" });
     assert.equal(compiled.status, 0, compiled.stdout);
-    const { exited, output } = spawnNode(["queue.mjs"], join(bank.folder, "queue.log"), bank.folder);
-    assert.equal((await exited).code, 0, output());
+    for (const name of ["queue", "simulate"]) {
+      const { exited, output } = spawnNode([`${name}.mjs`], join(bank.folder, `${name}.log`), bank.folder);
+      assert.equal((await exited).code, 0, output());
+    }
   });
 });

@@ -1,0 +1,42 @@
+# Lives through the example's year, and checks the data after each step.
+# Needs: sqlite
+for ports in 7001/2380 7002/12380 7003/22380 7011/2381 7012/12381 7013/22381 7014/32381; do
+  substitute ":${ports%/*}" ":${ports#*/}"
+done
+for ports in 8001/2379 8002/12379 8003/22379 8004/32379; do
+  substitute ":${ports%/*}/" ":${ports#*/}/"
+  substitute " ${ports%/*} " " ${ports#*/} "
+done
+ln -s ../node_modules node_modules
+has() { test "$(curl --silent "http://127.0.0.1:$2/seats")" = "$1"; }
+all_have() { local port; for port in "${@:2}"; do await has "$1" "$port"; done; }
+ANN='[{"seat":"A1","guest":"ann"}]'
+
+section "Run a replicated SQLite"
+block Start
+block Start 2
+all_have '[]' 2379 12379 22379
+section Start
+
+section "Test under faults"
+mkdir wrong
+cp simulate.mjs wrong
+sed 's/:now + 600000/random() % 1000/' database.mjs > wrong/database.mjs
+if node wrong/simulate.mjs 1 > wrong.log 2>&1; then false; fi
+logs wrong "replicas have diverged"
+
+section "Back up"
+section "Move to new addresses"
+all_have "$ANN" 2379 12379 22379
+
+for n in 1 2 3; do block "Replace a machine" $n; done
+all_have "$ANN" 32379
+section "Replace a machine"
+
+for n in 1 2 3 4; do block "Recover from one survivor" $n; done
+all_have "$ANN" 32379
+section "Recover from one survivor"
+
+for n in 1 2 3; do block "Restore a backup" $n; done
+all_have "$ANN" 2379 12379 22379
+rest
