@@ -38,6 +38,20 @@ describe("replicate/leadership", () => {
       assert.deepEqual(seen, ["started", "event a,b,c,d", "task a,b,c,d"]);
     });
 
+  it("reports a new leader only when it has applied what the old one acknowledged", async () => {
+    const cluster = await Cluster.of([2, 3]);
+    await cluster.lead(2);
+    const seen: unknown[] = [];
+    const look = (): number => seen.push(cluster.machines.get(1)?.words.join());
+    await cluster.start(1, { onLeaderChange: ({ isLeader }) => isLeader && look(), leaderTask: look });
+    await cluster.wordsAt(1);
+    cluster.world.filter = (message) => (message.to === 1n ? { ...message, commit: 0 } : message);
+    await cluster.say(2, "a");
+    await cluster.lead(1);
+    await cluster.wait(500);
+    assert.deepEqual(seen, ["a", "a"]);
+  });
+
   it("neither forwards nor repeats the commands of a deposed leader's task", async () => {
     const [cluster, runs] = await withTask();
     const { propose, signal } = runs[0]!;

@@ -116,15 +116,18 @@ describe("replicate/recover", () => {
     await world.until(cluster.at(1).addMember(4, url(4)));
     const { committed } = cluster.at(1).status()!;
     await cluster.say(1, "a");
+    await cluster.wait(500);
     // The learner gets entries, but no newer commit index. So it never catches up, and stays a learner.
     world.filter = (m) =>
       m.to === 4n && m.type !== MessageType.MsgSnap ? { ...m, commit: Math.min(m.commit, committed) } : m;
     await cluster.join(4);
+    await cluster.wait(1_000);
     await cluster.say(1, "b", { id: "tail" });
     await cluster.wait(1_000);
     await world.until(cluster.at(1).removeMember(4));
     await cluster.wait(200);
     assert.deepEqual(cluster.at(4).status()?.learners, [4]);
+    assert.ok(!cluster.machines.get(4)!.words.includes("b"));
     await world.kill(4);
     world.filter = (m) => m;
 

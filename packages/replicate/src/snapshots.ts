@@ -13,6 +13,7 @@ import type { SizedLog } from "./sized-log.ts";
 export const SNAPSHOT_CATCH_UP_ENTRIES = 5_000;
 /**
  * How much more is kept for a follower that is receiving a snapshot. With less, it needs another snapshot afterwards.
+ * A larger `snapshotBytes` raises the limit, because a large state takes longer to send.
  */
 const MAX_RETAINED_BYTES = 64 * 1024 * 1024;
 const MAX_RETAINED_ENTRIES = 500_000;
@@ -245,6 +246,6 @@ export class Snapshots {
     const count = upTo - after;
     if (count <= 0) return true;
     if (count > MAX_RETAINED_ENTRIES || after + 1 < storage.firstIndex()) return false;
-    return storage.bytesBetween(after, upTo) <= MAX_RETAINED_BYTES;
+    return storage.bytesBetween(after, upTo) <= Math.max(MAX_RETAINED_BYTES, this.#deps.snapshotBytes?.() ?? 0);
   }
 }

@@ -11,6 +11,7 @@ import type { StateMachine } from "../replica.ts";
 import { splitLength, withLength } from "../snapshot-data.ts";
 import { chunksOf } from "../state-stream.ts";
 import type { Observations } from "./observations.ts";
+import { realTurn } from "./world.ts";
 
 const BAD_SNAPSHOT = "a snapshot does not restore to the state at the call of snapshot()";
 const BAD_RESTORE = "a restore does not replace the whole state of a machine that has applied commands";
@@ -24,6 +25,8 @@ export type Subject<Command> = {
 
 export type ObservedMachineDeps<Command> = {
   readonly create: () => Subject<Command>;
+  /** Returns copies of a few commands that were proposed earlier. */
+  readonly someCommands: () => Command[];
   readonly observations: Observations;
   readonly exclusively: <T>(work: () => Promise<T>) => Promise<T>;
   /** Lets some simulated time pass. It never resolves if the replica crashes meanwhile. */
@@ -72,7 +75,10 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
     await this.#deps.pause();
     const bytes = await this.#run("snapshot()", () => this.#finishSnapshot());
     if (bytes === undefined) throw new Error("the state was replaced during its snapshot");
-    await this.#run("restoring a snapshot", () => this.#verify(bytes, index));
+    await this.#run("verifying a snapshot", async () => {
+      const again = await this.#verify(bytes, index, (machine) => this.#snapshotUnderLoad(machine, index));
+      await this.#verify(again, index, async () => this.#deps.observations.snapshots++);
+    });
     return concatBytes([withLength(toJson(index)), bytes]);
   }
 
@@ -120,13 +126,29 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
     return readRest?.();
   }
 
-  async #verify(bytes: Uint8Array, index: number): Promise<void> {
+  /**
+   * The world waits for a snapshot's first chunk, but a real replica applies commands in the next turn. This does the
+   * same on a spare machine, to find a `snapshot` that awaits something before it captures the state.
+   */
+  async #snapshotUnderLoad(machine: Subject<Command>["machine"], index: number): Promise<Uint8Array> {
+    const apply = async (command: Command, i: number): Promise<unknown> => machine.apply(command, index + 1 + i);
+    const applying = realTurn().then(() => Promise.allSettled(this.#deps.someCommands().map(apply)));
+    const readRest = await beginSnapshot(machine).finally(() => applying);
+    return readRest();
+  }
+
+  /** Restores the bytes on a spare machine, compares its state, and passes it to `use`. */
+  async #verify<T>(
+    bytes: Uint8Array,
+    index: number,
+    use: (machine: Subject<Command>["machine"]) => Promise<T>,
+  ): Promise<T> {
     const { create, observations } = this.#deps;
     const { machine, close } = create();
     try {
       await restoreInto(machine, bytes);
       observations.add({ what: "state", index, value: await stateOf(machine), wasRestored: true }, BAD_SNAPSHOT);
-      observations.snapshots++;
+      return await use(machine);
     } finally {
       await close();
     }

@@ -23,7 +23,7 @@ class Tickets {
     return guest;
   }
 
-  snapshot(): State {
+  snapshot(): State | Promise<State> {
     return toJson({ next: this.next, tickets: this.tickets });
   }
 
@@ -51,6 +51,15 @@ const MISTAKES: Record<string, readonly [typeof Tickets, RegExp]> = {
       override *snapshot() {
         yield Uint8Array.of(32);
         yield super.snapshot() as Uint8Array;
+      }
+    },
+    /does not restore to the state at the call/,
+  ],
+  "a snapshot that awaits before it reads the state": [
+    class extends Tickets {
+      override async snapshot() {
+        await nextTurn();
+        return super.snapshot();
       }
     },
     /does not restore to the state at the call/,

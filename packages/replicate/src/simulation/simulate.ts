@@ -63,6 +63,7 @@ class Simulation<Command> {
   readonly #observations = new Observations();
   readonly #machines = new Map<number, ObservedMachine<Applied<Command>>>();
   readonly #replicas = new Map<number, Replica<unknown, Command>>();
+  readonly #proposed: Uint8Array[] = [];
   /** The number of commands that are still to be proposed. */
   #remaining: number;
   #cluster = 1;
@@ -142,11 +143,18 @@ class Simulation<Command> {
       // The errors of `propose` are ignored, so an invalid command must be noticed here.
       const bytes = codec === undefined ? command : codec.encode(command);
       checkCommand(bytes);
-      codec?.decode(new Uint8Array(bytes));
+      this.#decode(bytes);
+      this.#proposed.push(new Uint8Array(bytes));
       const replica = this.#prng.pick([...this.#replicas.values()]);
       replica.propose(command).catch(() => undefined);
       await this.#world.pass(this.#prng.below(100));
     }
+  }
+
+  #decode(bytes: Uint8Array): Applied<Command> {
+    const { codec } = this.#plan;
+    const copy = new Uint8Array(bytes);
+    return (codec === undefined ? copy : codec.decode(copy)) as Applied<Command>;
   }
 
   async #heal(): Promise<void> {
@@ -173,6 +181,7 @@ class Simulation<Command> {
     const world = this.#world;
     const machine = new ObservedMachine({
       create: this.#plan.create,
+      someCommands: () => this.#proposed.slice(0, 3).map(() => this.#decode(this.#prng.pick(this.#proposed))),
       observations: this.#observations,
       exclusively: (work) => world.exclusively(work),
       pause: () => world.sleep(id, this.#prng.below(300)),

@@ -176,7 +176,7 @@ export class World {
   /** Runs turns until all replicas are idle. */
   async #settle(): Promise<void> {
     for (let isBusy = true; isBusy; ) {
-      await new Promise((done) => setImmediate(done));
+      await realTurn();
       const work = this.#exclusive.shift();
       if (work !== undefined) {
         await work();
@@ -232,6 +232,11 @@ export class World {
       newOrigin: () => Uint8Array.from({ length: 8 }, () => this.#prng.below(256)),
     };
   }
+}
+
+/** Resolves in the next turn of the real event loop, after all pending promise callbacks. */
+export function realTurn(): Promise<void> {
+  return new Promise((done) => setImmediate(done));
 }
 
 /** Wraps a disk so that each of its writes goes through `queued`. */
