@@ -83,7 +83,7 @@ export class ApplyQueue {
     const { publisher, host, respond, afterSlice } = this.#deps;
     const endMs = host.now() + SLICE_MS;
     for (let batch = this.#batches[0]; batch !== undefined; batch = this.#batches[0]) {
-      publisher.publishEntries([batch.entries[this.#position++]!]);
+      publisher.publishEntry(batch.entries[this.#position++]!);
       if (this.#isStopped) return;
       if (this.#position === batch.entries.length) {
         this.#position = 0;

@@ -4,7 +4,7 @@
  *   | origin u64 | sequence u64 | sequence minus the oldest pending one, u32 | [conditions] | command |
  *   conditions, if the top bit of the sequence is set: | version u32 | length u16 | id, UTF-8 |
  */
-import type { Slab } from "@quorate/base";
+import { bigFromHalves, type Slab } from "@quorate/base";
 import type { CommandId } from "./sessions.ts";
 
 const HEAD_BYTES = 20;
@@ -45,13 +45,29 @@ export function encodeCommand({ id, conditions, command }: LoggedCommand, slab: 
 
 /** The command shares the memory of `data`. Throws RangeError if `data` is too short. */
 export function decodeCommand(data: Uint8Array): LoggedCommand {
-  const view = new DataView(data.buffer, data.byteOffset, data.byteLength);
-  const high = view.getUint32(8);
-  const sequence = (high % HAS_CONDITIONS) * 2 ** 32 + view.getUint32(12);
-  const id = { origin: view.getBigUint64(0), sequence, oldest: sequence - view.getUint32(16) };
+  if (data.length < HEAD_BYTES) throw new RangeError("the entry is too short for a command");
+  const high = uint32At(data, 8);
+  const sequence = (high % HAS_CONDITIONS) * 2 ** 32 + uint32At(data, 12);
+  const id = { origin: originOf(data), sequence, oldest: sequence - uint32At(data, 16) };
   if (high < HAS_CONDITIONS) return { id, conditions: undefined, command: data.subarray(HEAD_BYTES) };
+  const view = new DataView(data.buffer, data.byteOffset, data.byteLength);
   const nameStart = HEAD_BYTES + CONDITIONS_BYTES;
   const start = nameStart + view.getUint16(HEAD_BYTES + 4);
   const conditions = { version: view.getUint32(HEAD_BYTES), id: decoder.decode(data.subarray(nameStart, start)) };
   return { id, conditions, command: data.subarray(start) };
+}
+
+/** Creating a DataView for each command would cost more than reading its head. */
+function uint32At(data: Uint8Array, at: number): number {
+  return ((data[at]! << 24) | (data[at + 1]! << 16) | (data[at + 2]! << 8) | data[at + 3]!) >>> 0;
+}
+
+/** Consecutive commands usually have the same origin, so its bigint is reused. */
+let lastOrigin = { high: 0, low: 0, value: 0n };
+
+function originOf(data: Uint8Array): bigint {
+  const high = uint32At(data, 0);
+  const low = uint32At(data, 4);
+  if (high !== lastOrigin.high || low !== lastOrigin.low) lastOrigin = { high, low, value: bigFromHalves(high, low) };
+  return lastOrigin.value;
 }

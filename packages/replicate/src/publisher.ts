@@ -4,7 +4,7 @@
  * index.
  */
 import { assert, EMPTY_BYTES, type Logger, type TracePoints } from "@quorate/base";
-import { ConfChangeType, type ConfState, type Entry, type Snapshot } from "@quorate/proto";
+import { ConfChangeType, type ConfState, type Entry, EntryType, type Snapshot } from "@quorate/proto";
 import { type ConfChangeAny, confChangeAsV2, confChangeOfEntry, NONE, type Node } from "@quorate/raft";
 import { applyChange, changeProblem, type Members, neutralized, urlOf } from "./members.ts";
 
@@ -82,6 +82,15 @@ export class Publisher {
     }
     this.#publish(batch);
     this.#setApplied(entries[entries.length - 1]?.index ?? this.#appliedIndex);
+  }
+
+  /** Publishes one committed entry, for a loop that may pause after it. */
+  publishEntry(entry: Entry): void {
+    const { type, term, index, data } = entry;
+    if (type !== EntryType.EntryNormal || !data?.length) return this.publishEntries([entry]);
+    assert(index > this.#appliedIndex, "an entry is applied once");
+    this.#publish([{ term, index, data }]);
+    this.#setApplied(index);
   }
 
   #publish(entries: readonly CommittedEntry[]): void {
