@@ -22,6 +22,7 @@ const BESIDE = [
   "docs/reference/openapi.json",
   "packages/raft/README.md",
   "packages/replicate/README.md",
+  ...["database", "service", "simulate"].map((name) => `packages/replicate/example/${name}.mjs`),
 ];
 
 const toolchain = ownToolchain();
