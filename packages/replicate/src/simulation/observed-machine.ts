@@ -133,7 +133,7 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
   async #snapshotUnderLoad(machine: Subject<Command>["machine"], index: number): Promise<Uint8Array> {
     const apply = async (command: Command, i: number): Promise<unknown> => machine.apply(command, index + 1 + i);
     const applying = realTurn().then(() => Promise.allSettled(this.#deps.someCommands().map(apply)));
-    const readRest = await beginSnapshot(machine).finally(() => applying);
+    const [readRest] = await Promise.all([beginSnapshot(machine), applying]);
     return readRest();
   }
 
