@@ -115,6 +115,10 @@ export class GrpcChannel implements Channel {
     return call;
   }
 
+  ping(): void {
+    this.client.ping();
+  }
+
   drain(): void {
     if (this.#hasConnected) this.client.drain();
     else this.client.close();

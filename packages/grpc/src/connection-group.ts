@@ -153,6 +153,11 @@ export class ConnectionGroup {
     return call;
   }
 
+  /** Makes `progress` change if the server is alive. It needs no stream, and etcd does not limit it like a PING. */
+  ping(): void {
+    for (const { core } of this.#members) if (core.isReady) core.connection.intake.sendEmptySettings(true);
+  }
+
   /** Ends each connection after its last open call. Calls that wait end unsent, with Unavailable. */
   drain(): void {
     this.#drain("drained");

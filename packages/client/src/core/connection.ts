@@ -31,8 +31,8 @@ const LEADERLESS_ROUND_TRIPS = 4;
 const AVOID_MS = 2_000;
 /** How long a connection is probed at each tick. A member needs this long to notice that it has lost its leader. */
 const EXAMINE_TICKS = 4;
-/** The silent ticks for the three steps of `tickDraining`. */
-const DRAINING_TICKS = { close: 20, move: 60, abort: 120 };
+/** The silent ticks for the steps of `tickDraining`. */
+const DRAINING_TICKS = { ping: 10, giveUp: 30, abort: 60 };
 
 export class Connection<C extends Channel = Channel> {
   readonly channel: C;
@@ -154,12 +154,14 @@ export class Connection<C extends Channel = Channel> {
    */
   tickDraining(isReplaced: boolean): void {
     this.#countSilence();
+    const { channel } = this;
     const ticks = this.#silentTicks;
-    if (this.isSilent && ticks >= DRAINING_TICKS.close) this.closeUnlessCalled();
-    // Over gRPC, even an idle watch gets responses to its progress requests.
-    if (ticks >= DRAINING_TICKS.move && !this.channel.hasSocketPerCall) this.leave("the connection is silent");
-    // The remaining calls may have no deadline.
-    if (this.isSilent && isReplaced && ticks >= DRAINING_TICKS.abort) this.channel.close();
+    if (ticks === DRAINING_TICKS.ping && !this.isSilent) channel.ping?.();
+    if (ticks < DRAINING_TICKS.giveUp || !(this.isSilent || channel.ping)) return;
+    this.leave("the connection is silent");
+    this.closeUnlessCalled();
+    // The remaining calls may have no deadline. With `fetch` they may be uploading, unseen, on other sockets.
+    if (ticks >= DRAINING_TICKS.abort && isReplaced && channel.ping) channel.close();
   }
 
   /** Pending calls keep their own deadlines: closing would make the outcome of a merely slow write unknown. */

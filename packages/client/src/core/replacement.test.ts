@@ -63,8 +63,8 @@ describe("client/silent connections", () => {
 
   it("ends a download, and later a write without a deadline, on a connection that was replaced", () => {
     for (const [hasWrite, ms] of [
-      [false, 20_000],
-      [true, 70_000],
+      [false, 25_000],
+      [true, 35_000],
     ]) {
       const members = new ScriptedMembers({ a: "up" });
       const ends = hasWrite ? put(members, { timeoutMs: Infinity }) : [];
@@ -84,7 +84,10 @@ describe("client/silent connections", () => {
     const { stream } = watch(members);
     stream.connection.isClosing = true;
     get(members);
-    members.advance(32_000);
+    members.advance(60_000);
+    assert.ok(stream.isOpen);
+    stream.connection.condition = "frozen";
+    members.advance(16_000);
     assert.deepEqual([stream.isOpen, members.last.method, members.last.isOpen], [false, "Watch", true]);
   });
 

@@ -85,7 +85,7 @@ export class ScriptedMembers {
 
   #dial(url: string, onClosed: (why: string) => void): Channel {
     const calls: Received[] = [];
-    const connection = { url, isClosed: false, isClosing: false };
+    const connection = { url, isClosed: false, isClosing: false, progress: 0 };
     this.connections.push(connection);
     const receive = (
       path: string,
@@ -145,6 +145,7 @@ export class ScriptedMembers {
           cancel: () => call.fail(1, "context canceled"),
         };
       },
+      ping: () => (connection.condition ?? this.conditions.get(url)) === "frozen" || connection.progress++,
       drain: () => {},
       close,
     });

@@ -3,10 +3,18 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { ETCD_RELEASES, LabCluster, LabProxy, spawnMember, suiteCluster, urlOf } from "@quorate/harness";
-import { encodeUtf8, KVService, newPutRequest, newRangeRequest } from "@quorate/proto";
+import {
+  encodeUtf8,
+  KVService,
+  newPutRequest,
+  newRangeRequest,
+  newWatchCreateRequest,
+  WatchService,
+} from "@quorate/proto";
 import { freePort, SlowLink, tempFolder, until } from "@quorate/testkit";
 import { connect as connectByFetch } from "../fetch-connect.ts";
 import { connect } from "../node-connect.ts";
+import { grpcDial } from "../node-grpc.ts";
 import { Relay } from "../testing/node-relay.ts";
 import { PATIENT_MS, times } from "../testing/node-suite.ts";
 
@@ -23,6 +31,7 @@ async function proxyOf(t, command, members, program) {
   const [port, dir] = [await freePort(), tempFolder()];
   const endpoints = members.map(({ place }) => `127.0.0.1:${place.clientPort}`);
   const flags = [command, "start", `--listen-addr=127.0.0.1:${port}`, `--endpoints=${endpoints}`];
+  if (command === "grpc-proxy") flags.push(`--advertise-client-url=127.0.0.1:${port}`);
   const proxy = spawnMember(flags, join(dir, "proxy.log"), program);
   t.after(() => proxy.stop("SIGKILL"));
   return port;
@@ -31,7 +40,9 @@ async function proxyOf(t, command, members, program) {
 /** Resolves when a lease of the default TTL that is granted now has expired. */
 async function ttlPasses(db, key) {
   const { revision } = await db.put(key, "", { ttl: 10 });
-  for await (const { type } of db.watch({ key, fromRevision: revision })) if (type === "delete") return;
+  const signal = AbortSignal.timeout(PATIENT_MS);
+  for await (const { type } of db.watch({ key, fromRevision: revision, signal })) if (type === "delete") return;
+  assert.fail("the key has not expired");
 }
 
 /** Three members, and a function that cuts one of them off from its peers. */
@@ -99,6 +110,19 @@ describe("client/process-silent-connections", { concurrency: true }, () => {
     assert.doesNotMatch(text, /heartbeat/i);
   });
 
+  it("gets a sign of life on a connection that only finishes its calls", async (t) => {
+    const channel = grpcDial()(single.members[0].clientUrl, () => {});
+    t.after(() => channel.close());
+    const request = { requestUnion: { kind: "createRequest", value: newWatchCreateRequest({ key: encodeUtf8("-") }) } };
+    await new Promise((onMessage) => channel.stream(WatchService.watch, request, {}, { onMessage, onEnd() {} }));
+    channel.drain();
+    for (let i = 0; i < 3; i++) {
+      const { progress } = channel;
+      channel.ping();
+      await until(() => channel.progress !== progress, "the acknowledgement", PATIENT_MS);
+    }
+  });
+
   for (const { minor, program, skip } of ETCD_RELEASES) {
     it(`keeps a lock through the gRPC proxy of etcd ${minor}`, { skip }, async (t) => {
       const db = await clientAt(t, await proxyOf(t, "grpc-proxy", single.members, program));
@@ -121,7 +145,7 @@ describe("client/process-silent-connections", { concurrency: true }, () => {
     await ttlPasses(near, "clock");
 
     await t.test("and so does grpc-proxy, for calls that do not require a leader", async () => {
-      for (let i = 0; i < 6; i++) await proxy.client().call(KVService.put, newPutRequest({ key: encodeUtf8("k") }));
+      for (let i = 0; i < 6; i++) await proxy.client().ok(KVService.put, newPutRequest({ key: encodeUtf8("k") }));
     });
     await view.waitFor((await near.put("k", "")).revision);
     lock.signal.throwIfAborted();
@@ -129,7 +153,7 @@ describe("client/process-silent-connections", { concurrency: true }, () => {
     await other.kill();
     await until(() => proxy.log.split("has no leader").length > 2, "no member has a leader", PATIENT_MS);
     const read = newRangeRequest({ key: encodeUtf8("missing"), serializable: true });
-    assert.equal((await proxy.client().call(KVService.range, read)).count, 0);
+    assert.equal((await proxy.client().ok(KVService.range, read)).count, 0);
     assert.equal(await db.get("missing", { serializable: true }), undefined);
   });
 });

@@ -40,6 +40,8 @@ export class Intake<C> {
   readonly #streams: Pick<SerialMap<Stream<C>>, "values" | "size">;
   /** Counts the frames that show data moving in either direction. */
   progress = 0;
+  /** The next acknowledgement of SETTINGS counts as progress. */
+  #isAckProgress = false;
   /** The sizes of the windows in wide mode. */
   #streamBytes: number;
   #connectionBytes: number;
@@ -161,13 +163,16 @@ export class Intake<C> {
   }
 
   /** Sends SETTINGS that change nothing. The peer must acknowledge them too. */
-  sendEmptySettings(): void {
+  sendEmptySettings(isAckProgress = false): void {
+    this.#isAckProgress ||= isAckProgress;
     this.#sender.settings([]);
     this.#unacknowledged++;
   }
 
   /** The peer has acknowledged one of our SETTINGS. */
   acknowledged(): void {
+    if (this.#isAckProgress) this.progress++;
+    this.#isAckProgress = false;
     if (this.#unacknowledged === 0 || --this.#unacknowledged > 0) return;
     this.#allowance = 0;
     this.#review();

@@ -6,7 +6,7 @@ import { pipeline } from "node:stream";
 import { describe, it } from "node:test";
 import { idToHex } from "@quorate/base";
 import { GrpcClient } from "@quorate/grpc";
-import { enableAuth, LabCluster, moveLeader, STABLE_LEADER, urlOf } from "@quorate/harness";
+import { authenticate, enableAuth, LabCluster, moveLeader, STABLE_LEADER, urlOf } from "@quorate/harness";
 import { LeaseService } from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
 import { findProgram, freePort, listenOnLoopback, notInstalled, SlowLink, startCommand } from "@quorate/testkit";
@@ -129,6 +129,12 @@ describe("server/process-thin-links", { concurrency: true }, () => {
     await slow.wait("etcdctl renews", () => renewals() > 0 || undefined);
     const renewAnonymously = () => slow.client.failure(LeaseService.leaseKeepAlive, { ID: sessions[0].lease });
     assert.match(await renewAnonymously(), /user name is empty/);
+    // The connection of the anonymous renewals stays only if it also carries valid ones.
+    const [shared, metadata] = [slow.client, await authenticate(slow.client, ROOT.user, ROOT.password)];
+    const renew = () => shared.call(LeaseService.leaseKeepAlive, { ID: sessions[0].lease }, { metadata });
+    const renewing = setInterval(renew, 1_000);
+    t.after(() => clearInterval(renewing));
+    await renew();
 
     link.shape = { bytesPerSecond: 5_000, only };
     await (await cluster.connect({ endpoints: [leader.clientUrl], sync: false, ...ROOT })).put("k", MEGABYTE);

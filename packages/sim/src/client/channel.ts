@@ -136,6 +136,10 @@ export class RecordingChannel implements Channel {
     };
   }
 
+  ping(): void {
+    this.#connection.ping?.();
+  }
+
   drain(): void {
     if (this.#state === "open") this.#state = "draining";
     if (this.#open.size === 0) this.close();

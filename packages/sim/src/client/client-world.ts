@@ -46,6 +46,8 @@ export interface Connection {
     headers?: CallHeaders,
   ): UnaryCall;
   stream<Req, Res>(method: RpcMethod<Req, Res>, handlers: StreamHandlers<Res>, headers?: CallHeaders): SimStream<Req>;
+  /** Changes `progress` after a round trip, if the connection is alive. */
+  ping?(): void;
   close(): void;
 }
 

@@ -96,6 +96,10 @@ export class ClientConnection implements Connection {
     };
   }
 
+  ping(): void {
+    this.#session?.ping();
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#session?.lose(CLOSED);

@@ -102,6 +102,10 @@ export class Session {
     });
   }
 
+  ping(): void {
+    this.#toProcess(() => this.#toClient(this.#advance));
+  }
+
   /** Cancels a call. The process is notified after the network delay. */
   cancel(call: ClientCall): void {
     const served = this.#calls.get(call);
