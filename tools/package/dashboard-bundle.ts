@@ -21,16 +21,25 @@ export const BROWSER_BUILD: BuildOptions & { metafile: true; write: false } = {
   write: false,
 };
 
-/** No page uses these classes of the client, but a bundler cannot tell that their methods are never called. */
-const UNUSED_RECIPES = ["Queue", "Election", "Registration", "Transaction"];
+/** No page uses these modules of the client, but a bundler cannot tell that their methods are never called. */
+const UNUSED_RECIPES: Readonly<Record<string, readonly string[]>> = {
+  queue: ["Queue"],
+  election: ["Election"],
+  registration: ["Registration"],
+  transaction: ["Transaction"],
+  view: ["View"],
+  increment: ["increment"],
+  "core/lock": ["acquireLock", "tryLock"],
+};
 
 const WITHOUT_RECIPES: Plugin = {
   name: "without-recipes",
   setup: ({ onLoad }) => {
-    for (const name of UNUSED_RECIPES) {
-      onLoad({ filter: new RegExp(String.raw`client[\\/]dist[\\/]${name.toLowerCase()}\.js$`) }, () => ({
-        contents: `export function ${name}() { throw new Error("the dashboard is bundled without ${name}"); }`,
-      }));
+    const stubOf = (name: string): string =>
+      `export function ${name}() { throw new Error("the dashboard is bundled without ${name}"); }`;
+    for (const [module, names] of Object.entries(UNUSED_RECIPES)) {
+      const filter = new RegExp(`client/dist/${module}[.]js$`.replaceAll("/", String.raw`[\\/]`));
+      onLoad({ filter }, () => ({ contents: names.map(stubOf).join("\n") }));
     }
   },
 };
