@@ -16,7 +16,7 @@ export type FinishedRun = {
   readonly log: readonly LogEntry[];
   /** The healed members, all at the same applied index. */
   readonly core: readonly SimMember[];
-  /** When the final leader took over; undefined if the cluster did not recover. */
+  /** Since when the final leader has had working connections; undefined if the cluster did not recover. */
   readonly healedMs: number | undefined;
   readonly endMs: number;
 };

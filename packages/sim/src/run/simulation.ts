@@ -190,7 +190,7 @@ class Simulation {
       log: this.#raft.check.log(),
       core: healing?.core ?? [],
       plan: this.#plan,
-      healedMs: healing?.ledSinceMs,
+      healedMs: healing && Math.max(healing.ledSinceMs, this.#cluster.network.forgottenUntilMs),
       endMs: this.#queue.nowMs,
     });
   }

@@ -61,6 +61,8 @@ export class Wire<Image> {
   readonly counts: NetworkCounts = { sent: 0, copies: 0, delivered: 0, lost: 0 };
   /** Turns off random loss, duplicates and replays. */
   isHealed = false;
+  /** The latest time at which a member has given up a forgotten connection. */
+  forgottenUntilMs = 0;
   readonly #trace: TraceSink;
   readonly #incarnations = new Map<bigint, number>();
   #nextId = 1;
@@ -86,6 +88,11 @@ export class Wire<Image> {
     this.timeline.after(ms, () => {
       if (this.incarnation(id) === incarnation && this.host.isUp(id)) report();
     });
+  }
+
+  /** A member gives up a forgotten connection after `ms`. */
+  noticesForgotten(ms: number): void {
+    this.forgottenUntilMs = Math.max(this.forgottenUntilMs, this.timeline.nowMs + ms);
   }
 
   /** Notifies the process that sent the message. */

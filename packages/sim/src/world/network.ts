@@ -6,6 +6,7 @@
 import { assert, idToHex, type Prng } from "@quorate/base";
 import type { PeerLink } from "@quorate/control";
 import { type Message, MessageType } from "@quorate/proto";
+import { DEFAULT_LIMITS } from "@quorate/rafthttp";
 import type { NetworkOptions } from "../run/plan.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
 import { Bandwidth } from "./bandwidth.ts";
@@ -39,6 +40,11 @@ export class SimNetwork<Image> {
   constructor(timeline: Timeline, random: Prng, options: NetworkOptions, host: NetworkHost<Image>, trace: TraceSink) {
     this.#random = random;
     this.#wire = new Wire(timeline, options, host, trace);
+  }
+
+  /** `heal` does not revive forgotten connections. They have all been given up by this time. */
+  get forgottenUntilMs(): number {
+    return this.#wire.forgottenUntilMs;
   }
 
   get counts(): Readonly<NetworkCounts> {
@@ -129,6 +135,7 @@ export class SimNetwork<Image> {
   /** Each connection from or to a member dies silently with this chance. New connections work. */
   forget(id: bigint, chance: number): void {
     this.#wire.fault("reset", () => `connections of ${this.#name(id)} are forgotten`);
+    this.#wire.noticesForgotten(DEFAULT_LIMITS.readTimeoutMs);
     for (const { ends, link, snapshots } of eachOf(this.#directions)) {
       if (ends.from !== id && ends.to !== id) continue;
       link.forget(chance);

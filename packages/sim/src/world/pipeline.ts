@@ -135,7 +135,10 @@ export class Pipeline<Image> {
         if (path.isOpen && back.isOpen && host.isUp(to)) done(timeline.nowMs < droppedMs ? "open" : "gone");
         else done("unreachable");
       },
-      giveUp: () => this.#fail(post, 0),
+      giveUp: () => {
+        this.#wire.noticesForgotten(0);
+        this.#fail(post, 0);
+      },
     });
   }
 
