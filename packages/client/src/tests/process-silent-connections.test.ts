@@ -37,9 +37,9 @@ async function proxyOf(t, command, members, program) {
   return port;
 }
 
-/** Resolves when a lease of the default TTL that is granted now has expired. */
-async function ttlPasses(db, key) {
-  const { revision } = await db.put(key, "", { ttl: 10 });
+/** Resolves when a lease that is granted now has expired. By default it has the TTL of a lock. */
+async function ttlPasses(db, key, ttl = 10) {
+  const { revision } = await db.put(key, "", { ttl });
   const signal = AbortSignal.timeout(PATIENT_MS);
   for await (const { type } of db.watch({ key, fromRevision: revision, signal })) if (type === "delete") return;
   assert.fail("the key has not expired");
@@ -78,8 +78,13 @@ describe("client/process-silent-connections", { concurrency: true }, () => {
       // With `fetch`, this leaves many idle sockets.
       await Promise.all(times(30, () => db.get("k")));
       const lock = await db.lock(`lock-${transport}`);
+      // That lock may be saved by a renewal that overtakes. With this TTL, the connection is given up before that.
+      const patient = await behindRelay(t, open);
+      const longer = await patient.db.lock(`longer-${transport}`, { ttl: 15 });
+      patient.link.forget();
       link.forget();
-      await ttlPasses(near, `clock-${transport}`);
+      await ttlPasses(near, `clock-${transport}`, 15);
+      longer.signal.throwIfAborted();
       lock.signal.throwIfAborted();
       await db.put("k", "", { guard: lock.guard });
     });

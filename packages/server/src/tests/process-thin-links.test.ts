@@ -132,7 +132,7 @@ describe("server/process-thin-links", { concurrency: true }, () => {
     // The connection of the anonymous renewals stays only if it also carries valid ones.
     const [shared, metadata] = [slow.client, await authenticate(slow.client, ROOT.user, ROOT.password)];
     const renew = () => shared.call(LeaseService.leaseKeepAlive, { ID: sessions[0].lease }, { metadata });
-    const renewing = setInterval(renew, 1_000);
+    const renewing = setInterval(() => void renew(), 1_000);
     t.after(() => clearInterval(renewing));
     await renew();
 
