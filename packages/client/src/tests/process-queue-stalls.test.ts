@@ -146,8 +146,8 @@ describe("client/queue-stalls", () => {
   });
 
   it("reports a claim that times out, and then asks for fewer values", async (t) => {
-    // The small job makes the worker ask for all the others at once, which takes over 3 s.
-    await pushAll((await open(t)).queue, ["small", ...times(32, () => "x".repeat(200_000))]);
+    // The first job makes the worker ask for all the others at once, which takes over 3 s.
+    await pushAll((await open(t)).queue, [...times(6, String), ...times(27, () => "x".repeat(240_000))]);
     const { queue } = await openBehind(t, new SlowLink({ bytesPerSecond: 2_000_000 }, t), { timeoutMs: 2_000 });
     const [attempts, errors] = [[], []];
     const onError = (error, job) => errors.push(`${error.code} ${job}`);
@@ -155,6 +155,17 @@ describe("client/queue-stalls", () => {
     await eventually("all run", () => attempts.length === 33);
     assert.deepEqual(attempts, Array(33).fill(1));
     assert.ok(errors.includes("Timeout undefined"), errors.join());
+    assert.ok(errors.length < 6, `each small job has led to another timeout: ${errors}`);
+  });
+
+  it("reports a timeout of the request that acknowledges one job and claims the next", async (t) => {
+    await pushAll((await open(t)).queue, ["small", "x".repeat(1_000_000)]);
+    const { queue } = await openBehind(t, new SlowLink({ bytesPerSecond: 400_000 }, t), { timeoutMs: 2_000 });
+    const [jobs, errors] = [[], []];
+    const onError = ({ code }) => jobs.length > 0 && errors.push({ code, isOver: jobs[0].signal.aborted });
+    queue.work((job) => void jobs.push(job), { ...SHARED, onError });
+    await eventually("it says so", () => errors.length > 0);
+    assert.deepEqual(errors[0], { code: "Timeout", isOver: false });
   });
 
   it("reports that it cannot reach the cluster", async (t) => {

@@ -53,6 +53,8 @@ export class Claimer {
   readonly #deps: ClaimerDeps;
   /** How many values fit into a batch, judging by the last one. Their sizes are unknown until they arrive. */
   #maxValues = 1;
+  /** It starts again at 1 after a failure. Otherwise each small job ahead of large ones would cause another timeout. */
+  #ceiling = MAX_OPS;
   #nextMark = 0;
   #contestedBatches = CONTESTED_BATCHES;
   #withdrawals = 0;
@@ -68,7 +70,7 @@ export class Claimer {
   }
 
   get maxClaims(): number {
-    return Math.min(this.maxOps, this.#maxValues);
+    return Math.min(this.maxOps, this.#maxValues, this.#ceiling);
   }
 
   /** If the order is kept, later claims must not overtake a job that is free now, even if the front lacks it. */
@@ -157,6 +159,7 @@ export class Claimer {
     const budgetMs = Math.min(timeoutMs, claimed[0]!.request.lease.ttl * 1_000) * BATCH_BUDGET.timePart;
     const growth = Math.max(BATCH_BUDGET.bytes / bytes, budgetMs / (host.now() - sentMs));
     this.#maxValues = Math.max(1, Math.floor(claimed.length * growth));
+    this.#ceiling++;
   }
 
   /** Returns false if the claim is of no use any more. */
@@ -193,7 +196,7 @@ export class Claimer {
   }
 
   #failed({ front, requests }: ClaimBatch, error: ClientError): true {
-    this.#maxValues = 1;
+    this.#ceiling = 1;
     for (const { jobs } of requests) front?.setReserved(jobs, false);
     // A request without a response may have claimed a job, or may still do so. A full member has given its response.
     if (error.code === "OutcomeUnknown") this.#withdraw(requests, error.reason !== "NoSpace");

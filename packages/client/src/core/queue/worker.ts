@@ -102,6 +102,7 @@ export class QueueWorker {
         const combined = yield* attempt(consumer.acks.finish(claim, () => !this.#stopping.isRaised));
         if (combined.error === undefined) next = combined.value;
         else if (!this.#mayRetry(claim)) throw combined.error;
+        else if (isRecoverable(combined.error)) this.#plan.onError(underlying(combined.error));
         if (!claim.isAcked) yield* this.#store(claim, () => claim.ack());
       }
       const closed = claim.session.close(this.#over);
