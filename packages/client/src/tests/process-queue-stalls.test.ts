@@ -128,6 +128,24 @@ describe("client/queue-stalls", () => {
     });
   }
 
+  it("stores a backoff after NOSPACE although it no longer renews the lease, as after an outage", async (t) => {
+    const { queue } = await open(t);
+    t.after(() => alarm(AlarmAction.DEACTIVATE));
+    await queue.push("a");
+    const handler = async (job) => {
+      await alarm(AlarmAction.ACTIVATE);
+      job.detach();
+      throw new Error("no");
+    };
+    const refusals = [];
+    const onError = ({ reason }, job) => reason === "NoSpace" && refusals.push(job ? "gives up" : "keeps trying");
+    queue.work(handler, { ...LONG, backoff: HOUR_MS, onError });
+    await eventually("it is refused", () => refusals.length > 0);
+    assert.equal(refusals[0], "keeps trying");
+    await alarm(AlarmAction.DEACTIVATE);
+    await counted(queue, "delayed", 1);
+  });
+
   it("keeps the last error when a delay ends", async (t) => {
     const { queue } = await open(t);
     const id = await queue.push("a");

@@ -150,12 +150,12 @@ export class QueueWorker {
     return { cause: (yield* attempt(claim.session.ended)).error };
   }
 
-  /** Repeats a write through an outage, and through an alarm until the worker is stopped or the claim has ended. */
+  /** Repeats a write through an outage, and through an alarm until the worker is stopped. */
   *#store(claim: Claim, write: () => Task<unknown>): Task<void> {
     for (let failures = 0; ; failures++) {
       const { error } = yield* attempt(operationOf(write()));
       if (error === undefined) return;
-      const awaitsAlarm = ALARMS.includes(error.reason) && claim.session.isKept && !this.#stopping.isRaised;
+      const awaitsAlarm = ALARMS.includes(error.reason) && !this.#stopping.isRaised;
       if (!awaitsAlarm && !(isRecoverable(error) && this.#mayRetry(claim))) throw error;
       if (failures === 0) this.#plan.onError(underlying(error));
       const pause = pauseAfter(this.#queue.rpc.host, error, failures);
