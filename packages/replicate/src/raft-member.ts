@@ -157,7 +157,8 @@ export class RaftMember {
   async restored(): Promise<void> {
     await this.#restoring?.catch(async (error: unknown) => {
       await this.ended;
-      throw error;
+      // Another failure, such as lost data, may have interrupted the restore.
+      throw this.failure ?? error;
     });
   }
 

@@ -37,15 +37,15 @@ export async function recover<Result, Command>(
   checkMachine(options);
   if (Object.keys(options.members).length > 1)
     throw bad("members must list only the recovered replica; add the others with addMember once it runs");
-  return withSurvivor(from, (old, { index, term }) => {
-    const runner = new MachineRunner({ machine, codec, members: newMembers(), host, onThrown: () => {} });
-    const save = async (states: ReplicaStorage["states"]) => {
+  const runner = new MachineRunner({ machine, codec, members: newMembers(), host, onThrown: () => {} });
+  return createReplica(options, host, (states) =>
+    withSurvivor(from, async (old, { index, term }) => {
       await replay(old, runner, host);
-      return decodeReplicaSnapshot(await runner.snapshot(index, states));
-    };
-    const highestTerm = Math.max(term, old.restored.hardState.term);
-    return createReplica(options, { id: toHex(host.newOrigin()), cluster, index, term: highestTerm, save }, host);
-  });
+      const snapshot = decodeReplicaSnapshot(await runner.snapshot(index, states));
+      const highestTerm = Math.max(term, old.restored.hardState.term);
+      return { id: toHex(host.newOrigin()), cluster, index, term: highestTerm, snapshot };
+    }),
+  );
 }
 
 function checkStored(call: string, replica: StoredReplica): void {

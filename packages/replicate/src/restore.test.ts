@@ -95,6 +95,25 @@ describe("replicate/restore", () => {
     await assert.rejects(restoreReplica(options), /is not empty/);
   });
 
+  it("names the cause if a replica fails while its start restores the state", async () => {
+    const backup = await backupOf("a");
+    const cluster = await restored([backup, backup]);
+    await cluster.world.restore({ ...NEW, id: 3, backup: await backupOf("z".repeat(300)) });
+    const restoreStream = (chunks: AsyncIterable<Uint8Array>) =>
+      cluster.world.sleep(3, 1_000).then(() => collect(chunks));
+    const machine = Object.assign(new Sentence(), { restoreStream });
+    await assert.rejects(cluster.start(3, { machine }), { code: "Foreign" });
+  });
+
+  it("does not begin an empty cluster after the backup or the survivor could not be read", async () => {
+    const cluster = await Cluster.of([], ALONE);
+    await assert.rejects(cluster.world.restore({ ...ALONE, backup: new Uint8Array() }), { code: "BadBackup" });
+    await assert.rejects(cluster.start(1), /did not finish; repeat it/);
+    const from = { id: 1, storage: () => Promise.reject(new Error("in use")) };
+    await assert.rejects(cluster.world.recover({ ...ALONE, from, machine: new Sentence() }), /in use/);
+    await assert.rejects(cluster.start(1), /did not finish; repeat it/);
+  });
+
   it("does not start on an unfinished restore, which can be repeated", async () => {
     const [backup, disk, cluster] = [await backupOf("a"), new Disk(), await Cluster.of([], ALONE)];
     const saveSnapshot = () => Promise.reject(new Error("the disk is full"));

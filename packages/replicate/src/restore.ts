@@ -3,7 +3,8 @@
  * its source, but new members and a restore id (peers/lineage.ts).
  *
  * The first write marks the storage, and the last one makes the snapshot valid. A replica refuses to start in between,
- * since it would take the storage for empty and begin a cluster without data.
+ * since it would take the storage for empty and begin a cluster without data. A source that cannot be read at all
+ * leaves the mark too.
  */
 import { toHex } from "@quorate/base";
 import { newConfState, newHardState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
@@ -22,54 +23,55 @@ import { saveIfLarge } from "./state-stream.ts";
 
 export const NEW_REPLICA_OPTIONS: readonly (keyof NewReplica)[] = ["id", "members", "cluster", "storage", "logger"];
 
-type Source = BackupHeader & {
-  /** Returns the snapshot, after it has put a large state into the new storage's `states`. */
-  readonly save: (states: StateStore | undefined) => Promise<ReplicaSnapshot>;
-};
+/** Reads a backup or a survivor, and puts a large state into the new storage's `states`. */
+type Source = (states: StateStore | undefined) => Promise<BackupHeader & { readonly snapshot: ReplicaSnapshot }>;
 
 export async function restore(options: RestoreOptions, host: Pick<Host, "newOrigin">): Promise<SnapshotPoint> {
   checkNames("restoreReplica", options, [...NEW_REPLICA_OPTIONS, "backup"]);
   const reader = new BackupReader(options.backup);
   try {
     // This comes first, because the error of a stream that nobody reads would end the process.
-    const { header, data, state } = await reader.read();
-    checkNewReplica(options, header.cluster);
-    const save: Source["save"] = async (states) => ({
-      ...decodeReplicaSnapshot(data),
-      state: await saveIfLarge(state, states, header.index),
+    const reading = reader.read();
+    checkNewReplica(options, (await reading.catch(() => undefined))?.header.cluster);
+    return await createReplica(options, host, async (states) => {
+      const { header, data, state } = await reading;
+      const snapshot = { ...decodeReplicaSnapshot(data), state: await saveIfLarge(state, states, header.index) };
+      return { ...header, snapshot };
     });
-    return await createReplica(options, { ...header, save }, host);
   } finally {
     await reader.close();
   }
 }
 
-export function checkNewReplica(options: NewReplica, oldCluster: string): void {
+/** @param oldCluster is undefined if the backup cannot be read. */
+export function checkNewReplica(options: NewReplica, oldCluster: string | undefined): void {
   checkPlace(options);
-  if (typeof options.cluster === "string" && clusterIdOf(options.cluster) !== clusterIdOf(oldCluster)) return;
-  throw bad(`cluster must be a new name, so that the replicas of ${JSON.stringify(oldCluster)} are refused`);
+  if (typeof options.cluster !== "string") throw bad("cluster must be a new name, and has no default here");
+  if (oldCluster !== undefined && clusterIdOf(options.cluster) === clusterIdOf(oldCluster))
+    throw bad(`cluster must be a new name, so that the replicas of ${JSON.stringify(oldCluster)} are refused`);
 }
 
 export function createReplica(
   options: NewReplica,
-  source: Source,
   host: Pick<Host, "newOrigin">,
+  readSource: Source,
 ): Promise<SnapshotPoint> {
-  const { index } = source;
-  const term = Math.max(source.term, BOOTSTRAP_TERM) + 1;
   const urls = new Map(membersOf(options.members));
   const voters = [...urls.keys()];
-  const position = `${term}/${index}`;
   return withStorage(options.storage(identityOf(options)), async (storage) => {
     if (!isEmpty(storage.restored)) throw bad(`the new storage of replica ${options.id} is not empty`);
-    // An interrupted attempt may have left a snapshot, which would become valid unless this one overwrites it.
     const earlier = restoreMarkOf(storage.restored) ?? "";
-    if (earlier !== "" && earlier !== position)
-      throw bad(`the new storage of replica ${options.id} has an unfinished restore of other data; delete it first`);
     const disk = toHex(host.newOrigin());
     await markRestore(storage, disk, earlier);
+    const source = await readSource(storage.states);
+    const { index } = source;
+    const term = Math.max(source.term, BOOTSTRAP_TERM) + 1;
+    const position = `${term}/${index}`;
+    // An interrupted attempt may have left a snapshot, which would become valid unless this one overwrites it.
+    if (earlier !== "" && earlier !== position)
+      throw bad(`the new storage of replica ${options.id} has an unfinished restore of other data; delete it first`);
     const data = encodeReplicaSnapshot({
-      ...(await source.save(storage.states)),
+      ...source.snapshot,
       members: encodeMembers({ ...newMembers(), urls }),
       restoreId: `${source.id}/${voters.join()}`,
     });
