@@ -45,7 +45,7 @@ import type {
 import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "./replica-snapshot.ts";
 import { readSavedState, type SavedStates, sendSnapshot } from "./snapshot-sender.ts";
 import { ELECTION_TICKS, isEmpty } from "./start-raft.ts";
-import { oneChunk } from "./state-stream.ts";
+import { continued, forAnySize, oneChunk } from "./state-stream.ts";
 import { checkConditions } from "./version-gate.ts";
 
 const DEFAULTS = {
@@ -200,14 +200,20 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     const parts = decodeReplicaSnapshot(data ?? EMPTY_BYTES);
     const id = toHex(this.#parts.host.newOrigin());
     const term = this.member.status()?.hardState.term ?? metadata.term;
-    const chunks = encodeBackup({
-      header: { id, cluster: this.#options.cluster ?? DEFAULT_CLUSTER, index, term },
-      data: encodeReplicaSnapshot({ ...parts, state: undefined }),
-      state: parts.state === undefined ? readSavedState(this.#saved, index) : oneChunk(parts.state),
-    });
-    for await (const chunk of chunks) {
-      if (signal?.aborted) throw aborted(signal.reason);
-      yield chunk;
+    const state = parts.state === undefined ? readSavedState(this.#saved, index) : oneChunk(parts.state);
+    try {
+      const chunks = encodeBackup({
+        header: { id, cluster: this.#options.cluster ?? DEFAULT_CLUSTER, index, term },
+        data: encodeReplicaSnapshot({ ...parts, state: undefined }),
+        // This opens the state now, because newer snapshots may remove it before a slow reader reaches it.
+        state: continued(state, await state.next()),
+      });
+      for await (const chunk of chunks) {
+        if (signal?.aborted) throw aborted(signal.reason);
+        yield chunk;
+      }
+    } finally {
+      await state.return(undefined);
     }
   }
 
@@ -285,7 +291,11 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
       version: this.#options.machine.version ?? 0,
       restoreId: () => this.#runner.restoreId,
       createLoop: (deps, start) => this.#createLoop(deps, start),
-      getSnapshot: (index) => this.#runner.snapshot(index, states),
+      getSnapshot: (index) => {
+        // The snapshot on disk refers to its unreadable state, so even a small replacement must be stored there.
+        const isRepair = index === this.#loop.snapshots.savedIndex;
+        return this.#runner.snapshot(index, isRepair && states ? forAnySize(states) : states);
+      },
       recover: (data, index) => this.#runner.restore(data, index, states),
       sendSnapshot: (message) => {
         const acceptsStreams = this.member.peers.statusOf(message.to)?.acceptsStreams ?? false;

@@ -91,4 +91,30 @@ describe("replicate/snapshots", () => {
     await world.until(replica.propose(text("b")));
     await world.until(Promise.all([assert.rejects(replica.snapshot(), { code: "Stopped" }), replica.stop()]));
   });
+
+  it("replaces an unreadable state also if its bytes would now fit into the snapshot", async () => {
+    const machine = sized(300);
+    const cluster = await Cluster.of([1], { ...ALONE, machine });
+    const { world } = cluster;
+    await cluster.say(1, "a");
+    const { index } = await world.until(cluster.at(1).snapshot());
+    world.disks.get(1)?.states.clear();
+    machine.snapshot = sized(4).snapshot;
+    await assert.rejects(world.until(collect(cluster.at(1).backup())), /there is no state/);
+    await world.until(cluster.at(1).snapshot());
+    assert.deepEqual((await cluster.restart(1)).status()?.snapshot, { index, bytes: 4 });
+  });
+
+  it("completes a backup that is read so slowly that newer snapshots replace its state", async () => {
+    const cluster = await Cluster.of([1], { ...ALONE, machine: sized(300), snapshotEvery: 1 });
+    await cluster.say(1, "a");
+    await cluster.wait(200);
+    const index = cluster.at(1).status()!.applied;
+    const backup: Uint8Array[] = [];
+    for await (const chunk of cluster.at(1).backup()) {
+      backup.push(chunk);
+      await cluster.say(1, "b");
+    }
+    assert.deepEqual(await cluster.world.restore({ ...ALONE, id: 1, cluster: "new", backup }), { index });
+  });
 });

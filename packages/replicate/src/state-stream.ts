@@ -28,7 +28,8 @@ async function* awaited(chunks: Promise<AsyncIterable<Uint8Array>>): AsyncGenera
   yield* await chunks;
 }
 
-async function* continued(
+/** Yields all chunks of an iterator whose first result was requested already. */
+export async function* continued(
   iterator: AsyncIterator<unknown> | Iterator<unknown>,
   first: Promise<IteratorResult<unknown>> | IteratorResult<unknown>,
 ): AsyncGenerator<Uint8Array> {
@@ -67,6 +68,11 @@ export async function saveIfLarge(
     throw error;
   }
   return sink === undefined ? concatBytes(held) : undefined;
+}
+
+/** Returns a view of the store that also takes small states. */
+export function forAnySize(store: StateStore): StateStore {
+  return { minBytes: 1, create: (index) => store.create(index), read: (index) => store.read(index) };
 }
 
 export function storedState(store: StateStore | undefined, index: number): AsyncIterable<Uint8Array> {
