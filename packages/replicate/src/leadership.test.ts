@@ -94,4 +94,12 @@ describe("replicate/leadership", () => {
     assert.deepEqual(aborted(), [true, true]);
     await cluster.world.until(stopped);
   });
+
+  it("reports a task's exception for five minutes, and not for the rest of the term", async () => {
+    const [cluster, runs] = await withTask((run) => assert.ok(run > 1, "a bug"));
+    await cluster.world.pass(290_000);
+    assert.equal(cluster.at(1).status()?.leaderTaskError, "a bug");
+    await cluster.world.pass(10_000);
+    assert.deepEqual([runs[1]?.signal.aborted, cluster.at(1).status()?.leaderTaskError], [false, undefined]);
+  });
 });

@@ -9,6 +9,8 @@ import type { LeaderChange } from "./replica.ts";
 
 /** A task that has failed is started again after this long. */
 const RESTART_MS = 1_000;
+/** A failure is reported for this long. A term can last for months, and an alert must end once the task works. */
+const REPORT_MS = 300_000;
 
 export type LeadershipDeps = {
   readonly id: bigint;
@@ -38,9 +40,10 @@ export class Leadership {
     this.#deps = deps;
   }
 
-  /** The last exception of the task in the current term. */
+  /** The last exception of the task in the current term, if it is recent. */
   get taskError(): string | undefined {
-    return this.#failure?.message;
+    const failure = this.#failure;
+    return failure && this.#deps.host.now() - failure.atMs < REPORT_MS ? failure.message : undefined;
   }
 
   /** Nothing is reported before this call. Make it in the turn in which the program gets its replica. */

@@ -173,7 +173,7 @@ export type ReplicaStatus = {
   readonly snapshot: (SnapshotPoint & { readonly bytes: number }) | undefined;
   /** Why the last snapshot failed or cannot be read. The next one that succeeds clears it. */
   readonly snapshotError: string | undefined;
-  /** The last exception of the leader task in this term. */
+  /** The last exception of the leader task in this term. It is cleared after five minutes. */
   readonly leaderTaskError: string | undefined;
   /** When this replica's certificate or its CA expires, in milliseconds like `Date.now()`. Undefined without TLS. */
   readonly certificateExpiresAt: number | undefined;
