@@ -203,11 +203,13 @@ function digestOf(machine: AnyMachine): string {
 
 /** Returns a command or result as text. Values that JSON cannot show, such as cycles, count as equal. */
 function describe(value: unknown): string {
-  const plain = (_key: string, item: unknown): unknown => {
+  function plain(this: Record<string, unknown>, key: string, item: unknown): unknown {
+    // For a Buffer, `item` is already the result of its `toJSON`.
+    const original = this[key];
+    if (isBytes(original)) return latin1FromBytes(original);
     if (item instanceof Map || item instanceof Set) return [...item];
-    if (isBytes(item)) return latin1FromBytes(item);
     return typeof item === "bigint" ? `${item}` : item;
-  };
+  }
   try {
     return JSON.stringify(value, plain) ?? "undefined";
   } catch {

@@ -127,4 +127,20 @@ describe("replicate/simulate", () => {
     for (const wrong of [{ machine: () => shared }, { codec: undefined }, { seed: Number.NaN }, { commands: 0 }])
       await assert.rejects(simulate({ ...options, machine, ...wrong }), { code: "BadOption" });
   });
+
+  it("counts a Buffer and a Uint8Array with the same bytes as the same result", async () => {
+    const machine = () => {
+      let state: Uint8Array = Buffer.of(1);
+      const restore = (bytes: Uint8Array): void => {
+        state = bytes;
+      };
+      const apply = (command: Uint8Array): Uint8Array => {
+        const previous = state;
+        state = Buffer.from(command);
+        return previous;
+      };
+      return { apply, snapshot: () => state, restore };
+    };
+    assert.ok((await simulate({ seed: 1, commands: 40, machine, command: () => Uint8Array.of(1) })).restores > 0);
+  });
 });
