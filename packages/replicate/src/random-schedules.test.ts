@@ -1,10 +1,10 @@
 /** `npm run suite -- schedules` runs 5,000 schedules. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { drawSeed, rerun } from "@quorate/testkit";
+import { drawSeed, rerun, rounds } from "@quorate/testkit";
 import { runSchedule } from "./testing/schedule.ts";
 
-const SCHEDULES = Number(process.env["FUZZ_CASES"] ?? 150);
+const SCHEDULES = Number(process.env["FUZZ_CASES"] ?? rounds(70, 300));
 
 describe("replicate/random-schedules", () => {
   it(`lose nothing and apply nothing twice, in ${SCHEDULES} schedules`, async (t) => {
