@@ -5,10 +5,21 @@
 import { type Cancel, concatBytes, messageOf, StatusCode } from "@quorate/base";
 import { ClusterService } from "@quorate/proto";
 import { JsonValues } from "@quorate/protojson";
-import type { CallHeaders, Channel, RpcMethod, Status, Stream, StreamListener, UnaryEnd } from "./core/ports.ts";
+import { NO_LEADER } from "./core/failures.ts";
+import type {
+  CallHeaders,
+  Channel,
+  RpcMethod,
+  Status,
+  Stream,
+  StreamListener,
+  UnaryEnd,
+  UnaryOptions,
+} from "./core/ports.ts";
 import { ignore } from "./core/task.ts";
 import { decoderOf, errorOf, requestOf, StatusError } from "./gateway.ts";
 import { realHost } from "./host.ts";
+import { IdleSockets } from "./idle-sockets.ts";
 
 export type FetchChannelOptions = {
   readonly url: string;
@@ -33,7 +44,8 @@ const URGENT = /\/(MemberList|LeaseKeepAlive)$/;
 /** A browser opens six HTTP/1.1 connections to a host. If streams took them all, every other call would hang. */
 const MAX_PLAIN_STREAMS = 5;
 const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
-const DISCARD_MS = 250;
+/** Only bulk data can explain why the other sockets are silent. A heartbeat or a small event cannot. */
+const BULK_CHUNK_BYTES = 1_000;
 const HAS_LEADER = "Grpc-Metadata-Hasleader";
 const OK: Status = { code: StatusCode.OK, message: "" };
 
@@ -45,14 +57,13 @@ export class FetchChannel implements Channel {
   progress = 0;
   readonly #options: FetchChannelOptions;
   readonly #origin: string;
+  readonly #idle: IdleSockets;
   readonly #isCrossOrigin: boolean;
   readonly #open = new Set<Exchange>();
   /** Starts the calls that wait for `MAX_CALLS_IN_FLIGHT`, oldest first. */
   readonly #waiting = new Set<() => void>();
   readonly #lifetime = new AbortController();
   #callsInFlight = 0;
-  /** The most calls that have run at once. The runtime may have kept a socket for each. */
-  #sockets = 0;
   #acceptsHasLeader: Promise<boolean> | undefined;
   /** Why it takes no more calls. */
   #closing: string | undefined;
@@ -60,6 +71,7 @@ export class FetchChannel implements Channel {
   constructor(options: FetchChannelOptions) {
     this.#options = options;
     this.#origin = new URL(options.url).origin;
+    this.#idle = IdleSockets.of(this.#origin);
     this.#isCrossOrigin = options.pageOrigin !== undefined && options.pageOrigin !== this.#origin;
   }
 
@@ -70,14 +82,15 @@ export class FetchChannel implements Channel {
   unary<Req, Res>(
     method: RpcMethod<Req, Res>,
     request: Req,
-    { headers, timeoutMs }: { readonly headers: CallHeaders; readonly timeoutMs: number },
+    { headers, timeoutMs, overtakes }: UnaryOptions,
     done: (end: UnaryEnd<Res>) => void,
   ): Cancel {
     let response: Res | undefined;
     let isStarted = false;
     const start = (): void => {
       isStarted = true;
-      this.#sockets = Math.max(this.#sockets, ++this.#callsInFlight);
+      this.#callsInFlight++;
+      if (overtakes) this.discardIdleSockets();
       this.#run(exchange, async () => {
         const chunks: Uint8Array[] = [];
         for await (const chunk of this.#chunksOf(exchange, await this.#send(exchange, method, request, headers)))
@@ -136,15 +149,9 @@ export class FetchChannel implements Channel {
     };
   }
 
-  /**
-   * `fetch` cannot be asked for a new socket. So each idle one gets a request that closes it: a dead socket when the
-   * request is aborted, and a live one by its header, which only browsers ignore.
-   */
   discardIdleSockets(): void {
     const request = requestOf(ClusterService.memberList, { linearizable: false, history: { knownId: 0n } });
-    for (let idle = Math.min(this.#sockets - this.#callsInFlight, MAX_CALLS_IN_FLIGHT); idle > 0; idle--)
-      this.#post(request, { Connection: "close" }, AbortSignal.timeout(DISCARD_MS)).catch(ignore);
-    this.#sockets = this.#callsInFlight;
+    this.#idle.discard((headers, signal) => this.#post(request, headers, signal));
   }
 
   drain(): void {
@@ -199,9 +206,14 @@ export class FetchChannel implements Channel {
     if (this.#closing !== undefined) throw new StatusError(StatusCode.Unavailable, this.#closing);
     exchange.signal.throwIfAborted();
     exchange.isSent = true;
+    this.#idle.take();
     const response = await this.#post(message, headers, exchange.signal);
     if (response.status === 200) return response;
     const error = errorOf(response.status, await response.text());
+    this.#idle.release();
+    // Behind a load balancer, a new socket may lead to another member.
+    if (error.message === NO_LEADER && method.path !== ClusterService.memberList.path)
+      realHost.after(0, () => this.isClosing || this.discardIdleSockets());
     // The reverse proxy has lost its member.
     if (response.status === 502) this.#closing ??= error.message;
     throw error;
@@ -211,10 +223,11 @@ export class FetchChannel implements Channel {
     // Safari cannot iterate over a stream.
     const reader = body?.getReader();
     for (let read = await reader?.read(); read?.value !== undefined; read = await reader?.read()) {
-      this.progress++;
+      if (read.value.length >= BULK_CHUNK_BYTES) this.progress++;
       exchange.chunks++;
       yield read.value;
     }
+    this.#idle.release();
   }
 
   #post(

@@ -71,7 +71,7 @@ export class GrpcClient {
     const socket =
       tls === undefined
         ? connectNet({ ...address, noDelay: true })
-        : connectTls({ ...address, ...serverNameOf(host), ALPNProtocols: ["h2"], ...clientOptions(tls), ...tls });
+        : connectTls({ ...address, ...serverNameOf(host), ALPNProtocols: ["h2"], ...cachedClientOptions(tls), ...tls });
     if (options.connectMs !== undefined) limitConnecting(socket, options.connectMs, tls !== undefined);
     this.#link = new Link(socket, turn, {
       limits,
@@ -165,6 +165,17 @@ export class GrpcClient {
     this.#core.tick(nowMs);
     if (this.#core.connection.reason !== undefined) this.#link.schedule();
   }
+}
+
+let lastTls: { readonly settings: string; readonly options: ReturnType<typeof clientOptions> } | undefined;
+
+/** Parsing the system's CAs for each dial would block the event loop just when a lost connection must be replaced. */
+function cachedClientOptions(tls: TlsConnectionOptions): ReturnType<typeof clientOptions> {
+  // Without `ca`, the result depends on files that may have changed.
+  if (tls.ca === undefined) return clientOptions(tls);
+  const settings = JSON.stringify(tls);
+  if (lastTls?.settings !== settings) lastTls = { settings, options: clientOptions(tls) };
+  return lastTls.options;
 }
 
 function limitConnecting(socket: Socket, ms: number, isTls: boolean): void {

@@ -64,10 +64,10 @@ export class SlowLink {
 
   /**
    * Forgets open connections, as a NAT does: nothing passes any more, and neither end is told. Returns their number.
-   * @param request selects those whose latest HTTP/1.1 request contains this text.
+   * @param request selects those whose latest HTTP/1.1 request matches it.
    */
-  forget(request = ""): number {
-    const chosen = [...this.#relayed].filter((one) => !one.isForgotten && one.request.includes(request));
+  forget(request: string | RegExp = ""): number {
+    const chosen = [...this.#relayed].filter((one) => !one.isForgotten && one.request.match(request));
     for (const one of chosen) one.isForgotten = true;
     return chosen.length;
   }

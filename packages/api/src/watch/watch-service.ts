@@ -203,7 +203,11 @@ class ServedStream implements PumpedStream {
 
   /** A stream whose buffers are full has enough data under way. */
   #sendHeartbeat(): void {
-    if (!this.#isBlocked && !this.#call.isFinished) this.#isBlocked = !this.#call.writeBytes(encodeHeartbeat());
+    if (this.#isBlocked || this.#call.isFinished) return;
+    this.#isBlocked = !this.#call.writeBytes(encodeHeartbeat());
+    // Such a client cannot ask for progress, but needs a recent revision to resume after a compaction.
+    this.#stream.requestProgress();
+    this.drain();
   }
 
   #onGone(): void {

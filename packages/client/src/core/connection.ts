@@ -150,7 +150,7 @@ export class Connection<C extends Channel = Channel> {
 
   /**
    * A connection that only finishes its calls cannot be probed, but it can still die.
-   * @param isReplaced the endpoint responds on another connection, so the member is not merely frozen.
+   * @param isReplaced the client has another connection that works, so its callers have somewhere else to go.
    */
   tickDraining(isReplaced: boolean): void {
     this.#countSilence();

@@ -8,13 +8,17 @@ import { classify } from "./failures.ts";
 import type { RpcMethod } from "./ports.ts";
 import { Retries } from "./retries.ts";
 import { StreamSlot } from "./stream.ts";
-import { operationOf, perform, type Result, type Task } from "./task.ts";
+import { StreamSilence } from "./stream-silence.ts";
+import { operationOf, perform, type Result, race, type Task } from "./task.ts";
 import type { StreamControl } from "./watch.ts";
 
 export type DownloadListener<Res> = {
   readonly onMessage: (response: Res) => void;
   readonly onEnd: (result: Result<void>) => void;
 };
+
+/** Once a snapshot has begun, some part of it is expected at this interval. */
+const PART_MS = 10_000;
 
 export function download<Req, Res>(
   deps: CallDeps,
@@ -23,8 +27,11 @@ export function download<Req, Res>(
   listener: DownloadListener<Res>,
 ): StreamControl {
   const slot = new StreamSlot<Req>();
+  const silence = new StreamSilence(deps.host, slot);
   let hasBegun = false;
   const onMessage = (response: Res): undefined => {
+    // With `fetch`, no probe covers this socket. Other streams than a snapshot may be idle for any time.
+    if (!hasBegun && slot.progress !== undefined && method.path.endsWith("/Snapshot")) silence.expect(PART_MS);
     hasBegun = true;
     listener.onMessage(response);
   };
@@ -32,10 +39,12 @@ export function download<Req, Res>(
     const retries = new Retries(deps, { isLocal: true, isAnonymous: false, timeoutMs: deps.timeoutMs });
     for (;;) {
       const route = yield* retries.route();
-      const status = yield* perform(slot.open(route, { method, request, onMessage, isMovable: false }));
+      const stream = slot.open(route, { method, request, onMessage, isMovable: false });
+      const status = yield* perform(race(silence.exceeded, stream));
       if (status.code === StatusCode.OK) return;
       const failure = classify(method.path, status);
-      const error = new ClientError(failure.code, status.message);
+      const message = route.connection.isSilent ? `${route.endpoint.url} has stopped responding` : status.message;
+      const error = new ClientError(failure.code, message);
       if (!retries.learn(route, failure) || hasBegun) throw error;
       yield* retries.backOff(error);
     }

@@ -172,7 +172,7 @@ export class Endpoint<C extends Channel = Channel> {
 
   /** @param commonRoundTripMs no endpoint is quicker at present. */
   tick(commonRoundTripMs: number): void {
-    for (const other of this.#connections) if (other !== this.#current) other.tickDraining(this.#state === "ready");
+    for (const other of this.#connections) if (other !== this.#current) other.tickDraining(this.#hasUsableConnection);
     const current = this.#current;
     if (current === undefined || !this.isConnected) return;
     current.tick(commonRoundTripMs);
@@ -270,6 +270,10 @@ export class Endpoint<C extends Channel = Channel> {
     if (current.isLeaderless && this.#hasLeaderElsewhere) current.leave(`${this.url} has no leader`);
   }
 
+  get #hasUsableConnection(): boolean {
+    return this.#state === "ready" || this.#pool.alternativesTo(this).length > 0;
+  }
+
   get #hasLeaderElsewhere(): boolean {
     return this.#pool.alternativesTo(this).some(({ leader }) => leader.state === "present");
   }
@@ -293,6 +297,8 @@ export class Endpoint<C extends Channel = Channel> {
     this.#stop();
     // A cluster without history IDs may have been restored during the silence, as after any lost connection.
     if (defect === "silent") this.#pool.update();
+    // The new connection is known to work, while one that owes a response may have been forgotten too.
+    for (const other of this.#pool.alternativesTo(this)) if (other.isProbing) other.avoid();
     this.#current = connection;
     old.channel.drain();
     this.#onProbeAnswered(connection, end);

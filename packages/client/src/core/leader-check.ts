@@ -16,14 +16,14 @@ export class LeaderCheck {
   state: "unknown" | "present" | "missing" = "unknown";
   /** For how many ticks the leader has been missing. */
   missingTicks = 0;
-  #isPending = false;
+  isPending = false;
 
   /** Call it just before a probe is sent. */
   send(channel: Channel, timeoutMs: number): void {
-    if (this.#isPending) return;
-    this.#isPending = true;
+    if (this.isPending) return;
+    this.isPending = true;
     channel.unary(ClusterService.memberList, REQUEST, { headers: HEADERS, timeoutMs }, (end) => {
-      this.#isPending = false;
+      this.isPending = false;
       const responder = responderOf(end);
       if (end.kind === "failed" && end.status.message === NO_LEADER) this.state = "missing";
       else if (responder === "member" || responder === "learner") {
@@ -34,7 +34,7 @@ export class LeaderCheck {
   }
 
   onProbeAnswered(): void {
-    if (this.#isPending) this.state = "missing";
+    if (this.isPending) this.state = "missing";
   }
 
   tick(): void {

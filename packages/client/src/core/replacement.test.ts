@@ -79,6 +79,27 @@ describe("client/silent connections", () => {
     }
   });
 
+  it("ends a write without a deadline on the dead connection of a removed endpoint", () => {
+    const members = new ScriptedMembers({ a: "up" });
+    const ends = put(members, { timeoutMs: Infinity });
+    forgetAll(members);
+    members.core.setEndpoints(["b"]);
+    members.advance(35_000);
+    assert.equal(ends[0]?.error.code, "OutcomeUnknown");
+  });
+
+  it("ends a download whose own socket has died", () => {
+    const members = new ScriptedMembers({ a: "up" });
+    const ends = [];
+    members.core.download(MaintenanceService.snapshot, {}, { onMessage() {}, onEnd: (end) => ends.push(end) });
+    members.last.progress = 1;
+    members.last.respond({});
+    for (; members.last.progress < 5; members.last.progress++) members.advance(20_000);
+    assert.deepEqual(ends, []);
+    members.advance(40_000);
+    assert.match(ends[0].error.message, /silent/);
+  });
+
   it("moves a watch whose connection dies after a GOAWAY", () => {
     const members = new ScriptedMembers({ a: "up" });
     const { stream } = watch(members);

@@ -16,8 +16,9 @@ export type Defect = "silent" | "stale" | "disputed" | "leaderless";
 /** A new connection, and the response to its first probe. */
 export type Candidate<C extends Channel> = { readonly connection: Connection<C>; readonly end: UnaryEnd<Identified> };
 
-/** The pause between two dials doubles up to this, because all clients of a struggling member dial at once. */
+/** The pause between two dials grows up to this, because all clients of a struggling member dial at once. */
 const MAX_PAUSE_MS = 4_000;
+const PAUSE_FACTOR = 1.5;
 /** A second dial helps if the first has also been lost. More would only burden a member that is frozen. */
 const MAX_DIALS = 2;
 
@@ -47,12 +48,12 @@ export class Replacement<C extends Channel> {
         this.#candidates.delete(connection);
         return { connection, end };
       }
-      // Until then its check of the leader may still succeed.
-      if (isDue) this.#discard(connection);
+      // Another member may be about to end its election.
+      if (isDue && !(connection.leader.isPending && isOtherMember(connection, present))) this.#discard(connection);
     }
     if (!isDue || this.#candidates.size >= MAX_DIALS) return undefined;
     const isNewSearch = nowMs > this.#dialFromMs + MAX_PAUSE_MS;
-    this.#pauseMs = isNewSearch ? TICK_MS / 2 : Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
+    this.#pauseMs = isNewSearch ? TICK_MS / 2 : Math.min(PAUSE_FACTOR * this.#pauseMs, MAX_PAUSE_MS);
     this.#dialFromMs = nowMs + this.#pauseMs;
     present.channel.discardIdleSockets?.();
     this.#open();
@@ -95,5 +96,9 @@ function isBetter(candidate: Connection, present: Connection, defect: Defect): b
   if (next === undefined) return false;
   if (defect === "disputed") return differ(identityOf(old), identityOf(next));
   if (next.isStale) return false;
-  return defect === "stale" || (candidate.leader.state === "present" && next.header?.memberId !== old.header?.memberId);
+  return defect === "stale" || (candidate.leader.state === "present" && isOtherMember(candidate, present));
+}
+
+function isOtherMember(a: Connection, b: Connection): boolean {
+  return a.identified?.response.header?.memberId !== b.identified?.response.header?.memberId;
 }

@@ -58,7 +58,7 @@ export class StreamSlot<Req> {
       };
       const onMessage = (response: Res): void => {
         if (isOver) return;
-        connection.responded();
+        if (!connection.channel.hasSocketPerCall) connection.responded();
         const status = attempt.onMessage(response);
         if (status !== undefined) onEnd(status);
       };

@@ -25,8 +25,8 @@ import { describeIdentity, differ, identityOf } from "./identity.ts";
 import type { Status } from "./ports.ts";
 import { Retries, type Route } from "./retries.ts";
 import { StreamSlot } from "./stream.ts";
+import { StreamSilence } from "./stream-silence.ts";
 import { attempt, ignore, type Operation, operationOf, pauseAfter, perform, race, type Task } from "./task.ts";
-import { WatchHeartbeats } from "./watch-heartbeats.ts";
 
 export type WatchListener = {
   /** The read that the watch continues. If the cluster has another history by now, the watch fails. */
@@ -86,7 +86,7 @@ export class ResumingWatch implements WatchControl {
   readonly #listener: WatchListener;
   readonly #retries: Retries;
   readonly #slot = new StreamSlot<WatchRequest>();
-  readonly #heartbeats: WatchHeartbeats;
+  readonly #silence: StreamSilence;
   #heavyUntilMs = Number.NEGATIVE_INFINITY;
   /** Where the next stream starts; 0 for "now". */
   #nextRevision: number;
@@ -113,7 +113,7 @@ export class ResumingWatch implements WatchControl {
     this.#request = request;
     this.#listener = listener;
     this.#retries = new Retries(deps, NEEDS);
-    this.#heartbeats = new WatchHeartbeats(deps.host, this.#slot);
+    this.#silence = new StreamSilence(deps.host, this.#slot);
     this.#nextRevision = request.startRevision;
     this.#history = listener.after?.history;
     this.#seenRevision = listener.after?.revision ?? 0;
@@ -149,7 +149,7 @@ export class ResumingWatch implements WatchControl {
   *#run(): Task<never> {
     for (let timesBehind = 0; ; ) {
       const route = yield* this.#route();
-      const status = yield* perform(race(this.#createLimit(), this.#heartbeats.missed, this.#stream(route)));
+      const status = yield* perform(race(this.#createLimit(), this.#silence.exceeded, this.#stream(route)));
       if (this.#fatal !== undefined) throw this.#fatal;
       timesBehind = status === BEHIND ? timesBehind + 1 : 0;
       if (status === MOVED) continue;
@@ -236,8 +236,8 @@ export class ResumingWatch implements WatchControl {
   #receive(response: WatchResponse): Status | undefined {
     const { header, compactRevision, cancelReason, heartbeatMs } = response;
     if (heartbeatMs > 0) {
-      if (!response.created) return void this.#heartbeats.received();
-      this.#heartbeats.expect(heartbeatMs);
+      if (!response.created) return void this.#silence.onHeartbeat();
+      this.#silence.expect(heartbeatMs);
     }
     const objection = response.created ? this.#checkCreated(response) : undefined;
     if (objection !== undefined) return objection;

@@ -20,6 +20,8 @@ export type Received = {
   readonly headers: CallHeaders;
   isOpen: boolean;
   isPaused: boolean;
+  /** A test sets it for a stream that has its own socket. */
+  progress?: number;
   respond(response: unknown): void;
   fail(code: number, message: string): void;
 };
@@ -139,6 +141,9 @@ export class ScriptedMembers {
       stream: (method, request, headers, listener) => {
         const call = receive(method.path, request, headers, listener);
         return {
+          get progress() {
+            return call.progress;
+          },
           write: (more) => void call.requests.push(more),
           pause: () => void Object.assign(call, { isPaused: true }),
           resume: () => void Object.assign(call, { isPaused: false }),

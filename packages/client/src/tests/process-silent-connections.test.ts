@@ -102,6 +102,26 @@ describe("client/process-silent-connections", { concurrency: true }, () => {
     assert.deepEqual(interrupted, ["lost"]);
   });
 
+  it("keeps a lock over fetch when only idle sockets are forgotten, which another client has opened", async (t) => {
+    const { link, db, near } = await behindRelay(t, connectByFetch);
+    const neighbour = await clientAt(t, new URL(db.endpoints[0].url).port, connectByFetch);
+    const lock = await db.lock("shared");
+    await db.watch({ key: "untouched" }).ready;
+    await Promise.all(times(30, () => neighbour.get("k")));
+    assert.ok(link.forget(/v3.(?!watch)/) > 8);
+    await ttlPasses(near, "clock-shared");
+    lock.signal.throwIfAborted();
+  });
+
+  it("keeps the revision of an idle watch over fetch recent, so that it can resume after a compaction", async (t) => {
+    const { db, near } = await behindRelay(t, connectByFetch);
+    const watch = db.watch({ key: "untouched", signal: AbortSignal.timeout(30_000) });
+    await watch.ready;
+    const { revision } = await near.put("k", "");
+    for await (const batch of watch.batches()) if (batch.revision >= revision) return;
+    assert.fail("no progress was reported");
+  });
+
   it("sends no heartbeats to a client that has not asked for them", async (t) => {
     const { clientUrl, place } = single.members[0];
     const body = JSON.stringify({ create_request: { key: btoa("plain") } });
@@ -144,6 +164,7 @@ describe("client/process-silent-connections", { concurrency: true }, () => {
     const [db, near] = [await clientAt(t, port), await clientAt(t, other.place.clientPort)];
     assert.equal((await db.maintenance.status()).memberId, (await lonely.ready()).header.memberId);
     const [lock, view] = [await db.lock("lock"), await db.view({ prefix: "k" })];
+    const fetchLock = await (await clientAt(t, port, connectByFetch)).lock("fetch");
     const proxy = await LabProxy.start([`--endpoints=${cluster.clientUrls}`], join(tempFolder(), "proxy.log"));
     t.after(() => proxy.stop());
     cutOff(lonely);
@@ -154,6 +175,7 @@ describe("client/process-silent-connections", { concurrency: true }, () => {
     });
     await view.waitFor((await near.put("k", "")).revision);
     lock.signal.throwIfAborted();
+    fetchLock.signal.throwIfAborted();
 
     await other.kill();
     await until(() => proxy.log.split("has no leader").length > 2, "no member has a leader", PATIENT_MS);

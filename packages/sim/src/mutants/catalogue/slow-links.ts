@@ -39,7 +39,7 @@ export const SLOW_LINK_MUTANTS: readonly Mutant[] = [
     bug: "A watch stayed on its dead socket, because the probes succeeded on another.",
     expects: "C11 liveness",
     hint: { only: [], favour: ["forgetClients"], voters: 1 },
-    module: "client/dist/core/watch-heartbeats.js",
+    module: "client/dist/core/stream-silence.js",
     find: "this.#onSilent();",
     replace: "",
   },

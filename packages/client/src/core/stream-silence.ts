@@ -1,5 +1,5 @@
 /**
- * Notices that the socket of a watch has died. With `fetch`, probes use other sockets, and a watch can send nothing
+ * Notices that the socket of a stream has died. With `fetch`, probes use other sockets, and a watch can send nothing
  * after its first request. So it asks the member for heartbeats. Silence counts only once the member has agreed to send
  * them, which etcd and releases before 0.4.0 do not.
  */
@@ -11,11 +11,11 @@ import { ignore, type Operation } from "./task.ts";
 /** A stream may miss this many heartbeats. The limit doubles when it is exceeded, in case the link is only congested. */
 const FIRST_LIMIT = 2;
 const MAX_LIMIT = 32;
-const SILENT: Status = { code: StatusCode.Unavailable, message: "the watch's connection is silent" };
+const SILENT: Status = { code: StatusCode.Unavailable, message: "the stream's connection is silent" };
 
 type Source = Pick<StreamSlot<unknown>, "progress" | "isPaused">;
 
-export class WatchHeartbeats {
+export class StreamSilence {
   readonly #host: Host;
   readonly #source: Source;
   #limit = FIRST_LIMIT;
@@ -28,7 +28,7 @@ export class WatchHeartbeats {
   }
 
   /** Ends if the present stream falls silent. */
-  readonly missed: Operation<Status> = (done) => {
+  readonly exceeded: Operation<Status> = (done) => {
     this.#onSilent = () => done({ value: SILENT });
     return () => this.#cancelTimer();
   };
@@ -45,7 +45,7 @@ export class WatchHeartbeats {
     });
   }
 
-  received(): void {
+  onHeartbeat(): void {
     this.#limit = Math.max(this.#limit - 1, FIRST_LIMIT);
   }
 }
