@@ -106,10 +106,14 @@ describe("client/process-silent-connections", { concurrency: true }, () => {
     const { link, db, near } = await behindRelay(t, connectByFetch);
     const neighbour = await clientAt(t, new URL(db.endpoints[0].url).port, connectByFetch);
     const lock = await db.lock("shared");
-    await db.watch({ key: "untouched" }).ready;
+    // Its events must not pass for signs of life of the other sockets.
+    await db.view({ key: "busy" });
+    const writing = setInterval(() => void near.put("busy", "").catch(() => {}), 300).unref();
+    // Node closes idle sockets after a few seconds, so they are opened shortly before the renewal.
+    await ttlPasses(near, "clock-shared", 2);
     await Promise.all(times(30, () => neighbour.get("k")));
     assert.ok(link.forget(/v3.(?!watch)/) > 8);
-    await ttlPasses(near, "clock-shared");
+    await ttlPasses(near, "clock-shared").finally(() => clearInterval(writing));
     lock.signal.throwIfAborted();
   });
 
