@@ -10,7 +10,7 @@ import type { Cancel } from "@quorate/base";
 
 /** A receiver drops a request after this many read timeouts without a byte. Under heavy loss, TCP pauses for one. */
 export const STALLED_READ_TIMEOUTS = 3;
-/** The inquiries that must find the request gone. During the first, it or its response may still have been under way. */
+/** The inquiries that must find the request gone. During the first, it or its response may have been under way. */
 const GONE_INQUIRIES = 2;
 /** If the receiver cannot tell, the sender gives up after its socket has accepted nothing for this many inquiries. */
 const BLOCKED_INQUIRIES = 12;

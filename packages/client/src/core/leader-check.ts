@@ -1,6 +1,6 @@
 /**
  * Finds out whether the member on a connection has a leader. A member that is cut off from its peers still responds to
- * probes, so the check is a second probe that requires a leader. etcd refuses it at once if there is none. Quorate holds
+ * probes, so the check is a second probe that requires a leader. etcd refuses it if there is none. Quorate holds
  * it while an election may succeed, which shows when the ordinary probe, although it was sent later, is answered first.
  */
 import { ClusterService } from "@quorate/proto";

@@ -8,7 +8,7 @@ import type { Host, Status } from "./ports.ts";
 import type { StreamSlot } from "./stream.ts";
 import { ignore, type Operation } from "./task.ts";
 
-/** A stream may miss this many heartbeats. The limit doubles when it is exceeded, in case the link is only congested. */
+/** A stream may miss this many heartbeats. The limit doubles when it is exceeded, in case the link is congested. */
 const FIRST_LIMIT = 2;
 const MAX_LIMIT = 32;
 const SILENT: Status = { code: StatusCode.Unavailable, message: "the stream's connection is silent" };
