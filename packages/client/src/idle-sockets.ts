@@ -6,7 +6,8 @@
 import { ignore } from "./core/task.ts";
 import { realHost } from "./host.ts";
 
-const ABORT_MS = 250;
+/** A request that is aborted before a busy process has written it leaves its socket open. */
+const ABORT_MS = 1_000;
 /** Each round costs the member some new connections. */
 const PAUSE_MS = 900;
 const MAX_REQUESTS = 64;
@@ -42,6 +43,7 @@ export class IdleSockets {
     // Node frees a socket only after its response has been delivered, so a series of calls alternates between two.
     for (let left = Math.min(2 * this.#count + 1, MAX_REQUESTS); left > 0; left--)
       post({ Connection: "close" }, AbortSignal.timeout(ABORT_MS)).catch(ignore);
-    this.#count = 0;
+    // If this round misses some sockets, the next one still covers them.
+    this.#count >>= 1;
   }
 }

@@ -44,6 +44,13 @@ describe("client/silent connections", () => {
     });
   }
 
+  it("renews a long lease before a lagging member would close the connection of its grant", () => {
+    const members = new ScriptedMembers({ a: "up" });
+    new LeaseSession(members.core, { id: 1n, ttl: 3_600, sentMs: members.nowMs });
+    members.advance(4_500);
+    assert.equal(members.last?.method, "LeaseKeepAlive");
+  });
+
   it("moves reads and watches to a second connection, and lets a write finish on the first", () => {
     const members = new ScriptedMembers({ a: "up" });
     watch(members);

@@ -1,4 +1,8 @@
-/** The client behind a relay that forgets connections, and behind proxies. The tests wait side by side. */
+/**
+ * The client behind a relay that forgets connections, and behind proxies. The tests wait side by side.
+ *
+ * Runs alone: a lock with the default TTL leaves only a few seconds to notice the fault and to connect again.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, it } from "node:test";

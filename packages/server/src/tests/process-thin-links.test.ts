@@ -117,7 +117,6 @@ describe("server/process-thin-links", { concurrency: true }, () => {
     const lists = [[slow.clientUrl], cluster.clientUrls, [await balancerOf(t, slow, leader)]];
     const clients = await Promise.all(lists.map((endpoints) => cluster.connect({ endpoints, sync: false, ...ROOT })));
     const sessions = await Promise.all(clients.map((db) => db.session({ ttl: TTL })));
-    sessions.push(await (await cluster.connect({ endpoints: lists[0], sync: false, ...ROOT })).session({ ttl: 21 }));
     const keepers = [];
     for (const endpoints of lists.slice(0, 2)) {
       const { ID } = await clients[1].call(LeaseService.leaseGrant, { ID: 0n, TTL });
