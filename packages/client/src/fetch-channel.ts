@@ -75,6 +75,10 @@ export class FetchChannel implements Channel {
     this.#isCrossOrigin = options.pageOrigin !== undefined && options.pageOrigin !== this.#origin;
   }
 
+  get isInBrowser(): boolean {
+    return this.#options.pageOrigin !== undefined;
+  }
+
   get isClosing(): boolean {
     return this.#closing !== undefined;
   }
@@ -127,7 +131,7 @@ export class FetchChannel implements Channel {
       onEnd(status);
     });
     this.#run(exchange, async () => {
-      if (count > MAX_PLAIN_STREAMS && this.#options.pageOrigin !== undefined && this.#origin.startsWith("http:"))
+      if (count > MAX_PLAIN_STREAMS && this.isInBrowser && this.#origin.startsWith("http:"))
         throw tooManyStreams(this.#origin);
       const decode = decoderOf(method);
       for await (const json of valuesIn(
@@ -212,7 +216,7 @@ export class FetchChannel implements Channel {
     const error = errorOf(response.status, await response.text());
     this.#idle.release();
     // Behind a load balancer, a new socket may lead to another member.
-    if (error.message === NO_LEADER && method.path !== ClusterService.memberList.path)
+    if (error.message === NO_LEADER && method.path !== ClusterService.memberList.path && !this.isInBrowser)
       realHost.after(0, () => this.isClosing || this.discardIdleSockets());
     // The reverse proxy has lost its member.
     if (response.status === 502) this.#closing ??= error.message;

@@ -20,7 +20,7 @@ export class LeaderCheck {
 
   /** Call it just before a probe is sent. */
   send(channel: Channel, timeoutMs: number): void {
-    if (this.isPending) return;
+    if (this.isPending || channel.isInBrowser) return;
     this.isPending = true;
     channel.unary(ClusterService.memberList, REQUEST, { headers: HEADERS, timeoutMs }, (end) => {
       this.isPending = false;

@@ -56,6 +56,8 @@ export interface Channel {
   readonly progress?: number;
   /** Each call and stream may have its own socket, as with `fetch`, so a probe does not show that they are alive. */
   readonly hasSocketPerCall?: boolean;
+  /** A browser has few sockets and cannot be made to close a live one, so the client does not check the leader. */
+  readonly isInBrowser?: boolean;
   /** Asks the other end for a sign of life, which changes `progress`. It also works when no call can be made. */
   ping?(): void;
   /** Gets rid of the idle sockets that a new channel to the same endpoint would otherwise use again. */
