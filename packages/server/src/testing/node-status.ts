@@ -22,17 +22,25 @@ export async function statusAt(endpoints: readonly string[], ...flags: string[])
   return { exitCode, problems, codes, text: JSON.stringify(problems) };
 }
 
-/** Waits until `status` has exactly these codes, and until the dashboard of `viewer` has the same problems. */
-export async function untilStatus(cluster: LabCluster, codes: readonly string[], viewer?: LabMember): Promise<Status> {
+/**
+ * Waits until `status` has exactly these codes, and until the dashboard of `viewer` has the same problems.
+ * @param cause is awaited too. A test request shows a stall before the leader has counted enough ticks to explain it.
+ */
+export async function untilStatus(
+  cluster: LabCluster,
+  codes: readonly string[],
+  viewer?: LabMember,
+  cause: RegExp = /./,
+): Promise<Status> {
   let last: unknown;
   const look = async (): Promise<Status | undefined> => {
     const status = await statusAt(cluster.clientUrls);
     const shown = viewer && diagnose(observationsOf(await viewer.client.ok(DashboardService.report, {})));
     last = { status: status.problems, shown };
     const isSame = shown === undefined || isDeepStrictEqual(shown, status.problems);
-    return isSame && isDeepStrictEqual(status.codes, codes) ? status : undefined;
+    return isSame && isDeepStrictEqual(status.codes, codes) && cause.test(status.text) ? status : undefined;
   };
-  return cluster.wait(`status finds [${codes}]`, look).catch((cause: unknown) => {
-    throw new Error(`expected [${codes}], but found ${JSON.stringify(last)}`, { cause });
+  return cluster.wait(`status finds [${codes}]`, look).catch((error: unknown) => {
+    throw new Error(`expected [${codes}], but found ${JSON.stringify(last)}`, { cause: error });
   });
 }

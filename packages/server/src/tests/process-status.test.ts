@@ -54,7 +54,7 @@ describe("server/process-status", { concurrency: 2 }, () => {
     await members[0].client.call(KVService.put, put("large", "x".repeat(3_000)), { timeoutMs: 3_000 });
     // The leader does not call it a stall yet.
     assert.deepEqual((await statusAt(cluster.clientUrls, "--command-timeout=10s")).codes, ["error CommitStalled"]);
-    const { exitCode, text } = await untilStatus(cluster, ["error CommitStalled"], members[1]);
+    const { exitCode, text } = await untilStatus(cluster, ["error CommitStalled"], members[1], /reach m2, m3/);
     assert.equal(exitCode, 1);
     assert.match(text, /leader m1 cannot commit.*heartbeats reach m2, m3, but its entries do not.*MTU.*stop m1/);
     await untilMetric(members[0], 'quorate_server_stalled{cause="commit"} 1');
@@ -88,7 +88,7 @@ describe("server/process-status", { concurrency: 2 }, () => {
     muteThird(links);
     assert.deepEqual((await statusAt(cluster.clientUrls)).codes, ["error MemberStalled"]);
     await untilMetric(members[2], 'quorate_server_stalled{cause="read"} 1');
-    const { text } = await untilStatus(cluster, ["error MemberStalled"], members[2]);
+    const { text } = await untilStatus(cluster, ["error MemberStalled"], members[2], /hears the leader/);
     assert.match(text, /m3 cannot serve requests: it hears the leader, but its responses do not arrive/);
   });
 
