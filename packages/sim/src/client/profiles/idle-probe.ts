@@ -48,6 +48,11 @@ export class IdleProbe implements Rpc {
         this.#watchedTo = revision;
         listener.onEvents(events, revision);
       },
+      // The consumer then reads the queue again, and its wait for those ahead of it starts over.
+      onInterrupted: (error) => {
+        this.#excuse(0);
+        listener.onInterrupted?.(error);
+      },
       onError: (error) => {
         this.#excuse(MAX_PAUSE_MS);
         listener.onError(error);
