@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { EntryType, newEntry } from "@quorate/proto";
+import { ApplyQueue, SLICE_MS } from "./apply-queue.ts";
 import { Cluster, Sentence } from "./testing/cluster.ts";
 
 function calling(onApply: (index: number) => void): Sentence {
@@ -27,6 +29,18 @@ describe("replicate/apply-queue", () => {
     await cluster.lead(1);
     for (let n = 0; n < 10; n++) await cluster.say(1, "a");
     assert.deepEqual(unannounced, []);
+  });
+
+  it("applies all first members in one slice, however long each takes", () => {
+    let applied = 0;
+    const turns = [];
+    const host = { now: () => applied * SLICE_MS, nextTurn: (turn) => turns.push(turn) };
+    const publisher = { publishEntry: () => applied++ };
+    const queue = new ApplyQueue({ publisher, host, respond() {}, afterSlice() {}, onFailed: assert.fail });
+    const member = newEntry({ type: EntryType.EntryConfChange });
+    queue.add({ entries: [member, member, member, newEntry()], responses: [] });
+    turns.shift()();
+    assert.equal(applied, 3);
   });
 
   it("applies the log in slices of time after a restart", async () => {

@@ -4,12 +4,12 @@
  * An entry is never applied in the turn that committed it, because a transport writes only at the end of a turn. If the
  * leader ran a slow command first, its followers would see only silence. Now they run that command at the same time.
  */
-import type { Message, Snapshot } from "@quorate/proto";
+import { EntryType, type Message, type Snapshot } from "@quorate/proto";
 import type { ReadyParts } from "@quorate/raft";
 import type { Host } from "./ports.ts";
 import type { Publisher } from "./publisher.ts";
 
-/** A turn starts no further entry after this long. */
+/** A turn starts no further command after this long. */
 export const SLICE_MS = 5;
 
 type Apply = NonNullable<ReadyParts["apply"]>;
@@ -90,7 +90,9 @@ export class ApplyQueue {
         this.#batches.shift();
         respond(batch.responses);
       }
-      if (host.now() >= endMs) break;
+      // A replica that knew only some of the first members would refuse the others, so no slice ends between them.
+      const next = this.#batches[0]?.entries[this.#position];
+      if (host.now() >= endMs && next?.type === EntryType.EntryNormal) break;
     }
     if (this.#batches.length > 0) this.wake();
     afterSlice();
