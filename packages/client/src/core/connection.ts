@@ -7,7 +7,7 @@
  * ticks, so that a pause of this process is no silence.
  */
 import { type Cancel, StatusCode } from "@quorate/base";
-import { type Identified, type ProbeOptions, probe, responderOf } from "./identity.ts";
+import { type Identified, type ProbeOptions, probe, probeOutcomeOf } from "./identity.ts";
 import { LeaderCheck } from "./leader-check.ts";
 import type { Channel, Host, Status, UnaryEnd } from "./ports.ts";
 
@@ -132,8 +132,8 @@ export class Connection<C extends Channel = Channel> {
     probe(this.channel, options, (end) => {
       this.isProbing = false;
       if (end.kind === "ok") this.identified = { response: end.response, sentMs };
-      const responder = responderOf(end);
-      if (responder === "member" || responder === "learner") this.#onProbeAnswered(host.now() - sentMs);
+      const outcome = probeOutcomeOf(end);
+      if (outcome === "member" || outcome === "learner") this.#onProbeAnswered(host.now() - sentMs);
       done(end);
     });
   }
@@ -150,22 +150,22 @@ export class Connection<C extends Channel = Channel> {
 
   /**
    * A connection that only finishes its calls cannot be probed, but it can still die.
-   * @param isReplaced the client has another connection that works, so its callers have somewhere else to go.
+   * @param hasAlternative the client has another connection that works, so its callers can go there.
    */
-  tickDraining(isReplaced: boolean): void {
+  tickDraining(hasAlternative: boolean): void {
     this.#countSilence();
     const { channel } = this;
     const ticks = this.#silentTicks;
     if (ticks === DRAINING_TICKS.ping && !this.isSilent) channel.ping?.();
     if (ticks < DRAINING_TICKS.giveUp || !(this.isSilent || channel.ping)) return;
     this.leave("the connection is silent");
-    this.closeUnlessCalled();
+    this.closeIfIdle();
     // The remaining calls may have no deadline. With `fetch` they may be uploading, unseen, on other sockets.
-    if (ticks >= DRAINING_TICKS.abort && isReplaced && channel.ping) channel.close();
+    if (ticks >= DRAINING_TICKS.abort && hasAlternative && channel.ping) channel.close();
   }
 
   /** Pending calls keep their own deadlines: closing would make the outcome of a merely slow write unknown. */
-  closeUnlessCalled(): void {
+  closeIfIdle(): void {
     if (this.#calls === 0) this.channel.close();
   }
 

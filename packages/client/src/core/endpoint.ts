@@ -14,7 +14,7 @@
  */
 import { type Cancel, messageOf } from "@quorate/base";
 import { Connection, type ConnectionDeps, PROBE_TIMEOUT_MS } from "./connection.ts";
-import { type Identified, type Identity, identityOf, responderOf, UNKNOWN } from "./identity.ts";
+import { type Identified, type Identity, identityOf, probeOutcomeOf, UNKNOWN } from "./identity.ts";
 import type { Channel, Dial, UnaryEnd } from "./ports.ts";
 import { type Candidate, type Defect, Replacement } from "./replacement.ts";
 import { backoffMs, ignore } from "./task.ts";
@@ -211,9 +211,9 @@ export class Endpoint<C extends Channel = Channel> {
     const needsIdentity = this.#identity === UNKNOWN || this.#pool.isDisputed();
     current.probe({ knownId: this.#pool.knownId(), timeoutMs, needsIdentity }, (end) => {
       if (current !== this.#current) return;
-      const responder = responderOf(end);
-      if (responder === "timeout") this.#onProbeTimeout(current, timeoutMs);
-      else if (end.kind === "failed" && responder === "failure") this.#lose(end.status.message);
+      const outcome = probeOutcomeOf(end);
+      if (outcome === "timeout") this.#onProbeTimeout(current, timeoutMs);
+      else if (end.kind === "failed" && outcome === "failure") this.#lose(end.status.message);
       else this.#onProbeAnswered(current, end);
       this.#replaceIfDefective();
     });
@@ -228,7 +228,7 @@ export class Endpoint<C extends Channel = Channel> {
       // A member that is stale says so in each probe, and so stays avoided without failing further requests.
       if (response.isStale) current.avoid();
     }
-    const isLearner = responderOf(end) === "learner";
+    const isLearner = probeOutcomeOf(end) === "learner";
     const isNews = this.#state !== "ready" || isLearner !== this.#isLearner;
     this.#isLearner = isLearner;
     this.#failures = 0;
@@ -243,7 +243,7 @@ export class Endpoint<C extends Channel = Channel> {
     if (this.#state !== "unresponsive") this.#dialTimeouts++;
     this.#lose(`no response within ${timeoutMs / 1000} s`);
     this.#leaveSilent();
-    current.closeUnlessCalled();
+    current.closeIfIdle();
   }
 
   #onSilence(): void {

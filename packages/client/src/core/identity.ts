@@ -48,8 +48,8 @@ export function describeIdentity({ clusterId, historyId }: Identity): string {
   return `cluster ${idToHex(clusterId)}${historyId === 0n ? "" : `, history ${idToHex(historyId)}`}`;
 }
 
-/** Who has responded to a probe. A read replica counts as a member here, because it serves every request. */
-export function responderOf(end: UnaryEnd<unknown>): "member" | "learner" | "timeout" | "failure" {
+/** How a probe has ended. A read replica counts as a member here, because it serves every request. */
+export function probeOutcomeOf(end: UnaryEnd<unknown>): "member" | "learner" | "timeout" | "failure" {
   if (end.kind === "ok") return "member";
   const { code, remedy } = classify(ClusterService.memberList.path, end.status);
   if (remedy === "voter") return "learner";

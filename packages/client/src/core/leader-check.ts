@@ -5,7 +5,7 @@
  */
 import { ClusterService } from "@quorate/proto";
 import { NO_LEADER } from "./failures.ts";
-import { responderOf } from "./identity.ts";
+import { probeOutcomeOf } from "./identity.ts";
 import type { CallHeaders, Channel } from "./ports.ts";
 
 const HEADERS: CallHeaders = { token: undefined, requiresLeader: true };
@@ -24,9 +24,9 @@ export class LeaderCheck {
     this.isPending = true;
     channel.unary(ClusterService.memberList, REQUEST, { headers: HEADERS, timeoutMs }, (end) => {
       this.isPending = false;
-      const responder = responderOf(end);
+      const outcome = probeOutcomeOf(end);
       if (end.kind === "failed" && end.status.message === NO_LEADER) this.state = "missing";
-      else if (responder === "member" || responder === "learner") {
+      else if (outcome === "member" || outcome === "learner") {
         this.state = "present";
         this.missingTicks = 0;
       }

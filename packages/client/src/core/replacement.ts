@@ -8,7 +8,7 @@
  *     leaderless  A load balancer may choose another member.             that member has a leader
  */
 import { type Connection, PROBE_TIMEOUT_MS, TICK_MS } from "./connection.ts";
-import { differ, type Identified, identityOf, responderOf } from "./identity.ts";
+import { differ, type Identified, identityOf, probeOutcomeOf } from "./identity.ts";
 import type { Channel, Host, UnaryEnd } from "./ports.ts";
 
 export type Defect = "silent" | "stale" | "disputed" | "leaderless";
@@ -75,8 +75,8 @@ export class Replacement<C extends Channel> {
     this.#candidates.set(connection, undefined);
     connection.examine();
     connection.probe({ knownId: 0n, timeoutMs: PROBE_TIMEOUT_MS, needsIdentity: true }, (end) => {
-      const responder = responderOf(end);
-      if (responder === "timeout" || responder === "failure") this.#discard(connection);
+      const outcome = probeOutcomeOf(end);
+      if (outcome === "timeout" || outcome === "failure") this.#discard(connection);
       if (!this.#candidates.has(connection)) return;
       this.#candidates.set(connection, end);
       this.#onProbed();
