@@ -10,7 +10,7 @@ export {
   type RequestHeaders,
   requestHeaders,
 } from "./headers.ts";
-export { LostRequests, STALLED_READ_TIMEOUTS } from "./lost-requests.ts";
+export { RequestWatchdog, STALLED_READ_TIMEOUTS } from "./lost-requests.ts";
 export {
   createMessageDecoder,
   createMessageEncoder,

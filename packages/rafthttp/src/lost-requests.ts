@@ -28,7 +28,7 @@ export type LongRequest = {
   readonly giveUp: () => void;
 };
 
-export class LostRequests {
+export class RequestWatchdog {
   readonly #after: (ms: number, wake: () => void) => Cancel;
   readonly #intervalMs: number;
   /** It doubles with each loss in a row, because a proxy that buffers a request hides it from the receiver. */

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from "node:crypto";
 import type { ClientRequest, RequestListener } from "node:http";
-import { type InquiryResult, LostRequests } from "./lost-requests.ts";
+import { type InquiryResult, RequestWatchdog } from "./lost-requests.ts";
 import type { Dialer } from "./node-request.ts";
 
 const ID_HEADER = "x-quorate-request";
@@ -34,12 +34,12 @@ export function withInquiries(listener: RequestListener): RequestListener {
 /** Ends the long requests that were lost with their connections. */
 export class LongRequests {
   readonly #dialer: Dialer;
-  readonly #lost: LostRequests;
+  readonly #lost: RequestWatchdog;
 
   /** @param intervalMs a request without progress is inquired about at this interval. */
   constructor(dialer: Dialer, intervalMs: number) {
     this.#dialer = dialer;
-    this.#lost = new LostRequests(intervalMs, (ms, wake) => {
+    this.#lost = new RequestWatchdog(intervalMs, (ms, wake) => {
       const timer = setTimeout(wake, ms).unref();
       return () => clearTimeout(timer);
     });

@@ -15,7 +15,7 @@ import {
   requestPeer,
 } from "@quorate/control";
 import { requestTimeoutMs } from "@quorate/member";
-import { DEFAULT_LIMITS, LostRequests } from "@quorate/rafthttp";
+import { DEFAULT_LIMITS, RequestWatchdog } from "@quorate/rafthttp";
 import { getRequest, type PeerRequest, receiveAs } from "../member/peer-request.ts";
 import type { Timeline } from "../world/event-queue.ts";
 import type { MemberClock } from "../world/member-clock.ts";
@@ -45,7 +45,7 @@ const USUAL_LIMITS: PeerLimits = { connectMs: 5_000, timeoutMs: 5_000 };
 type Done = (response: PeerReply | undefined) => void;
 type Caller = { readonly clock: MemberClock };
 /** What a process knows about slow links: the distances, and how many idle connections it has to each peer. */
-type Dials = { readonly distances: PeerDistances; readonly idle: Map<bigint, number>; readonly lost: LostRequests };
+type Dials = { readonly distances: PeerDistances; readonly idle: Map<bigint, number>; readonly lost: RequestWatchdog };
 /** The process that is working on a request. */
 type Handling = { by?: object | undefined };
 
@@ -102,7 +102,7 @@ export class PeerRequests {
       ping: (url, limits, done) =>
         this.#askSlowly(dials, { from, to: BigInt(url), request }, limits, (response) => done(response !== undefined)),
     });
-    const lost = new LostRequests(DEFAULT_LIMITS.readTimeoutMs, (ms, wake) => this.#cluster.queue.after(ms, wake));
+    const lost = new RequestWatchdog(DEFAULT_LIMITS.readTimeoutMs, (ms, wake) => this.#cluster.queue.after(ms, wake));
     const dials: Dials = { distances, idle: new Map(), lost };
     return dials;
   }
@@ -132,7 +132,7 @@ export class PeerRequests {
     if (connects) queue.after(handshakeMs, () => this.#exchange(routed, done, handling));
   }
 
-  #watch(lost: LostRequests, { from, to }: RoutedRequest, handling: Handling, done: Done): Cancel {
+  #watch(lost: RequestWatchdog, { from, to }: RoutedRequest, handling: Handling, done: Done): Cancel {
     const { roster, network } = this.#cluster;
     return lost.watch({
       progress: () => 0,

@@ -5,7 +5,7 @@
  */
 import { RingQueue } from "@quorate/base";
 import { decodeMessage, encodeMessage, type Message } from "@quorate/proto";
-import { DEFAULT_LIMITS, LostRequests, STALLED_READ_TIMEOUTS } from "@quorate/rafthttp";
+import { DEFAULT_LIMITS, RequestWatchdog, STALLED_READ_TIMEOUTS } from "@quorate/rafthttp";
 import { drawExponential } from "./network-path.ts";
 import type { Ends, Envelope, Wire } from "./network-wire.ts";
 
@@ -56,7 +56,7 @@ export class Pipeline<Image> {
   readonly #limits: PipelineLimits;
   readonly #waiting: RingQueue<Post<Image>>;
   readonly #active = new Set<Post<Image>>();
-  readonly #lostRequests: LostRequests;
+  readonly #lostRequests: RequestWatchdog;
   /** Until then the next request takes an idle connection that is dead. */
   #deadIdleUntilMs = 0;
 
@@ -65,7 +65,7 @@ export class Pipeline<Image> {
     this.#ends = ends;
     this.#limits = limits;
     this.#waiting = new RingQueue(limits.waiting);
-    this.#lostRequests = new LostRequests(DEFAULT_LIMITS.readTimeoutMs, (ms, wake) => wire.timeline.after(ms, wake));
+    this.#lostRequests = new RequestWatchdog(DEFAULT_LIMITS.readTimeoutMs, (ms, wake) => wire.timeline.after(ms, wake));
   }
 
   send(envelope: Envelope, m: Message, image?: Image, transfer?: Transfer): void {
