@@ -20,7 +20,7 @@ const MAX_PATIENCE = 16;
 export type InquiryResult = "open" | "gone" | "unsupported" | "unreachable";
 
 export type LongRequest = {
-  /** Changes whenever bytes are sent or received. */
+  /** Changes whenever bytes are sent. */
   readonly progress: () => number;
   /** A part of the body has yet to be sent. */
   readonly isSending: () => boolean;

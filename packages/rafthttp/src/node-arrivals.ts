@@ -1,6 +1,6 @@
 /**
  * Reads a request's body in batches of all chunks that arrived since the last read. Reading a long body chunk by chunk
- * costs the event loop more than its bytes do.
+ * costs the event loop more than its bytes do. It also drops a request whose sender has fallen silent.
  */
 import type { IncomingMessage } from "node:http";
 import { STALLED_READ_TIMEOUTS } from "./lost-requests.ts";

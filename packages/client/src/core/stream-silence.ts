@@ -1,7 +1,7 @@
 /**
- * Notices that the socket of a stream has died. With `fetch`, probes use other sockets, and a watch can send nothing
- * after its first request. So it asks the member for heartbeats. Silence counts only once the member has agreed to send
- * them, which etcd and releases before 0.4.0 do not.
+ * Notices that the socket of a stream has died, which the probes of `fetch` cannot show because they use other sockets.
+ * Silence counts only while data is owed: once a snapshot has begun, or a member has agreed to send a watch heartbeats.
+ * etcd and releases before 0.4.0 send none.
  */
 import { type Cancel, StatusCode } from "@quorate/base";
 import type { Host, Status } from "./ports.ts";
@@ -33,7 +33,7 @@ export class StreamSilence {
     return () => this.#cancelTimer();
   };
 
-  /** The member has agreed to send something at this interval. */
+  /** From now on the member owes some data at this interval. */
   expect(intervalMs: number, silentIntervals = 0): void {
     const { progress } = this.#source;
     this.#cancelTimer = this.#host.after(intervalMs, () => {
