@@ -1,4 +1,6 @@
 /** Public surface of storage: the log and snapshots in etcd's format, the backend in LMDB, and bbolt images. */
+
+export { nearestExisting, renameDurably, syncPath } from "@quorate/files";
 export {
   BackendMaintenance,
   /** @deprecated Use `BackendMaintenance`. */
@@ -60,7 +62,6 @@ export { crc32 } from "./node-crc32.ts";
 export { newSha256, sha1 } from "./node-digests.ts";
 export { createNodeDisk } from "./node-disk.ts";
 export { checkRoomFor, freeBytes, freeBytesNow } from "./node-disk-room.ts";
-export { nearestExisting, renameDurably, syncPath } from "./node-files.ts";
 export { type DataDirLock, lockDataDir } from "./node-lock.ts";
 export { startThread } from "./node-start-thread.ts";
 export { type StorageThreadOptions, startStorageThread } from "./node-storage-thread.ts";

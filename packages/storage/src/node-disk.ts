@@ -4,9 +4,9 @@
  */
 import * as fs from "node:fs";
 import type { Disk, DiskFile, OpenMode } from "@quorate/base";
+import { syncPathNow } from "@quorate/files";
 import { StorageError, type StorageErrorCode } from "./errors.ts";
 import { lockByAddon } from "./node-file-lock.ts";
-import { syncPathNow } from "./node-files.ts";
 
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;

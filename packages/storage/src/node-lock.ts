@@ -19,10 +19,10 @@ import {
 import { createServer, type Server } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { messageOf, platformOf } from "@quorate/base";
+import { nearestExisting, syncPathNow } from "@quorate/files";
 import { LOCK_NAME } from "./data-dir.ts";
 import { StorageError } from "./errors.ts";
 import { type FileLock, lockByAddon, lockByCommand } from "./node-file-lock.ts";
-import { nearestExisting, syncPathNow } from "./node-files.ts";
 
 /** A lock that was acquired. */
 export type DataDirLock = { readonly release: () => Promise<void> };

@@ -5,11 +5,11 @@
 import { constants, copyFile, mkdir, open } from "node:fs/promises";
 import { join } from "node:path";
 import { silentLogger } from "@quorate/base";
+import { syncPath } from "@quorate/files";
 import type { Entry, Snapshot, SnapshotMetadata } from "@quorate/proto";
 import type { DataDir } from "./data-dir.ts";
 import { noSnapshot } from "./errors.ts";
 import { createNodeDisk } from "./node-disk.ts";
-import { syncPath } from "./node-files.ts";
 import { snapFileName } from "./snap/snap-file.ts";
 import { Snapshotter } from "./snap/snapshotter.ts";
 import { isFromStart, readWal, validOf } from "./wal/reader.ts";

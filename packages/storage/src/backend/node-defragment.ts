@@ -13,8 +13,8 @@
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { assert, BUCKETS, messageOf } from "@quorate/base";
+import { renameClosed, syncPath } from "@quorate/files";
 import { StorageError } from "../errors.ts";
-import { renameClosed, syncPath } from "../node-files.ts";
 import type { BackendStats } from "./backend-protocol.ts";
 import type { Chunk } from "./change-log.ts";
 import { HEADER_AREA_BYTES } from "./lmdb-header.ts";

@@ -13,8 +13,8 @@
 
 import { dirname } from "node:path";
 import { unreachable } from "@quorate/base";
+import { renameDurably } from "@quorate/files";
 import { StorageError } from "../errors.ts";
-import { renameDurably } from "../node-files.ts";
 import type { LmdbBackendOptions } from "./backend-options.ts";
 import type { Imported, ImportOptions, ImportProgress, ImportReply } from "./import-protocol.ts";
 import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";

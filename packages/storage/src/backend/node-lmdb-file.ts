@@ -5,9 +5,9 @@
 import { chmodSync, closeSync, existsSync, openSync, readSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { BUCKETS, type BucketName, hasCode, messageOf } from "@quorate/base";
+import { syncPathNow } from "@quorate/files";
 import { openFileSource } from "../bbolt/node-file-source.ts";
 import { REMEDY, StorageError } from "../errors.ts";
-import { syncPathNow } from "../node-files.ts";
 import { Digest, digestKey, encodeDigest } from "./bucket-digest.ts";
 import { HEADER_AREA_BYTES, type LmdbHeader, parseLmdbHeader } from "./lmdb-header.ts";
 import { LmdbPages } from "./lmdb-pages.ts";

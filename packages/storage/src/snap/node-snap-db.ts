@@ -5,6 +5,7 @@
 import { type FileHandle, open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { messageOf } from "@quorate/base";
+import { renameClosed, syncPath } from "@quorate/files";
 import { inspectLmdbFile } from "../backend/node-lmdb-file.ts";
 import { INTACT_IMAGE_CRC } from "../backend/node-native-image.ts";
 import { PinnedPages } from "../backend/node-pinned-pages.ts";
@@ -12,7 +13,6 @@ import { openFileSource } from "../bbolt/node-file-source.ts";
 import { BboltImage } from "../bbolt/reader.ts";
 import { StorageError } from "../errors.ts";
 import { crc32 } from "../node-crc32.ts";
-import { renameClosed, syncPath } from "../node-files.ts";
 import { nativeImageName, parseReceivedCheckpointName, parseSnapDbName, snapDbName } from "./snap-file.ts";
 
 /** etcd's prefix for unfinished images: either one's next start removes the other's. */

@@ -10,7 +10,7 @@ const dir = tempFolder();
 const file = join(dir, "file");
 writeFileSync(file, "x");
 
-describe("storage/node-files", () => {
+describe("files/node-files", () => {
   for (const system of ["linux", "win32"] as const) {
     // Opened for writing, as a file must be on Windows, a directory would be refused here.
     it(`syncs files, and directories where ${system} can`, async () => {
