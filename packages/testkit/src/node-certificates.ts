@@ -3,20 +3,16 @@
  * certificates for loopback, and revocation lists.
  */
 import {
-  der,
   type EcPair,
   type Holder,
-  nameOf,
   newEcPair,
   type Purpose,
+  pemOf,
   signCertificate,
-  signedPem,
+  signRevocationList,
 } from "@quorate/tls";
 
 const DAY_MS = 86_400_000;
-/** Version 2 of a revocation list is written as 1. */
-const LIST_VERSION_2 = 1;
-const ECDSA_WITH_SHA256 = "1.2.840.10045.4.3.2";
 
 /** A certificate and its key, in PEM. */
 export type Certificate = { readonly cert: string; readonly key: string };
@@ -100,19 +96,6 @@ function signer(name: string, { privateKey }: EcPair): Signer {
 
 /** @param serials in hex, as Node shows them. */
 function revocationList(issuer: Holder, { privateKey }: EcPair, serials: readonly string[]): string {
-  const revoked = serials.map((serial) =>
-    der.sequence(
-      der.integer(Buffer.from(serial.padStart(serial.length + (serial.length % 2), "0"), "hex")),
-      der.time(0),
-    ),
-  );
-  const content = der.sequence(
-    der.integer(new Uint8Array([LIST_VERSION_2])),
-    der.sequence(der.objectId(ECDSA_WITH_SHA256)),
-    nameOf(issuer),
-    der.time(Date.now() - DAY_MS),
-    der.time(Date.now() + DAY_MS),
-    ...(revoked.length === 0 ? [] : [der.sequence(...revoked)]),
-  );
-  return signedPem("X509 CRL", content, privateKey);
+  const terms = { issuer, serials, fromMs: Date.now() - DAY_MS, untilMs: Date.now() + DAY_MS };
+  return `${pemOf("X509 CRL", Buffer.from(signRevocationList(terms, privateKey)).toString("base64"))}\n`;
 }

@@ -4,7 +4,13 @@
  */
 
 export { tlsReason } from "./certificate-errors.ts";
-export { type CertificateNames, canonicalAddress, commonNameOf, parseSubjectAltName } from "./certificate-names.ts";
+export {
+  type CertificateNames,
+  canonicalAddress,
+  commonNameOf,
+  isNamed,
+  parseSubjectAltName,
+} from "./certificate-names.ts";
 export * as der from "./der.ts";
 export {
   LogDeduplicator,
@@ -20,14 +26,17 @@ export {
   type AcceptorOptions as DoorOptions,
   guardHttp,
 } from "./node-acceptor.ts";
+export { Ca, newCaCertificate } from "./node-ca.ts";
 export {
   type EcPair,
   type Holder,
   nameOf,
   newEcPair,
   type Purpose,
+  privateKeyPem,
   signCertificate,
   signedPem,
+  signRevocationList,
 } from "./node-certificate.ts";
 export { CertificateRules } from "./node-certificate-rules.ts";
 export {
@@ -44,7 +53,7 @@ export { RenewedFiles } from "./node-renewed-files.ts";
 export { selfSignedPair } from "./node-self-signed.ts";
 export { systemCas } from "./node-system-cas.ts";
 export { parseCertificates, validityOf } from "./node-validity.ts";
-export { certificatesIn } from "./pem.ts";
+export { certificatesIn, pemOf } from "./pem.ts";
 export { bindAddress, lookup, newSrvLookup, systemResolver } from "./resolver/node-lookup.ts";
 export { NameResolver } from "./resolver/node-resolver.ts";
 export {
@@ -55,4 +64,4 @@ export {
   type SrvRecord,
   srvName,
 } from "./resolver/srv.ts";
-export { type RevokedSerials, revokedSerials } from "./revocation-list.ts";
+export { type RevokedSerials, revokedSerials, serialOf } from "./revocation-list.ts";

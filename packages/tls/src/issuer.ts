@@ -3,7 +3,7 @@
  * and a missed match would admit a revoked certificate. So string types, case, spacing and the order of attributes are
  * ignored, and an equal key identifier is enough.
  */
-import { type DerElement, elementsIn, Tag } from "./der.ts";
+import { type DerElement, elementsIn, sequence, Tag } from "./der.ts";
 
 export type Issuer = { readonly name: string; readonly keyId: string | undefined };
 
@@ -11,6 +11,8 @@ const VERSION = 0xa0;
 const CERTIFICATE_EXTENSIONS = 0xa3;
 /** The extension authorityKeyIdentifier, 2.5.29.35. */
 const AUTHORITY_KEY_ID = "551d23";
+/** The extension subjectKeyIdentifier, 2.5.29.14. */
+const SUBJECT_KEY_ID = "551d0e";
 const KEY_ID = 0x80;
 const TELETEX_STRING = 0x14;
 const BMP_STRING = 0x1e;
@@ -30,23 +32,37 @@ export function issuerOf(name: DerElement | undefined, extensions: DerElement | 
 
 /** @throws if it is not a certificate in DER. */
 export function issuerOfCertificate(certificate: Uint8Array): Issuer {
+  const { issuer, extensions } = fieldsOf(certificate);
+  return issuerOf(issuer, extensions);
+}
+
+/** Returns the name and the key identifier of a CA, exactly as the certificates that it signs must repeat them. */
+export function subjectOfCertificate(certificate: Uint8Array): { der: Uint8Array; keyId: Uint8Array | undefined } {
+  const { subject, extensions } = fieldsOf(certificate);
+  const keyId = extensionValue(extensions && elementsIn(extensions.content)[0], SUBJECT_KEY_ID);
+  return { der: sequence(contentOf(subject, Tag.Sequence)), keyId: keyId && elementsIn(keyId)[0]?.content };
+}
+
+function fieldsOf(certificate: Uint8Array): Record<"issuer" | "subject" | "extensions", DerElement | undefined> {
   const [content] = elementsIn(contentOf(elementsIn(certificate)[0], Tag.Sequence));
   const fields = elementsIn(contentOf(content, Tag.Sequence));
-  const [, , name] = fields.filter(({ tag }) => tag !== VERSION);
-  const extensions = fields.find(({ tag }) => tag === CERTIFICATE_EXTENSIONS);
-  return issuerOf(name, extensions);
+  const [, , issuer, , subject] = fields.filter(({ tag }) => tag !== VERSION);
+  return { issuer, subject, extensions: fields.find(({ tag }) => tag === CERTIFICATE_EXTENSIONS) };
 }
 
 /** The fields of a sequence-valued extension; none if it is absent. @param id its object identifier, in hex. */
 export function extensionIn(extensions: DerElement | undefined, id: string): DerElement[] {
-  if (extensions === undefined) return [];
+  const value = extensionValue(extensions, id);
+  return value === undefined ? [] : elementsIn(contentOf(elementsIn(value)[0], Tag.Sequence));
+}
+
+function extensionValue(extensions: DerElement | undefined, id: string): Uint8Array | undefined {
+  if (extensions === undefined) return undefined;
   for (const extension of elementsIn(contentOf(extensions, Tag.Sequence))) {
     const fields = elementsIn(contentOf(extension, Tag.Sequence));
-    if (toHex(contentOf(fields[0], Tag.ObjectId)) !== id) continue;
-    const [value] = elementsIn(contentOf(fields.at(-1), Tag.OctetString));
-    return elementsIn(contentOf(value, Tag.Sequence));
+    if (toHex(contentOf(fields[0], Tag.ObjectId)) === id) return contentOf(fields.at(-1), Tag.OctetString);
   }
-  return [];
+  return undefined;
 }
 
 export function contentOf(element: DerElement | undefined, tag: number): Uint8Array {

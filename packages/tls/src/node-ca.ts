@@ -1,0 +1,62 @@
+/** A certificate authority (CA) in memory. Its certificates pass `openssl verify -x509_strict`. */
+import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
+import { subjectOfCertificate } from "./issuer.ts";
+import {
+  BACKDATE_MS,
+  type CertificateTerms,
+  newSerial,
+  signCertificate,
+  signRevocationList,
+} from "./node-certificate.ts";
+import type { KeyPair } from "./node-key-pair.ts";
+
+/** Returns the self-signed certificate of a new CA. The key and the result are in PEM. */
+export function newCaCertificate(commonName: string, key: string, untilMs: number): string {
+  const subject = { commonName };
+  const terms = { ...newTerms(key), subject, issuer: subject, untilMs, isAuthority: true, names: [], purposes: [] };
+  return signCertificate(terms, createPrivateKey(key));
+}
+
+export class Ca {
+  /** The CA expires at this time, and no certificate that it signs is valid for longer. */
+  readonly untilMs: number;
+  readonly #key: KeyObject;
+  readonly #identity: Pick<CertificateTerms, "issuer" | "issuerKeyId">;
+
+  constructor({ cert, key }: KeyPair) {
+    const { raw, ca, validTo } = new X509Certificate(cert);
+    const { der, keyId } = subjectOfCertificate(raw);
+    this.untilMs = Date.parse(validTo);
+    if (!ca) throw new Error("the CA's certificate does not permit signing other certificates");
+    if (this.untilMs <= Date.now()) throw new Error(`the CA's certificate has expired (${validTo})`);
+    this.#key = createPrivateKey(key);
+    this.#identity = { issuer: { der }, issuerKeyId: keyId };
+  }
+
+  /**
+   * Returns a certificate for `key`, both in PEM.
+   * @param names the host names and addresses of a server. Without any, only a client can use the certificate.
+   */
+  issue(commonName: string, names: readonly string[], key: string, untilMs: number): string {
+    const terms: CertificateTerms = {
+      ...newTerms(key),
+      ...this.#identity,
+      subject: { commonName },
+      untilMs: Math.min(untilMs, this.untilMs),
+      isAuthority: false,
+      names,
+      purposes: names.length > 0 ? ["server", "client"] : ["client"],
+    };
+    return signCertificate(terms, this.#key);
+  }
+
+  /** Returns a revocation list in DER for these serial numbers, which are in hex. */
+  revoke(serials: readonly string[]): Uint8Array {
+    const terms = { ...this.#identity, serials, fromMs: Date.now() - BACKDATE_MS, untilMs: this.untilMs };
+    return signRevocationList(terms, this.#key);
+  }
+}
+
+function newTerms(key: string): Pick<CertificateTerms, "serial" | "publicKey" | "fromMs"> {
+  return { serial: newSerial(), publicKey: createPublicKey(key), fromMs: Date.now() - BACKDATE_MS };
+}
