@@ -35,6 +35,7 @@ const programs = {
   "etcdutl-main": "cli/etcdutl-main",
   "audit-main": "cli/audit-main",
   "backup-main": "cli/backup-main",
+  "deploy-main": "cli/deploy-main",
   "ui-main": "cli/ui-main",
   "export-main": "cli/export-main",
   "gateway-main": "cli/gateway-main",
@@ -165,7 +166,7 @@ function guarded(name: string, text: string): string {
   if (name in libraries) return withLibraryGuard(text);
   if (name === "quorate" || name === "raftexample") return PROGRAM_GUARD + text;
   // commander is CommonJS, and requires Node's modules.
-  return name === "backup-main" || name === "ui-main" ? `const require = process.getBuiltinModule;\n${text}` : text;
+  return /^(backup|deploy|ui)-main$/.test(name) ? `const require = process.getBuiltinModule;\n${text}` : text;
 }
 
 /** `raft/index` is packages/raft/dist/index.js. */

@@ -3,6 +3,7 @@
 /** `quorate export` is export-main.ts, and so on. */
 export const PROGRAMS: readonly string[] = [
   "snapshot",
+  "deploy",
   "backup",
   "gateway",
   "grpc-proxy",

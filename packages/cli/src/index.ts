@@ -4,6 +4,7 @@ import { GATEWAY_START, PROXY_START } from "@quorate/proxy";
 import { AUDIT } from "./audit/command.ts";
 import { backup } from "./backup/node-commands.ts";
 import type { Command } from "./ctl/command.ts";
+import { deploy } from "./deploy/node-commands.ts";
 import { EXPORT } from "./export/command.ts";
 import { CHECK } from "./migrate/command.ts";
 import { RESTORE, STATUS } from "./snapshot/command.ts";
@@ -16,6 +17,6 @@ export { type Flags, flagName } from "./ctl/values.ts";
 export { PROGRAMS } from "./dispatch.ts";
 
 /** The separate programs that work like client commands. */
-export const PROGRAM_COMMANDS: readonly Command[] = [backup, ui];
+export const PROGRAM_COMMANDS: readonly Command[] = [deploy, backup, ui];
 /** The commands of the other programs. */
 export const PROGRAM_HELPS: readonly Help[] = [RESTORE, STATUS, GATEWAY_START, PROXY_START, CHECK, EXPORT, AUDIT];

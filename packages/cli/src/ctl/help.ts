@@ -17,7 +17,7 @@ export function overview(sections: Sections, others: readonly Command[]): string
     ...sections.flatMap(([title, commands]) => ["", `${title}:`, ...inTwoColumns(commands)]),
     "",
     `Also: ${others.map(({ name }) => name).join(" ")}`,
-    "More: quorate help COMMAND, quorate help flags",
+    "More: quorate help COMMAND, quorate help flags, quorate version",
   ].join("\n");
 }
 

@@ -69,5 +69,5 @@ const programs = PROGRAMS.filter((name) => findCommand(LISTED, name) === undefin
   }),
 );
 
-const OTHERS: readonly Command[] = [...programs, completionCommand(() => COMMANDS), version];
-export const COMMANDS: readonly Command[] = [...LISTED, ...OTHERS, help];
+const OTHERS: readonly Command[] = [...programs, completionCommand(() => COMMANDS)];
+export const COMMANDS: readonly Command[] = [...LISTED, ...OTHERS, version, help];

@@ -6,7 +6,6 @@ source "$ROOT/suites/manual/drivers/guides/backups.bash"
 use_machines
 deployment use_machines
 deployment deploy_cluster
-deployment block "Run a backup"
 
 set_variables
 section "Run it as a service"

@@ -25,10 +25,6 @@ old_id=$(id_of_m3)
 crash quorate-3
 on 9
 block "Under systemd, on a new machine" 1
-block "Under systemd, on a new machine" 2
 on 4
-# Unlike real machines, the simulated ones differ in their paths.
-sed -i s,/machines/1/,/machines/4/, m1.env
-block "Under systemd, on a new machine" 3
-ETCDCTL_ENDPOINTS=${ETCDCTL_ENDPOINTS/127.0.0.3/127.0.0.4}
+block "Under systemd, on a new machine" 2
 check_replacement 4

@@ -1,34 +1,23 @@
-# Runs the guide with the CA of the deployment guide, and checks that a renewal and a revocation need no restart.
-# Builds on: docs/guides/deploy.md
-source "$ROOT/suites/manual/drivers/guides/machines.bash"
-deployment use_machines
-deployment block "Create the certificates" 1
-deployment block "Create the certificates" 2
-
+# Runs the guide, and checks that a renewal and a revocation need no restart.
 block "Turn on TLS"
 background m1 "Turn on TLS" 2
 await logs m1 "ready to serve"
+cd ../..
 section "Turn on TLS"
 block "Users and roles" 1
 block "Users and roles" 2
 failing "Users and roles" 3
 
-has_new_certificate() {
-  test "$(openssl s_client -connect 127.0.0.1:2379 -cert root.crt -key root.key < /dev/null | openssl x509)" = "$(< m1.crt)"
-}
+served() { openssl s_client -connect 127.0.0.1:2379 -cert root.crt -key root.key < /dev/null | openssl x509; }
+cp root.crt first.crt
 section "Renew a certificate"
-await has_new_certificate
+test "$(served)" = "$(< machines/m1/m1.crt)"
 
-block "Revoke a certificate" 1
-block "Revoke a certificate" 2
-stop m1
-: > m1.log
-substitute "--name m1" "--name m1 $(grep -oP -- '--client-crl-file[^`]+' "$PAGE")"
-background m1 "Turn on TLS" 2
-await logs m1 "ready to serve"
-quorate get greeting
-block "Revoke a certificate" 3
-is_refused() { ! env -u ETCDCTL_DIAL_TIMEOUT quorate get greeting; }
-await is_refused
+# Both certificates of the stolen key work until that key is revoked.
+cp root.crt second.crt
+cp root.key stolen.key
+connects() { curl --silent --fail --noproxy '*' --cacert ca.crt --cert "$1.crt" --key stolen.key https://127.0.0.1:2379/version; }
+for name in first second; do connects $name; done
 rest
+for name in first second; do if connects $name; then false; fi; done
 stop m1

@@ -1,0 +1,60 @@
+/**
+ * Updates a generated file without losing the operator's edits. Leaving every edited file alone would not do: a member
+ * with one added setting must still learn the address of a replaced machine. So we compare the file with the text that
+ * we generated last time, and apply only our own changes. Where both sides have changed, the operator's version stays.
+ */
+
+export type Versions = {
+  /** The text that was generated last time. It is undefined if the file was not generated. */
+  readonly base: string | undefined;
+  readonly current: string;
+  readonly next: string;
+};
+
+/** `conflicts` names the parts that both sides have changed. */
+export type Merged = { readonly text: string; readonly conflicts: readonly string[] };
+export type Merge = (versions: Versions) => Merged;
+
+const ASSIGNMENT = /^\s*(?:export\s+)?(\w+)\s*=(.*)/;
+
+export function mergeWhole({ base, current, next }: Versions): Merged {
+  if (current === base || current === next) return { text: next, conflicts: [] };
+  return { text: current, conflicts: next === base ? [] : ["the text"] };
+}
+
+/** Merges lines of the form `NAME=VALUE`, one variable at a time. */
+export function mergeVariables({ base = "", current, next }: Versions): Merged {
+  if (current === base) return { text: next, conflicts: [] };
+  const edited = changedVariables(base, current);
+  const different = changedVariables(current, next);
+  const pending = changedVariables(base, next).filter((name) => different.includes(name));
+  let text = current;
+  for (const name of pending) if (!edited.includes(name)) text = copyVariable(name, next, text);
+  return { text, conflicts: pending.filter((name) => edited.includes(name)) };
+}
+
+function copyVariable(name: string, from: string, to: string): string {
+  const assigns = (line: string): boolean => ASSIGNMENT.exec(line)?.[1] === name;
+  const replacement = from.split("\n").filter(assigns).slice(-1);
+  const lines = to.replace(/\n$/, "").split("\n");
+  const merged = lines.some(assigns)
+    ? lines.flatMap((line) => (assigns(line) ? replacement : line))
+    : [...lines, ...replacement];
+  return `${merged.join("\n")}\n`;
+}
+
+/** Returns the names of the variables that were added, removed or given another value. */
+export function changedVariables(before: string, after: string): string[] {
+  const [old, now] = [variablesOf(before), variablesOf(after)];
+  return [...new Set([...old.keys(), ...now.keys()])].filter((name) => old.get(name) !== now.get(name));
+}
+
+/** As in systemd, the last assignment wins, and quotes around a value are not part of it. */
+export function variablesOf(text: string): Map<string, string> {
+  const variables = new Map<string, string>();
+  for (const line of text.split("\n")) {
+    const [, name, value = ""] = ASSIGNMENT.exec(line) ?? [];
+    if (name !== undefined) variables.set(name, value.trim().replace(/^(["'])(.*)\1$/, "$2"));
+  }
+  return variables;
+}

@@ -1,0 +1,135 @@
+/**
+ * A cluster's folder on the admin machine. It has the plan, the CA, and a folder for each machine and each application.
+ * Everything but the keys follows from the plan, so a command that was interrupted can simply be run again.
+ */
+import { existsSync, readFileSync } from "node:fs";
+import { homedir } from "node:os";
+import { join, resolve } from "node:path";
+import { hasCode } from "@quorate/base";
+import { quote } from "@quorate/flags";
+import { lockDataDir } from "@quorate/storage";
+import { certificatesIn } from "@quorate/tls";
+import { Failure, usageError } from "../ctl/failure.ts";
+import type { Output } from "../ctl/output.ts";
+import { type Merge, mergeVariables, mergeWhole } from "./merge.ts";
+import { Certificates, CRL, type Identity, type IssueOptions } from "./node-certificates.ts";
+import { namesIn, PRIVATE, PUBLIC, requireText, update, write } from "./node-files.ts";
+import { ARCHIVE_LINK, archiveFolder, PACKAGE } from "./node-program.ts";
+import { MEMBER_USER, type Plan, parseName, parsePlan, planText } from "./plan.ts";
+import { adminShell, BACKUP_UNIT, backupSettings, memberSettings, prometheusConfig } from "./settings.ts";
+
+const PLAN = "cluster.json";
+/** Applications share this many expiry dates, so that their lifetimes stay bounded however many there are. */
+const APPLICATION_RANKS = 4;
+
+export class ClusterFolder {
+  readonly dir: string;
+  readonly certificates: Certificates;
+  readonly #out: Output;
+
+  constructor(dir: string | undefined, out: Output) {
+    this.dir = resolve(dir ?? join(homedir(), "quorate-cluster"));
+    this.certificates = new Certificates(this.dir);
+    this.#out = out;
+  }
+
+  static existing(dir: string | undefined, out: Output): ClusterFolder {
+    const folder = new ClusterFolder(dir, out);
+    if (folder.exists) return folder;
+    throw usageError(
+      `${folder.dir} has no ${PLAN}: run this as the user who ran \`quorate deploy init\`, or give that folder with --dir`,
+    );
+  }
+
+  get exists(): boolean {
+    return existsSync(this.path(PLAN));
+  }
+
+  path(...parts: string[]): string {
+    return join(this.dir, ...parts);
+  }
+
+  plan(): Plan {
+    return parsePlan(requireText(this.path(PLAN)), this.path(PLAN));
+  }
+
+  savePlan(plan: Plan): Promise<void> {
+    return write(this.path(PLAN), planText(plan), PUBLIC);
+  }
+
+  /** Keeps other commands out during `work`, because two at once could lose a key or a revocation. */
+  async locked(work: () => Promise<void>): Promise<void> {
+    const lock = await lockDataDir(this.dir).catch((error: unknown) => {
+      throw hasCode(error, "Locked") ? new Failure(`another command is using ${this.dir}: try again`) : error;
+    });
+    try {
+      await work();
+    } finally {
+      await lock.release();
+    }
+  }
+
+  /**
+   * Lists everyone who has a certificate. The members come first, and so expire first, because only their certificates
+   * raise alerts.
+   */
+  identities(plan: Plan, applications: readonly string[] = this.applications()): Identity[] {
+    const client = (name: string, folder: string, offset: number): Identity => {
+      return { name, commonName: name, addresses: [], folder, rank: plan.members.length + offset };
+    };
+    return [
+      ...plan.members.map(({ name, addresses }, rank) => {
+        return { name, commonName: MEMBER_USER, addresses, folder: join("machines", name), rank };
+      }),
+      client("backup", join("machines", "admin"), 0),
+      client("root", ".", 1),
+      ...applications.map((name, i) => client(parseName(name), join("apps", name), 2 + (i % APPLICATION_RANKS))),
+    ];
+  }
+
+  identity(plan: Plan, name: string): Identity {
+    const all = this.identities(plan);
+    const found = all.find((identity) => identity.name === name);
+    if (found !== undefined) return found;
+    throw usageError(`there is no certificate ${quote(name)}: the names are ${all.map((one) => one.name).join(", ")}`);
+  }
+
+  applications(): string[] {
+    return namesIn(this.path("apps")).filter((name) => existsSync(this.path("apps", name, `${name}.crt`)));
+  }
+
+  /** Members and applications are renewed and revoked by name, so no two of them may share one. */
+  checkNameIsFree(kind: "machines" | "apps", name: string): void {
+    for (const other of ["machines", "apps"]) {
+      const taken = namesIn(this.path(other)).find((one) => one.toLowerCase() === name.toLowerCase());
+      if (taken !== undefined && (other !== kind || taken !== name))
+        throw usageError(`the name ${name} is already used by ${this.path(other, taken)}`);
+    }
+  }
+
+  /** Brings all generated files up to date with the plan, the CA and the revocation list. */
+  async generate(plan: Plan, options: IssueOptions = {}): Promise<void> {
+    // Only certificates are copied, because some tools put the CA's key into the same file.
+    const cas = `${certificatesIn(requireText(this.path("ca.crt"))).join("\n")}\n`;
+    for (const identity of this.identities(plan)) {
+      await this.certificates.ensure(identity, options);
+      if (identity.folder !== ".") await this.#update(join(identity.folder, "ca.crt"), cas);
+    }
+    const unit = requireText(join(PACKAGE, "contrib/quorate.service"));
+    for (const member of plan.members) {
+      const folder = join("machines", member.name);
+      await this.#update(join(folder, "quorate.env"), memberSettings(plan, member), mergeVariables, PRIVATE);
+      await this.#update(join(folder, "quorate.service"), unit.slice(unit.indexOf("[Unit]")));
+      await write(this.path(folder, CRL), readFileSync(this.path(CRL)), PUBLIC);
+    }
+    await this.#update("machines/admin/quorate-backup.env", backupSettings(plan), mergeVariables, PRIVATE);
+    await this.#update("machines/admin/quorate-backup.service", BACKUP_UNIT);
+    await this.#update("env.sh", adminShell(plan, this.dir), mergeVariables, PRIVATE);
+    const rules = join(archiveFolder() === undefined ? PACKAGE : ARCHIVE_LINK, "contrib/prometheus/alerts.yaml");
+    await this.#update("prometheus.yml", prometheusConfig(plan, rules));
+  }
+
+  #update(file: string, text: string, merge: Merge = mergeWhole, mode = PUBLIC): Promise<void> {
+    return update({ path: this.path(file), basePath: this.path(".generated", file), mode, merge }, text, this.#out);
+  }
+}

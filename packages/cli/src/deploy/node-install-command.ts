@@ -1,0 +1,109 @@
+/** `deploy install`. It never restarts a member, because running it on all machines at once must cause no outage. */
+import { chmodSync, chownSync, mkdirSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { type Command, command } from "../ctl/command.ts";
+import { usageError } from "../ctl/failure.ts";
+import type { Output } from "../ctl/output.ts";
+import { option } from "../ctl/values.ts";
+import { notEmpty } from "./flags.ts";
+import { changedVariables, type Merge, mergeVariables, mergeWhole, variablesOf } from "./merge.ts";
+import { CRL } from "./node-certificates.ts";
+import { PRIVATE, PUBLIC, readText, requireText, update, write } from "./node-files.ts";
+import {
+  checkInstallable,
+  type InstalledPaths,
+  installedPaths,
+  type MachineFolder,
+  readMachineFolder,
+} from "./node-machine-folder.ts";
+import { checkSystem, ensureAccount, ensureProgram, isOwnAddress, isRunning, systemctl } from "./node-system.ts";
+
+/** With the set-group-ID bit, a new key belongs to the service's group from the moment that it is created. */
+const ETC_MODE = 0o2750;
+const GROUP_READABLE = 0o640;
+/** A member reads these settings only when it starts without data, so a change needs no restart. */
+const FOR_EMPTY_MEMBER = /^ETCD_(INITIAL_CLUSTER|JOIN|REPLACE|RESTORE)/;
+
+export const install: Command = command({
+  name: "install",
+  summary: "install a machine's folder, and start its service",
+  about:
+    "Creates the system user quorate, links the program into /usr/local/bin, and installs the folder's certificate, settings and unit. It then starts the member or the backup, without waiting. Run it as root, and again whenever the folder has changed. It keeps your edits, and never restarts a running member.",
+  args: "<folder>",
+  flags: { root: option("DIR", "only write the files, below DIR instead of /", notEmpty) },
+  examples: ["quorate deploy install m1"],
+  async run({ out }, [dir = ""], { root }) {
+    if (root === undefined) checkSystem();
+    const folder = readMachineFolder(resolve(dir));
+    const paths = installedPaths(root ?? "/", folder);
+    checkInstallable(folder, paths);
+    // With a stricter umask, the service could not read its files.
+    process.umask(0o022);
+    if (root !== undefined) {
+      await installFiles(folder, paths, PRIVATE, out);
+      return out.result({}, `Installed the files of ${folder.name} below ${root}.`);
+    }
+    await checkAddress(folder, paths);
+    const account = ensureAccount();
+    await ensureProgram(account);
+    mkdirSync(paths.etc, { recursive: true, mode: 0o700 });
+    chownSync(paths.etc, 0, account.gid);
+    chmodSync(paths.etc, ETC_MODE);
+    const needsRestart = await installFiles(folder, paths, GROUP_READABLE, out);
+    out.result({ service: folder.service }, `Installed ${folder.name}. ${start(folder, needsRestart)}`);
+  },
+});
+
+/** Catches a folder that was copied to the wrong machine. An address that was installed before is not checked again. */
+async function checkAddress({ dir, service, settings }: MachineFolder, { bases }: InstalledPaths): Promise<void> {
+  const variable = service === "quorate" ? "ETCD_LISTEN_PEER_URLS" : "METRICS_ADDRESS";
+  if (!changedVariables(readText(join(bases, service)) ?? "", settings).includes(variable)) return;
+  const [, ipv6, ipv4] =
+    /^(?:https?:\/\/)?(?:\[(.*?)\]|([\d.]+)):/.exec(variablesOf(settings).get(variable) ?? "") ?? [];
+  const address = ipv6 ?? ipv4;
+  if (address === undefined || (await isOwnAddress(address))) return;
+  const listeners = service === "quorate" ? "the ETCD_LISTEN_ settings" : variable;
+  throw usageError(
+    `${dir} is for the machine ${address}, but this machine does not have that address\nBehind NAT, use 0.0.0.0 in ${listeners} of ${service}.env.`,
+  );
+}
+
+/** Returns whether a running service needs a restart to use the new files. */
+async function installFiles(
+  folder: MachineFolder,
+  paths: InstalledPaths,
+  keyMode: number,
+  out: Output,
+): Promise<boolean> {
+  const { name, pair, crl } = folder;
+  const [oldSettings = "", oldUnit] = [readText(paths.settings), readText(paths.unit)];
+  const editable = (path: string, text: string, merge: Merge, mode: number): Promise<void> => {
+    mkdirSync(dirname(path), { recursive: true });
+    return update({ path, basePath: join(paths.bases, basename(path)), merge, mode }, text, out);
+  };
+  await editable(join(paths.etc, "ca.crt"), folder.ca, mergeWhole, PUBLIC);
+  await write(join(paths.etc, `${name}.key`), pair.key, keyMode);
+  await write(join(paths.etc, `${name}.crt`), `${pair.cert}\n`, PUBLIC);
+  // The list may revoke the certificate that was just replaced, so it comes after the new one.
+  if (crl !== undefined) await write(join(paths.etc, CRL), crl, PUBLIC);
+  // Operators add secrets to the settings, such as the credentials of a bucket.
+  await editable(paths.settings, folder.settings, mergeVariables, PRIVATE);
+  await editable(paths.unit, folder.unit, mergeWhole, PUBLIC);
+  const changed = changedVariables(oldSettings, requireText(paths.settings));
+  return oldUnit !== readText(paths.unit) || changed.some((variable) => !FOR_EMPTY_MEMBER.test(variable));
+}
+
+/** Enables and starts the service, and returns a sentence about its state. */
+function start({ service }: MachineFolder, needsRestart: boolean): string {
+  systemctl("daemon-reload");
+  systemctl("enable", service);
+  if (!isRunning(service)) {
+    systemctl("start", "--no-block", service);
+    return `The service is starting, and \`sudo journalctl -u ${service}\` shows its log.`;
+  }
+  if (!needsRestart) return "The service is running, and needs no restart.";
+  if (service === "quorate")
+    return "To apply the new settings, run `sudo systemctl restart quorate` on one member at a time.";
+  systemctl("restart", "--no-block", service);
+  return "The service is restarting with its new settings.";
+}

@@ -1,0 +1,98 @@
+/**
+ * Reads a machine's folder, and checks that installing it would do no harm. A running member loads new certificates at
+ * once, so the folder of another cluster, or an old copy of the right folder, could cut it off or undo a revocation.
+ */
+import { X509Certificate } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type KeyPair, parseCertificates, serialOf } from "@quorate/tls";
+import { usageError } from "../ctl/failure.ts";
+import { changedVariables, variablesOf } from "./merge.ts";
+import { CRL } from "./node-certificates.ts";
+import { readRevoked, readText, requirePair, requireText } from "./node-files.ts";
+import { parseName } from "./plan.ts";
+import { ETC } from "./settings.ts";
+
+export type MachineFolder = {
+  readonly dir: string;
+  readonly service: "quorate" | "quorate-backup";
+  /** The member's name, or "backup". */
+  readonly name: string;
+  readonly settings: string;
+  readonly unit: string;
+  readonly ca: string;
+  readonly pair: KeyPair;
+  /** Only members have a revocation list. */
+  readonly crl: Uint8Array | undefined;
+};
+
+export type InstalledPaths = Readonly<Record<"etc" | "bases" | "settings" | "unit", string>>;
+
+export function installedPaths(root: string, { service }: MachineFolder): InstalledPaths {
+  return {
+    etc: join(root, ETC),
+    bases: join(root, ETC, ".installed"),
+    settings: join(root, "etc/default", service),
+    unit: join(root, "etc/systemd/system", `${service}.service`),
+  };
+}
+
+export function readMachineFolder(dir: string): MachineFolder {
+  const service = (["quorate", "quorate-backup"] as const).find((one) => existsSync(join(dir, `${one}.env`)));
+  if (service === undefined)
+    throw usageError(
+      `${dir} is not a machine's folder: \`quorate deploy init\` writes those to quorate-cluster/machines`,
+    );
+  const settings = requireText(join(dir, `${service}.env`));
+  const name = service === "quorate" ? parseName(variablesOf(settings).get("ETCD_NAME") ?? "") : "backup";
+  return {
+    dir,
+    service,
+    name,
+    settings,
+    unit: requireText(join(dir, `${service}.service`)),
+    ca: requireText(join(dir, "ca.crt")),
+    pair: requirePair(join(dir, name)),
+    crl: service === "quorate" ? readFileSync(join(dir, CRL)) : undefined,
+  };
+}
+
+export function checkInstallable(folder: MachineFolder, paths: InstalledPaths): void {
+  const problem = caProblem(folder, paths) ?? settingsProblem(folder, paths) ?? certificateProblem(folder, paths);
+  if (problem !== undefined) throw usageError(`${problem}\nNothing was changed.`);
+}
+
+/** While a CA is being replaced, the installed file and the new file always have one CA in common. */
+function caProblem({ dir, ca }: MachineFolder, { etc }: InstalledPaths): string | undefined {
+  const [installed, given] = [parseCertificates(readText(join(etc, "ca.crt")) ?? ""), parseCertificates(ca)];
+  if (given.length === 0) return `${join(dir, "ca.crt")} holds no certificate`;
+  const isShared = installed.some((one) => given.some(({ publicKey }) => publicKey.equals(one.publicKey)));
+  if (installed.length === 0 || isShared) return undefined;
+  return `${dir} belongs to another cluster: its CA is not in ${join(etc, "ca.crt")}`;
+}
+
+function settingsProblem({ dir, service, name, settings }: MachineFolder, paths: InstalledPaths): string | undefined {
+  const installed = readText(paths.settings) ?? "";
+  const variables = variablesOf(installed);
+  const installedName = variables.get("ETCD_NAME") ?? name;
+  if (installedName !== name) return `${dir} is for ${name}, but ${paths.settings} says that this is ${installedName}`;
+  if (existsSync(join(paths.bases, service))) return undefined;
+  const given = variablesOf(settings);
+  const conflicts = changedVariables(installed, settings).filter((one) => variables.has(one) && given.has(one));
+  if (conflicts.length === 0) return undefined;
+  return `${paths.settings} was written by hand, and differs in ${conflicts.join(", ")}: edit the folder's ${service}.env to match, or move that file away`;
+}
+
+function certificateProblem({ dir, name, pair, crl }: MachineFolder, { etc }: InstalledPaths): string | undefined {
+  const { validFrom, validTo, serialNumber } = new X509Certificate(pair.cert);
+  if (Date.parse(validFrom) > Date.now()) return `${name}.crt is not valid before ${validFrom}: check the clocks`;
+  if (Date.parse(validTo) < Date.now())
+    return `${name}.crt has expired: run \`quorate deploy renew\`, and copy the folder again`;
+  if (crl === undefined) return undefined;
+  const revoked = readRevoked(join(dir, CRL));
+  if (revoked.has(serialOf(serialNumber)))
+    return `${name}.crt is revoked: run \`quorate deploy renew ${name} --new-key\`, and copy the folder again`;
+  if ([...readRevoked(join(etc, CRL))].some((serial) => !revoked.has(serial)))
+    return `${dir} is an old copy, which lacks a revocation of ${join(etc, CRL)}: copy the folder again`;
+  return undefined;
+}

@@ -1,0 +1,134 @@
+/** `deploy auth` and `deploy app`, which create users in the running cluster. Each of their steps can be repeated. */
+import type { Access, Auth } from "@quorate/client";
+import { shellWord } from "@quorate/flags";
+import { type Command, type Context, command } from "../ctl/command.ts";
+import { ConnectFailure, EXIT, Failure, usageError } from "../ctl/failure.ts";
+import { connectOrExplain } from "../ctl/node-connection.ts";
+import { choice, option } from "../ctl/values.ts";
+import { days, dir, notEmpty } from "./flags.ts";
+import { ClusterFolder } from "./node-cluster-folder.ts";
+import { requirePair, requireText } from "./node-files.ts";
+import { endpointsOf, parseName, SYSTEM_USERS } from "./plan.ts";
+
+/** The members may have been started only a moment ago. */
+const CONNECT_TIMEOUT_MS = 30_000;
+
+export const auth: Command = command({
+  name: "auth",
+  summary: "create the first users, and enable auth",
+  about:
+    "Waits for the cluster, creates the users root, quorate-member and backup with the role root, and then enables auth. These users have no passwords, and log in with their certificates.",
+  flags: { dir },
+  async run(context, _, flags) {
+    const folder = ClusterFolder.existing(flags.dir, context.out);
+    await asRoot(context, folder, enableAuth);
+    context.out.result(
+      { users: SYSTEM_USERS },
+      `Auth is enabled, with the users ${SYSTEM_USERS.join(", ")}.`,
+      `To connect as root, run: source ${shellWord(folder.path("env.sh"))}`,
+    );
+  },
+});
+
+async function enableAuth(api: Auth): Promise<void> {
+  const existing = await api.users.list();
+  for (const name of SYSTEM_USERS) {
+    if (!existing.includes(name)) await api.users.add(name, null);
+    const { roles } = await api.users.get(name);
+    if (roles.includes("root")) continue;
+    if (roles.length > 0 && name !== "root")
+      throw new Failure(`the user ${name} already has other roles: delete it, or grant it the role root yourself`);
+    await api.users.grantRole(name, "root");
+  }
+  if (!(await api.status()).enabled) await api.enable();
+}
+
+export const app: Command = command({
+  name: "app",
+  summary: "give an application a certificate, a user and a role",
+  about:
+    "Creates a user and a role with access to the keys under a prefix, and writes a folder with the user's certificate. Run it again with another --prefix to add that prefix. Auth must be enabled.",
+  args: "<name>",
+  flags: {
+    prefix: option("PREFIX", "the application's keys begin with this; default NAME/", notEmpty),
+    access: choice(["readwrite", "read", "write"], "the permission, by default readwrite"),
+    days,
+    dir,
+  },
+  examples: ["quorate deploy app shop", "quorate deploy app reports --prefix shop/ --access read"],
+  async run(context, [given = ""], flags) {
+    const name = parseName(given);
+    const folder = ClusterFolder.existing(flags.dir, context.out);
+    const { certificates } = folder;
+    await folder.locked(async () => {
+      const plan = folder.plan();
+      const identity = folder.identities(plan, [name]).at(-1)!;
+      const isNew = certificates.issuedTo(name).length === 0;
+      const prefix = flags.prefix ?? `${name}/`;
+      folder.checkNameIsFree("apps", name);
+      if (certificates.isRevoked(identity))
+        throw new Failure(`${name} is revoked: first run \`quorate deploy renew ${name} --new-key\``);
+      const access = await asRoot(context, folder, (api) =>
+        addUser(api, { name, prefix, access: flags.access, isNew }),
+      );
+      // The certificate comes last, so that a refused application never has one.
+      await certificates.ensure(identity, flags);
+      await folder.generate(plan);
+      const [path, endpoints] = [folder.path(identity.folder), endpointsOf(plan)];
+      context.out.result(
+        { name, prefix, access, folder: path, endpoints },
+        `${name} has ${access} access to the keys that begin with ${prefix}`,
+        `Files: ca.crt, ${name}.crt and ${name}.key in ${path}`,
+        `Endpoints: ${endpoints.join(",")}`,
+      );
+    });
+  },
+});
+
+type Application = Readonly<{ name: string; prefix: string; access: Access | undefined; isNew: boolean }>;
+
+/** Returns the access to the prefix. An existing permission changes only if `access` is given. */
+async function addUser(api: Auth, { name, prefix, access, isNew }: Application): Promise<Access> {
+  if (!(await api.status()).enabled)
+    throw new Failure("auth is disabled, so any certificate gives full access: first run `quorate deploy auth`");
+  const user = (await api.users.list()).includes(name) ? await api.users.get(name) : undefined;
+  const role = (await api.roles.list()).includes(name) ? await api.roles.get(name) : undefined;
+  if (user?.roles.includes("root")) throw usageError(`the user ${name} has the role root: choose another name`);
+  const hasOtherRights =
+    user?.roles.some((one) => one !== name) || role?.permissions.some(({ keys }) => keys.prefix !== prefix);
+  if (isNew && hasOtherRights)
+    throw usageError(`a user or role ${name} already exists, with other permissions: choose another name`);
+  const granted = role?.permissions.find(({ keys }) => keys.prefix === prefix)?.access;
+  const wanted = access ?? granted ?? "readwrite";
+  if (role === undefined) await api.roles.add(name);
+  if (wanted !== granted) await api.roles.grant(name, wanted, { prefix });
+  if (user === undefined) await api.users.add(name, null);
+  if (!user?.roles.includes(name)) await api.users.grantRole(name, name);
+  return wanted;
+}
+
+/** Connects with the folder's own endpoints and certificate, because the shell's variables may name another cluster. */
+async function asRoot<T>(context: Context, folder: ClusterFolder, work: (api: Auth) => Promise<T>): Promise<T> {
+  const { givenFlags, timeoutMs, out } = context;
+  out.progress("Waiting for the cluster");
+  const client = await connectOrExplain({
+    endpoints: givenFlags.endpoints ?? endpointsOf(folder.plan()),
+    tls: { ca: requireText(folder.path("ca.crt")), ...requirePair(folder.path("root")) },
+    connectTimeoutMs: givenFlags.dialTimeout ?? CONNECT_TIMEOUT_MS,
+    timeoutMs,
+    sync: false,
+  }).catch(explain);
+  out.endProgress();
+  try {
+    return await work(client.auth);
+  } finally {
+    await client.close();
+  }
+}
+
+/** Replaces the last line of a connection error, which gives advice about flags that these commands do not use. */
+function explain(error: unknown): never {
+  if (!(error instanceof ConnectFailure)) throw error;
+  const advice = "A new cluster needs all of its members. Read their logs with `sudo journalctl -u quorate`.";
+  throw new Failure(error.message.replace(/.*$/, advice), EXIT.unavailable);
+}

@@ -1,0 +1,114 @@
+/** Generates the text of the settings, the backup's unit and Prometheus's configuration from a cluster's plan. */
+import { shellWord } from "@quorate/flags";
+import { endpointsOf, hostPort, MEMBER_USER, type Member, type Plan, votersOf } from "./plan.ts";
+
+/** Certificates and keys are installed in this directory. */
+export const ETC = "/etc/quorate";
+
+export function memberSettings(plan: Plan, { name, addresses: [address], isReplica }: Member): string {
+  const { client, peer, metrics } = plan.ports;
+  const listen = listenAddress(address);
+  const voters = votersOf(plan).map((voter) => `${voter.name}=https://${hostPort(voter.addresses[0], peer)}`);
+  return `# Each variable stands for a flag of the member. You can edit this file, and "quorate deploy" keeps your changes.
+ETCD_NAME=${name}
+${isReplica ? "ETCD_REPLICA=true" : `ETCD_INITIAL_CLUSTER=${voters.join(",")}`}
+ETCD_AUTO_COMPACTION_RETENTION=1h
+ETCD_LISTEN_METRICS_URLS=http://${hostPort(listen, metrics)}
+
+# Clients need a certificate from the CA.
+ETCD_LISTEN_CLIENT_URLS=https://${hostPort(listen, client)}
+ETCD_ADVERTISE_CLIENT_URLS=https://${hostPort(address, client)}
+ETCD_CERT_FILE=${ETC}/${name}.crt
+ETCD_KEY_FILE=${ETC}/${name}.key
+ETCD_TRUSTED_CA_FILE=${ETC}/ca.crt
+ETCD_CLIENT_CERT_AUTH=true
+ETCD_CLIENT_CRL_FILE=${ETC}/revoked.crl
+
+# Peers need a member's certificate.
+ETCD_LISTEN_PEER_URLS=https://${hostPort(listen, peer)}
+ETCD_INITIAL_ADVERTISE_PEER_URLS=https://${hostPort(address, peer)}
+ETCD_PEER_CERT_FILE=${ETC}/${name}.crt
+ETCD_PEER_KEY_FILE=${ETC}/${name}.key
+ETCD_PEER_TRUSTED_CA_FILE=${ETC}/ca.crt
+ETCD_PEER_CLIENT_CERT_AUTH=true
+ETCD_PEER_CERT_ALLOWED_CN=${MEMBER_USER}
+ETCD_PEER_CRL_FILE=${ETC}/revoked.crl
+${isReplica || voters.length > 1 ? joinSettings(plan, name) : ""}`;
+}
+
+function joinSettings(plan: Plan, name: string): string {
+  return `
+# If this member is new or has lost its data, it joins the running cluster.
+ETCD_JOIN=${endpointsOf(plan).join(",")}
+ETCD_REPLACE=true
+ETCD_JOIN_CACERT=${ETC}/ca.crt
+ETCD_JOIN_CERT=${ETC}/${name}.crt
+ETCD_JOIN_KEY=${ETC}/${name}.key
+`;
+}
+
+export function backupSettings(plan: Plan): string {
+  return `# You can edit this file, and "quorate deploy" keeps your changes.
+QUORATE_BACKUP_TO=/var/lib/quorate-backup
+METRICS_ADDRESS=${hostPort(listenAddress(plan.admin), backupMetricsPort(plan))}
+ETCDCTL_ENDPOINTS=${endpointsOf(plan).join(",")}
+ETCDCTL_CACERT=${ETC}/ca.crt
+ETCDCTL_CERT=${ETC}/backup.crt
+ETCDCTL_KEY=${ETC}/backup.key
+`;
+}
+
+export const BACKUP_UNIT = `[Unit]
+Description=Continuous backup of Quorate
+Wants=network-online.target
+After=network-online.target
+
+[Service]
+ExecStart=quorate backup run --wait-if-refused --listen-metrics \${METRICS_ADDRESS}
+EnvironmentFile=/etc/default/quorate-backup
+User=quorate
+StateDirectory=quorate-backup
+StateDirectoryMode=0700
+UMask=0077
+NoNewPrivileges=yes
+Restart=always
+RestartSec=5
+
+[Install]
+WantedBy=multi-user.target
+`;
+
+export function adminShell(plan: Plan, dir: string): string {
+  return `# Source this file to connect "quorate" and "etcdctl" to the cluster, as the user root.
+export ETCDCTL_ENDPOINTS=${shellWord(endpointsOf(plan).join(","))}
+export ETCDCTL_CACERT=${shellWord(`${dir}/ca.crt`)}
+export ETCDCTL_CERT=${shellWord(`${dir}/root.crt`)}
+export ETCDCTL_KEY=${shellWord(`${dir}/root.key`)}
+`;
+}
+
+export function prometheusConfig(plan: Plan, rulesPath: string): string {
+  const members = plan.members.map(({ addresses }) => hostPort(addresses[0], plan.ports.metrics));
+  return `rule_files:
+  - ${JSON.stringify(rulesPath)}
+scrape_configs:
+  # The rules need this job name to notice a member that has never responded.
+  - job_name: quorate
+    static_configs:
+      - targets: ${JSON.stringify(members)}
+  - job_name: quorate-backup
+    static_configs:
+      - targets: ${JSON.stringify([hostPort(plan.admin, backupMetricsPort(plan))])}
+`;
+}
+
+/** As in etcd, a member cannot listen on a host name. 0.0.0.0 stands for all of its IPv4 and IPv6 addresses. */
+function listenAddress(address: string): string {
+  return /^[\d.]+$|:|^localhost$/.test(address) ? address : "0.0.0.0";
+}
+
+/** If the backup shares its machine with a member, it needs a port that the member does not use. */
+function backupMetricsPort({ members, admin, ports }: Plan): number {
+  const isShared = members.some(({ addresses }) => addresses.includes(admin));
+  return isShared ? Math.max(...Object.values(ports)) + 1 : ports.metrics;
+}
