@@ -1,4 +1,4 @@
-/** What the calls of one connection share. */
+/** The state and services that all calls of one server connection share. */
 
 import type { Deadlines } from "./deadlines.ts";
 import type { Gzip } from "./gzip.ts";
@@ -18,13 +18,13 @@ export type CallContext = {
   readonly httpRequestTimeoutMs: number;
   /** Describes the remote end, in a form that the host defines. */
   readonly peer: unknown;
-  /** Until this time, a suspension that keeps some methods leaves the connection open. */
+  /** Until this time, `GrpcServer.suspend` leaves the connection open, provided that it is given `keptPaths`. */
   retainedUntilMs: number;
 };
 
-/** What a server's connection carries on a stream: a gRPC call, or a plain HTTP request. */
+/** The owner of a stream on the server side: a gRPC call or a plain HTTP request. */
 export interface Exchange {
-  /** Payload [start, end) of a DATA frame. */
+  /** Receives the payload of a DATA frame, which is the range [start, end) of `bytes`. */
   onData(bytes: Uint8Array, start: number, end: number, isEnd: boolean): void;
   /** The request ended in trailers. */
   onTrailers(fields: readonly HeaderField[]): void;

@@ -23,7 +23,7 @@ export type ClientConnectionCore = Connection<ClientCall<never, unknown>, Respon
 export type CallListener<Res> = {
   readonly onHead?: (metadata: Metadata) => void;
   readonly onMessage: (response: Res) => void;
-  /** What `write` queued has been sent. */
+  /** Called when all messages that `write` queued have been sent. */
   readonly onDrain?: () => void;
   readonly onStatus: (status: Status, trailers: Metadata) => void;
 };
@@ -35,7 +35,7 @@ export type ClientCallContext = {
 };
 
 const MAX_HTTP_INFORMATIONAL = 199;
-/** The limit on messages written before the stream opens. `write` returns false from the first one on. */
+/** The limit on messages that are buffered before the stream opens. `write` returns false for each of them. */
 const MAX_EARLY_MESSAGES = 1_000;
 
 export class ClientCall<Req = unknown, Res = unknown> {
@@ -82,7 +82,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
     return this.#stream?.queuedBytes ?? 0;
   }
 
-  /** Sends one message; false when more should wait for `onDrain`. */
+  /** Sends one message. Returns false if the caller should wait for `onDrain` before it writes more. */
   write(request: Req): boolean {
     assert(!this.#writeEnded, "write comes before end");
     if (this.#isSettled) return false;
@@ -138,7 +138,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
     end?.();
   }
 
-  /** @internal Starts the call, now that a connection has a free stream. Another one may have created the call. */
+  /** @internal Starts the call on a free stream. Its connection need not be the connection that created the call. */
   open(stream: Stream<ClientCall<never, unknown>>, context: ClientCallContext): void {
     this.#stream = stream;
     this.#context = context;
@@ -191,7 +191,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
     if (isEnd) this.#whenRead(() => this.#onEnd(head));
   }
 
-  /** @internal The stream was reset, or its connection is gone (`lost` then says how). */
+  /** @internal Handles a reset of the stream. If the whole connection was lost, `lost` is the error message. */
   onReset(code: ErrorCode, lost: string | undefined): void {
     if (lost !== undefined) {
       this.settle({ code: StatusCode.Unavailable, message: lost }, NO_METADATA);
@@ -246,7 +246,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
     this.settle(status, head.metadata);
   }
 
-  /** Runs `end` once everything that came before it was read. */
+  /** Calls `end` once all data that was buffered during a pause has been delivered. */
   #whenRead(end: () => void): void {
     if (this.#isPaused && this.#held.length > 0) this.#heldEnd = end;
     else end();

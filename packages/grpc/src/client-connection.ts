@@ -24,7 +24,7 @@ export type ClientConnectionOptions = {
   readonly keepalive: KeepaliveOptions;
   /** The size limit of a response message. */
   readonly maxReceiveBytes: number;
-  /** Calls that wait for a stream; one more ends with ResourceExhausted. */
+  /** The limit on calls that wait for a free stream. Further calls fail with ResourceExhausted. */
   readonly maxWaitingCalls: number;
   /** ":authority" and ":scheme" of every request. */
   readonly authority: string;
@@ -46,7 +46,7 @@ export type ClientConnectionDeps = {
 
 export type CallOptions = {
   readonly metadata?: Metadata;
-  /** Counted from now, and sent as grpc-timeout. */
+  /** The call's timeout, counted from now. It is also sent to the server as grpc-timeout. */
   readonly timeoutMs?: number;
 };
 
@@ -194,7 +194,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     this.#deps.onChange?.();
   }
 
-  /** A call that has not started. Any connection to the same server can `open` it. */
+  /** Creates a call without starting it. Any connection to the same server can `open` it. */
   newCall<Req, Res>(
     descriptor: MethodDescriptor<Req, Res>,
     { metadata = NO_METADATA, timeoutMs }: CallOptions,
@@ -207,8 +207,8 @@ export class ClientConnection implements Role<Call, ResponseHead> {
   }
 
   /**
-   * Like `newCall`, for one request and one response. If both sides of the method stream, ours stays open until the
-   * response has arrived: etcd's gRPC proxy drops the renewals that are pending when a client closes its side.
+   * Like `newCall`, for one request and one response. If the method is bidirectional, the request stream stays open
+   * until the response has arrived. Otherwise etcd's gRPC proxy would drop a pending lease renewal.
    */
   newUnary<Req, Res>(
     descriptor: MethodDescriptor<Req, Res>,
@@ -232,7 +232,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
   }
 
   #start<Req, Res>(typed: ClientCall<Req, Res>): void {
-    // The connection only ever hands the call its own bytes back.
+    // The cast is safe because the connection passes only bytes to the call, which decodes them itself.
     const call = typed as unknown as Call;
     if (this.isClosing) {
       const why = this.connection.reason?.message ?? this.#goaway ?? NO_STREAM_IDS;

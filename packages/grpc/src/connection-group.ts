@@ -1,10 +1,12 @@
 /**
- * The connections of a client to one server, which its callers use as one. Every call takes the main connection while
- * that has a free stream. Otherwise it waits in the queue of its lane, and the lane opens connections of its own, so a
- * call never waits for those of another lane. A main connection that is low on stream IDs is replaced, and keeps its
- * open calls.
+ * Makes several connections to one server look like a single connection, because a server may limit the streams of
+ * each. This file uses no sockets.
  *
- * Losing any connection ends all of them, because the server may have been replaced. This file uses no sockets.
+ * Calls use the main connection while it has a free stream. Otherwise a call waits in the queue of its lane, which is a
+ * class of calls. Each lane opens its own connections, so a call never waits for the calls of another lane.
+ *
+ * A main connection that is running out of stream IDs is replaced, but finishes its open calls. If any connection is
+ * lost, all are closed, because the server may have been replaced.
  */
 import { RingQueue } from "@quorate/base";
 import type { CallListener, ClientCall } from "./client-call.ts";
@@ -15,28 +17,34 @@ import type { MethodDescriptor } from "./method.ts";
 import { Silence } from "./silence.ts";
 import { type Status, StatusCode } from "./status.ts";
 
-/** A long call keeps its stream for any length of time, so nothing may wait for it. */
+/**
+ * A class of calls that has its own queue and connections. A "long" call, such as a watch, may keep its stream forever,
+ * so no other call may have to wait for it.
+ */
 export type Lane = "urgent" | "long" | "short" | "overtaking";
 
 /** A connection with its socket. */
 export interface GroupConnection {
   readonly core: ClientConnection;
-  /** Closes it after its last call. */
+  /** Closes the connection after its last call has ended. */
   drain(): void;
-  /** Closes it with a GOAWAY. */
+  /** Closes the connection with a GOAWAY. */
   close(): void;
-  /** Closes it without waiting for the server. */
+  /** Closes the socket without waiting for the server. */
   destroy(why: string): void;
 }
 
 export type GroupDeps = {
-  /** `onClosed` is called when the socket has closed. Neither is called synchronously. May throw. */
+  /**
+   * Opens a connection, or throws. `onClosed` is called when its socket has closed. Neither callback is called
+   * synchronously.
+   */
   readonly dial: (onChange: () => void, onClosed: () => void) => GroupConnection;
-  /** `request` is that of a unary call. */
+  /** Chooses the lane of a call. `request` is undefined for a streaming call. */
   readonly laneOf: (path: string, request: unknown) => Lane;
   /** Calls `tick` after about half a second. */
   readonly afterTick: (tick: () => void) => void;
-  /** A call with a deadline has begun to wait. */
+  /** Called when a call is queued, so that the host starts the timer that enforces deadlines. */
   readonly wake: () => void;
   /** Called once, when all sockets have closed. */
   readonly onClosed: (why: string) => void;
@@ -49,26 +57,32 @@ type Member = {
   readonly connection: GroupConnection;
   readonly core: ClientConnection;
   readonly silence: Silence;
-  /** It is low on stream IDs from this one on. */
+  /** When the connection reaches this stream ID, it counts as running out of IDs. */
   readonly lowStreamId: number;
-  /** A successor becomes the main connection when it is ready. A retired one only finishes its calls. */
+  /** A "successor" becomes the main connection when it is ready. A "retired" connection only finishes its calls. */
   role: Lane | "main" | "successor" | "retired";
-  /** We have closed it, or drain it. */
+  /** We have closed the connection or are draining it, so its end is not a failure. */
   isDismissed: boolean;
   idleTicks: number;
 };
 
-/** In the order in which they get the streams of the main connection. */
+/** The lanes, in the order in which they are offered free streams of the main connection. */
 const LANES: readonly Lane[] = ["urgent", "long", "short", "overtaking"];
-/** Besides the main one. Beyond these, a long call fails, and the others wait for calls of their own lane. */
+/**
+ * The limit on the connections of each lane, not counting the main connection. At the limit, a long call fails. Any
+ * other call waits for a free stream.
+ */
 const MAX_CONNECTIONS: Readonly<Record<Lane, number>> = { urgent: 8, long: 1_000, short: 4, overtaking: 1 };
 const MAX_HANDSHAKES_PER_LANE = 16;
 const MAX_WAITING_CALLS = 200_000;
-/** The part of the stream IDs that remains for the time in which a successor connects. */
+/** The fraction of the stream IDs that is reserved for the time that a replacement connection needs to connect. */
 const SPARE_IDS = 1 / 16;
 const IDLE_TICKS = 20;
 const REDIAL_TICKS = 2;
-/** Quiet ticks before a connection is checked: one that has only long calls, and the others, which carry renewals. */
+/**
+ * The ticks without input after which a connection is probed. A connection with only long calls is probed less often
+ * than the others, which may carry lease renewals.
+ */
 const LONG_QUIET_TICKS = 10;
 const QUIET_TICKS = 2;
 const TOO_MANY_WAIT: Status = { code: StatusCode.ResourceExhausted, message: "grpc: too many calls wait" };
@@ -84,11 +98,17 @@ export class ConnectionGroup {
     short: new RingQueue(MAX_WAITING_CALLS),
     overtaking: new RingQueue(MAX_WAITING_CALLS),
   };
-  /** The calls that were made before the server told its limit. They keep their order if all of them fit. */
+  /**
+   * The calls that were made before the server announced its stream limit. They start in their original order if all of
+   * them fit on the main connection.
+   */
   #early: RingQueue<readonly [Call, Lane]> | undefined = new RingQueue(MAX_WAITING_CALLS);
   #main: Member;
   #sockets = 0;
-  /** From then on long calls avoid the main connection, so that they do not keep one open after each rollover. */
+  /**
+   * The main connection has been replaced at least once. From then on long calls avoid the main connection. Otherwise
+   * they would keep one more old connection open after each replacement.
+   */
   #hasRolledOver = false;
   #redialTicks = 0;
   #isTicking = false;
@@ -101,12 +121,15 @@ export class ConnectionGroup {
     this.#main = this.#dial("main");
   }
 
-  /** No call can be made any more: make another group. */
+  /** Whether the group accepts no more calls. The caller must then create a new group. */
   get isClosing(): boolean {
     return this.#end !== undefined || this.#mainFailure !== undefined;
   }
 
-  /** Changes while data moves on any of the connections, except for the one that is used when the main one hangs. */
+  /**
+   * A counter that changes while data moves on any connection. The "overtaking" lane does not count, because it is used
+   * when the main connection hangs.
+   */
   get progress(): number {
     let sum = 0;
     for (const { core, role } of this.#members) if (role !== "overtaking") sum += core.connection.intake.progress;
@@ -127,7 +150,7 @@ export class ConnectionGroup {
     return call;
   }
 
-  /** Like `unary`, but never on the main connection, where the call may wait behind the data of others. */
+  /** Like `unary`, but avoids the main connection, where the call could be stuck behind the data of other calls. */
   overtake<Req, Res>(
     descriptor: MethodDescriptor<Req, Res>,
     request: Req,
@@ -153,12 +176,15 @@ export class ConnectionGroup {
     return call;
   }
 
-  /** Makes `progress` change if the server is alive. It needs no stream, and etcd does not limit it like a PING. */
+  /**
+   * Sends empty SETTINGS, whose acknowledgement changes `progress` and so shows that the server is alive. SETTINGS need
+   * no stream, and etcd does not limit their rate as it does for PING frames.
+   */
   ping(): void {
     for (const { core } of this.#members) if (core.isReady) core.connection.intake.sendEmptySettings(true);
   }
 
-  /** Ends each connection after its last open call. Calls that wait end unsent, with Unavailable. */
+  /** Closes each connection after its last open call. Queued calls fail with Unavailable, without being sent. */
   drain(): void {
     this.#drain("drained");
   }
@@ -173,7 +199,10 @@ export class ConnectionGroup {
     return this.#end === undefined && core.connection.hasCapacity && core.connection.nextStreamId < lowStreamId;
   }
 
-  /** A connection ends its calls before it reports that it has ended, and their callers may ask at once. */
+  /**
+   * Why the main connection failed, if it has. `#end` may not be set yet: a connection fails its calls before it
+   * notifies the group, and their callbacks may make new calls at once.
+   */
   get #mainFailure(): string | undefined {
     const { core } = this.#main;
     return core.connection.reason?.message ?? core.goaway;
@@ -186,7 +215,7 @@ export class ConnectionGroup {
     if (!(this.#early?.push([call, lane]) ?? queue.push(call))) return call.settle(TOO_MANY_WAIT, NO_METADATA);
     this.#deps.wake();
     if (this.#early !== undefined) return;
-    // Behind other calls there is no free stream to look for.
+    // If other calls were already queued, no connection has a free stream for this lane.
     if (queue.length === 1) for (const member of this.#members) if (this.#fill(member, lane)) break;
     this.#replaceMainIfLow();
     this.#grow(lane);
@@ -223,7 +252,7 @@ export class ConnectionGroup {
     for (; pending < needed && all < max; pending++, all++) if (!this.#tryDial(lane)) return;
   }
 
-  /** `pending`: those that cannot take their first call yet. */
+  /** Counts the connections with a role. `pending` counts those that have no stream yet, as during the handshake. */
   #count(role: Member["role"]): { all: number; pending: number } {
     const count = { all: 0, pending: 0 };
     for (const { role: other, core } of this.#members) {
@@ -267,7 +296,10 @@ export class ConnectionGroup {
     return member;
   }
 
-  /** The open connections still work. Long calls do not wait, because their callers may have another server. */
+  /**
+   * Handles a failure to open a further connection, which leaves the open connections working. Queued long calls fail
+   * instead of waiting for the next attempt, because their callers may be able to use another server.
+   */
   #onDialFailed(role: Member["role"], why: string): void {
     const message = `cannot open another connection: ${why}`;
     this.#redialTicks = REDIAL_TICKS;
@@ -282,7 +314,8 @@ export class ConnectionGroup {
     if (goaway !== undefined && member === this.#main) return this.#drain(goaway);
     if (this.#early !== undefined) return this.#placeEarly(this.#early);
     const { role } = member;
-    // Proxies also send a GOAWAY on a connection that is idle or old. If the server stops, the main one gets one too.
+    // A GOAWAY on an extra connection retires only that connection, because proxies also close idle or old connections
+    // this way. If the server is stopping, the main connection receives its own GOAWAY.
     if (goaway !== undefined) member.role = "retired";
     else if (role === "successor") this.#promote(member);
     const { urgent, long, short, overtaking } = this.#waiting;
@@ -336,7 +369,7 @@ export class ConnectionGroup {
     for (const call of this.#waiting[lane].drain()) call.settle(status, NO_METADATA);
   }
 
-  /** There is no timer while the main connection is enough. */
+  /** Starts the tick timer, which runs only while there are extra connections or a dial must be retried. */
   #keepTicking(): void {
     if (this.#isTicking) return;
     this.#isTicking = true;
@@ -381,7 +414,7 @@ function lost(why: string): Status {
   return { code: StatusCode.Unavailable, message: `connection lost: ${why}` };
 }
 
-/** Not ResourceExhausted, which callers retry in silence. */
+/** The error for a long call that finds no stream. It is not ResourceExhausted, which callers would silently retry. */
 function tooManyStreams(streams: number, connections: number): Status {
   const cause = `the server allows ${streams} on a connection (--max-concurrent-streams)`;
   const message = `too many open streams: ${cause}, and ${connections} further connections are full`;

@@ -4,11 +4,11 @@
  */
 import { assert } from "@quorate/base";
 
-/** Milliseconds of a slot. */
+/** The time that one slot of the wheel covers, in milliseconds. */
 export const SLOT_MS = 8;
 const SLOTS = 512;
 
-/** An entry of the wheel. Only the wheel writes the links. */
+/** An entry of the wheel. Only `Deadlines` may modify `next`, `previous` and `slot`. */
 export type Deadline = {
   /** When it is due, in monotonic milliseconds. */
   dueAtMs: number;

@@ -1,4 +1,6 @@
-/** The pure part of message compression: the port that the host provides, and a call's compressed responses. */
+/**
+ * Message compression without I/O: the gzip interface that the host implements, and the queue of a call's responses.
+ */
 import { isBytes } from "@quorate/base";
 import type { HeaderField } from "./hpack/header-field.ts";
 import type { Sender } from "./http2/sender.ts";
@@ -8,9 +10,9 @@ import type { Status } from "./status.ts";
 /** The value of grpc-encoding. */
 export const GZIP = "gzip";
 
-/** Works off the event loop, and calls `done` on it asynchronously. */
+/** Compresses and decompresses on another thread. `done` is always called asynchronously, on the event loop. */
 export interface Gzip {
-  /** @param done receives the inflated bytes, or the call's error. At most `maxBytes` are ever inflated. */
+  /** Inflates at most `maxBytes` bytes. `done` receives the result, or the status with which the call must fail. */
   inflate(bytes: Uint8Array, maxBytes: number, done: (result: Uint8Array | Status) => void): void;
   deflate(bytes: Uint8Array, done: (compressed: Uint8Array) => void): void;
 }
@@ -22,7 +24,7 @@ export class GzipResponses<C> {
   readonly #gzip: Gzip;
   readonly #sender: Sender<C>;
   readonly #stream: Stream<C>;
-  /** Messages, then the trailers. The writer was told to wait after the first. */
+  /** The queued messages, followed by the trailers. Each write returns false, which tells the writer to wait. */
   #waiting: (Uint8Array | readonly HeaderField[])[] = [];
   #isBusy = false;
 
@@ -57,7 +59,7 @@ export class GzipResponses<C> {
     const send = (bytes: Uint8Array): void => {
       this.#isBusy = false;
       this.#waiting.shift();
-      // An empty message stays as it is.
+      // An empty message is sent uncompressed.
       if (!this.#stream.isClosed) this.#sender.compressed(this.#stream, bytes, message.length > 0);
       this.#next();
     };

@@ -1,6 +1,6 @@
 /**
- * A buffered plain HTTP request on an HTTP/2 connection, for the endpoints that share the port with gRPC. The receive
- * limit bounds its body, and a timeout its arrival.
+ * A buffered plain HTTP request on an HTTP/2 connection, for the endpoints that share the port with gRPC. The body must
+ * fit the receive limit, and must arrive within a timeout.
  */
 import type { CallContext, Exchange } from "./call-context.ts";
 import { type Deadline, newDeadline } from "./deadlines.ts";

@@ -16,21 +16,24 @@ export type HttpHead = Omit<HttpRequest, "body"> & {
   readonly peer: unknown;
 };
 
-/** The connection as one of its requests sees it. Handlers report what they hold, so that its limits apply. */
+/** Lets a handler report its buffered bytes and its work to the connection, so that the connection's limits apply. */
 export type SharedConnection = {
   /** All requests of one connection share this object, so it identifies the connection. */
   readonly id: object;
   /** Reports the body bytes that the handler holds. Above the connection's limit, uploads continue a few at a time. */
   readonly hold: (bytes: number) => void;
-  /** The body is a stream of requests that may never end: it does not take turns with uploads. */
+  /** Declares that the body is a stream of requests that may never end, so it is never queued behind uploads. */
   readonly streamBody: () => void;
-  /** Calls `handle` when there is capacity, unless the exchange ends first. `requestBytes` replaces `hold`'s count. */
+  /**
+   * Calls `handle` when the connection has capacity, unless the exchange ends first. From now on `requestBytes` is
+   * counted instead of the bytes that were reported to `hold`.
+   */
   readonly schedule: (requestBytes: number, handle: (work: RunningWork) => void) => void;
 };
 
 /** The response side of the exchange. */
 export type HttpResponseStream = {
-  /** Lower-case names. */
+  /** Sends the status and the headers, whose names must be lower case. */
   readonly head: (status: number, headers: readonly (readonly [name: string, value: string])[]) => void;
   /** The caller must not modify `bytes` afterwards. */
   readonly write: (bytes: Uint8Array) => void;
@@ -51,7 +54,7 @@ export type HttpBody = {
 };
 
 export type HttpStreams = {
-  /** @param path with the query. */
+  /** Whether `serve` handles requests for `path`, which includes the query. */
   readonly owns: (path: string) => boolean;
   readonly serve: (request: HttpHead, responseStream: HttpResponseStream) => HttpBody;
 };
@@ -61,13 +64,13 @@ export class HttpStream implements Exchange {
   readonly #context: CallContext;
   #body: HttpBody | undefined = undefined;
   #isPaused = false;
-  /** Bytes of the body for which the client got no new window yet. */
+  /** Received body bytes that have not yet been returned to the client's flow-control window. */
   #heldBytes = 0;
-  /** What the handler holds of a body that is still arriving, or of one that is complete. */
+  /** The body bytes that the handler buffers. They count as partial until the body has ended, and then as whole. */
   #partialBytes = 0;
   #wholeBytes = 0;
   #work: HttpWork | undefined = undefined;
-  /** The handler has ended the response, which may still wait for the client. */
+  /** The handler has ended the response. Part of the response may still be queued for the client. */
   #isEnded = false;
   #isOver = false;
 
@@ -88,9 +91,9 @@ export class HttpStream implements Exchange {
   onData(bytes: Uint8Array, start: number, end: number, isEnd: boolean): void {
     if (this.#isEnded) return;
     this.#heldBytes += end - start;
-    // A copy: the chunk holds the data of other streams.
+    // Copy the bytes, because the socket's chunk also holds the data of other streams.
     if (end > start) this.#body?.data(bytes.slice(start, end));
-    if (!this.#isPaused) this.#giveBack();
+    if (!this.#isPaused) this.#replenishWindow();
     if (isEnd) this.#onBodyEnd();
   }
 
@@ -146,7 +149,7 @@ export class HttpStream implements Exchange {
       },
       resume: () => {
         this.#isPaused = false;
-        this.#giveBack();
+        this.#replenishWindow();
       },
       connection: {
         id: connection,
@@ -174,7 +177,7 @@ export class HttpStream implements Exchange {
     this.#partialBytes = partial;
   }
 
-  #giveBack(): void {
+  #replenishWindow(): void {
     const count = this.#heldBytes;
     this.#heldBytes = 0;
     if (count > 0 && !this.#isOver) this.#context.connection.consume(this.#stream, count);

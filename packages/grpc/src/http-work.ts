@@ -1,15 +1,15 @@
 /**
- * The work on one plain HTTP request, in the workload of its connection: it waits and counts as a gRPC call does. It
- * counts until its handler has finished, even if the client resets the stream before.
+ * Accounts for one plain HTTP request in the `Workload` of its connection, so that it is queued and limited like a gRPC
+ * call. It counts as running until its handler has finished, even if the client resets the stream earlier.
  */
 import type { CallContext, Exchange } from "./call-context.ts";
 import { ErrorCode } from "./http2/frame.ts";
 import type { Stream } from "./http2/stream.ts";
 import type { Waiting } from "./workload.ts";
 
-/** What a handler knows of its running work. */
+/** The handle that a handler receives when its request starts to run. */
 export type RunningWork = {
-  /** The handler has responded, or can be cancelled from now on. */
+  /** Stops counting the request as running. Call it when the handler has responded or has become cancellable. */
   finish(): void;
   /** Whether a read must wait for the client to read other responses. If so, `again` is called when it may run. */
   defersRead(byteLength: number, again: () => void): boolean;

@@ -7,7 +7,7 @@ import type { Gzip } from "./gzip.ts";
 import { MessageReader, type MessageReaderOptions } from "./message-reader.ts";
 import { type Status, StatusCode } from "./status.ts";
 
-/** Takes what the inbox hands on. */
+/** The call to which an inbox delivers its messages. */
 export interface Recipient {
   readonly isFinished: boolean;
   takeMessage(bytes: Uint8Array, isCompressed: boolean): void;
@@ -15,12 +15,12 @@ export interface Recipient {
   refuse(status: Status): void;
   /** Returns `count` bytes to the stream's window. */
   used(count: number): void;
-  /** The bytes held here changed by `change`. */
+  /** Reports that the number of bytes buffered in the inbox has changed by `change`. */
   held(change: number): void;
 }
 
 export type InboxOptions = MessageReaderOptions & {
-  /** Inflates messages here, one at a time; without it they are handed on as they are. */
+  /** If set, the inbox inflates compressed messages, one at a time. Otherwise it delivers them compressed. */
   readonly gzip: Gzip | undefined;
 };
 
@@ -45,16 +45,16 @@ export class Inbox {
 
   push(bytes: Uint8Array, start: number, end: number, isEnd: boolean): void {
     if (isEnd) this.#hasEnd = true;
-    // A copy: the handler may take its time, and the chunk holds other calls' data.
-    if (this.#isHeldUp || this.#unread.length > 0) this.#keep(bytes.slice(start, end));
+    // Keep a copy, because the handler may be slow and the socket's chunk also holds the data of other calls.
+    if (this.#isSuspended || this.#unread.length > 0) this.#keep(bytes.slice(start, end));
     else this.#read(bytes, start, end, false);
-    this.#tellEnd();
+    this.#deliverEnd();
   }
 
-  /** Like `pause`, but independent of it: the client is not reading its responses. */
+  /** Stops delivery while the client is not reading its responses. This is independent of `pause` and `resume`. */
   block(isBlocked: boolean): void {
     this.#isBlocked = isBlocked;
-    if (!isBlocked) this.#goOn();
+    if (!isBlocked) this.#deliverUnread();
   }
 
   pause(): void {
@@ -63,36 +63,36 @@ export class Inbox {
 
   resume(): void {
     this.#isPaused = false;
-    this.#goOn();
+    this.#deliverUnread();
   }
 
-  /** The call ended: nothing here is wanted any more. */
+  /** Drops all unread data, because the call has ended. */
   close(): void {
     this.#unread = [];
     this.#account(-this.#heldBytes);
   }
 
-  get #isHeldUp(): boolean {
+  get #isSuspended(): boolean {
     return this.#isPaused || this.#isBlocked || this.#isInflating;
   }
 
-  #goOn(): void {
+  #deliverUnread(): void {
     if (this.#isReading) return;
-    while (!this.#isHeldUp && this.#unread.length > 0) {
+    while (!this.#isSuspended && this.#unread.length > 0) {
       const bytes = this.#unread.shift()!;
       this.#account(-bytes.length);
       this.#read(bytes, 0, bytes.length, true);
     }
-    this.#tellEnd();
+    this.#deliverEnd();
   }
 
-  /** @param isOurs nobody else writes to `bytes`. */
+  /** Delivers the messages in [start, end). If `isOurs`, the inbox owns `bytes` and can keep them without a copy. */
   #read(bytes: Uint8Array, start: number, end: number, isOurs: boolean): void {
     const recipient = this.#recipient;
     const before = this.#reader.heldBytes;
     let at = start;
     this.#isReading = true;
-    while (!recipient.isFinished && !this.#isHeldUp) {
+    while (!recipient.isFinished && !this.#isSuspended) {
       const next = this.#reader.next(bytes, at, end);
       if (next.kind === "more") {
         at = end;
@@ -109,7 +109,7 @@ export class Inbox {
     this.#account(this.#reader.heldBytes - before);
     if (at > start) recipient.used(at - start);
     if (at === end) return;
-    // What is left of it comes first.
+    // Delivery stopped within this chunk, so put the rest at the front of the queue.
     const rest = isOurs ? bytes.subarray(at, end) : bytes.slice(at, end);
     this.#unread.unshift(rest);
     this.#account(rest.length);
@@ -124,12 +124,12 @@ export class Inbox {
       if (this.#recipient.isFinished) return;
       if (isBytes(result)) this.#recipient.takeMessage(result, false);
       else this.#recipient.refuse(result);
-      this.#goOn();
+      this.#deliverUnread();
     });
   }
 
-  #tellEnd(): void {
-    if (!this.#hasEnd || this.#isHeldUp || this.#unread.length > 0 || this.#recipient.isFinished) return;
+  #deliverEnd(): void {
+    if (!this.#hasEnd || this.#isSuspended || this.#unread.length > 0 || this.#recipient.isFinished) return;
     this.#hasEnd = false;
     if (this.#reader.isBetween) this.#recipient.takeEnd();
     else this.#recipient.refuse({ code: StatusCode.Internal, message: "unexpected EOF" });

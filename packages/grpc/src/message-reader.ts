@@ -14,7 +14,7 @@ import { readUint32 } from "./http2/frame.ts";
 import { MESSAGE_PREFIX_BYTES } from "./http2/sender.ts";
 import { type Status, StatusCode } from "./status.ts";
 
-/** What `next` found. */
+/** The result of `MessageReader.next`. */
 export type Next =
   | {
       readonly kind: "message";
@@ -31,9 +31,9 @@ const FIRST_BUFFER_BYTES = 16 * 1024;
 const GROWTH = 4;
 
 export type MessageReaderOptions = {
-  /** Bytes of a message at most. */
+  /** The size limit of a message. */
   readonly maxMessageBytes: number;
-  /** What grpc-encoding said; undefined or "identity" for none. */
+  /** The value of the grpc-encoding header. Undefined and "identity" mean no compression. */
   readonly encoding: string | undefined;
   /** Whether the receiver can inflate gzip messages. */
   readonly acceptsGzip: boolean;
@@ -61,7 +61,7 @@ export class MessageReader {
     return this.#prefixLength === 0;
   }
 
-  /** The next message of bytes [at, end); what comes before it was taken. */
+  /** Reads the next message from [at, end) of `bytes`, continuing a partial message from earlier calls. */
   next(bytes: Uint8Array, at: number, end: number): Next {
     let from = at;
     if (this.#buffer === undefined) {
@@ -98,7 +98,10 @@ export class MessageReader {
     this.#filled = needed;
   }
 
-  /** Sizes go down from the whole message, so that what is copied again stays below a third of it. */
+  /**
+   * Chooses a buffer size by repeatedly dividing the message's length by GROWTH. The bytes that are copied as the
+   * buffer grows then add up to less than a third of the message.
+   */
   #capacityFor(needed: number): number {
     let capacity = this.#expected;
     while (capacity > FIRST_BUFFER_BYTES && capacity >= GROWTH * needed) capacity = Math.ceil(capacity / GROWTH);

@@ -1,6 +1,6 @@
 /**
- * What a call carries besides its messages. Names are lower case; a name that ends in "-bin" has bytes for values,
- * every other one printable ASCII. Names that HTTP/2 or gRPC use themselves cannot be set.
+ * The metadata of a gRPC call. Names are lower case. A name that ends in "-bin" has binary values, and any other name
+ * has printable ASCII values. Names that HTTP/2 or gRPC reserve cannot be set.
  */
 import { base64Decode, base64Encode, CodedError } from "@quorate/base";
 import { HeaderField, Kind } from "./hpack/header-field.ts";
@@ -8,7 +8,7 @@ import { HeaderField, Kind } from "./hpack/header-field.ts";
 const BINARY_SUFFIX = "-bin";
 const AGENT = "user-agent";
 const TEXT = /^[\x20-\x7e]*$/;
-/** Credentials, which must not enter any intermediary's table. */
+/** The names that carry credentials. They are sent as never-indexed, so that no proxy keeps them in an HPACK table. */
 const SECRETS: ReadonlySet<string> = new Set(["authorization", "token"]);
 
 /** A name or value that cannot be sent. */
@@ -24,12 +24,15 @@ export class Metadata {
   readonly #fields: readonly HeaderField[];
   #own: Metadata | undefined;
 
-  /** @param fields legal ones only; fields that belong to HTTP/2 or gRPC are not seen. */
+  /** `fields` must be valid. Lookups skip the fields that belong to HTTP/2 or gRPC. */
   constructor(fields: readonly HeaderField[]) {
     this.#fields = fields;
   }
 
-  /** The metadata of these pairs. @throws MetadataError */
+  /**
+   * Creates metadata from pairs of name and value.
+   * @throws MetadataError if a name or value cannot be sent.
+   */
   static of(pairs: Iterable<readonly [name: string, value: string | Uint8Array]>): Metadata {
     return new Metadata(Array.from(pairs, ([name, value]) => fieldOf(name, value)));
   }
@@ -77,7 +80,7 @@ export class Metadata {
 
 export const NO_METADATA: Metadata = new Metadata([]);
 
-/** The name of a "-bin" field whose value is not base64; undefined when all are. */
+/** Returns the first "-bin" field whose value is not valid base64, if there is one. */
 export function findBadBinary(fields: readonly HeaderField[]): HeaderField | undefined {
   return fields.find(({ name, value }) => name.endsWith(BINARY_SUFFIX) && value.split(",").some(isNotBase64));
 }

@@ -1,4 +1,4 @@
-/** Descriptions of methods. */
+/** Method descriptors, which give the path and the codecs of a gRPC method. */
 import type { MethodDescriptor } from "@quorate/base";
 
 export type { MethodDescriptor };

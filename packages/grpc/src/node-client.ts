@@ -19,9 +19,9 @@ export type GrpcClientOptions = {
   readonly path?: string;
   /** An IP address of `host`, which saves the lookup. */
   readonly address?: string | undefined;
-  /** ":authority"; host and port without it. */
+  /** The value of the ":authority" header. Default: `host:port`. */
   readonly authority?: string;
-  /** TLS with these; plain without. */
+  /** The TLS options. Without them the connection is plaintext. */
   readonly tls?: TlsConnectionOptions;
   readonly limits?: Partial<Limits>;
   readonly keepalive?: Partial<KeepaliveOptions>;
@@ -44,7 +44,10 @@ export type GrpcClientOptions = {
 const MAX_INT32 = 2 ** 31 - 1;
 const DEFAULT_MAX_WAITING_CALLS = 10_000;
 const DEFAULT_TICK_MS = 1_000;
-/** A client reads what it asked for: large responses, snapshots and many watches on one connection. */
+/**
+ * A client has larger windows than a server, because it receives only data that it asked for: large responses,
+ * snapshots and the events of many watches.
+ */
 const CLIENT_WINDOWS: Partial<Limits> = {
   streamWindowBytes: 1024 * 1024,
   connectionWindowBytes: 4 * 1024 * 1024,
@@ -60,7 +63,7 @@ export class GrpcClient {
   readonly #ticker: NodeJS.Timeout;
   readonly #turn: Turn;
 
-  /** @param onChange for a `ConnectionGroup`: see `ClientConnectionDeps`. */
+  /** `onChange` is used by `ConnectionGroup`. See `ClientConnectionDeps` for when it is called. */
   constructor(options: GrpcClientOptions, onChange?: () => void) {
     const { host, port, tls } = options;
     const limits: Limits = { ...DEFAULT_LIMITS, ...CLIENT_WINDOWS, ...options.limits };
@@ -105,7 +108,7 @@ export class GrpcClient {
     this.#ticker = setInterval(() => this.#tick(), options.tickMs ?? DEFAULT_TICK_MS).unref();
   }
 
-  /** No call can be made any more: make another client. */
+  /** Whether the client accepts no more calls. The caller must then create a new client. */
   get isClosing(): boolean {
     return this.#core.isClosing;
   }
@@ -149,7 +152,7 @@ export class GrpcClient {
     this.#link.schedule();
   }
 
-  /** Ends the connection once the last open call has ended. Make no more of them. */
+  /** Closes the connection once the last open call has ended. Do not start further calls. */
   drain(): void {
     this.#core.connection.drain();
     this.#link.schedule();
@@ -169,7 +172,10 @@ export class GrpcClient {
 
 let lastTls: { readonly settings: string; readonly options: ReturnType<typeof clientOptions> } | undefined;
 
-/** Parsing the system's CAs for each dial would block the event loop just when a lost connection must be replaced. */
+/**
+ * Caches the last result of `clientOptions`. Parsing the system's CAs for each dial would block the event loop just
+ * when a lost connection must be replaced.
+ */
 function cachedClientOptions(tls: TlsConnectionOptions): ReturnType<typeof clientOptions> {
   // Without `ca`, the result depends on files that may have changed.
   if (tls.ca === undefined) return clientOptions(tls);
@@ -184,7 +190,7 @@ function limitConnecting(socket: Socket, ms: number, isTls: boolean): void {
   socket.once("close", () => clearTimeout(timer));
 }
 
-/** Node sends no SNI by itself, which load balancers route by. It must not be an address. */
+/** Sets the SNI name, which load balancers route by and Node does not send by default. It must not be an IP address. */
 function serverNameOf(host: string): { readonly servername?: string } {
   return isIP(host) === 0 && host !== "" ? { servername: host } : {};
 }

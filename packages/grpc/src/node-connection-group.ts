@@ -6,7 +6,7 @@ import { type Flushable, Turn } from "./node-turn.ts";
 
 export type GrpcGroupOptions = Omit<GrpcClientOptions, "tls" | "address" | "maxWaitingCalls"> &
   Pick<GroupDeps, "laneOf" | "maxConnections"> & {
-    /** A function is called for each connection, so that it can return renewed certificates. */
+    /** If this is a function, it is called for each new connection, so it can return renewed certificates. */
     readonly tls?: ConnectionOptions | (() => ConnectionOptions);
   };
 
@@ -14,7 +14,10 @@ const TICK_MS = 500;
 
 export function connectGroup(groupOptions: GrpcGroupOptions): ConnectionGroup {
   const { tls, laneOf, maxConnections, onReady, onClosed, turn = new Turn(), ...options } = groupOptions;
-  /** All connections go where the first one went: the name may have other addresses, by now even of another cluster. */
+  /**
+   * The IP address of the first connection, which all later connections use. Resolving the host name again could yield
+   * another server, or even another cluster.
+   */
   let address: string | undefined;
   let isReady = false;
   const dial: GroupDeps["dial"] = (onChange, onSocketClosed) => {
@@ -39,7 +42,7 @@ export function connectGroup(groupOptions: GrpcGroupOptions): ConnectionGroup {
   });
 }
 
-/** A turn starts the timer of its deadlines when it flushes. */
+/** Returns a function that schedules an empty flush, because `Turn` starts its deadline timer only in a flush. */
 function deadlineStarter(turn: Turn): () => void {
   let isScheduled = false;
   const nothing: Flushable = {

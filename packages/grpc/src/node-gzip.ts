@@ -3,14 +3,14 @@ import { gunzip, gzip } from "node:zlib";
 import type { Gzip } from "./gzip.ts";
 import { type Status, StatusCode } from "./status.ts";
 
-/** Messages at once; the others wait. Files and name look-ups share the pool. */
+/** The limit on concurrent gzip jobs. It is low because file I/O and DNS lookups use the same thread pool. */
 const MAX_AT_ONCE = 2;
 const CHUNK_BYTES = 64 * 1024;
 const HEADER_BYTES = 10;
 
 export class NodeGzip implements Gzip {
   #active = 0;
-  /** No more than calls that run, and one for each stream. */
+  /** The queued jobs. The limits on calls bound this queue, because a call submits its messages one at a time. */
   readonly #waiting: (() => void)[] = [];
 
   inflate(bytes: Uint8Array, maxBytes: number, done: (result: Uint8Array | Status) => void): void {
@@ -72,6 +72,6 @@ function faultOf(error: Error & { readonly code?: string }, maxBytes: number): S
 function whyOf(error: Error & { readonly code?: string }): string {
   if (error.code === "Z_BUF_ERROR") return "unexpected EOF";
   if (/incorrect (?:data|length) check/.test(error.message)) return "gzip: invalid checksum";
-  // Of what follows the first part: a message may have many.
+  // The first header was already checked, but a message may consist of several gzip members, each with a header.
   return /incorrect header check/.test(error.message) ? "gzip: invalid header" : "flate: corrupt input";
 }

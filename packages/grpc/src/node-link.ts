@@ -1,6 +1,7 @@
 /**
- * Connects a connection to its socket: passes chunks in, writes once per turn, and propagates a slow socket's
- * backpressure to both. It owns the socket, and contains no HTTP/2 logic.
+ * Connects an HTTP/2 `Connection` to its socket. It passes received chunks to the connection, and writes the output
+ * once per event loop turn. When the socket is slow, it pauses both sending and reading. It owns the socket, and
+ * contains no HTTP/2 logic.
  */
 import type { Socket } from "node:net";
 import { readDirectly } from "@quorate/base";
@@ -13,7 +14,7 @@ import type { Reader } from "./read-scheduler.ts";
 
 export type LinkOptions = {
   readonly limits: Limits;
-  /** The connection ended; nothing of it is used any more. Called once. */
+  /** Called once, when the socket has closed and the connection is no longer in use. */
   readonly onClosed: (reason: CloseReason) => void;
 };
 
@@ -33,11 +34,14 @@ export class Link<C, H> implements Flushable, Reader {
   #isEnded = false;
   #isClosed = false;
   #linger: NodeJS.Timeout | undefined;
-  /** Chunks that wait for their turn. The socket is paused from the second one on. */
+  /** Received chunks that the read scheduler has deferred. The socket is paused while there are two or more. */
   #unread: Buffer[] = [];
-  /** Written, and perhaps not yet copied by the kernel. */
+  /** Buffers that were passed to the socket, and cannot return to the pool until the kernel has copied them. */
   readonly #unsentBuffers: Uint8Array[] = [];
-  /** A write to a TLS socket always completes later. A plain socket is spared the callback, which costs a tick. */
+  /**
+   * Reclaims buffers after a write to a TLS socket, which always completes asynchronously. It is undefined for a plain
+   * socket, because a write callback costs an extra tick.
+   */
   readonly #onWritten: (() => void) | undefined;
 
   constructor(socket: Socket, turn: Turn, options: LinkOptions) {
@@ -57,7 +61,7 @@ export class Link<C, H> implements Flushable, Reader {
     socket.on("close", () => this.#onClose());
   }
 
-  /** The connection that this link serves; given once, right after both were made. */
+  /** Attaches the connection. Call it once, right after creating the link and the connection. */
   start(connection: Connection<C, H>): void {
     this.#connection = connection;
     this.schedule();
@@ -70,7 +74,7 @@ export class Link<C, H> implements Flushable, Reader {
     this.#turn.schedule(this);
   };
 
-  /** Takes what waited for its turn. */
+  /** Processes the chunks that the read scheduler deferred. */
   resumeRead(): void {
     const { socket } = this;
     const unread = this.#unread;
@@ -81,7 +85,7 @@ export class Link<C, H> implements Flushable, Reader {
   }
 
   receive(chunk: Uint8Array): void {
-    // A plain view: slices of a Buffer cost more.
+    // Pass a plain Uint8Array view, because slicing a Buffer is slower.
     this.#connection?.receive(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength));
     this.schedule();
   }
@@ -102,7 +106,7 @@ export class Link<C, H> implements Flushable, Reader {
     else if (hasMore && !connection.sender.isBlocked) this.schedule();
   }
 
-  /** Ends everything at once. */
+  /** Closes the connection and destroys the socket at once. */
   destroy(why: string): void {
     this.#lost(why);
     this.socket.destroy();
@@ -122,7 +126,7 @@ export class Link<C, H> implements Flushable, Reader {
     this.#reclaim();
   }
 
-  /** Nothing pending means that the kernel, or TLS, has copied everything: the buffers are ours again. */
+  /** Returns the written buffers to the pool if no write is pending, which means that they have all been copied. */
   #reclaim(): void {
     if (this.socket.writableLength > 0) return;
     for (let buffer = this.#unsentBuffers.pop(); buffer !== undefined; buffer = this.#unsentBuffers.pop()) {
@@ -138,7 +142,7 @@ export class Link<C, H> implements Flushable, Reader {
     this.schedule();
   }
 
-  /** The last frames are written; the peer gets some time to read them. */
+  /** Closes the socket after the last frames were written, and gives the peer some time to read them. */
   #end(connection: Connection<C, H>): void {
     if (this.#isEnded) return;
     this.#isEnded = true;

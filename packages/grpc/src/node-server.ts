@@ -26,20 +26,20 @@ export type GrpcServerOptions = {
   readonly maxReceiveBytes?: number;
   /** Serves requests over HTTP/2 that are not gRPC. */
   readonly http?: HttpHandler;
-  /** Serves the streaming ones among them. */
+  /** Serves the plain HTTP requests whose bodies or responses are streamed. */
   readonly httpStreams?: HttpStreams | undefined;
   /** Takes the connections that speak HTTP/1.1. It does not listen itself. */
   readonly http1?: Http1Server;
   readonly tls?: TlsOptions | HandshakeOptions;
-  /** Beside TLS: serves the connections of this port that do not begin with a handshake. It does not listen itself. */
+  /** With `tls`, this server receives the connections that begin without a TLS handshake. It does not listen itself. */
   readonly plain?: GrpcServer;
-  /** The limit on open sockets. Above it the oldest silent one is closed, or else the new one. */
+  /** The limit on open sockets. Above it, the oldest socket that has sent nothing is closed, or else the new socket. */
   readonly maxConnections?: number;
   /** The limit on sockets that have sent neither data nor a certificate. Above it the oldest is closed. */
   readonly maxHandshakes?: number;
   /** Called with the address and the cause of a failed handshake. */
   readonly onRefused?: (remoteAddress: string, why: string) => void;
-  /** What a call's `peer` is; by default the address. */
+  /** Computes the `peer` of the calls on a socket. Default: the remote address and port. */
   readonly describePeer?: (socket: Socket) => unknown;
   /** Shared with other servers and clients of this process. */
   readonly turn?: Turn;
@@ -47,18 +47,21 @@ export type GrpcServerOptions = {
   readonly tickMs?: number;
   /** Receives the metadata that clients send, for diagnosing faulty clients. */
   readonly onFields?: OnFields | undefined;
-  /** A connection ended, and why. */
+  /** Called with the reason when a connection has closed. */
   readonly onConnectionClosed?: (why: string) => void;
 };
 
 const DEFAULT_MAX_RECEIVE_BYTES = 2 * 1024 * 1024;
 const DEFAULT_MAX_CONNECTIONS = 65_536;
-/** All clients of a member may come at once, after its restart. */
+/** The limit is high because all clients of a member may reconnect at once after it restarts. */
 const DEFAULT_MAX_HANDSHAKES = 10_000;
 /** The listen backlog, which Linux caps at `net.core.somaxconn`. Node's default is 511. */
 const BACKLOG = 65_535;
 const DEFAULT_TICK_MS = 1_000;
-/** Flow control allows a client half of this before it has the server's SETTINGS. */
+/**
+ * The limit on input from a connection that is on hold. Flow control lets a client send only half as much before it has
+ * received the server's SETTINGS.
+ */
 const MAX_HELD_BYTES = 128 * 1024;
 const SUSPENDED = "the server is suspended";
 
@@ -72,15 +75,15 @@ export class GrpcServer {
   readonly #turn: Turn;
   readonly #server: Server;
   readonly #links = new Set<ServerLink>();
-  /** Every socket, whatever it speaks. */
+  /** All open sockets, of any protocol. */
   readonly #sockets = new Set<Socket>();
   readonly #acceptor: Acceptor;
   #ticker: NodeJS.Timeout | undefined;
   #closing = false;
   #admission: Admission = "accept";
-  /** Each function admits a held connection again. They count among the open sockets, which are limited. */
+  /** For each connection on hold, a function that retries its admission. `maxConnections` bounds this set. */
   readonly #held = new Set<() => void>();
-  /** The connections that a suspension has left open, each with the grace that its calls get afterwards. */
+  /** The connections that `suspend` has left open, each with the grace period in milliseconds for closing it later. */
   readonly #retained = new Map<ServerLink, number>();
   #onEmpty: (() => void) | undefined;
 
@@ -101,7 +104,7 @@ export class GrpcServer {
       },
     });
     this.#server = createServer({ noDelay: true }, (socket) => this.serve(socket));
-    // Where node:http starts to enforce its own timeouts on slow requests.
+    // node:http starts to enforce its timeouts on slow requests only after this event.
     options.http1?.emit("listening");
   }
 
@@ -111,8 +114,9 @@ export class GrpcServer {
   }
 
   /**
-   * Listens, on all addresses without a host. Resolves with the address.
-   * @param at a port (0: any) or a socket path.
+   * Starts to listen, and resolves with the bound address.
+   * @param at a port (0 for any free port) or the path of a unix socket.
+   * @param host the address to bind. Default: all addresses.
    */
   listen(at: number | string, host?: string): Promise<AddressInfo> {
     return new Promise((resolve, reject) => {
@@ -126,7 +130,7 @@ export class GrpcServer {
     });
   }
 
-  /** Serves a connection that was accepted, by whatever server. */
+  /** Serves an accepted socket, which may come from another listener. */
   serve(socket: Socket): void {
     this.#ticker ??= setInterval(() => this.#tick(), this.#options.tickMs ?? DEFAULT_TICK_MS).unref();
     this.#own(socket);
@@ -140,8 +144,8 @@ export class GrpcServer {
 
   /**
    * Closes HTTP/2 connections within `graceMs` and accepts none until `resume`. HTTP/1.1 is still served.
-   * @param keptPaths if there are any, a retained connection loses only the calls of other methods. It is closed when
-   * it is no longer retained.
+   * @param keptPaths methods whose calls may continue. If there are any, a connection on which a handler has called
+   *   `retainConnection` stays open until that time has passed, and only its calls of other methods are ended.
    */
   async suspend(graceMs: number, keptPaths: readonly string[] = []): Promise<void> {
     this.#admit("refuse");
@@ -160,7 +164,7 @@ export class GrpcServer {
     this.#admit("accept");
   }
 
-  /** Takes no more calls, waits up to `graceMs` for the open ones, then cuts off what is left. */
+  /** Stops accepting calls, waits up to `graceMs` for the open calls, and then destroys the remaining connections. */
   close(graceMs: number): Promise<void> {
     this.#closing = true;
     if (this.#admission === "hold") this.#admit("refuse");
@@ -180,7 +184,7 @@ export class GrpcServer {
     });
   }
 
-  /** While HTTP/2 is not served, a client that offers both protocols gets HTTP/1.1. Kubernetes' probes are such. */
+  /** While HTTP/2 is not served, ALPN prefers HTTP/1.1. Kubernetes probes offer both protocols, and so still work. */
   #handshakeOf(tls: TlsOptions | HandshakeOptions): HandshakeOptions {
     const usual = handshakeOf(tls, ["h2", "http/1.1"]);
     const prefersHttp1 = (): boolean => this.#admission !== "accept" && this.#options.http1 !== undefined;
@@ -197,7 +201,7 @@ export class GrpcServer {
     for (const release of [...this.#held]) release();
   }
 
-  /** The socket is still read, because otherwise its end would not be noticed. */
+  /** Puts a connection on hold. Its input is still read and buffered, or we would not notice when it closes. */
   #holdSocket(socket: Socket, seen: Buffer): void {
     const chunks = [seen];
     let bytes = seen.length;

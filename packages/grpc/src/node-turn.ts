@@ -10,7 +10,7 @@ import { BufferPool } from "./http2/output.ts";
 import { NodeGzip } from "./node-gzip.ts";
 import { ReadScheduler } from "./read-scheduler.ts";
 
-/** What is flushed: at most once a turn for all its calls of `schedule`. */
+/** An object with output to write. It is flushed at most once per event loop turn. */
 export interface Flushable {
   flush(): void;
 }
@@ -32,7 +32,7 @@ export class Turn {
   /** Monotonic milliseconds. */
   readonly now = (): number => performance.now();
 
-  /** Flushes `link` at the end of this turn. The caller asks once until it was flushed. */
+  /** Flushes `link` at the end of this turn. The caller must not schedule it again until it has been flushed. */
   schedule(link: Flushable): void {
     this.#dirty.push(link);
     // Runs after the turn's reads, so that all their output is written together.
@@ -53,7 +53,7 @@ export class Turn {
     this.#arm();
   }
 
-  /** A timer runs while there are deadlines. */
+  /** Starts the timer that advances the deadline wheel. The timer runs only while deadlines are pending. */
   #arm(): void {
     if (this.deadlines.count === 0 || this.#timer !== undefined) return;
     this.#timer = setTimeout(() => {

@@ -1,8 +1,8 @@
-/** The text of grpc-message: UTF-8, with every byte but printable ASCII, and the percent sign, written as %XX. */
+/** The percent-encoding of grpc-message. The percent sign and all UTF-8 bytes outside printable ASCII become %XX. */
 
 const PLAIN = /^[\x20-\x24\x26-\x7e]*$/;
 
-/** `text` as it goes into a header field. */
+/** Encodes `text` for a header field. */
 export function percentEncode(text: string): string {
   if (PLAIN.test(text)) return text;
   let out = "";

@@ -7,7 +7,7 @@ import { RingQueue } from "@quorate/base";
 
 /** A connection with bytes to read. It is queued at most once. */
 export interface Reader {
-  /** Its turn has come. */
+  /** Called when a queued reader may process its bytes. */
   resumeRead(): void;
 }
 
@@ -20,16 +20,16 @@ export type ReadSchedulerDeps = {
 
 /** The read budget of a turn: about two thousand small puts. */
 const READ_MS = 10;
-/** A few requests, or a renewal of a lease. */
+/** A client with at most this many bytes to read counts as light. That is a few requests, or a lease renewal. */
 const SMALL_BYTES = 4 * 1024;
-/** The largest number of connections. Further readers are not queued. */
+/** The capacity of each queue, which is the default limit on connections. Further readers read without waiting. */
 const MAX_READERS = 65_536;
 
 export class ReadScheduler {
   readonly #deps: ReadSchedulerDeps;
   readonly #small = new RingQueue<Reader>(MAX_READERS);
   readonly #large = new RingQueue<Reader>(MAX_READERS);
-  /** Until when the present turn reads; undefined before its first reader. */
+  /** The time at which this turn's read budget ends. It is undefined until the turn's first read. */
   #untilMs: number | undefined;
   #isScheduled = false;
 
@@ -47,7 +47,7 @@ export class ReadScheduler {
     return false;
   }
 
-  /** The turn has read what it could. */
+  /** Resets the read budget at the end of an event loop turn. */
   endTurn(): void {
     this.#untilMs = undefined;
   }

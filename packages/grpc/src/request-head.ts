@@ -14,17 +14,17 @@ import { parseTimeout } from "./timeout.ts";
 export type Refusal = { readonly httpStatus: number; readonly status: Status };
 
 export type RequestHead<M> = {
-  /** Not HTTP: the stream is reset with PROTOCOL_ERROR. */
+  /** The headers violate HTTP/2, so the stream is reset with PROTOCOL_ERROR. */
   readonly isMalformed: boolean;
-  /** A content-type of gRPC. */
+  /** Whether the content-type is application/grpc or a variant of it. */
   readonly isGrpc: boolean;
   readonly refusal: Refusal | undefined;
   readonly httpMethod: string;
   readonly path: string;
   readonly authority: string;
-  /** What serves the path. */
+  /** The method that is registered for the path, if any. */
   readonly method: M | undefined;
-  /** From the arrival of the request; Infinity without grpc-timeout. */
+  /** The timeout, counted from the arrival of the request. It is Infinity if there is no grpc-timeout header. */
   readonly timeoutMs: number;
   readonly encoding: string | undefined;
   /** -1 without content-length. */
@@ -53,7 +53,10 @@ type Draft = {
   encoding: string | undefined;
 };
 
-/** Parses `list`. @param find returns the method of a path, or the error status. */
+/**
+ * Parses the headers of a request.
+ * @param find returns the method of a path, or the error status.
+ */
 export function parseRequestHead<H, M>(
   list: HeaderList<H>,
   find: (path: string) => { readonly method: M } | { readonly status: Status },
@@ -148,7 +151,7 @@ function takePseudo(draft: Draft, kind: Kind, value: string): void {
       draft.authority = value;
       break;
     default:
-      // :status, or a pseudo-header that nobody defined.
+      // This is :status, which only responses may have, or an unknown pseudo-header.
       draft.isMalformed = true;
   }
 }

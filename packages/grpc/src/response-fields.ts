@@ -1,4 +1,6 @@
-/** The header lists of responses. Those of every successful call are frozen, so that their encoding is cached. */
+/**
+ * The header lists of responses. The lists that successful calls share are frozen, so that their encoding is cached.
+ */
 import { GZIP } from "./gzip.ts";
 import { HeaderField } from "./hpack/header-field.ts";
 import { percentEncode } from "./percent.ts";
@@ -19,7 +21,7 @@ export const GZIP_RESPONSE_HEAD: readonly HeaderField[] = Object.freeze([
 /** The trailers of a successful call. */
 export const OK_TRAILERS: readonly HeaderField[] = Object.freeze([GRPC_OK]);
 
-/** The trailers with a call's status. @param more the application's metadata. */
+/** Returns the trailers for a call's status, followed by the application's metadata in `more`. */
 export function trailersOf(status: Status, more: readonly HeaderField[]): readonly HeaderField[] {
   if (status.code === StatusCode.OK && status.message === "")
     return more.length === 0 ? OK_TRAILERS : [GRPC_OK, ...more];

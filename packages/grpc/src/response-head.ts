@@ -7,10 +7,10 @@ import { codeOfHttpStatus, parseStatusCode, type Status, StatusCode } from "./st
 
 export type ResponseHead = {
   readonly isMalformed: boolean;
-  /** undefined in trailers. */
+  /** The value of ":status", which trailers do not have. */
   readonly httpStatus: string | undefined;
   readonly isGrpc: boolean;
-  /** What grpc-status says; undefined without one. */
+  /** The status from grpc-status and grpc-message, or undefined if there is no grpc-status. */
   readonly status: Status | undefined;
   readonly encoding: string | undefined;
   readonly metadata: Metadata;

@@ -1,4 +1,4 @@
-/** Methods by path. Paths match exactly, so an unregistered one never reaches a handler. */
+/** Maps paths to gRPC methods. Paths must match exactly, so an unregistered path never reaches a handler. */
 import { assert } from "@quorate/base";
 import type { MethodDescriptor } from "./method.ts";
 import type { ServerCall } from "./server-call.ts";
@@ -11,7 +11,7 @@ import { type Status, StatusCode } from "./status.ts";
  * copy what you keep.
  */
 export type RequestHandler<Req, Res> = (request: Req, call: ServerCall<Req, Res>) => void;
-/** Takes a call whose client streams: it sets `onMessage`, `onEnd` and `onCancel` before it returns. */
+/** Handles a client-streaming call. It must set `onMessage`, `onEnd` and `onCancel` before it returns. */
 export type CallHandler<Req, Res> = (call: ServerCall<Req, Res>) => void;
 
 /** A registered method. */
@@ -58,7 +58,7 @@ export class Router {
     const { path } = descriptor;
     assert(/^\/[^/]+\/[^/]+$/.test(path), `${path} is not the path of a method`);
     assert(!this.#methods.has(path), `${path} is registered already`);
-    // Descriptor and handlers agree about their types; from here on they are only used together.
+    // Erasing the types is safe: the descriptor and the handlers match, and are only ever used together.
     this.#methods.set(path, { descriptor, ...handlers } as unknown as ServerMethod);
     this.#services.add(path.slice(1, path.lastIndexOf("/")));
     return this;

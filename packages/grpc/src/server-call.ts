@@ -21,22 +21,22 @@ import { OK, type Status, StatusCode } from "./status.ts";
 import { LARGE_RESPONSE_BYTES, SMALL_RESPONSE_BYTES, type Waiting } from "./workload.ts";
 
 const PREFIX_BYTES = 5;
-/** A request up to this size is negligible beside the overhead of its call. */
+/** Requests up to this size do not count as held bytes, because the call's own overhead is larger. */
 const SMALL_REQUEST_BYTES = 1024;
 /** With more unread response bytes than this, the client's requests are not read until it catches up. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
-/** The most that one response is charged, so that a sliced response of a gigabyte does not block all others. */
+/** The limit on the bytes reserved for one response, so that a response of a gigabyte does not block all others. */
 const MAX_RESERVED_BYTES = 4 * 1024 * 1024;
 const GO_DEADLINE = "context deadline exceeded";
 
 export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recipient, Waiting {
-  /** A message of a client that streams. Set by the handler; messages wait while the call is paused. */
+  /** The handler sets this to receive the messages of a streaming client. It is not called during a pause. */
   onMessage: ((request: Req) => void) | undefined = undefined;
   /** The client sent its last message. */
   onEnd: (() => void) | undefined = undefined;
-  /** The client is gone or the deadline has passed. A call without it counts as running until it responds. */
+  /** Called if the client is gone or the deadline passes. If unset, the call counts as running until it responds. */
   onCancel: (() => void) | undefined = undefined;
-  /** What `write` queued has been sent. */
+  /** Called when all messages that `write` queued have been sent. */
   onDrain: (() => void) | undefined = undefined;
   /** The caller's identity. The handler sets it, and nothing here reads it. */
   client: unknown = undefined;
@@ -60,7 +60,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   #finished = false;
   #cancelled = false;
   #trailers: readonly HeaderField[] = NO_FIELDS;
-  /** Bytes of a response in slices that are still to come. */
+  /** The bytes that `writeSlice` must still supply to complete a sliced response. */
   #sliceBytesLeft = 0;
   /** The bytes reserved for a response that is being built, which count as queued for the client. */
   #reservedBytes = 0;
@@ -143,9 +143,9 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   }
 
   /**
-   * For reads, which can be repeated: whether a response of `byteLength` bytes must wait because much is already queued
-   * for this client. If so the caller drops it, and `again` is called when there is capacity. A client's cost thus
-   * follows what it reads, not what it requests.
+   * Returns true if a read's response of `byteLength` bytes must wait because too much is queued for this client. The
+   * caller then drops the response, and repeats the read when `again` is called. A client therefore cannot fill the
+   * server's memory by requesting responses that it does not read.
    */
   waitsForRoom(byteLength: number, again: () => void): boolean {
     const { workload } = this.#context;
@@ -170,16 +170,16 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
    *     call.onCancel = () => dropTheRest();  // the client is gone
    *     call.respondSliced(byteLength);
    *     next();
-   * @param areGiven the call owns the slices, and frees each when it is sent.
+   * @param ownsSlices the call owns the slices, and frees each when it is sent.
    */
-  respondSliced(byteLength: number, areGiven = false): void {
+  respondSliced(byteLength: number, ownsSlices = false): void {
     assert(!this.#method.descriptor.isServerStreaming, "respondSliced needs a unary response");
     assert(this.#sliceBytesLeft === 0 && byteLength > 0, "a sliced response begins once, and is not empty");
     if (this.#finished) return this.settle();
     this.#sliceBytesLeft = byteLength;
     this.#method.observer?.sent(byteLength);
     this.#sendHead();
-    this.#context.connection.sender.sliced(this.#stream, byteLength, areGiven);
+    this.#context.connection.sender.sliced(this.#stream, byteLength, ownsSlices);
   }
 
   /**
@@ -202,14 +202,14 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   }
 
   /**
-   * Sends one message of a server that streams.
-   * @returns false when more should wait for `onDrain`; the message is sent all the same.
+   * Sends one message of a response stream.
+   * @returns false if further messages should wait for `onDrain`. This message is sent in any case.
    */
   write(response: Res): boolean {
     return this.writeBytes(this.#method.descriptor.encodeResponse(response));
   }
 
-  /** `write` of a message that was encoded before, once for many calls. It is not copied and must not change. */
+  /** Like `write`, for an encoded message that many calls may share. `bytes` is not copied and must not change. */
   writeBytes(bytes: Uint8Array): boolean {
     assert(this.#method.descriptor.isServerStreaming, "write belongs to a server that streams");
     if (this.#finished) return false;
@@ -219,8 +219,8 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   }
 
   /**
-   * `writeBytes` of a message in two parts: the first `headBytes` bytes of `head`, which are copied, and `body`, which
-   * is not and may be shared by many calls.
+   * Like `writeBytes`, for a message that consists of the first `headBytes` bytes of `head`, followed by `body`. `head`
+   * is copied. `body` is not copied, and may be shared by many calls.
    */
   writeParts(head: Uint8Array, headBytes: number, body: Uint8Array): boolean {
     assert(this.#method.descriptor.isServerStreaming, "write belongs to a server that streams");
@@ -248,14 +248,14 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     if (this.#mayFinish(code)) this.#sendStatus({ code, message });
   }
 
-  /** Sends the head now, with metadata; without this it goes out with the first message. */
+  /** Sends the response headers now, with metadata. By default they are sent with the first message. */
   sendHead(metadata: Metadata = NO_METADATA): void {
     if (this.#finished) return;
     assert(!this.#headSent, "the head is sent once");
     this.#putHead(metadata.fields);
   }
 
-  /** Metadata that goes with the status, whatever that will be. */
+  /** Sets the metadata that is sent in the trailers, whether the call succeeds or fails. */
   setTrailers(metadata: Metadata): void {
     this.#trailers = metadata.fields;
   }
@@ -379,7 +379,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#started = observer?.started() ?? 0;
     observer?.received(bytes.length);
     onRequest?.(request, this as unknown as ServerCall);
-    // A cancellable call costs nothing once its client is gone.
+    // A handler that has set `onCancel` stops when its client is gone, so it need not count as running.
     if (this.onCancel !== undefined) this.settle();
   }
 
@@ -397,7 +397,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     else this.#inbox.push(NO_BYTES, 0, 0, true);
   }
 
-  /** The request, never undefined; undefined if it cannot be read and the call ended for it. */
+  /** Decodes a request. If the bytes are invalid, fails the call and returns undefined. */
   #decode(bytes: Uint8Array): Req | undefined {
     try {
       return this.#method.descriptor.decodeRequest(bytes) as Req;
@@ -431,7 +431,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#reservedBytes = bytes;
   }
 
-  /** The call no longer counts as running. A handler that sets `onCancel` after it has returned calls this too. */
+  /** Stops counting the call as running. A handler that sets `onCancel` asynchronously should then call this. */
   settle(): void {
     this.#holdRequest(0);
     if (!this.#isRunning) return;
@@ -448,7 +448,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#cancelled = true;
     const wasToRead = this.#context.workload.forget(this);
     this.onCancel?.();
-    // Any other handler continues, and counts until it responds.
+    // A running handler without `onCancel` cannot be stopped, so it counts as running until it responds.
     if (wasToRead || !this.#isRunning || this.onCancel !== undefined) this.settle();
   }
 
@@ -471,7 +471,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     connection.sender.headers(this.#stream, more.length === 0 ? fields : [...fields, ...more], false);
   }
 
-  /** One message; false when more should wait. */
+  /** Sends one message. Returns false if further messages should wait for `onDrain`. */
   #put(bytes: Uint8Array): boolean {
     if (this.#gzipResponses === undefined) return this.#context.connection.sender.message(this.#stream, bytes, false);
     this.#gzipResponses.put(bytes);
@@ -483,7 +483,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     else this.#gzipResponses.put(trailers);
   }
 
-  /** The request now takes `count` bytes. */
+  /** Reports to inbound flow control that the request now occupies `count` bytes of memory. */
   #holdRequest(count: number): void {
     const counted = count > SMALL_REQUEST_BYTES ? count : 0;
     if (counted === this.#requestBytes) return;

@@ -30,13 +30,13 @@ export type ServerConnectionOptions = {
   readonly maxReceiveBytes: number;
   /** Serves requests that are not gRPC; without it they are answered with 415. */
   readonly http: HttpHandler | undefined;
-  /** Serves the streaming ones among them. */
+  /** Serves the plain HTTP requests whose bodies or responses are streamed. */
   readonly httpStreams?: HttpStreams | undefined;
   /** Receives the fields of each header block that is not cached. */
   readonly onFields?: OnFields | undefined;
 };
 
-/** For diagnosing faulty clients. */
+/** Receives the header fields of a request, for diagnosing faulty clients. */
 export type OnFields = (fields: readonly { readonly name: string; readonly value: string }[]) => void;
 
 export type ServerConnectionDeps = {
@@ -46,7 +46,7 @@ export type ServerConnectionDeps = {
   readonly deadlines: Deadlines;
   readonly gzip: Gzip;
   readonly holdings: SharedUsage;
-  /** What calls show as their `peer`. */
+  /** The value of `peer` for all calls on this connection. */
   readonly peer: unknown;
 };
 
@@ -87,12 +87,12 @@ export class ServerConnection implements Role<Exchange, Head> {
     this.connection.tick(nowMs);
   }
 
-  /** The time that a call has asked for with `retainConnection` has not passed. */
+  /** Whether a call has retained the connection with `retainConnection`, and that period has not yet ended. */
   get isRetained(): boolean {
     return this.#context.now() < this.#context.retainedUntilMs;
   }
 
-  /** Returns a function that ends the calls which are open now, except for those of these methods. */
+  /** Returns a function that fails the calls which are open now, except for calls of the methods in `keptPaths`. */
   prepareEnd(keptPaths: readonly string[]): (why: string) => void {
     const calls = [...this.connection.streams.values()].flatMap(({ owner }) =>
       owner instanceof ServerCall && !keptPaths.includes(owner.path) ? owner : [],

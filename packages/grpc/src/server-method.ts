@@ -3,19 +3,20 @@ import type { MethodDescriptor } from "./method.ts";
 import type { StatusCode } from "./status.ts";
 
 /**
- * Observes the calls of one method, for metrics. A call with a single request starts when that has been read. `handled`
- * is called once for each started call, however it ends. It must neither throw nor touch the call.
+ * Observes the calls of one method, for metrics. A call with a single request counts as started once the request has
+ * been read. `handled` is called once for each started call, however it ends. An observer must neither throw nor modify
+ * the call.
  */
 export interface MethodObserver {
   /** Returns a value for `handled` of the same call, such as the start time. */
   started(): number;
-  /** @param byteLength of the message, without its prefix. */
+  /** Called for each request message. `byteLength` excludes the five-byte gRPC prefix. */
   received(byteLength: number): void;
   sent(byteLength: number): void;
   handled(code: StatusCode, started: number): void;
 }
 
-/** Exactly one of the handlers is there; `Call` is what they are given. */
+/** A method has either `onRequest` or `onCall`, never both. `Call` is the type of the call that they receive. */
 export type MethodOf<Call> = {
   readonly descriptor: MethodDescriptor<unknown, unknown>;
   readonly onRequest: ((request: unknown, call: Call) => void) | undefined;

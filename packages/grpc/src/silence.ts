@@ -1,27 +1,32 @@
 /**
- * Finds a connection that has silently died among several to one server. A quiet one is sent empty SETTINGS, which the
- * server must acknowledge: they need no free stream, and etcd does not limit them as it does pings.
+ * Detects that one of several connections to a server has silently died. A quiet connection is probed with empty
+ * SETTINGS, which the server must acknowledge. SETTINGS need no free stream, and etcd does not limit them as it does
+ * pings.
  *
- * A connection is dead only if it stays silent while another responds. If all are silent, the server may be frozen, and
- * closing them would make the outcome of its writes unknown. That decision is left to the caller's own probes.
+ * A connection is dead only if it stays silent while another connection responds. If all are silent, the server may be
+ * frozen, and closing them would make the outcome of its writes unknown. That decision is left to the caller's own
+ * probes.
  */
 import type { ClientConnectionCore } from "./client-call.ts";
 
-/** Ticks in which another connection has responded, until one that owes a response is dead. */
+/** A probed connection is dead after it has stayed silent for this many ticks in which other connections responded. */
 const DEAD_TICKS = 6;
 
 export class Silence {
   readonly #connection: ClientConnectionCore;
   #chunks = 0;
   #quietTicks = 0;
-  /** Defined while a response is due. */
+  /** The ticks since this connection was probed in which only others responded. Undefined if no probe is pending. */
   #missedTicks: number | undefined;
 
   constructor(connection: ClientConnectionCore) {
     this.#connection = connection;
   }
 
-  /** Runs one tick for all connections to a server. Each is checked after its `quietTicks`. True if one is dead. */
+  /**
+   * Runs one tick for all connections to a server, and probes each connection that has been quiet for its `quietTicks`.
+   * Returns true if a connection is dead.
+   */
   static tick(all: readonly (readonly [silence: Silence, quietTicks: number])[]): boolean {
     const isServerAlive = all.filter(([silence]) => silence.#hasReceived()).length > 0;
     const isInDoubt = all.some(([silence]) => silence.#missedTicks !== undefined);

@@ -11,7 +11,7 @@ export type Status = { readonly code: StatusCode; readonly message: string };
 
 export const OK: Status = { code: StatusCode.OK, message: "" };
 
-/** The code in a grpc-status field; what is not one counts as Unknown. */
+/** Parses a grpc-status field. An invalid value is treated as Unknown. */
 export function parseStatusCode(text: string): StatusCode {
   const code = /^\d{1,2}$/.test(text) ? Number(text) : StatusCode.Unknown;
   return (code <= LARGEST_CODE ? code : StatusCode.Unknown) as StatusCode;
@@ -39,7 +39,7 @@ export function codeOfHttpStatus(httpStatus: string): StatusCode {
   }
 }
 
-/** What the code of a RST_STREAM means for the call. */
+/** Maps the error code of a RST_STREAM to a gRPC status code. */
 export function codeOfReset(code: ErrorCode): StatusCode {
   switch (code) {
     case ErrorCode.RefusedStream:

@@ -4,13 +4,13 @@ const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 
 const TIMEOUT = /^(\d{1,8})([HMSmun])$/;
 const MAX_DIGITS_VALUE = 99_999_999;
 
-/** Milliseconds, with a fraction; undefined when `text` is no timeout. */
+/** Returns the timeout in milliseconds, which may be fractional, or undefined if `text` is malformed. */
 export function parseTimeout(text: string): number | undefined {
   const [, digits, unit] = TIMEOUT.exec(text) ?? [];
   return digits === undefined || unit === undefined ? undefined : Number(digits) * UNIT_MS[unit]!;
 }
 
-/** The shortest exact form for whole milliseconds, rounded up: a server must not give up before the client does. */
+/** Formats a timeout. It is rounded up, because the server must not give up before the client does. */
 export function formatTimeout(ms: number): string {
   const whole = Math.max(1, Math.ceil(ms));
   if (whole % 1000 === 0 && whole / 1000 <= MAX_DIGITS_VALUE) return `${whole / 1000}S`;

@@ -6,27 +6,27 @@
 import { type Limits, newSharedUsage, type SharedUsage } from "./http2/limits.ts";
 import type { SendQueue } from "./http2/send-queue.ts";
 
-/** The queued large reads, and other calls, that are resumed per event loop turn. */
+/** The limits on the queued reads and the queued calls that are resumed in one event loop turn. */
 const READS_PER_TURN = 4;
 const CALLS_PER_TURN = 500;
-/** Running calls that a connection may have however many others have. */
+/** A connection may always run this many calls, however many the other connections run. */
 const MIN_RUNNING = 100;
-/** Bytes of responses that a connection may hold however much others do. */
+/** A connection may always hold this many response bytes, however much the other connections hold. */
 const MIN_RESPONSE_BYTES = 4 * 1024 * 1024;
-/** A response up to this size is sent however much waits. */
+/** A response up to this size is never deferred, however much is queued for the client. */
 export const SMALL_RESPONSE_BYTES: number = 4 * 1024;
-/** A longer response is reserved before it is made, and waits sooner. */
+/** A larger response counts against the limit while it is still being built, and is deferred at half the limit. */
 export const LARGE_RESPONSE_BYTES: number = 64 * 1024;
 
-/** A call that can wait. */
+/** A call that can be queued until its connection has capacity. */
 export interface Waiting {
-  /** Its turn has come. */
+  /** Starts the call when it leaves the queue. */
   run(): void;
 }
 
 export type WorkloadOptions = {
   readonly limits: Limits;
-  /** Calls with compressed requests that may run at once: each may hold a request of any size. */
+  /** The limit on running calls with compressed requests, each of which may inflate to the maximum request size. */
   readonly maxInflated: number;
   /** Shared by all connections with common limits. */
   readonly holdings: SharedUsage;
@@ -35,7 +35,7 @@ export type WorkloadOptions = {
 export class Workload {
   readonly #options: WorkloadOptions;
   readonly #queue: SendQueue<unknown>;
-  /** Asks for `admit` at the end of the turn. */
+  /** Asks the host to call `admit` at the end of this event loop turn. */
   readonly #wake: () => void;
   #holdings: SharedUsage;
   #running = 0;
@@ -104,7 +104,7 @@ export class Workload {
     return this.#reads.delete(call);
   }
 
-  /** The connection has closed: clears the queues, and removes its running calls from the shared total. */
+  /** Removes the running calls and the response bytes of a closed connection from the shared totals. */
   close(): void {
     this.#holdings.running -= this.#running;
     this.#holdings.responseBytes -= this.#reportedBytes;

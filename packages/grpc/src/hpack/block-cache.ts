@@ -4,20 +4,21 @@
  * cached from its second occurrence, so that unique blocks cost a hash and no copy.
  */
 
-/** Slots, each for one block; a power of two. A connection calls few methods with few sets of metadata. */
+/** The number of cached blocks, a power of two. A few suffice, because a connection uses few distinct header lists. */
 const SLOTS = 16;
-/** Longer blocks repeat seldom and would hold memory on every connection. */
+/** Longer blocks are not cached: they seldom repeat, and would use memory on every connection. */
 const MAX_BLOCK_BYTES = 1024;
 
-type Slot<V> = { bytes: Uint8Array; epoch: number; value: V | undefined /** Hash that was seen last. */; seen: number };
+/** `seen` is the hash of the last block offered to this slot. A block is cached when its hash is seen again. */
+type Slot<V> = { bytes: Uint8Array; epoch: number; value: V | undefined; seen: number };
 
 export class BlockCache<V> {
   readonly #slots: Slot<V>[] = [];
   #hash = 0;
-  /** The slot that was found last: most blocks are the one before, and need no hash. */
+  /** The slot of the previous lookup. Most blocks repeat the previous block, so trying it first saves the hash. */
   #last: Slot<V> | undefined = undefined;
 
-  /** The value of the block [start, end) at `epoch`. */
+  /** Returns the value cached for the block in [start, end), if it was cached in this `epoch` of the dynamic table. */
   find(bytes: Uint8Array, start: number, end: number, epoch: number): V | undefined {
     const last = this.#last;
     if (last?.epoch === epoch && isSame(last.bytes, bytes, start, end)) return last.value;

@@ -14,7 +14,7 @@ export type HeaderList<T> = {
   readonly fields: readonly HeaderField[];
   /** The list was larger than the limit: `fields` holds its beginning only. */
   readonly isTooLarge: boolean;
-  /** The connection owner's parse of the fields, cached with them. */
+  /** The owner of the connection stores its parsed form of the fields here, so that a repeated block is parsed once. */
   parsed: T | undefined;
 };
 
@@ -24,15 +24,15 @@ export class HpackError extends Error {
 }
 
 export type HpackDecoderOptions = {
-  /** Bytes of the dynamic table: our SETTINGS_HEADER_TABLE_SIZE. */
+  /** The size limit of the dynamic table, which is our SETTINGS_HEADER_TABLE_SIZE. */
   readonly tableBytes: number;
-  /** Bytes of a list, overhead included: our SETTINGS_MAX_HEADER_LIST_SIZE. */
+  /** The size limit of a header list, including the overhead of each field: our SETTINGS_MAX_HEADER_LIST_SIZE. */
   readonly maxListBytes: number;
 };
 
 /** An integer with more continuation bytes is implausibly large (RFC 7541 section 5.1). */
 const MAX_INTEGER_BYTES = 4;
-/** Changes of the table's size at the start of a block; more than two are never needed (section 4.2). */
+/** The limit on table size updates at the start of a block. An encoder never needs more (RFC 7541 section 4.2). */
 const MAX_SIZE_UPDATES = 2;
 
 export class HpackDecoder<T> {
@@ -47,7 +47,10 @@ export class HpackDecoder<T> {
     this.table = new DynamicTable(options.tableBytes);
   }
 
-  /** The list of the block bytes [start, end). @throws HpackError */
+  /**
+   * Decodes the header block in [start, end) of `bytes`.
+   * @throws HpackError
+   */
   decode(bytes: Uint8Array, start: number, end: number): HeaderList<T> {
     const { epoch } = this.table;
     const known = this.#cache.find(bytes, start, end, epoch);
@@ -113,7 +116,7 @@ export class HpackDecoder<T> {
     return text;
   }
 
-  /** An integer with a prefix of `bits` (section 5.1). */
+  /** Reads an integer whose prefix has `bits` bits (RFC 7541 section 5.1). */
   #integer(bytes: Uint8Array, bits: number): number {
     if (this.#at >= this.#end) throw new HpackError("block ends inside a field");
     const mask = (1 << bits) - 1;
@@ -129,11 +132,14 @@ export class HpackDecoder<T> {
   }
 }
 
-/** Beyond this many bytes one call for all beats one per byte, and stays far below the limit of arguments. */
+/**
+ * Strings of up to SHORT bytes are converted byte by byte. Longer strings convert faster in batches of ARGUMENTS bytes,
+ * which is far below the engine's limit on the arguments of a call.
+ */
 const SHORT = 32;
 const ARGUMENTS = 4096;
 
-/** Bytes [start, end) as text, one char each. */
+/** Decodes the range [start, end) of `bytes` with one character for each byte. */
 export function latin1(bytes: Uint8Array, start: number, end: number): string {
   let text = "";
   if (end - start <= SHORT) {

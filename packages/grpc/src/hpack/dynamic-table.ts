@@ -20,7 +20,7 @@ export class DynamicTable {
   #size = 0;
   #maxSize: number;
 
-  /** @param maxSize bytes, entry overhead included. */
+  /** `maxSize` is in bytes, and includes the overhead of each entry. */
   constructor(maxSize: number) {
     this.#maxSize = maxSize;
   }
@@ -37,13 +37,13 @@ export class DynamicTable {
     return this.#maxSize;
   }
 
-  /** The entry with `index`, 0 the newest; undefined beyond the last. */
+  /** Returns the entry at `index`, where 0 is the newest, or undefined if the index is out of range. */
   get(index: number): HeaderField | undefined {
     if (index >= this.#count) return undefined;
     return this.#ring[(this.#head - index) & (this.#ring.length - 1)];
   }
 
-  /** Adds `field` after evicting what it displaces; one larger than the table empties it (section 4.4). */
+  /** Adds `field`, evicting old entries as needed. A field larger than the table empties it (RFC 7541 section 4.4). */
   insert(field: HeaderField): void {
     this.epoch++;
     this.#evict(this.#maxSize - field.size);
@@ -55,7 +55,7 @@ export class DynamicTable {
     this.#size += field.size;
   }
 
-  /** Changes the bound and evicts what is above it. */
+  /** Sets the size limit, and evicts the oldest entries until the table fits. */
   resize(maxSize: number): void {
     this.epoch++;
     this.#maxSize = maxSize;

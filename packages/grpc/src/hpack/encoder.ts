@@ -10,7 +10,7 @@ import { STATIC_COUNT, STATIC_TABLE } from "./static-table.ts";
 
 /** We never keep a larger table than this, whatever the peer offers. */
 const MAX_TABLE_BYTES = 4096;
-/** A field above this part of the table would evict most of the others. */
+/** A field larger than 1/LARGE_FRACTION of the table is not indexed, because it would evict too many entries. */
 const LARGE_FRACTION = 4;
 const INITIAL_BYTES = 512;
 /** Space for the two length prefixes of a field. */
@@ -18,13 +18,13 @@ const FIELD_OVERHEAD = 16;
 
 export class HpackEncoder {
   readonly table: DynamicTable = new DynamicTable(MAX_TABLE_BYTES);
-  /** The smallest and the last size that the peer's SETTINGS requested since the last block, if any. */
+  /** The smallest table size that the peer has requested since the last block, if any. `#wanted` is the latest. */
   #smallest: number | undefined;
   #wanted = MAX_TABLE_BYTES;
   #out = new Uint8Array(INITIAL_BYTES);
   #length = 0;
 
-  /** Takes the peer's SETTINGS_HEADER_TABLE_SIZE. */
+  /** Applies the peer's SETTINGS_HEADER_TABLE_SIZE. */
   setTableLimit(limit: number): void {
     const size = Math.min(limit, MAX_TABLE_BYTES);
     if (size === this.#wanted) return;
@@ -113,12 +113,15 @@ export class HpackEncoder {
   }
 }
 
-/** Name to the first index of the static table that has it. */
+/** Maps a header name to its first index in the static table. */
 const STATIC_INDEX: ReadonlyMap<string, number> = new Map(
   STATIC_TABLE.flatMap((field, i) => (field === undefined ? [] : [[field.name, i] as const])).reverse(),
 );
 
-/** Deadlines, lengths and error texts differ from call to call: they would only push others out of the table. */
+/**
+ * Whether a field is worth indexing. Timeouts, lengths and error messages differ from call to call, so they would only
+ * evict useful entries.
+ */
 function isRepeated(kind: Kind): boolean {
   return kind !== Kind.GrpcTimeout && kind !== Kind.GrpcMessage && kind !== Kind.ContentLength;
 }

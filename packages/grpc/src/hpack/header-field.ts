@@ -3,7 +3,7 @@
  * its validity (RFC 9113 section 8.2) are computed when it is created, not per request.
  */
 
-/** What a field is to HTTP/2 and gRPC; `Metadata` is everything that belongs to the application. */
+/** The meaning of a field to HTTP/2 and gRPC. All fields that belong to the application are `Metadata`. */
 export const Kind = {
   Metadata: 0,
   Method: 1,
@@ -13,7 +13,7 @@ export const Kind = {
   Status: 5,
   /** An unknown pseudo-header, which is malformed anywhere. */
   BadPseudo: 6,
-  /** Connection-specific (RFC 9113 section 8.2.2) or illegal, and so malformed anywhere. */
+  /** A field that is connection-specific (RFC 9113 section 8.2.2) or invalid. It makes any message malformed. */
   Forbidden: 7,
   ContentType: 8,
   ContentLength: 9,
@@ -26,7 +26,7 @@ export const Kind = {
 } as const;
 export type Kind = (typeof Kind)[keyof typeof Kind];
 
-/** What RFC 7541 section 4.1 adds to the bytes of an entry. */
+/** The bytes that RFC 7541 section 4.1 counts for each table entry in addition to its name and value. */
 export const ENTRY_OVERHEAD = 32;
 
 const KINDS: ReadonlyMap<string, Kind> = new Map<string, Kind>([
@@ -52,7 +52,7 @@ const KINDS: ReadonlyMap<string, Kind> = new Map<string, Kind>([
 
 /** Names are lower-case tokens (RFC 9110 section 5.6.2), which leaves out upper case, blanks, colons and controls. */
 const NAME = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/;
-/** Values hold no controls that another protocol would take for the end of a field, and no blank at either end. */
+/** Matches an invalid value: NUL, CR or LF, which could end the field in another protocol, or a blank at either end. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these controls are what is looked for.
 const BAD_VALUE = /[\x00\x0a\x0d]|^[ \t]|[ \t]$/;
 
@@ -60,7 +60,7 @@ export class HeaderField {
   readonly name: string;
   /** One char per byte (latin1). */
   readonly value: string;
-  /** Bytes in a table, overhead included. */
+  /** The size of the field as a table entry, in bytes, including ENTRY_OVERHEAD. */
   readonly size: number;
   readonly kind: Kind;
   /** Sent as never-indexed, so that no intermediary's table holds it. */

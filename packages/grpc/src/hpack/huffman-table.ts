@@ -9,41 +9,44 @@ const SYMBOLS = 257;
 const EOS = 256;
 const LONGEST = 30;
 const NIBBLE = 16;
-/** Length of the code of symbols 0 to 255 and EOS: "a" is 5 bits, "z" is 30. */
+/** The code lengths of symbols 0 to 255 and EOS, one letter each: "a" means 5 bits, and "z" means 30. */
 const LENGTHS =
   "isxxxxxxxtzxxzxxxxxxxxzxxxxxxxxxbffhibdgffdgdbbbaaabbbbbbbcdkbhfibccccccccccccccccccccccdcdioijbkabababbbaccbbba" +
   "bcbaabccccckgjixprpprrrsrssssststtrstssssqrsrsstrqprrssqsrrtqrssqqrqsrssprrrsrrsvvporsruvvvwwvtuoqvwwvwtqqvvxwww" +
   "ptpqrqqsrruuttvsvwvvwwwwwxwwwwwvz";
 
-/** Bits of a symbol's code. */
+/** The length of each symbol's code, in bits. */
 export const CODE_LENGTHS: Uint8Array = Uint8Array.from(LENGTHS, (letter) => letter.charCodeAt(0) - 92);
-/** A symbol's code in its low bits. */
+/** The code of each symbol, in the low bits of its element. */
 export const CODES: Uint32Array = assignCodes();
 
-/** The step completed a symbol, which is in bits 16 to 23. */
+/** A flag in the result of `stepAt`: the step completed a symbol, which is in bits 16 to 23. */
 export const HAS_SYMBOL: number = 1 << 30;
-/** The node that no string may reach: beyond EOS. */
+/** The result of `stepAt` when it decodes the EOS symbol, which a valid string never contains. */
 export const DEAD = 0xffff;
 
 const TREE = buildTree();
 
-/** The results of `stepAt` so far; 0 if not known yet. Filling it takes longer than a short program runs. */
+/** Caches the results of `stepAt`, where 0 means not computed. Filling it eagerly would slow down short programs. */
 const STEPS = new Uint32Array((TREE.length / 2) * NIBBLE);
-/** 1 for the nodes where a string may end: fewer than 8 bits of an unfinished code, all ones. */
+/** Holds 1 for each tree node at which a string may end. Valid padding has fewer than 8 bits, all of them ones. */
 export const MAY_END: Uint8Array = endNodes();
 
-/** Codes ascend by length and, within one, by symbol. */
+/** Assigns the canonical codes, which ascend by length, and by symbol among codes of equal length. */
 function assignCodes(): Uint32Array {
   const codes = new Uint32Array(SYMBOLS);
   const next = new Array<number>(LONGEST + 1).fill(0);
   for (const length of CODE_LENGTHS) next[length]!++;
-  // From the number of codes of each length to the first of them.
+  // Replace the number of codes of each length with the first code of that length.
   for (let length = 1, code = 0; length <= LONGEST; length++) [next[length], code] = [code, (code + next[length]!) * 2];
   for (let symbol = 0; symbol < SYMBOLS; symbol++) codes[symbol] = next[CODE_LENGTHS[symbol]!]!++;
   return codes;
 }
 
-/** Children of each inner node, two a node: a node's number, or -1 - symbol for a leaf. */
+/**
+ * Builds the decoding tree. The children of node n are at 2n and 2n + 1. Each is the number of an inner node, or `-1 -
+ * symbol` for a leaf.
+ */
 function buildTree(): number[] {
   const tree = [0, 0];
   for (let symbol = 0; symbol < SYMBOLS; symbol++) {
@@ -62,7 +65,10 @@ function buildTree(): number[] {
   return tree;
 }
 
-/** From (node << 4 | nibble) to the next node in the low 16 bits, with HAS_SYMBOL and the symbol above it. */
+/**
+ * Decodes four bits. `index` is `node << 4 | nibble`. The result has the next node in its low 16 bits. If the step
+ * completed a symbol, the result also has HAS_SYMBOL set and the symbol in bits 16 to 23.
+ */
 export function stepAt(index: number): number {
   STEPS[index] ||= step(index >>> 4, index & 15);
   return STEPS[index]!;

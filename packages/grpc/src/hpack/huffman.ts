@@ -1,7 +1,7 @@
 /** HPACK's Huffman coding of strings. Only strings that a correct encoder could have written are decoded. */
 import { CODE_LENGTHS, CODES, DEAD, HAS_SYMBOL, MAY_END, stepAt } from "./huffman-table.ts";
 
-/** Bytes that `text` (latin1) takes encoded. */
+/** Returns the encoded size of `text` (latin1), in bytes. */
 export function huffmanLength(text: string): number {
   let bits = 0;
   for (let i = 0; i < text.length; i++) bits += CODE_LENGTHS[text.charCodeAt(i)]!;

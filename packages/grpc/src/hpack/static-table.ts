@@ -15,7 +15,7 @@ const FIELDS =
 /** Index 0 is not used (RFC 7541 section 6.1) and holds nothing. */
 export const STATIC_TABLE: readonly (HeaderField | undefined)[] = [undefined, ...FIELDS.split(" | ").map(fieldOf)];
 
-/** Entries of the static table; the dynamic table starts one above. */
+/** The number of entries in the static table. The indexes of the dynamic table start after it. */
 export const STATIC_COUNT = 61;
 
 function fieldOf(text: string): HeaderField {

@@ -3,13 +3,13 @@
  * 5.1), but frames after its own END_STREAM or RST_STREAM are.
  */
 
-/** Streams that are remembered; a power of two. An older one counts as never used. */
+/** The number of closed streams that are remembered, a power of two. Older streams are reported as "unknown". */
 const REMEMBERED = 1024;
 
 export type HowClosed = "unknown" | "by-us" | "by-peer";
 
 export class ClosedStreams {
-  /** The id, negative where we reset it. */
+  /** A ring of stream IDs. An ID is negated if we reset the stream. */
   readonly #ids = new Int32Array(REMEMBERED);
   #next = 0;
 

@@ -22,17 +22,17 @@ import { Stream } from "./stream.ts";
 
 /** The events that a connection reports to its server or client. `C` is a call, `H` a parsed header list. */
 export interface Role<C, H> {
-  /** A request or response began; or, with `isTrailers`, ended in trailers. */
+  /** Headers arrived. They begin a request or response, or end it if `isTrailers` is true. */
   onHeaders(stream: Stream<C>, list: HeaderList<H>, isEnd: boolean, isTrailers: boolean): void;
-  /** Payload bytes [start, end) arrived. The role gives them back by `consume`. */
+  /** Payload bytes [start, end) arrived. Call `consume` to return them to the flow-control window. */
   onData(stream: Stream<C>, bytes: Uint8Array, start: number, end: number, isEnd: boolean): void;
-  /** The stream was reset, by the peer or for its error. It is closed. */
+  /** The stream was reset and is closed. Either the peer reset it, or we did because the peer broke a rule. */
   onReset(stream: Stream<C>, code: ErrorCode, isByPeer: boolean): void;
   /** The stream's queue has been sent. */
   onDrained(stream: Stream<C>): void;
-  /** The turn ends, and queued data was sent as far as the windows allow. */
+  /** Called at the end of an event loop turn, after queued data was sent as far as the windows allow. */
   onFlush(): void;
-  /** The peer takes no stream above `lastStreamId`. */
+  /** The peer will not process streams with an ID above `lastStreamId`. */
   onGoaway(lastStreamId: number, code: ErrorCode, debug: string): void;
   /** The peer's SETTINGS changed, or a stream closed: a new stream may be allowed. */
   onCapacity(): void;
@@ -55,9 +55,9 @@ export type ConnectionDeps<C, H> = {
   readonly pool: BufferPool;
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** There is something to flush at the end of the turn. */
+  /** Asks the host to call `flush` at the end of this event loop turn. */
   readonly wake: () => void;
-  /** Shared by a server's connections. A lone connection has its own. */
+  /** The usage totals that all connections of a server share. By default the connection counts on its own. */
   readonly holdings?: SharedUsage;
 };
 
@@ -65,7 +65,7 @@ export type ConnectionDeps<C, H> = {
 export type CloseReason = { readonly code: ErrorCode; readonly message: string };
 
 const TABLE_BYTES = 4096;
-/** Pings of ours, told apart by their first byte. */
+/** The payloads of our PING frames. The first byte tells which kind of ping the peer acknowledges. */
 const DRAIN_PING: Uint8Array = Uint8Array.from([1, 0, 0, 0, 0, 0, 0, 0]);
 const KEEPALIVE_PING: Uint8Array = Uint8Array.from([2, 0, 0, 0, 0, 0, 0, 0]);
 const METER_PING: Uint8Array = Uint8Array.from([3, 0, 0, 0, 0, 0, 0, 0]);
@@ -83,11 +83,11 @@ export class Connection<C, H> implements FrameEvents {
   readonly #pings: PingPolicy;
   readonly #meter: LinkMeter;
   readonly #startedAtMs: number;
-  /** The highest stream that the peer opened, and the next of ours. */
+  /** The highest stream ID that the peer has used. */
   #lastPeerStream = 0;
   #nextStream: number;
   #goawaySent: number | undefined;
-  /** The second GOAWAY of a drain was sent. Its id does not tell: the peer may have used the last one. */
+  /** A drain has sent its second GOAWAY. `#goawaySent` cannot show this, as both may carry MAX_STREAM_ID. */
   #isDrained = false;
   #chunks = 0;
   #goawayReceived = false;
@@ -134,7 +134,7 @@ export class Connection<C, H> implements FrameEvents {
     return this.#nextStream;
   }
 
-  /** How often bytes have arrived. */
+  /** The number of chunks received from the socket. */
   get chunks(): number {
     return this.#chunks;
   }
@@ -174,7 +174,7 @@ export class Connection<C, H> implements FrameEvents {
     return stream;
   }
 
-  /** The role used up `count` bytes of the stream: the peer may send as many again. */
+  /** Returns `count` processed bytes to the stream's receive window, so that the peer may send more. */
   consume(stream: Stream<C>, count: number): void {
     this.intake.consume(stream, count);
   }
@@ -193,7 +193,10 @@ export class Connection<C, H> implements FrameEvents {
     this.#close(stream, true);
   }
 
-  /** Resets a stream for an error of the peer, and notifies the role. @throws ConnectionError after too many. */
+  /**
+   * Resets a stream for an error of the peer, and notifies the role.
+   * @throws ConnectionError if the peer has caused too many stream errors.
+   */
   fault(stream: Stream<C>, code: ErrorCode): void {
     if (stream.isClosed) return;
     this.sender.reset(stream, code);
@@ -202,7 +205,7 @@ export class Connection<C, H> implements FrameEvents {
     this.guard.fault();
   }
 
-  /** Takes no new streams, lets the open ones end; `isDone` turns true after the last (RFC 9113 section 6.8). */
+  /** Stops accepting streams. `isDone` becomes true when the open streams have ended (RFC 9113 section 6.8). */
   drain(): void {
     if (this.#reason !== undefined || this.#goawaySent !== undefined) return;
     this.#goawaySent = MAX_STREAM_ID;
@@ -211,7 +214,7 @@ export class Connection<C, H> implements FrameEvents {
     this.sender.ping(DRAIN_PING, 0, false);
   }
 
-  /** Ends the connection with a GOAWAY. Every open stream is reset for the role. */
+  /** Ends the connection with a GOAWAY, and calls `onReset` for every open stream. */
   fail(code: ErrorCode, message: string): void {
     if (this.#reason !== undefined) return;
     this.sender.goaway(this.#lastPeerStream, code, message);
@@ -290,7 +293,7 @@ export class Connection<C, H> implements FrameEvents {
     return true;
   }
 
-  /** @internal A whole header block. It is always decoded, because the table belongs to the connection. */
+  /** @internal Handles a header block. Even a refused block is decoded, to keep the HPACK table in sync. */
   onBlock(id: number, isEnd: boolean, isFaulty: boolean, bytes: Uint8Array, start: number, end: number): void {
     if (this.#reason !== undefined) return;
     if (end - start > this.#options.limits.maxHeaderBlockBytes)
@@ -316,7 +319,7 @@ export class Connection<C, H> implements FrameEvents {
     }
   }
 
-  /** The stream that the peer opens with `id`; undefined when it was refused. */
+  /** Creates the stream that the peer opens with `id`. Returns undefined if the stream is refused. */
   #accept(id: number): Stream<C> | undefined {
     const { isServer, limits } = this.#options;
     if (!isServer || id % 2 === 0) {
@@ -338,11 +341,11 @@ export class Connection<C, H> implements FrameEvents {
     return this.#newStream(id);
   }
 
-  /** DATA or HEADERS for a stream that is not open. */
+  /** Handles DATA or HEADERS for a stream that is not open. */
   #onStray(id: number): void {
     if (this.#isIdle(id)) throw protocolError("frame on an idle stream");
     if (this.#goawaySent !== undefined && id > this.#goawaySent) return;
-    // A stream that closed long ago may have been reset by us while much was in flight.
+    // Frames on a stream that we no longer remember are ignored: we may have reset it while they were in flight.
     if (this.#closed.find(id) === "by-peer")
       throw new ConnectionError(ErrorCode.StreamClosed, "frame on a closed stream");
   }
@@ -369,7 +372,7 @@ export class Connection<C, H> implements FrameEvents {
     if (this.#reason !== undefined) return;
     if (id === 0 || this.#isIdle(id)) throw protocolError("RST_STREAM on an idle stream");
     const stream = this.streams.get(id);
-    // Many clients reset successful calls after our END_STREAM, and cancel others by the thousand.
+    // Resets do not count as abuse: many clients reset calls after our END_STREAM, or cancel thousands at once.
     if (stream === undefined) return;
     this.sender.queue.forget(stream);
     this.#close(stream, false);
@@ -414,7 +417,7 @@ export class Connection<C, H> implements FrameEvents {
       return;
     }
     this.sender.ping(bytes, start, true);
-    // grpc-go's rule: a ping after headers or data is free.
+    // As in grpc-go, a ping does not count against the peer if we have sent headers or data since its last ping.
     if (this.sender.hasSent) this.#pings.resetStrikes();
     this.sender.hasSent = false;
     if (this.#options.isServer && this.#pings.isTooMany(this.#deps.now(), this.streams.size > 0))
@@ -448,7 +451,7 @@ export class Connection<C, H> implements FrameEvents {
     this.guard.ignored(this.#work);
   }
 
-  /** Streams and units of sent DATA so far: with each, the peer may send frames that cost next to nothing. */
+  /** Counts the peer's streams and our sent DATA. The guard tolerates control frames in proportion to this count. */
   get #work(): number {
     return this.#lastPeerStream / 2 + this.sender.dataUnits;
   }
@@ -473,7 +476,7 @@ export class Connection<C, H> implements FrameEvents {
     if (stream.isLocalClosed && stream.isRemoteClosed && !stream.isClosed) this.#close(stream, false);
   }
 
-  /** @param isReset by us: what the peer still sends on it is no fault. */
+  /** `isReset` means that we reset the stream, so frames that still arrive on it are not an error of the peer. */
   #close(stream: Stream<C>, isReset: boolean): void {
     stream.isClosed = true;
     this.streams.delete(stream.id);
@@ -483,7 +486,7 @@ export class Connection<C, H> implements FrameEvents {
   }
 }
 
-/** The largest value of a setting. Like grpc-go, we do not send it. */
+/** The largest value of a setting, which means no limit. Like grpc-go, we then omit the setting. */
 const NO_LIMIT = 2 ** 32 - 1;
 
 function protocolError(message: string): ConnectionError {

@@ -11,11 +11,11 @@ import { SETTING_BYTES } from "./settings.ts";
 
 /** Receives well-formed frames. Payloads are bytes [start, end). */
 export interface FrameEvents {
-  /** @param flowBytes what counts against the windows: payload and padding. */
+  /** Receives a DATA frame. `flowBytes` is its size for flow control, which includes the padding. */
   onData(id: number, bytes: Uint8Array, start: number, end: number, flowBytes: number, isEnd: boolean): void;
-  /** A whole header block. @param isFaulty the frame named its own stream as the one it depends on. */
+  /** Receives a complete header block. `isFaulty` means that the stream was declared to depend on itself. */
   onBlock(id: number, isEnd: boolean, isFaulty: boolean, bytes: Uint8Array, start: number, end: number): void;
-  /** A PRIORITY frame; `code` when it is malformed, which concerns its stream only. */
+  /** Receives a PRIORITY frame. If the frame is malformed, `code` is the stream error. */
   onPriority(id: number, code: ErrorCode | undefined): void;
   onRstStream(id: number, code: ErrorCode): void;
   onSettings(bytes: Uint8Array, start: number, end: number): void;
@@ -27,7 +27,7 @@ export interface FrameEvents {
 }
 
 export type FrameInputOptions = {
-  /** A client's preface comes first. */
+  /** Whether the input must begin with the client preface, as it does on a server. */
   readonly expectsPreface: boolean;
   readonly limits: Limits;
   readonly now: () => number;
@@ -55,17 +55,20 @@ export class FrameInput {
     );
   }
 
-  /** The peer's first SETTINGS are here. */
+  /** Whether the peer's first SETTINGS frame has arrived. */
   get hasSettings(): boolean {
     return this.#hasSettings;
   }
 
-  /** Since when a header block waits for its end; undefined while none does. */
+  /** When the incomplete header block began to arrive, or undefined if there is no such block. */
   get blockStartedAtMs(): number | undefined {
     return this.#block?.startedAtMs;
   }
 
-  /** Takes a chunk. @throws ConnectionError */
+  /**
+   * Processes a chunk from the socket.
+   * @throws ConnectionError
+   */
   push(chunk: Uint8Array): void {
     let from = 0;
     while (this.#prefaceAt < PREFACE.length && from < chunk.length) {
@@ -172,7 +175,7 @@ export class FrameInput {
   }
 }
 
-/** Whether the stream that a frame depends on is its own. */
+/** Whether the stream dependency at offset `at` names the frame's own stream, which is an error. */
 function isOwnStream(bytes: Uint8Array, at: number, id: number): boolean {
   return (readUint32(bytes, at) & MAX_STREAM_ID) === id;
 }

@@ -22,13 +22,16 @@ export class FrameReader {
   #partial: Uint8Array = new Uint8Array(FRAME_HEADER_BYTES);
   #partialLength = 0;
 
-  /** @param maxFrame payload bytes: our SETTINGS_MAX_FRAME_SIZE. */
+  /** `maxFrame` limits the payload of a frame, in bytes. It is our SETTINGS_MAX_FRAME_SIZE. */
   constructor(maxFrame: number, handle: FrameHandler) {
     this.#maxFrame = maxFrame;
     this.#handle = handle;
   }
 
-  /** Hands on every frame that bytes [from, end of chunk) complete. @throws ConnectionError */
+  /**
+   * Reads `chunk` from offset `from`, and passes each complete frame to the handler.
+   * @throws ConnectionError
+   */
   push(chunk: Uint8Array, from: number): void {
     let at = this.#partialLength > 0 ? this.#complete(chunk, from) : from;
     const end = chunk.length;

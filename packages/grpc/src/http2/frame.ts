@@ -1,5 +1,5 @@
 /**
- * Frames of RFC 9113 as numbers: types, flags, settings, error codes, and the nine bytes in front of each.
+ * The constants of RFC 9113 (frame types, flags, settings and error codes), and the nine-byte frame header.
  *
  *     +-----------------------------------------------+
  *     |                 Length (24)                   |
@@ -53,17 +53,17 @@ export const ErrorCode = {
   InadequateSecurity: 0xc,
   Http11Required: 0xd,
 } as const;
-/** A code from the wire may be any; unknown ones mean InternalError. */
+/** A peer may send any number as an error code. Unknown codes are treated as InternalError. */
 export type ErrorCode = number;
 
-/** What a client sends first (section 3.4). */
+/** The bytes with which a client begins a connection (RFC 9113 section 3.4). */
 export const PREFACE: Uint8Array = Uint8Array.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", (char) => char.charCodeAt(0));
 
-/** The window of a connection, and of a stream until SETTINGS say otherwise. */
+/** The initial flow-control window of a connection. It also applies to streams unless SETTINGS change it. */
 export const DEFAULT_WINDOW = 65_535;
 export const MAX_WINDOW = 0x7fff_ffff;
 export const MAX_STREAM_ID = 0x7fff_ffff;
-/** The smallest and the first limit of a frame's payload; we never allow a peer more. */
+/** The default limit on a frame's payload, which is also the lowest legal limit. We never accept larger frames. */
 export const DEFAULT_MAX_FRAME = 16_384;
 export const LARGEST_MAX_FRAME = 16_777_215;
 

@@ -1,13 +1,16 @@
 /**
  * Counts abusive behavior of a peer. Each method records one occurrence, and throws ENHANCE_YOUR_CALM above its limit.
- * What legitimate clients do is not counted, however frequent: a cancelled call costs what any call costs, and
- * `Workload` bounds that.
+ * Legitimate behavior is not counted, however frequent it is. For example, a cancelled call costs no more than any
+ * other call, and `Workload` already limits calls.
  */
 import { ConnectionError } from "./connection-error.ts";
 import { ErrorCode } from "./frame.ts";
 import type { Limits } from "./limits.ts";
 
-/** The ignored frames, and the WINDOW_UPDATE frames, that each stream of the peer or unit of our DATA allows. */
+/**
+ * For each stream that it opens and each unit of DATA that we send (see `Sender.dataUnits`), the peer may send this
+ * many more ignored frames, and as many WINDOW_UPDATE frames.
+ */
 const FRAMES_EARNED = 8;
 
 export class Guard {
@@ -26,7 +29,7 @@ export class Guard {
     this.#settings = new TokenBucket(limits.settingsBurst, limits.settingsPerSecond);
   }
 
-  /** A stream that we reset because the peer broke a rule on it. */
+  /** Records that we reset a stream because the peer broke a rule on it. */
   fault(): void {
     if (!this.#faults.take(this.#now())) throw calm("too many faulty streams");
   }
@@ -35,13 +38,13 @@ export class Guard {
     if (!this.#settings.take(this.#now())) throw calm("too many SETTINGS frames");
   }
 
-  /** @param work streams and DATA frames so far. */
+  /** Records a frame that has no effect. `work` counts the peer's streams and our sent DATA, and raises the limit. */
   ignored(work: number): void {
     if (++this.#ignored > this.#limits.ignoredFrameSlack + work * FRAMES_EARNED)
       throw calm("too many frames that change nothing");
   }
 
-  /** A DATA frame of the peer. */
+  /** Records a DATA frame, to detect a flood of empty frames. */
   data(length: number, isEnd: boolean): void {
     if (length > 0 || isEnd) {
       this.#emptyData = 0;
@@ -73,7 +76,7 @@ class TokenBucket {
     this.#tokens = burst;
   }
 
-  /** Takes one; false when there is none. */
+  /** Takes a token. Returns false if the bucket is empty. */
   take(nowMs: number): boolean {
     this.#tokens = Math.min(this.#burst, this.#tokens + (nowMs - this.#at) * this.#perMs);
     this.#at = nowMs;

@@ -1,5 +1,6 @@
 /**
- * Reassembles a header block from HEADERS and CONTINUATION frames. Bounded in bytes, frames and, by its owner, time.
+ * Reassembles a header block from HEADERS and CONTINUATION frames. It limits the block's size and number of frames. The
+ * connection limits how long the block may take to arrive.
  */
 import { ConnectionError } from "./connection-error.ts";
 import { ErrorCode } from "./frame.ts";
@@ -28,12 +29,15 @@ export class HeaderBlock {
     this.#limits = limits;
   }
 
-  /** What has arrived. */
+  /** The bytes of the block that have arrived so far. */
   get bytes(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  /** Adds the fragment bytes [start, end) of the next frame. @throws ConnectionError */
+  /**
+   * Appends the fragment of the next frame, which is the range [start, end) of `bytes`.
+   * @throws ConnectionError
+   */
   add(bytes: Uint8Array, start: number, end: number): void {
     const needed = this.#length + end - start;
     if (++this.#continuations > this.#limits.maxContinuationFrames)

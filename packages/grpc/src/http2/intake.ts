@@ -25,13 +25,16 @@ export type IntakeOptions = {
 
 /** The initial stream window in narrow mode: enough for a small request. */
 const NARROW_WINDOW_BYTES = 4 * 1024;
-/** Requests that are admitted however much is held, so that some can always finish. */
+/** In narrow mode, this many requests may continue even above the limit on held bytes, so that some can finish. */
 const MIN_ADMITTED = 8;
-/** What a connection may hold however much others do. */
+/** A connection may always hold this many request bytes, however much the other connections hold. */
 const MIN_HELD_BYTES = 4 * 1024 * 1024;
-/** A window is returned in halves, so twice the bytes in flight keep a rate. Twice that lets the rate rise. */
+/**
+ * The window size as a multiple of the bytes in flight. A window is replenished only when half of it is used, so a
+ * factor of 2 just sustains the current rate. A factor of 4 lets the rate rise.
+ */
 const WINDOW_PER_FLIGHT = 4;
-/** A tick returns this much credit, so that the sender on a slow link sees that its data arrives. */
+/** Each tick sends a WINDOW_UPDATE if at least this many bytes are due, so that a slow sender sees progress. */
 const MIN_TICK_CREDIT = 16 * 1024;
 
 export class Intake<C> {
@@ -45,16 +48,19 @@ export class Intake<C> {
   /** The sizes of the windows in wide mode. */
   #streamBytes: number;
   #connectionBytes: number;
-  /** After the streams' windows have shrunk, they wait for a tick, because a peer limits the rate of SETTINGS. */
+  /** False from when the stream windows shrink until the next tick, because peers limit the rate of SETTINGS. */
   #mayGrow = true;
   #window: number;
   #credit = 0;
-  /** Our unacknowledged SETTINGS. Meanwhile the peer may use the previous, larger window on each stream. */
+  /**
+   * The number of our SETTINGS frames that are not yet acknowledged. Until they are, the peer may still use the
+   * previous stream window, which is larger by `#allowance` bytes.
+   */
   #unacknowledged = 1;
   #allowance: number;
   #holdings: SharedUsage;
   #heldBytes = 0;
-  /** The part of them in complete requests, which is freed without further input from the peer. */
+  /** The part of `#heldBytes` that is in complete requests. It is freed without further input from the peer. */
   #wholeBytes = 0;
   #isNarrow = false;
   /** In narrow mode: the unfinished requests that may continue, and those that wait. */
@@ -73,7 +79,7 @@ export class Intake<C> {
     this.#allowance = Math.max(0, DEFAULT_WINDOW - streamWindowBytes);
   }
 
-  /** Bytes of requests that are held. */
+  /** The request bytes that this connection holds in memory. */
   get heldBytes(): number {
     return this.#heldBytes;
   }
@@ -83,14 +89,17 @@ export class Intake<C> {
     return this.#isNarrow ? NARROW_WINDOW_BYTES : this.#streamBytes;
   }
 
-  /** DATA came, `count` bytes with its padding. @throws ConnectionError */
+  /**
+   * Charges a DATA frame of `count` bytes, including padding, to the connection's window.
+   * @throws ConnectionError if the peer has exceeded the window.
+   */
   received(count: number): void {
     this.#window -= count;
     if (this.#window < 0) throw new ConnectionError(ErrorCode.FlowControlError, "connection window exceeded");
     this.#credit += count;
     this.progress++;
     if (this.#unacknowledged === 0 && this.#areWindowsTooLarge(this.#streamBytes)) this.#shrink();
-    this.#giveBack();
+    this.#replenishWindow();
   }
 
   /** Lets the windows grow for a link that holds this many bytes in flight. */
@@ -101,7 +110,7 @@ export class Intake<C> {
     if (wanted > this.#connectionBytes) {
       this.#credit += wanted - this.#connectionBytes;
       this.#connectionBytes = wanted;
-      this.#giveBack(1);
+      this.#replenishWindow(1);
     }
     let bytes = Math.min(wanted, maxRequestBytes);
     while (this.#areWindowsTooLarge(bytes)) bytes >>= 1;
@@ -114,28 +123,28 @@ export class Intake<C> {
   /** Call it about once a second. */
   tick(): void {
     this.#mayGrow = true;
-    this.#giveBack(MIN_TICK_CREDIT);
+    this.#replenishWindow(MIN_TICK_CREDIT);
   }
 
   /** Charges received DATA to its stream's window. Returns false if the peer has exceeded that window. */
   receivedOn(stream: Stream<C>, count: number, isEnd: boolean): boolean {
     stream.receiveWindow -= count;
     if (this.#isNarrow && !isEnd && needsWindow(stream)) {
-      this.#line(stream);
+      this.#requestWindow(stream);
       this.#admit();
     }
     // An empty frame needs no window, and may end a stream whose window we have made negative.
     return count === 0 || stream.receiveWindow + this.#allowance >= 0;
   }
 
-  /** `count` bytes of the stream are used up: the peer may send as many again. */
+  /** Credits `count` processed bytes to the stream. A WINDOW_UPDATE is sent once half a window has accumulated. */
   consume(stream: Stream<C>, count: number): void {
     stream.credit += count;
     if (stream.credit * 2 < this.#streamBytes || stream.isRemoteClosed || stream.isClosed) return;
     if (!this.#isNarrow || !this.#waiting.has(stream)) this.#grow(stream, 0);
   }
 
-  /** The peer sends nothing more on the stream. */
+  /** Called when the peer will send no more on the stream, so that a waiting request can take its place. */
   ended(stream: Stream<C>): void {
     if (!this.#isNarrow) return;
     this.#waiting.delete(stream);
@@ -192,7 +201,7 @@ export class Intake<C> {
       else if (this.#isNarrow && this.#waiting.size === 0 && this.#heldBytes * 2 < maxHeldBytes) this.#widen();
     }
     this.#admit();
-    this.#giveBack();
+    this.#replenishWindow();
   }
 
   #areWindowsTooLarge(streamBytes: number): boolean {
@@ -200,7 +209,7 @@ export class Intake<C> {
     return streamBytes > streamWindowBytes && streamBytes * this.#streams.size > maxGrownWindowsBytes;
   }
 
-  /** Goes back to the initial size of the streams' windows, or to the narrow one. */
+  /** Resets the stream windows to their configured size, or to NARROW_WINDOW_BYTES in narrow mode. */
   #shrink(): void {
     const before = this.#streamBytes;
     this.#streamBytes = this.#options.limits.streamWindowBytes;
@@ -217,8 +226,8 @@ export class Intake<C> {
     this.#connectionBytes = connectionWindowBytes;
     this.#shrink();
     for (const stream of this.#streams.values()) {
-      if (stream.isOpened && stream.isOneRequest && !stream.isRemoteClosed) this.#admitted.add(stream);
-      else if (!stream.isRemoteClosed && needsWindow(stream)) this.#line(stream);
+      if (stream.hasFullWindow && stream.isOneRequest && !stream.isRemoteClosed) this.#admitted.add(stream);
+      else if (!stream.isRemoteClosed && needsWindow(stream)) this.#requestWindow(stream);
     }
   }
 
@@ -228,7 +237,7 @@ export class Intake<C> {
     this.#resize(this.#options.limits.streamWindowBytes - NARROW_WINDOW_BYTES);
   }
 
-  /** SETTINGS_INITIAL_WINDOW_SIZE moves the windows of all open streams with it (RFC 9113 section 6.9.2). */
+  /** Announces a new initial window, which also changes the windows of all open streams (RFC 9113 section 6.9.2). */
   #resize(change: number): void {
     this.#sender.settings([[Setting.InitialWindowSize, this.initialWindow]]);
     this.#unacknowledged++;
@@ -236,8 +245,8 @@ export class Intake<C> {
     for (const stream of this.#streams.values()) stream.receiveWindow += change;
   }
 
-  /** A stream of messages continues as before; a single request waits for its turn. */
-  #line(stream: Stream<C>): void {
+  /** Queues a single request until it is admitted. A streaming call may never end, so it gets its window at once. */
+  #requestWindow(stream: Stream<C>): void {
     if (stream.isOneRequest) this.#waiting.add(stream);
     else this.#open(stream);
   }
@@ -258,9 +267,9 @@ export class Intake<C> {
     return this.#wholeBytes * 2 > maxHeldBytes ? slots : Math.max(slots, MIN_ADMITTED);
   }
 
-  /** Gives one stream the window that it would have had. */
+  /** Grows the window of one stream from the narrow size to the full size. */
   #open(stream: Stream<C>): void {
-    stream.isOpened = true;
+    stream.hasFullWindow = true;
     this.#grow(stream, this.#options.limits.streamWindowBytes - NARROW_WINDOW_BYTES);
   }
 
@@ -272,7 +281,7 @@ export class Intake<C> {
   }
 
   /** Replenishes the connection's window, unless too much is held and the narrow window is not acknowledged yet. */
-  #giveBack(minCredit: number = this.#options.limits.connectionWindowBytes / 2): void {
+  #replenishWindow(minCredit: number = this.#options.limits.connectionWindowBytes / 2): void {
     if (this.#credit < minCredit) return;
     if (this.#unacknowledged > 0 && this.#heldBytes > this.#maxHeldBytes) return;
     this.#sender.windowUpdate(0, this.#credit);
@@ -281,7 +290,7 @@ export class Intake<C> {
   }
 }
 
-/** Whether the stream will need more than the narrow window, and did not get it yet. */
+/** Whether the stream still has the narrow window, and has used more than half of it. */
 function needsWindow<C>(stream: Stream<C>): boolean {
-  return !stream.isOpened && stream.receiveWindow * 2 < NARROW_WINDOW_BYTES;
+  return !stream.hasFullWindow && stream.receiveWindow * 2 < NARROW_WINDOW_BYTES;
 }

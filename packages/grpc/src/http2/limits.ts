@@ -4,13 +4,13 @@
  */
 
 export type Limits = {
-  /** Streams that the peer may have open; etcd's default is none (2^32 - 1). */
+  /** The limit on the peer's open streams. etcd's default is 2^32 - 1, which means no limit. */
   readonly maxConcurrentStreams: number;
   /** The size of a header list, with 32 bytes added per field; advertised to the peer. A larger request gets 431. */
   readonly maxHeaderListBytes: number;
   /** The size of one encoded header block. Above it the table cannot be kept in sync, so the connection closes. */
   readonly maxHeaderBlockBytes: number;
-  /** CONTINUATION frames of one header block (CVE-2024-27316). */
+  /** The limit on CONTINUATION frames in one header block (CVE-2024-27316). */
   readonly maxContinuationFrames: number;
   /** The time allowed for a header block. */
   readonly headerBlockTimeoutMs: number;
@@ -21,47 +21,57 @@ export type Limits = {
   /** The initial receive windows: per stream, and for the connection. */
   readonly streamWindowBytes: number;
   readonly connectionWindowBytes: number;
-  /** On a long link both grow up to this size. */
+  /** On a link with high latency, the stream and connection windows grow up to this size. */
   readonly maxWindowBytes: number;
-  /** Limits the sum of the streams' windows while they are larger than at first. */
+  /** Limits the sum of all stream windows once they have grown beyond `streamWindowBytes`. */
   readonly maxGrownWindowsBytes: number;
   /**
-   * Request bytes held: incomplete, queued or being processed. Above it clients may send only a few requests at a time,
-   * so the excess is at most 8 maximum-size requests plus the connection's window.
+   * The limit on the bytes of requests that are incomplete, queued or being processed. Above it, a client may send only
+   * a few requests at a time, so the excess is at most 8 maximum-size requests plus the connection's window.
    */
   readonly maxHeldBytes: number;
   /**
-   * The same for all connections of a server. Above it each may hold a few MiB: large requests stay with their clients,
-   * and small ones do not wait behind them for the disk.
+   * Like `maxHeldBytes`, for all connections of a server together. Above it, each connection may hold only a few MiB.
+   * Large requests then wait in their clients, so that small requests do not queue behind them for the disk.
    */
   readonly maxHeldTogetherBytes: number;
-  /** Bytes of finished, unread responses. Above it the client's next calls wait; above half of it, large reads. */
+  /**
+   * The limit on the bytes of finished responses that the client has not read. Above it, the client's new calls wait.
+   * Large reads already wait above half of it.
+   */
   readonly maxAnswerBytes: number;
   /** Limits the unread response bytes of a whole server. Above it, reads wait on connections that hold a few MiB. */
   readonly maxAnswerTogetherBytes: number;
-  /** Running calls that cannot be stopped, including cancelled ones (CVE-2023-44487, CVE-2025-8671). More wait. */
+  /**
+   * The limit on running calls whose handlers cannot be stopped. Further calls are queued. A call counts even after its
+   * client has cancelled it (CVE-2023-44487, CVE-2025-8671).
+   */
   readonly maxRunningCalls: number;
-  /** The length of that queue. Further calls are refused unprocessed, so that clients can retry. */
+  /** The limit on calls that wait to run. Further calls are refused unprocessed, so that clients can retry. */
   readonly maxWaitingCalls: number;
   /**
-   * The same for all connections of a server. Above the first, each may still run a hundred calls, so that light
-   * clients do not wait behind heavy ones. Above the second, a call is refused at once.
+   * The limits on running and waiting calls for all connections of a server together. Above `maxRunningTogether`, each
+   * connection may still run a hundred calls, so that light clients do not wait behind heavy clients. Above
+   * `maxWaitingTogether`, a call that would have to wait is refused.
    */
   readonly maxRunningTogether: number;
   readonly maxWaitingTogether: number;
-  /** Bytes that wait for the socket before we stop reading from it. */
+  /** We stop reading from a socket while more than this many bytes wait to be written to it. */
   readonly maxWriteBufferBytes: number;
-  /** Streams that we reset because the peer broke a rule on them: at once, and per second. */
+  /** The rate limit on stream errors that the peer causes: the burst size, and the sustained rate. */
   readonly faultBurst: number;
   readonly faultsPerSecond: number;
-  /** SETTINGS frames at once, and per second (CVE-2019-9515). */
+  /** The rate limit on SETTINGS frames: the burst size, and the sustained rate (CVE-2019-9515). */
   readonly settingsBurst: number;
   readonly settingsPerSecond: number;
-  /** PRIORITY and unknown frames (CVE-2019-9513) beyond the eight that each stream, DATA frame and 4 KiB sent allow. */
+  /**
+   * The base limit on PRIORITY and unknown frames (CVE-2019-9513). It rises by eight for each stream that the peer
+   * opens, and for each DATA frame and each 4 KiB that we send.
+   */
   readonly ignoredFrameSlack: number;
-  /** Empty DATA frames in a row that do not end their stream (CVE-2019-9518). */
+  /** The limit on consecutive empty DATA frames that do not end their stream (CVE-2019-9518). */
   readonly maxEmptyDataFrames: number;
-  /** WINDOW_UPDATE frames beyond the same allowance. */
+  /** The base limit on WINDOW_UPDATE frames. It rises with traffic, like `ignoredFrameSlack`. */
   readonly windowUpdateSlack: number;
 };
 
@@ -97,9 +107,9 @@ export const DEFAULT_LIMITS: Limits = {
 
 /** The total usage of all connections of a server, which is compared with its limits. */
 export type SharedUsage = {
-  /** Bytes of requests. */
+  /** The request bytes that are held in memory. */
   bytes: number;
-  /** Bytes of responses that wait for their clients, or are being made. */
+  /** The bytes of responses that are being built or that their clients have not read yet. */
   responseBytes: number;
   /** Running calls that cannot be cancelled, and calls queued behind them. */
   running: number;

@@ -13,7 +13,7 @@ const BYTES_PER_PING = 64 * 1024;
 export class LinkMeter {
   readonly #now: () => number;
   readonly #startedMs: number;
-  /** It is 0 until the peer has acknowledged our first SETTINGS. */
+  /** The shortest round trip seen, or 0 until the peer has acknowledged our first SETTINGS. */
   #roundTripMs = 0;
   /** The bytes since the last ping or its acknowledgement. */
   #bytes = 0;

@@ -4,7 +4,10 @@
  */
 import { EMPTY_BYTES } from "@quorate/base";
 
-/** The sizes and counts of pooled buffers: from the responses of one turn to the events of a thousand watches. */
+/**
+ * The size classes of the pool, and how many free buffers of each are kept. The smallest fits the responses of a
+ * typical event loop turn, and the largest fits the events of a thousand watches.
+ */
 const CLASSES = [
   { bytes: 16 * 1024, kept: 256 },
   { bytes: 64 * 1024, kept: 32 },
@@ -24,7 +27,9 @@ export class BufferPool {
     return new Uint8Array(count);
   }
 
-  /** Returns `buffer`, which must not be read afterwards. Other sizes, and surplus buffers, are dropped. */
+  /**
+   * Puts `buffer` back, after which it must not be used. It is dropped if it fits no size class or its class is full.
+   */
   give(buffer: Uint8Array): void {
     for (let i = 0; i < CLASSES.length; i++) {
       const { bytes, kept } = CLASSES[i]!;
@@ -56,7 +61,7 @@ export class Output {
     return at;
   }
 
-  /** The whole buffer, of which `length` bytes are to be sent; the output is empty afterwards. */
+  /** Removes and returns the whole buffer. Read `length` first: only that many bytes are to be sent. */
   take(): Uint8Array {
     const { bytes, length } = this;
     this.#expected = length;

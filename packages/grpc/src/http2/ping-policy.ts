@@ -1,16 +1,16 @@
 /**
- * Pings, both ways: how many of the peer's are too many, and when to send our own. The rules are those that etcd's
- * flags --grpc-keepalive-min-time, -interval and -timeout set.
+ * Decides when the peer has sent too many pings, and when to send our own. The options correspond to etcd's flags
+ * --grpc-keepalive-min-time, --grpc-keepalive-interval and --grpc-keepalive-timeout.
  */
 
 export type KeepaliveOptions = {
-  /** A peer's ping sooner than this after its last is a strike. */
+  /** The minimum time between the peer's pings. An earlier ping is a strike, and three strikes close the connection. */
   readonly minTimeMs: number;
   /** A connection that is idle for this long is pinged. Infinity for never. */
   readonly intervalMs: number;
   /** The connection closes if nothing arrives for this long after a ping. */
   readonly timeoutMs: number;
-  /** Pings are sent, and allowed at `minTimeMs`, while no stream is open too. */
+  /** Whether keepalive pings are also sent and permitted while no stream is open. */
   readonly withoutStreams: boolean;
 };
 
@@ -32,7 +32,7 @@ export const CLIENT_KEEPALIVE: KeepaliveOptions = {
   withoutStreams: true,
 };
 
-/** Without a stream there is nothing to keep alive more often than this. */
+/** The minimum time between pings while no stream is open, unless `withoutStreams` is set. */
 const IDLE_MIN_TIME_MS = 2 * HOUR_MS;
 const MAX_STRIKES = 2;
 
@@ -54,7 +54,7 @@ export class PingPolicy {
     this.#lastPingAtMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** The peer pinged; true when that was one too many. */
+  /** Records a ping from the peer. Returns true if the peer has now exceeded MAX_STRIKES. */
   isTooMany(nowMs: number, hasStreams: boolean): boolean {
     const { minTimeMs, withoutStreams } = this.#options;
     const minimum = hasStreams || withoutStreams ? minTimeMs : IDLE_MIN_TIME_MS;
@@ -63,13 +63,13 @@ export class PingPolicy {
     return this.#strikes > MAX_STRIKES;
   }
 
-  /** Something was read since the last `tick`. */
+  /** Records that bytes have arrived, which shows that the peer is alive. */
   read(nowMs: number): void {
     this.#lastReadAtMs = nowMs;
     this.#pingSentAtMs = undefined;
   }
 
-  /** What is due now. */
+  /** Returns "ping" if a keepalive ping must be sent now, or "dead" if the last ping has timed out. */
   tick(nowMs: number, hasStreams: boolean): "nothing" | "ping" | "dead" {
     const { intervalMs, timeoutMs } = this.#options;
     if (this.#pingSentAtMs !== undefined) return nowMs >= this.#pingSentAtMs + timeoutMs ? "dead" : "nothing";

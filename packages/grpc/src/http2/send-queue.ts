@@ -11,21 +11,21 @@ import type { Stream } from "./stream.ts";
 const SMALL_BYTES = 16 * 1024;
 
 export class SendQueue<C> {
-  /** Bytes that wait on all streams. */
+  /** The total of the bytes queued on all streams. */
   bytes = 0;
-  /** The part of them that belongs to complete responses. */
+  /** The part of `bytes` that belongs to complete responses. */
   finishedBytes = 0;
   readonly #small = new Set<Stream<C>>();
   readonly #large = new Set<Stream<C>>();
   /** Which queue is next if neither is empty. */
   #isLargeNext = false;
 
-  /** Whether a stream could send, as far as its own window goes. */
+  /** Whether some stream has both queued data and stream window. The connection's window is not considered. */
   get isReady(): boolean {
     return this.#small.size > 0 || this.#large.size > 0;
   }
 
-  /** Adds bytes to what waits on `stream`; they are not copied. */
+  /** Appends `bytes` to the queue of `stream`, without copying them. */
   push(stream: Stream<C>, bytes: Uint8Array): void {
     if (stream.queuedBytes === 0) {
       stream.queue = [];
@@ -34,7 +34,7 @@ export class SendQueue<C> {
     stream.queue.push(bytes);
     stream.queuedBytes += bytes.length;
     this.bytes += bytes.length;
-    this.line(stream);
+    this.schedule(stream);
   }
 
   /** Marks the data queued on `stream` as complete. The trailers follow it. */
@@ -44,7 +44,7 @@ export class SendQueue<C> {
   }
 
   /** Enqueues a stream that has data and window. A stream that is already queued keeps its position. */
-  line(stream: Stream<C>): void {
+  schedule(stream: Stream<C>): void {
     if (stream.queuedBytes === 0 || stream.sendWindow <= 0) return;
     if (stream.queuedBytes > SMALL_BYTES) {
       this.#small.delete(stream);
@@ -52,7 +52,7 @@ export class SendQueue<C> {
     } else if (!this.#large.has(stream)) this.#small.add(stream);
   }
 
-  /** Dequeues the next stream, which `line` can append again. Undefined if none can send. */
+  /** Dequeues the next stream, which `schedule` can append again. Returns undefined if no stream can send. */
   next(): Stream<C> | undefined {
     for (;;) {
       const isLarge = this.#large.size > 0 && (this.#isLargeNext || this.#small.size === 0);
@@ -60,14 +60,14 @@ export class SendQueue<C> {
       const [stream] = line;
       if (stream === undefined) return undefined;
       line.delete(stream);
-      // The peer may have shrunk its window since.
+      // The peer may have shrunk the window after the stream was queued.
       if (stream.sendWindow <= 0) continue;
       this.#isLargeNext = !isLarge;
       return stream;
     }
   }
 
-  /** Moves `length` bytes of what waits on `stream` to `out` at `at`. */
+  /** Moves the first `length` queued bytes of `stream` into `out` at offset `at`. */
   move(stream: Stream<C>, length: number, out: Uint8Array, at: number): void {
     let to = at;
     let done = 0;
@@ -87,7 +87,7 @@ export class SendQueue<C> {
     this.#left(stream, length);
   }
 
-  /** Drops what waits on a stream that closed. */
+  /** Drops the queued data of a closed stream. */
   forget(stream: Stream<C>): void {
     if (stream.queuedBytes === 0) return;
     this.#small.delete(stream);

@@ -24,24 +24,24 @@ import type { Stream } from "./stream.ts";
 
 /** Bytes in front of a gRPC message: compressed flag and length. */
 export const MESSAGE_PREFIX_BYTES = 5;
-/** The DATA that one turn may output. More waits, so that a connection cannot fill memory ahead of its socket. */
+/** The limit on DATA output in one event loop turn, so that a connection cannot fill memory ahead of its socket. */
 const MAX_TURN_BYTES = 256 * 1024;
-/** With so much of a message in slices on its stream the next slice should wait. */
+/** `slice` tells its caller to wait once this many bytes are queued on the stream. */
 const MAX_SLICES_AHEAD_BYTES = 256 * 1024;
 const WINDOW_FIELD_BYTES = 4;
 const PING_BYTES = 8;
-/** Cached header blocks: the headers and trailers of a successful response, or the requests of a few methods. */
+/** The number of cached header blocks. It covers a successful response, or the requests of a few methods. */
 const MAX_BLOCKS = 8;
-/** Up to this a loop copies faster than TypedArray.set. */
+/** Up to this size, a loop copies a block faster than TypedArray.set does. */
 const SHORT_BLOCK_BYTES = 64;
 
 export type SenderDeps<C> = {
   readonly pool: BufferPool;
   /** Requests a flush at the end of the turn. */
   readonly wake: () => void;
-  /** END_STREAM went out. */
+  /** Called when END_STREAM has been sent. */
   readonly onEnded: (stream: Stream<C>) => void;
-  /** The queue of a stream that waits for a drain is empty. */
+  /** Called when the queue of a stream with `wantsDrain` has become empty. */
   readonly onDrained: (stream: Stream<C>) => void;
 };
 
@@ -50,14 +50,17 @@ export class Sender<C> {
   readonly peer: PeerSettings = newPeerSettings();
   readonly encoder: HpackEncoder = new HpackEncoder();
   readonly queue: SendQueue<C> = new SendQueue();
-  /** One for each DATA frame that was sent, and one more for each 4 KiB, the step in which Go returns a window. */
+  /**
+   * Measures sent DATA, to bound the WINDOW_UPDATE frames that the peer may send in return. Each frame counts as one
+   * unit, plus one for each 4 KiB, because Go replenishes a window in steps of that size.
+   */
   dataUnits = 0;
   /** HEADERS or DATA were sent since the reader of this flag last cleared it. */
   hasSent = false;
-  /** The socket holds too much: no DATA until it drained. */
+  /** The socket's write buffer is too full. No DATA is sent until it has drained. */
   isBlocked = false;
   #window = DEFAULT_WINDOW;
-  /** The encoded blocks of repeated lists, keyed by array identity, with the epoch in which they are valid. */
+  /** Caches encoded header lists by array identity. An entry is valid only in its `epoch` of the HPACK table. */
   readonly #blocks: { fields: readonly HeaderField[]; epoch: number; block: Uint8Array }[] = [];
   readonly #deps: SenderDeps<C>;
 
@@ -80,9 +83,9 @@ export class Sender<C> {
   }
 
   /**
-   * One gRPC message. Sent at once where both windows and the socket allow, else queued; `message` is not copied then
-   * and must not change.
-   * @returns false when the owner should wait for `onDrained` before it sends more.
+   * Sends one gRPC message at once if both windows and the socket allow it. Otherwise `message` is queued without being
+   * copied, and must not change.
+   * @returns false if the caller should wait for `onDrained` before it sends more.
    */
   message(stream: Stream<C>, message: Uint8Array, isEnd: boolean): boolean {
     const length = message.length + MESSAGE_PREFIX_BYTES;
@@ -103,7 +106,10 @@ export class Sender<C> {
     return true;
   }
 
-  /** `message` in two parts, without ending the stream. `headBytes` bytes of `head` are copied, `body` is not. */
+  /**
+   * Like `message`, for a message that consists of the first `headBytes` bytes of `head`, followed by `body`. `head` is
+   * copied, but `body` may be queued by reference. The stream stays open.
+   */
   messageParts(stream: Stream<C>, head: Uint8Array, headBytes: number, body: Uint8Array): boolean {
     const message = headBytes + body.length;
     const length = message + MESSAGE_PREFIX_BYTES;
@@ -127,16 +133,19 @@ export class Sender<C> {
     return true;
   }
 
-  /** Sends a message that is compressed if `isCompressed`. Its writer waits for `onDrained`. */
+  /** Queues a message with its compression flag set to `isCompressed`. The writer should wait for `onDrained`. */
   compressed(stream: Stream<C>, bytes: Uint8Array, isCompressed: boolean): void {
     this.#prefix(stream, bytes.length, isCompressed);
     this.#enqueue(stream, bytes);
     stream.wantsDrain = true;
   }
 
-  /** Sends the prefix of a message whose bytes follow by `slice`. @param areGiven each is freed when it is sent. */
-  sliced(stream: Stream<C>, length: number, areGiven: boolean): void {
-    stream.ownsQueue = areGiven;
+  /**
+   * Sends the prefix of a message whose bytes the caller then passes to `slice`.
+   * @param ownsSlices whether the stream takes ownership of the slices, and frees each one after sending it.
+   */
+  sliced(stream: Stream<C>, length: number, ownsSlices: boolean): void {
+    stream.ownsQueue = ownsSlices;
     this.#prefix(stream, length, false);
   }
 
@@ -148,7 +157,8 @@ export class Sender<C> {
   }
 
   /**
-   * Sends, without copying, bytes of the message that `sliced` began. False if the next should wait for `onDrained`.
+   * Queues the next bytes of the message that `sliced` began, without copying them. Returns false if the caller should
+   * wait for `onDrained` before the next slice.
    */
   slice(stream: Stream<C>, bytes: Uint8Array): boolean {
     this.#enqueue(stream, bytes);
@@ -185,7 +195,7 @@ export class Sender<C> {
     this.#frame(0, FrameType.Settings, Flag.Ack, 0);
   }
 
-  /** @param payload eight bytes at `start`. */
+  /** Sends a PING with the eight bytes of `payload` that begin at `start`. */
   ping(payload: Uint8Array, start: number, isAck: boolean): void {
     const at = this.#frame(PING_BYTES, FrameType.Ping, isAck ? Flag.Ack : 0, 0);
     this.out.bytes.set(payload.subarray(start, start + PING_BYTES), at);
@@ -199,7 +209,7 @@ export class Sender<C> {
     for (let i = 0; i < debug.length; i++) bytes[at + 8 + i] = debug.charCodeAt(i);
   }
 
-  /** What waits on the stream is dropped. */
+  /** Sends RST_STREAM, and drops the stream's queued data. */
   reset(stream: Stream<C>, code: ErrorCode): void {
     this.resetId(stream.id, code);
     this.queue.forget(stream);
@@ -215,14 +225,17 @@ export class Sender<C> {
     writeUint32(this.out.bytes, at, increment);
   }
 
-  /** Bytes as they are: the preface. */
+  /** Sends bytes without a frame header. It is used for the client preface. */
   raw(bytes: Uint8Array): void {
     const at = this.out.reserve(bytes.length);
     this.out.bytes.set(bytes, at);
     this.#deps.wake();
   }
 
-  /** The peer allows `increment` more on the connection. @throws ConnectionError */
+  /**
+   * Adds `increment` bytes to the connection's send window.
+   * @throws ConnectionError if the window overflows.
+   */
   grow(increment: number): void {
     if (this.#window + increment > MAX_WINDOW)
       throw new ConnectionError(ErrorCode.FlowControlError, "connection window overflow");
@@ -230,12 +243,12 @@ export class Sender<C> {
     if (this.queue.isReady) this.#deps.wake();
   }
 
-  /** The peer allows `increment` more on `stream`; false when that overflows its window. */
+  /** Adds `increment` bytes to the stream's send window. Returns false if the window would overflow. */
   growStream(stream: Stream<C>, increment: number): boolean {
     if (stream.sendWindow + increment > MAX_WINDOW) return false;
     stream.sendWindow += increment;
     if (stream.queuedBytes > 0) {
-      this.queue.line(stream);
+      this.queue.schedule(stream);
       this.#deps.wake();
     }
     return true;
@@ -255,7 +268,7 @@ export class Sender<C> {
     return false;
   }
 
-  /** A block in as many frames as it takes. */
+  /** Sends a header block as a HEADERS frame and as many CONTINUATION frames as it needs. */
   #longHeaders(stream: Stream<C>, block: Uint8Array, isEnd: boolean): void {
     const limit = this.peer.maxFrameSize;
     let type: number = FrameType.Headers;
@@ -290,7 +303,7 @@ export class Sender<C> {
     const at = this.#frame(length, FrameType.Data, isLast ? Flag.EndStream : 0, stream.id);
     this.queue.move(stream, length, this.out.bytes, at);
     this.#sent(stream, length);
-    if (stream.queuedBytes > 0) return this.queue.line(stream);
+    if (stream.queuedBytes > 0) return this.queue.schedule(stream);
     if (isLast) this.#ended(stream);
     else if (stream.trailers !== undefined) this.#end(stream, stream.trailers);
     if (!stream.wantsDrain) return;
@@ -337,7 +350,7 @@ export class Sender<C> {
     this.hasSent = true;
   }
 
-  /** A frame's header; returns where its payload of `length` bytes goes. */
+  /** Writes a frame header and reserves `length` bytes for the payload. Returns the payload's offset in `out.bytes`. */
   #frame(length: number, type: number, flags: number, streamId: number): number {
     const { out } = this;
     if (out.length === 0) this.#deps.wake();

@@ -1,4 +1,4 @@
-/** SETTINGS payloads: reading with every check of RFC 9113 section 6.5.2, and writing. */
+/** Reads SETTINGS payloads, with every check of RFC 9113 section 6.5.2. */
 import { ConnectionError } from "./connection-error.ts";
 import {
   DEFAULT_MAX_FRAME,
@@ -10,7 +10,7 @@ import {
   Setting,
 } from "./frame.ts";
 
-/** What the peer allows us. */
+/** The limits that the peer has announced in its SETTINGS. */
 export type PeerSettings = {
   headerTableSize: number;
   maxConcurrentStreams: number;

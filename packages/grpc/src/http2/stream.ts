@@ -16,7 +16,7 @@ export class Stream<C> {
   isLocalClosed = false;
   /** END_STREAM was received. */
   isRemoteClosed = false;
-  /** Not in the connection's map any more; nothing is sent or delivered. */
+  /** The connection has removed the stream. Nothing more is sent or delivered on it. */
   isClosed = false;
   /** Bytes that we may send; negative after the peer shrank its INITIAL_WINDOW_SIZE. */
   sendWindow: number;
@@ -24,14 +24,14 @@ export class Stream<C> {
   receiveWindow: number;
   /** Bytes that were consumed and not yet given back by WINDOW_UPDATE. */
   credit = 0;
-  /** The peer sends a single message, so the stream can be made to wait when too much is held. */
+  /** The peer sends only one request on this stream, so `Intake` may delay it when too many bytes are buffered. */
   isOneRequest = false;
-  /** It was given its whole window while new streams have a narrow one. */
-  isOpened = false;
+  /** `Intake` has granted this stream a full window while it gives new streams only a small window. */
+  hasFullWindow = false;
   /** The value of content-length; -1 without one. */
   expectedBytes = -1;
   receivedBytes = 0;
-  /** Bytes that wait for a window or for the socket. The first `queueOffset` bytes of the first chunk are sent. */
+  /** Chunks that wait for window or for the socket. `queueOffset` bytes of the first chunk were already sent. */
   queue: Uint8Array[] = NOTHING;
   queueOffset = 0;
   /** The stream is the sole owner of the queued bytes. */
@@ -49,6 +49,6 @@ export class Stream<C> {
   }
 }
 
-/** Shared by all streams that never had to wait; replaced before anything is pushed. */
+/** The empty queue that streams share until they first queue data. It is replaced before anything is pushed. */
 const NOTHING: Uint8Array[] = [];
 Object.freeze(NOTHING);

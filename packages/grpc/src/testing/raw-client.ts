@@ -50,7 +50,7 @@ export class RawClient {
   readonly core: ServerConnection;
   readonly #encoder = new HpackEncoder();
 
-  /** @param holdings shared with other connections. */
+  /** Pass the same `holdings` to several clients to test the limits that connections share. */
   constructor(limits: Partial<Limits> = {}, greets = true, holdings: SharedUsage = newSharedUsage()) {
     const router = new Router()
       .handle(UNARY, (_request, call) => void this.calls.push(call))
@@ -84,7 +84,7 @@ export class RawClient {
     for (const part of parts) this.core.connection.receive(part);
   }
 
-  /** What the server sent since. */
+  /** Returns the frames that the server has sent since the previous call. */
   frames(): Frame[] {
     this.core.connection.flush();
     const { out } = this.core.connection.sender;
@@ -123,7 +123,7 @@ export class RawClient {
     this.send(frame(FrameType.Data, Flag.EndStream, id, [0, 0, 0, 0, 0]));
   }
 
-  /** Sends `part` until the connection ends; how often it took, and the GOAWAY. */
+  /** Sends `part` up to `limit` times, until the connection closes. Returns the count and the reason for closing. */
   until(limit: number, part: (n: number) => readonly Uint8Array[]): { readonly n: number; readonly why: string } {
     for (let n = 1; n <= limit; n++) {
       this.send(...part(n));
