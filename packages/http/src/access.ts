@@ -1,18 +1,19 @@
 /**
- * Which requests the client port accepts from browsers: the Host whitelist against DNS rebinding, and the CORS protocol
- * of the Fetch standard. A browser sends plain POSTs and WebSocket handshakes without a preflight, so withholding CORS
- * headers is not enough: they are refused here.
+ * Decides which browser requests the client port accepts. It checks the Host whitelist, which prevents DNS rebinding,
+ * and implements the CORS protocol of the Fetch standard. Withholding CORS headers is not enough, because a browser
+ * sends plain POSTs and WebSocket handshakes without a preflight. Such requests are therefore refused if their origin
+ * is not allowed.
  */
 import { type HandlerResponse, type Header, type RequestHead, textLine } from "./handler.ts";
 
 export type AccessRules = {
-  /** Host names allowed in requests without TLS. Empty, or with "*", for any. */
+  /** The host names allowed in requests without TLS. A list that is empty or contains "*" allows any host. */
   readonly hostWhitelist: readonly string[];
-  /** Origins allowed to make requests. Empty, or with "*", for any. */
+  /** The origins that may make requests. A list that is empty or contains "*" allows any origin. */
   readonly corsOrigins: readonly string[];
 };
 
-/** Additional headers that cross-origin pages may send, and read. */
+/** Additional request headers that cross-origin pages may send, and response headers that they may read. */
 export type CorsHeaders = { readonly sent: readonly string[]; readonly read: readonly string[] };
 
 export type Admission =
@@ -20,9 +21,12 @@ export type Admission =
   | { readonly kind: "handled"; readonly response: HandlerResponse }
   | {
       readonly kind: "admitted";
-      /** Added to the response. */
+      /** The CORS headers to add to the response. */
       readonly cors: readonly Header[];
-      /** Whether credentials that the browser attaches by itself are accepted. As in Fetch, "*" never allows them. */
+      /**
+       * Whether to accept credentials that the browser attaches by itself, such as cookies. As in the Fetch standard,
+       * they are not accepted from an origin that only "*" allows.
+       */
       readonly isTrusted: boolean;
     };
 
@@ -60,12 +64,15 @@ export function accessCheck({ hostWhitelist, corsOrigins }: AccessRules, more?: 
   };
 }
 
-/** Whether a request may change something. A WebSocket handshake is a GET, and carries POSTs. */
+/** Whether a request may change something. A WebSocket handshake is a GET, but its messages can be writes. */
 export function mayWrite({ method, header }: RequestHead): boolean {
   return !SAFE_METHODS.has(method) || header("sec-websocket-key") !== undefined;
 }
 
-/** Whether a request has a client certificate and no preflight. A "*" in a preflight blocks all others with one. */
+/**
+ * Whether a request has a client certificate and needed no preflight, so that any page could have sent it in the user's
+ * name. After a preflight that we answer with "*", the browser itself blocks requests with a certificate.
+ */
 function borrowsCertificate({ method, header, commonName }: RequestHead): boolean {
   const needsPreflight = method === "POST" ? JSON_TYPE.test(header("content-type") ?? "") : method !== "GET";
   return !needsPreflight && commonName?.() !== undefined;
@@ -76,8 +83,8 @@ function allowsAny(list: readonly string[]): boolean {
 }
 
 /**
- * A proxy may terminate TLS, so https is accepted on a plaintext port. If the proxy also rewrites Host, only
- * `Sec-Fetch-Site` identifies a same-origin request.
+ * Whether the request is same-origin. A proxy may terminate TLS, so https is accepted on a plaintext port. If the proxy
+ * also rewrites Host, only `Sec-Fetch-Site` identifies a same-origin request.
  */
 function isOwnOrigin(origin: string, { header, host, isSecure }: RequestHead): boolean {
   const site = header("sec-fetch-site");
@@ -86,14 +93,14 @@ function isOwnOrigin(origin: string, { header, host, isSecure }: RequestHead): b
   return schemes.some((scheme) => canonicalOrigin(`${scheme}://${host}`) === canonicalOrigin(origin));
 }
 
-/** As a browser writes it: in lower case, without the scheme's default port. */
+/** Normalizes an origin to the form that browsers send: lower case, without the scheme's default port. */
 function canonicalOrigin(origin: string): string {
   return origin.toLowerCase().replace(/^(http:.*):80$|^(https:.*):443$/, "$1$2");
 }
 
 function corsHeaders(origin: string, request: RequestHead, more: CorsHeaders | undefined): readonly Header[] {
   const isPreflight = request.method === "OPTIONS" && request.header("access-control-request-method") !== undefined;
-  // No fixed list could name every Grpc-Metadata-* header.
+  // Allow the headers that the preflight asks for, because no fixed list could name every Grpc-Metadata-* header.
   const requested = isPreflight ? headerNames(request.header("access-control-request-headers") ?? "") : [];
   const sent = new Set([...SENT_HEADERS, ...(more?.sent ?? []), ...requested]);
   const headers: Header[] = [

@@ -19,7 +19,7 @@ export type RequestHead = Target & {
   /** The raw Host header or :authority. */
   readonly host: string;
   readonly isSecure: boolean;
-  /** The request is a handshake that was accepted; body and response are the messages of its WebSocket. */
+  /** The request is an accepted WebSocket handshake. The request and response bodies travel as WebSocket messages. */
   readonly isWebSocket?: boolean;
   /** The common name of the client certificate, if client certificate authentication is enabled. */
   readonly commonName?: () => string | undefined;
@@ -44,7 +44,7 @@ export type Respond = (response: HandlerResponse) => void;
 /** Calls `respond` exactly once, synchronously or later. */
 export type Handler = (request: HandlerRequest, respond: Respond) => void;
 
-/** The body limit of all handlers: etcd's limit for leases, and more than the other handlers need. */
+/** The size limit of a buffered request body. It is etcd's limit for lease requests, and no handler needs more. */
 export const MAX_BODY_BYTES: number = 64 * 1024;
 
 const PLAIN_TEXT: Header = ["Content-Type", "text/plain; charset=utf-8"];
@@ -68,7 +68,7 @@ export function notFound(): HandlerResponse {
   return textLine(404, "404 page not found");
 }
 
-/** @param allowed the value of the Allow header. */
+/** Returns a 405 response with `allowed` as its Allow header. */
 export function methodNotAllowed(allowed: string): HandlerResponse {
   return textLine(405, "Method Not Allowed", [["Allow", allowed]]);
 }
@@ -83,7 +83,7 @@ export function badRequest(why?: string): HandlerResponse {
   return textLine(400, why === undefined ? "400 Bad Request" : `400 Bad Request: ${why}`);
 }
 
-/** A handler that only answers GET, and HEAD like it (RFC 9110 section 9.1). The transport omits the body. */
+/** Restricts a handler to GET and HEAD (RFC 9110 section 9.1). For HEAD, the transport omits the body. */
 export function getOnly(handler: Handler): Handler {
   return (request, respond) => {
     if (request.method === "GET" || request.method === "HEAD") handler(request, respond);
@@ -128,7 +128,10 @@ export function parseTarget(target: string): Target | undefined {
 const PERCENT = 0x25;
 const HEX_PAIR = /^[0-9a-f]{2}$/i;
 
-/** Returns undefined for a malformed escape or a character above 0xff. @param text raw, one character per byte. */
+/**
+ * Decodes the %XX escapes in `text`, which has one character per byte. Returns undefined for a malformed escape or a
+ * character above 0xff.
+ */
 export function percentDecode(text: string): Uint8Array | undefined {
   const bytes = new Uint8Array(text.length);
   let length = 0;

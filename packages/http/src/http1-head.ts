@@ -3,7 +3,7 @@ import { badRequest, type HandlerResponse, textLine } from "./handler.ts";
 
 export type Http1Head = {
   readonly target: string;
-  /** "1.1". */
+  /** The HTTP version, such as "1.1". */
   readonly version: string;
   /** The value of each Host line. */
   readonly hosts: readonly string[];
@@ -18,7 +18,10 @@ export type CheckedHead =
 const HOST = /^[\w!$%&'()*+,.:;=[\]~-]*$/;
 const ABSOLUTE_FORM = /^https?:\/\/([^/?]*)\/?(.*)$/is;
 
-/** Returns the target in origin-form. The host of an absolute-form target overrides Host (section 3.2.2). */
+/**
+ * Validates a request head, and returns its target as a path and query. If the target is an absolute URL, its host
+ * overrides the Host header (RFC 9112 section 3.2.2).
+ */
 export function checkHead({ target, version, hosts, transferEncoding }: Http1Head): CheckedHead {
   if (!version.startsWith("1.")) return invalid(textLine(505, "505 HTTP Version Not Supported"));
   const isOld = version === "1.0";
@@ -28,7 +31,7 @@ export function checkHead({ target, version, hosts, transferEncoding }: Http1Hea
   if (!HOST.test(host)) return invalid(badRequest("malformed Host header"));
   if (transferEncoding !== undefined) {
     if (isOld) return invalid(badRequest("HTTP/1.0 has no Transfer-Encoding"));
-    // Node removes the chunks of "gzip, chunked" and would pass on the compressed bytes as the body.
+    // For "gzip, chunked", Node would decode only the chunking and pass on the compressed bytes as the body.
     if (transferEncoding.toLowerCase() !== "chunked") return invalid(textLine(501, "Unsupported transfer encoding"));
   }
   const [, authority, rest] = ABSOLUTE_FORM.exec(target) ?? [];

@@ -5,7 +5,7 @@ export const NODE_BASE64: Base64 = {
   encode: (bytes, out, at) => {
     bufferOf(out, at, encodedSize(bytes.length)).write(bufferOf(bytes, 0, bytes.length).toString("base64"), "latin1");
   },
-  // Node skips invalid characters, so the output is then too short.
+  // Node silently skips invalid characters, so invalid input is detected by an output that is too short.
   decode: (text, size, out, at) =>
     bufferOf(out, at, size).write(bufferOf(text, 0, text.length).toString("latin1"), "base64") === size,
 };

@@ -28,13 +28,16 @@ const KEEP_ALIVE_MS = 60_000;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 /** The default for ports without a request size limit. */
 const DEFAULT_REQUEST_BYTES = 2 * 1024 * 1024;
-/** A WebSocket message is buffered whole. It may exceed the largest JSON request, so the gateway reports the limit. */
+/**
+ * The size limit of a WebSocket message, as a multiple of the request limit. It exceeds the largest valid JSON request,
+ * so that the gateway can report an oversized request. A limit is needed because messages are buffered whole.
+ */
 const MESSAGE_GROWTH = 3;
 
 const LIMITS = {
   maxHeaderSize: MAX_HEADER_BYTES,
   headersTimeout: HEADERS_TIMEOUT_MS,
-  // Bodies have their own timeouts: that of a watch may stay open indefinitely.
+  // Request bodies have their own timeouts, because the body of a watch may stay open indefinitely.
   requestTimeout: 0,
   keepAliveTimeout: KEEP_ALIVE_MS,
 };
@@ -86,7 +89,7 @@ function newServer(handler: Handler, isSecure: boolean, options: HandlerOptions)
     serveHandler(varying, { ...traits, bodyTimeoutMs, streams }, request, response);
   };
   const server = createServer(LIMITS, listener);
-  // Above its count limit Node silently drops headers, even Origin or If-Match. Only their size is limited.
+  // Node silently drops headers beyond its count limit, even Origin or If-Match. So we limit only their total size.
   server.maxHeadersCount = 0;
   server.on("connect", (_request, socket) => refuseOnSocket(socket, textLine(501, "CONNECT is not supported")));
   if (streams === undefined) return server;
@@ -98,7 +101,7 @@ function newServer(handler: Handler, isSecure: boolean, options: HandlerOptions)
     const head = isValid ? headOf(request, traits) : undefined;
     request.url = url;
     if (head === undefined || !streams.mayUpgrade(head)) return false;
-    // The acceptor keeps connections that send a request, and is only notified of requests.
+    // The acceptor may close a connection that has sent no request. It does not see upgrades, so emit a request.
     upgraded.add(request);
     server.emit("request", request, new ServerResponse(request));
     serveWebSocket((stream) => streams.serve({ ...head, isWebSocket: true }, stream), upgrade, maxMessageBytes);
@@ -151,7 +154,7 @@ export function createHttpStreams({ owns, serve }: StreamedPaths, isSecure: bool
   };
 }
 
-/** Fields with the same name form one list (RFC 9110 section 5.3). */
+/** Returns a header lookup that joins fields of the same name with commas (RFC 9110 section 5.3). */
 function headerReader({ fields }: Metadata): (name: string) => string | undefined {
   return (name) => {
     const values = fields.filter((field) => field.name === name).map(({ value }) => value);
@@ -159,7 +162,7 @@ function headerReader({ fields }: Metadata): (name: string) => string | undefine
   };
 }
 
-/** Adds the Date header, as node:http does for HTTP/1.1. */
+/** Lower-cases the header names for HTTP/2, and adds the Date header, as node:http does for HTTP/1.1. */
 function http2Fields(headers: readonly Header[]): Header[] {
   return [...headers.map(([name, value]): Header => [name.toLowerCase(), value]), ["date", new Date().toUTCString()]];
 }

@@ -23,12 +23,12 @@ const BODY_TIMEOUT_MS = 10_000;
 /** Smaller bodies are not compressed. */
 const MIN_GZIP_BYTES = 1024;
 
-/** How much of a body is discarded after its response has been sent. */
+/** After the response has ended, up to this much more request body is discarded. Beyond it, the connection closes. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
 /** Streams may be idle for long. TCP keepalive detects clients that vanished without closing. */
 const KEEP_ALIVE_PROBE_MS = 30_000;
 
-/** What a port knows of its connections. */
+/** The TLS properties of a port's connections. */
 export type PortTraits = {
   readonly isSecure: boolean;
   /** The common name of a connection's certificate, if client certificate authentication is enabled. */
@@ -114,7 +114,10 @@ function serveStream(
   response.on("close", listener.over);
 }
 
-/** Calls back once: with the body, or with undefined as soon as it is too large; never if it does not arrive. */
+/**
+ * Buffers the request body and passes it to `done`, or passes undefined as soon as the body is too large. `done` is not
+ * called if the body times out or the client disconnects.
+ */
 function collectBody(request: IncomingMessage, timeoutMs: number, done: (body: Uint8Array | undefined) => void): void {
   const chunks: Uint8Array[] = [];
   let size = 0;
@@ -171,7 +174,7 @@ function firstOf(value: string | string[] | undefined): string | undefined {
   return Array.isArray(value) ? value[0] : value;
 }
 
-/** The peer port's listener for requests that rafthttp does not handle. Responds to all of them, if only with 404. */
+/** Creates the peer port's listener for requests that rafthttp does not handle. Unknown paths get a 404. */
 export function createPeerListener(
   handler: Handler,
   isSecure: boolean,

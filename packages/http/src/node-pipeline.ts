@@ -1,12 +1,12 @@
 /**
  * Serves pipelined HTTP/1.1 requests one at a time, in order (RFC 9112, section 9.3.2). node:http emits them all at
- * once: a read could overtake the write before it, all responses would be held in memory, and on Node 20 those that are
- * queued never emit `close`.
+ * once, so a read could overtake an earlier write, and all responses would be held in memory. Also, on Node 20 a queued
+ * response never emits `close`.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
-/** With so many requests waiting, a connection is not read after its current chunk. */
+/** We stop reading from a connection while this many of its requests are waiting. */
 const MAX_WAITING = 64;
 
 class Pipeline {
@@ -15,19 +15,19 @@ class Pipeline {
 
   constructor(socket: Socket) {
     this.#socket = socket;
-    // node:http resumes the socket after each request.
+    // node:http resumes the socket after each request, so pause it again if the queue is still full.
     socket.on("resume", () => {
       if (this.#waiting >= MAX_WAITING) socket.pause();
     });
   }
 
-  /** A response gets the socket when the one before it has been sent. */
+  /** Calls `serve` once node:http assigns the socket to `response`, which it does after the previous response. */
   add(response: ServerResponse, serve: () => void): void {
     const socket = this.#socket;
     if (++this.#waiting === MAX_WAITING) socket.pause();
     response.once("socket", () => {
       if (this.#waiting-- === MAX_WAITING) socket.resume();
-      // One request in each turn, so that other connections are served in between.
+      // Serve one request per event loop turn, so that other connections are served in between.
       setImmediate(() => {
         if (!socket.destroyed) serve();
       });
@@ -37,7 +37,7 @@ class Pipeline {
 
 const pipelines = new WeakMap<Socket, Pipeline>();
 
-/** Calls `serve` when all earlier requests of the connection are answered, and never if it closes before. */
+/** Calls `serve` when all earlier requests of the connection are answered, unless the connection closes first. */
 export function serveInOrder({ socket }: IncomingMessage, response: ServerResponse, serve: () => void): void {
   if (response.socket !== null) return serve();
   const pipeline = pipelines.get(socket) ?? new Pipeline(socket);

@@ -1,4 +1,4 @@
-/** The `Timers` port on Node's timers. */
+/** Implements the `Timers` interface with Node's timers. */
 import type { Cancel, Timers } from "@quorate/base";
 
 /** About 25 days. Node would fire a longer timer after one millisecond. */

@@ -11,12 +11,13 @@ export type Upgraded = { readonly request: IncomingMessage; readonly socket: Soc
 
 /** Headers that offer the upgrade. */
 const OFFERS: ReadonlySet<string> = new Set(["upgrade", "connection", "http2-settings"]);
-/** How long a pipelined upgrade waits for the responses before it. node:http no longer watches the connection. */
+/** How long a pipelined upgrade waits for earlier responses. The timeouts of node:http no longer apply to it. */
 const PIPELINE_TIMEOUT_MS = 10_000;
 
 /**
- * Takes upgrades on `server`, which has no acceptor yet: its listeners get back the connections that are none.
- * @param take returns false where it wants nothing of the connection.
+ * Handles the Upgrade requests of `server`. A connection that is not upgraded is given back to the server's current
+ * "connection" listeners, so call this before installing the acceptor.
+ * @param take takes over the connection, or returns false to have the request served without an upgrade.
  */
 export function handleUpgrades(server: Server, take: (upgraded: Upgraded) => boolean): void {
   const serve = server.listeners("connection");
@@ -32,7 +33,7 @@ export function handleUpgrades(server: Server, take: (upgraded: Upgraded) => boo
   });
 }
 
-/** The last response of each connection, until it is complete. */
+/** Tracks the latest response of each connection, for as long as that response is unfinished. */
 function lastResponses(server: Server): WeakMap<Socket, ServerResponse> {
   const responses = new WeakMap<Socket, ServerResponse>();
   server.prependListener("request", ({ socket }: IncomingMessage, response: ServerResponse) => {
@@ -44,7 +45,7 @@ function lastResponses(server: Server): WeakMap<Socket, ServerResponse> {
   return responses;
 }
 
-/** Responses leave in the order of their requests (RFC 9112 section 9.3.2). */
+/** Calls `proceed` after `earlier` is sent, because responses must keep their order (RFC 9112 section 9.3.2). */
 function afterResponse(earlier: ServerResponse | undefined, socket: Socket, proceed: () => void): void {
   if (earlier === undefined) return proceed();
   const giveUp = (): void => void socket.destroy();
@@ -53,7 +54,7 @@ function afterResponse(earlier: ServerResponse | undefined, socket: Socket, proc
   earlier.once("close", () => {
     clearTimeout(timer);
     if (!socket.writable) return;
-    // node:http has set the idle timeout.
+    // Clear the idle timeout that node:http set after the earlier response.
     socket.off("error", giveUp).setTimeout(0);
     proceed();
   });

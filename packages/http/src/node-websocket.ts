@@ -15,7 +15,7 @@ import { TOKEN_PROTOCOL } from "./websocket-token.ts";
 const NORMAL_CLOSURE = 1000;
 const LINE_FEED = 0x0a;
 const KEEP_ALIVE_PROBE_MS = 30_000;
-/** Pongs that may wait for a client that does not read. */
+/** The limit on unsent pongs, which pile up if a client sends pings but does not read. */
 const MAX_QUEUED_PONGS = 256;
 /** How long a client may take to complete the closing handshake. */
 const CLOSE_TIMEOUT_MS = 5_000;
@@ -50,7 +50,7 @@ export function serveWebSocket(
   }
   socket.setKeepAlive(true, KEEP_ALIVE_PROBE_MS);
   server.handleUpgrade(request, socket, early, (ws) => {
-    // ws has begun to close the connection, with the code for that error.
+    // There is nothing to do on an error: ws already closes the connection with the matching code.
     ws.on("error", () => {});
     answerPings(ws);
     const listener = call(streamOn(ws));
@@ -62,7 +62,10 @@ export function serveWebSocket(
   });
 }
 
-/** Above the bound only the latest ping is answered (RFC 6455, 5.5.3): memory is bounded, and slow readers stay. */
+/**
+ * Answers pings. While MAX_QUEUED_PONGS pongs are unsent, only the latest ping is remembered, as RFC 6455 section 5.5.3
+ * allows. This bounds memory without disconnecting slow readers.
+ */
 function answerPings(ws: WebSocket): void {
   let queued = 0;
   let latest: Uint8Array | undefined;
@@ -77,13 +80,13 @@ function answerPings(ws: WebSocket): void {
     });
   };
   ws.on("ping", (payload) => {
-    // A copy: the payload is a view of a whole chunk.
+    // Copy the payload, because it is a view that would keep a whole socket chunk in memory.
     latest = Uint8Array.from(payload);
     flush();
   });
 }
 
-/** A WebSocket has no status or headers: an error is sent as a message. */
+/** Adapts a WebSocket to a `ResponseStream`. It has no status or headers, so an error is sent only as a message. */
 function streamOn(ws: WebSocket): ResponseStream {
   return {
     head: () => {},
@@ -93,7 +96,7 @@ function streamOn(ws: WebSocket): ResponseStream {
     },
     end: () => {
       ws.close(NORMAL_CLOSURE);
-      // The client's close frame must be read.
+      // Resume a paused socket, because the closing handshake needs the client's close frame.
       ws.resume();
     },
     abort: () => ws.terminate(),

@@ -6,7 +6,7 @@ import type { Socket } from "node:net";
 export interface WebSocket {
   readonly readyState: number;
   readonly OPEN: number;
-  /** Bytes that were sent and have not reached the kernel. */
+  /** The bytes that were passed to `send` and have not yet been written to the kernel. */
   readonly bufferedAmount: number;
   send(data: Uint8Array | string, options?: { readonly binary: boolean; readonly fin: boolean }): void;
   pong(data: Uint8Array, mask: boolean, onWritten: () => void): void;
@@ -35,7 +35,10 @@ type WebSocketServer = {
 
 type WsModule = { readonly WebSocketServer: new (options: ServerOptions) => WebSocketServer };
 
-/** @throws if the package cannot be loaded. */
+/**
+ * Loads `ws` and creates a server.
+ * @throws if the package cannot be loaded.
+ */
 export function newWebSocketServer(options: ServerOptions): WebSocketServer {
   const require = createRequire(import.meta.url);
   const { WebSocketServer }: WsModule = require("ws");

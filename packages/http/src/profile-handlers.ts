@@ -53,7 +53,7 @@ function cpuHandler(profiler: Profiler): Handler {
   };
 }
 
-/** @param type the file extension, by which tools recognize the format. */
+/** Returns a profile as a file download. `type` is the file extension, by which tools recognize the format. */
 function download(profile: string | undefined, type: string): HandlerResponse {
   if (profile === undefined) return textLine(500, "Could not enable profiling: a profile is already in progress");
   const headers = [
@@ -70,7 +70,7 @@ function absent(name: string): Handler {
 /** Renders the text of each endpoint. */
 export type Traces = { readonly requests: () => string; readonly events: () => string };
 
-/** Plain text, so that browsers render none of it as HTML. */
+/** Serves /debug/requests and /debug/events as plain text, so that browsers render nothing in them as HTML. */
 export function traceHandlers({ requests, events }: Traces): (readonly [string, Handler])[] {
   return [
     ["/debug/requests", getOnly((_request, respond) => respond(textLine(200, requests())))],

@@ -1,16 +1,19 @@
 /** Redirects to the canonical form of a path, as Go's ServeMux does: without empty segments, `.` and `..`. */
 import type { HandlerResponse, Target } from "./handler.ts";
 
-/** Every byte of such a path belongs to a key, so a cleaned one would name another key. */
+/** Paths under /kv/ are never redirected. The rest of the path is a key, and cleaning it would name another key. */
 const KEY_PATH = /^\/kv\//;
 
-/** Returns undefined for a canonical path. @param isDirectory only the path with a trailing slash has a handler. */
+/**
+ * Returns the redirect to the canonical path, or undefined if none is needed.
+ * @param isDirectory whether to add a trailing slash, because only that form of the path has a handler.
+ */
 export function redirectOf({ target, path }: Target, isDirectory: boolean = false): HandlerResponse | undefined {
   if (KEY_PATH.test(path)) return undefined;
   const [given = ""] = target.split("?", 1);
   const cleaned = cleanPath(isDirectory ? `${given}/` : given);
   if (cleaned === given || KEY_PATH.test(cleaned)) return undefined;
-  // Browsers read a backslash as a slash, and "//" as the start of a host.
+  // Escape backslashes too: browsers read them as slashes, and "//" would redirect to another host.
   const location = `${cleaned}${target.slice(given.length)}`.replace(/[^!-~]|[\\#]/g, escaped);
   // 307 keeps the method and the body.
   return { status: 307, headers: [["Location", location]], body: "" };

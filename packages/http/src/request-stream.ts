@@ -1,7 +1,7 @@
 /**
- * Serves many requests to one path within one lasting POST, which saves the cost of HTTP for each. The bodies of the
- * requests and responses are frames: a big-endian length of four bytes, and that many bytes. The client sends a request
- * only after the previous response. Any other status than 200 ends the connection.
+ * Serves many requests to one path within one long-lived POST, which saves the HTTP overhead of each. Each request or
+ * response body is sent as a frame: a four-byte big-endian length, followed by that many bytes. The client sends a
+ * request only after the previous response. A status other than 200 closes the connection.
  */
 import { concatBytes, EMPTY_BYTES } from "@quorate/base";
 import { type Handler, MAX_BODY_BYTES, methodNotAllowed } from "./handler.ts";
@@ -55,7 +55,7 @@ export function requestStreams(path: string, handler: Handler): StreamedPaths {
       });
     };
     stream.head(200, []);
-    // An empty frame shows the client that no proxy in between holds the stream back.
+    // Send an empty frame at once, so that the client can verify that no proxy buffers the stream.
     stream.write(frameOf(EMPTY_BYTES), true);
     return { data, end: stream.abort, drained: () => {}, over: () => {} };
   };

@@ -6,7 +6,10 @@ import type { HandlerResponse, Header, RequestHead } from "./handler.ts";
 /** The response side of an exchange: the head, then the body, then `end` or `abort`. */
 export type ResponseStream = {
   readonly head: (status: number, headers: readonly Header[]) => void;
-  /** The caller must not modify `bytes` afterwards. @param endsMessage the next write starts another message. */
+  /**
+   * Writes part of the body. The caller must not modify `bytes` afterwards.
+   * @param endsMessage whether these bytes complete a message, which a WebSocket needs to know.
+   */
   readonly write: (bytes: Uint8Array, endsMessage: boolean) => void;
   readonly end: () => void;
   /** Ends the response so that the client sees that it is truncated. */
@@ -16,13 +19,13 @@ export type ResponseStream = {
   /** Pauses the request body until `resume`. Chunks in flight may still arrive. */
   readonly pause: () => void;
   readonly resume: () => void;
-  /** Only HTTP/2 has it: other connections carry one request at a time. */
+  /** The connection that this request shares with others. Only HTTP/2 has concurrent requests and sets it. */
   readonly connection?: SharedConnection;
 };
 
 /** Receives the request body, and events of the response. */
 export type StreamListener = {
-  /** The chunk is not modified afterwards. */
+  /** Receives a chunk of the request body. The listener may keep it, because it is not modified afterwards. */
   readonly data: (chunk: Uint8Array) => void;
   readonly end: () => void;
   /** The client has read what was written. */

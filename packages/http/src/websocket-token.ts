@@ -10,7 +10,10 @@ export const TOKEN_PROTOCOL = "Bearer";
 const PROTOCOL_TOKEN = /^Bearer\s*,\s*([^\s,]+)$/;
 const COOKIE_TOKEN = /(?:^|;) *token="?([^;\s"]+)/;
 
-/** @param acceptsCookie false for untrusted origins: the browser attaches the cookie for any page. */
+/**
+ * Returns the head of the equivalent POST, with the token in its Authorization header.
+ * @param acceptsCookie must be false for untrusted origins, because the browser attaches the cookie for any page.
+ */
 export function asPost(head: RequestHead, acceptsCookie: boolean): RequestHead {
   const cookies = acceptsCookie ? head.header("cookie") : undefined;
   const [, token] =

@@ -4,11 +4,14 @@ import { domainToASCII } from "node:url";
 import { parseMemberUrl } from "@quorate/base";
 import { systemResolver } from "@quorate/tls";
 
-/** A cluster may start before its DNS records exist, so new lookups are started for this long, as in etcd. */
+/** A cluster may start before its DNS records exist, so failed lookups are retried for this long, as in etcd. */
 const RETRY_FOR_MS = 30_000;
 const RETRY_MS = 1_000;
 
-/** An IP address resolves to itself. @throws if the name has no address. */
+/**
+ * Returns the preferred address of `host`. An IP address resolves to itself.
+ * @throws if the name has no address.
+ */
 export async function addressOf(host: string): Promise<string> {
   return (await systemResolver.addressesOf(host))[0]!;
 }

@@ -14,7 +14,10 @@ const YEAR_MS = 365 * 86_400_000;
 /** The latest time that X.509 can express. */
 const LAST_MS = Date.UTC(9_999, 11, 31);
 
-/** @throws if the files cannot be read or written. */
+/**
+ * Returns the stored certificate and key if they are valid, and otherwise generates and stores a new pair.
+ * @throws if the files cannot be read or written.
+ */
 export function autoCertificate({ folder, names, validYears }: OwnCertificate, logger: StructuredLogger): KeyPair {
   const paths = { cert: resolve(folder, "cert.pem"), key: resolve(folder, "key.pem") };
   const kept = readKept(paths);
@@ -25,17 +28,17 @@ export function autoCertificate({ folder, names, validYears }: OwnCertificate, l
   });
   const pair = selfSignedPair(ORGANIZATION, names, untilMs);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  // The key is written first: a certificate without its key would only be regenerated.
+  // The key is written first. If a crash leaves only one new file, the next start generates both again.
   for (const name of ["key", "cert"] as const) {
-    const passing = join(folder, `${name}.tmp`);
-    writeFileSync(passing, pair[name], { mode: name === "key" ? 0o600 : 0o644 });
-    renameSync(passing, paths[name]);
+    const tempPath = join(folder, `${name}.tmp`);
+    writeFileSync(tempPath, pair[name], { mode: name === "key" ? 0o600 : 0o644 });
+    renameSync(tempPath, paths[name]);
     logger.info(`created ${name} file`, { path: paths[name] });
   }
   return pair;
 }
 
-/** The pair of an earlier start, if it is still valid. */
+/** Reads the certificate and key that an earlier start has stored, if they are still valid. */
 function readKept(paths: Readonly<Record<keyof KeyPair, string>>): KeyPair | undefined {
   const texts = { cert: readIfThere(paths.cert), key: readIfThere(paths.key) };
   const pair = readKeyPair(texts.cert, texts.key);

@@ -10,7 +10,7 @@ export type GrpcPeer = {
   readonly port?: number | undefined;
 };
 
-/** Reading a certificate is slow, and HTTP/1.1 needs its name for each request. */
+/** Caches the peer of each socket. Reading a certificate is slow, and HTTP/1.1 needs the name for each request. */
 const PEERS = new WeakMap<Socket, GrpcPeer>();
 
 export function grpcPeerOf(socket: Socket): GrpcPeer {
@@ -19,7 +19,7 @@ export function grpcPeerOf(socket: Socket): GrpcPeer {
   return peer;
 }
 
-/** An unverified certificate identifies nobody. */
+/** Describes a socket's remote end. The common name is used only if the certificate was verified. */
 function describePeer(socket: Socket): GrpcPeer {
   const isVerified = isTlsSocket(socket) && socket.authorized;
   const commonName = isVerified ? commonNameOf(socket.getPeerCertificate().subject) || undefined : undefined;

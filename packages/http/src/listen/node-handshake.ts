@@ -17,7 +17,10 @@ export function clientHandshakeOf(
   return { ...handshakeOf({ requestCert, minVersion, maxVersion, ciphers }, [], serving), rules, serving };
 }
 
-/** As in Go, `--cipher-suites` applies to TLS 1.2 only. node:tls would disable TLS 1.3 suites that it lacks. */
+/**
+ * Adds the TLS 1.3 suites to a cipher list. As in Go, `--cipher-suites` applies only to TLS 1.2, but node:tls would
+ * disable the TLS 1.3 suites that are not listed.
+ */
 export function withTls13(ciphers: string | undefined): string | undefined {
   if (ciphers === undefined) return undefined;
   return [...TLS13_SUITES, ...ciphers.split(":").filter((suite) => !TLS13_SUITES.includes(suite))].join(":");

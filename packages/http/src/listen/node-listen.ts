@@ -6,7 +6,10 @@ import { hasCode, messageOf, platformOf, StartError } from "@quorate/base";
 import { addressOfUrl, type MemberUrl } from "@quorate/flags";
 import { bindAddress } from "@quorate/tls";
 
-/** @throws StartError `ListenFailed` for the first port in use. Another process may still take one later. */
+/**
+ * Checks that each URL can be listened on. Another process may still take a port afterwards.
+ * @throws StartError `ListenFailed` for the first port that is in use.
+ */
 export async function checkPortsFree(urls: readonly MemberUrl[]): Promise<void> {
   for (const url of uniqueUrls(urls)) {
     const probe = createServer((socket) => socket.destroy());
@@ -23,7 +26,7 @@ export function uniqueUrls(urls: readonly MemberUrl[]): MemberUrl[] {
 /** URLs with the same host and port, or the same socket. They differ at most in their scheme. */
 export type AddressUrls = readonly [MemberUrl, ...MemberUrl[]];
 
-/** Groups URLs by address, each scheme once. */
+/** Groups URLs by address. A group has at most one URL with TLS and one without. */
 export function byAddress(urls: readonly MemberUrl[]): AddressUrls[] {
   const groups = new Map<string, [MemberUrl, ...MemberUrl[]]>();
   for (const url of urls) {
@@ -40,7 +43,10 @@ export type ListenAddress =
   | readonly [port: number, address: string | undefined]
   | readonly [path: string, none?: undefined];
 
-/** Where a URL listens. Removes a stale socket file. @throws if the socket is in use. */
+/**
+ * Returns the address to listen on for a URL. For a unix socket, it first removes a stale socket file.
+ * @throws if the unix socket is in use.
+ */
 export async function listenAddress({ host, port, socket }: MemberUrl): Promise<ListenAddress> {
   if (socket === undefined) return [port, await bindAddress(host)];
   if (!platformOf(process.platform).hasUnixSockets) throw new Error("Node.js has no unix sockets on this system");
@@ -48,7 +54,10 @@ export async function listenAddress({ host, port, socket }: MemberUrl): Promise<
   return [socket];
 }
 
-/** Returns the bound port, which the system chooses if the URL has port 0. @throws StartError `ListenFailed`. */
+/**
+ * Listens on `url` and returns the bound port, which the system chooses if the URL has port 0.
+ * @throws StartError `ListenFailed`.
+ */
 export async function listenOn(server: Server, url: MemberUrl): Promise<number> {
   try {
     const [at, address] = await listenAddress(url);

@@ -1,7 +1,7 @@
 /**
- * The current certificates and revocation list for clients or for peers, reloaded when their files change. Invalid new
- * files are logged and the old ones stay in use, which covers a certificate that arrives before its key, and a
- * half-written file.
+ * Provides the certificates and the revocation list for clients or for peers, and reloads them when their files change.
+ * If the new files are invalid, a warning is logged and the old contents stay in use. That happens when a file is half
+ * written, or a certificate is replaced before its key.
  */
 
 import { findTlsFault, NO_TEXTS, type OwnCertificate, type TlsConfig, type TlsTexts } from "@quorate/flags";
@@ -36,7 +36,10 @@ export function renewedTls(config: TlsConfig, logger: StructuredLogger): Renewed
   };
 }
 
-/** A self-signed certificate, made on first use, after the data directory is locked. Dialed peers request none. */
+/**
+ * Serves a self-signed certificate. It is generated on first use, when the data directory is already locked. Outgoing
+ * connections present no certificate, because the peers do not ask for one.
+ */
 function autoTls(own: OwnCertificate, logger: StructuredLogger): RenewedTls {
   let made: Credentials | undefined;
   return {
@@ -49,7 +52,7 @@ function autoTls(own: OwnCertificate, logger: StructuredLogger): RenewedTls {
   };
 }
 
-/** Never consulted: a member with a self-signed certificate verifies no others. */
+/** An empty list of CAs. It is never consulted, because a member with auto TLS verifies no certificates. */
 const TRUSTS_NOBODY: Credentials = { ca: "" };
 
 function rulesOf(config: TlsConfig, logger: StructuredLogger): CertificateRules | undefined {

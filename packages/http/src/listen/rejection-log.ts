@@ -8,7 +8,11 @@ const PERIOD_MS = 1_000;
 
 export type RejectionLog = (remoteAddress: string, why: string) => void;
 
-/** @param port the kind of endpoint, as etcd's message names it. @param now a monotonic clock. */
+/**
+ * Creates the function that logs the rejections of one port.
+ * @param port the kind of endpoint, as etcd's message names it.
+ * @param now a monotonic clock.
+ */
 export function rejectionLog(logger: StructuredLogger, port: "client" | "peer", now: () => number): RejectionLog {
   const seen = new LogDeduplicator();
   const limiter = new RateLimiter(MAX_LINES, PERIOD_MS);
