@@ -1,9 +1,9 @@
-/** Base64 between byte arrays: its sizes, and a codec for any runtime. A member passes Node's, which is faster. */
+/** Base64 between byte arrays, with a codec that works in any runtime. The server uses Node's faster codec instead. */
 
 export type Base64 = {
   /** Encodes `bytes` into `out` starting at `at`, where `encodedSize(bytes.length)` bytes must be free. */
   readonly encode: (bytes: Uint8Array, out: Uint8Array, at: number) => void;
-  /** Decodes `text`, in either alphabet, into `size` bytes of `out` starting at `at`. False if it is invalid. */
+  /** Decodes standard or URL-safe base64 into `size` bytes of `out` at `at`. Returns false if `text` is invalid. */
   readonly decode: (text: Uint8Array, size: number, out: Uint8Array, at: number) => boolean;
 };
 

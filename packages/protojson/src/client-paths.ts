@@ -53,7 +53,7 @@ export const CLIENT_PATHS: ReadonlyMap<string, JsonMethod> = new Map<string, Jso
   ["/v3/auth/role/delete", AuthService.roleDelete],
   ["/v3/auth/role/grant", AuthService.roleGrantPermission],
   ["/v3/auth/role/revoke", AuthService.roleRevokePermission],
-  // Only Quorate has these.
+  // The following paths exist only in Quorate, not in etcd.
   ["/v3/dashboard/report", byPath("/quoratepb.Dashboard/Report")],
   ["/v3/dashboard/report-by-password", byPath("/quoratepb.Dashboard/ReportByPassword")],
   ["/v3/dashboard/trace-write", byPath("/quoratepb.Dashboard/TraceWrite")],
@@ -62,7 +62,7 @@ export const CLIENT_PATHS: ReadonlyMap<string, JsonMethod> = new Map<string, Jso
   ["/v3/load/report", byPath("/quoratepb.Load/Report")],
 ]);
 
-/** So that a bundle of the client does not get the codecs of methods that it never calls. */
+/** Describes a unary method without importing its service, which would add unused codecs to the client's bundle. */
 function byPath(path: string): JsonMethod {
   return { path, isClientStreaming: false, isServerStreaming: false };
 }

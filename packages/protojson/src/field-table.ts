@@ -1,4 +1,4 @@
-/** Reads the generated table of fields. */
+/** Parses MESSAGE_FIELDS, the generated table that lists the fields of each protobuf message. */
 import { assert } from "@quorate/base";
 import { MESSAGE_FIELDS } from "@quorate/proto";
 
@@ -11,13 +11,13 @@ export type TableField = {
   readonly oneof: string | undefined;
   /** The name in the .proto file. */
   readonly name: string;
-  /** The name in lowerCamelCase: that of the property, and protobuf's JSON name. */
+  /** The name in lowerCamelCase, which is both the TypeScript property and protobuf's JSON name. */
   readonly jsonName: string;
-  /** How the value is held, if the type does not tell: `number`, `int`, `clampedInt` or `seenBytes`. */
+  /** The representation in TypeScript, if not the type's default: `number`, `int`, `clampedInt` or `seenBytes`. */
   readonly form: string | undefined;
 };
 
-/** The fields of a message that a method sends, by its name in the .proto files. */
+/** Returns the fields of a message, given its name in the .proto files. Only messages that methods use are known. */
 export function fieldsOf(message: string): TableField[] {
   const fields = MESSAGE_FIELDS[message];
   assert(fields !== undefined, `${message} is in the table of fields`);

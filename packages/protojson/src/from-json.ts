@@ -12,15 +12,18 @@ import { JsonTokens } from "./json-tokens.ts";
 
 const VARINT = 0;
 const BYTES = 2;
-/** The longest tag plus number or length. */
+/** An upper bound on the encoded size of a tag plus the varint that follows it. */
 const MAX_HEAD_BYTES = 16;
-/** Stands for a message's oneof in the set of field numbers. No message has more than one. */
+/** A fake field number that records that the message's oneof is set. No message has more than one oneof. */
 const ONEOF = 0;
 const MAX_VARINT_BYTES = 10;
 
 type ScalarType = Exclude<FieldType, { readonly kind: "message" }>;
 
-/** Converts a message to the wire format. @throws JsonError */
+/**
+ * Converts a JSON message to the wire format.
+ * @throws JsonError
+ */
 export function wireOf(json: Uint8Array, message: JsonMessage, base64: Base64 = WEB_BASE64): Uint8Array {
   const encoder = new Encoder(json, base64);
   encoder.message(message);
@@ -37,7 +40,7 @@ class Encoder {
   #depth = 0;
   /** The length prefixes of nested messages, which `finish` inserts. */
   readonly #lengths: { readonly at: number; length: number }[] = [];
-  /** The total size of those prefixes. */
+  /** The total encoded size of the prefixes in `#lengths`. */
   #lengthBytes = 0;
 
   constructor(json: Uint8Array, base64: Base64) {
@@ -76,7 +79,7 @@ class Encoder {
     return w.bytes;
   }
 
-  /** @param seen numbers of the fields that came before. */
+  /** Converts one name and value of a JSON object. `seen` has the numbers of earlier fields, to detect duplicates. */
   #member(message: JsonMessage, seen: Set<number>): void {
     const tokens = this.#tokens;
     const start = tokens.next();
@@ -104,7 +107,7 @@ class Encoder {
     tokens.expect(Char.CloseArray);
   }
 
-  /** @param isPresent write the value even if it is zero. */
+  /** Converts one value of a field. A zero value is omitted unless `isPresent` is true. */
   #value({ number, type, jsonName }: JsonField, isPresent: boolean): void {
     this.#reserve(MAX_HEAD_BYTES);
     const start = this.#w.pos;

@@ -16,7 +16,10 @@ export function tooLarge(bytes: number, maxBytes: number): JsonError {
   return new JsonError("TooLarge", `grpc: received message larger than max (${bytes} vs. ${maxBytes})`);
 }
 
-/** An enum's default would silently turn the request into another one, such as a comparison into its opposite. */
+/**
+ * The error for an unknown enum name. Using the enum's default instead would silently change the request. For example,
+ * a misspelled NOT_EQUAL would become EQUAL.
+ */
 export function unknownEnum(token: string, field: string, names: readonly string[]): JsonError {
   const known = names.filter((name) => name !== "").join(", ");
   return new JsonError("UnknownEnum", `unknown value ${token} for enum field ${field}: expected one of ${known}`);

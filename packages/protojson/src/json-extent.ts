@@ -12,7 +12,7 @@ export const Char = {
   CloseObject: 0x7d,
 } as const;
 
-/** Most strings, and the lines of wrapped base64, are shorter. */
+/** `endOfPlain` scans this many bytes with a simple loop. Most strings and lines of wrapped base64 are shorter. */
 const NEAR_BYTES = 96;
 
 /** Space, tab, line feed, carriage return. */
@@ -92,11 +92,15 @@ export class JsonExtent {
   }
 }
 
-/** The first quote or backslash from `at` on, or the end of the text. Takes time in proportion to the distance. */
+/**
+ * Returns the position of the first quote or backslash from `at` on, or the length of the text if there is none. The
+ * time taken is proportional to the distance from `at`.
+ */
 export function endOfPlain(text: Uint8Array, at: number): number {
   const near = Math.min(text.length, at + NEAR_BYTES);
   for (let i = at; i < near; i++) if (text[i] === Char.Quote || text[i] === Char.Backslash) return i;
-  // `indexOf` is much faster than a loop, but must not run to the closing quote again for each escape.
+  // `indexOf` is much faster than a loop. It searches windows of growing size, because searching all the way to the
+  // closing quote after each escape would take quadratic time.
   for (let from = near, size = 4 * NEAR_BYTES; from < text.length; from += size, size *= 2) {
     const window = text.subarray(from, from + size);
     const quote = window.indexOf(Char.Quote);

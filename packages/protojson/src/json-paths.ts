@@ -1,4 +1,4 @@
-/** Maps all paths of etcd's JSON gateway to methods. They take POST, and a method's first path is its current one. */
+/** Maps all POST paths of etcd's JSON gateway to methods. A method's current path is listed before its old aliases. */
 import { ElectionService, LeaseService, LockService } from "@quorate/proto";
 import { CLIENT_PATHS, type JsonMethod } from "./client-paths.ts";
 

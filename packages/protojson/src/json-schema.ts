@@ -19,7 +19,7 @@ export type JsonField = {
   /** The name in the .proto file, and its lowerCamelCase JSON name. */
   readonly name: string;
   readonly jsonName: string;
-  /** The prefix of its value in a response: the quoted .proto name and a colon. */
+  /** The bytes that precede the field's value in a JSON response: the quoted .proto name and a colon. */
   readonly label: Uint8Array;
 };
 

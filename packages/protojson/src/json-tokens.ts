@@ -7,7 +7,7 @@ import { bytesOf } from "./long-text.ts";
 
 /** How much of an invalid token an error message quotes. */
 const MAX_QUOTED_BYTES = 100;
-/** No 64-bit number has more digits. */
+/** The limit on the characters of a number, which is ample for any 64-bit integer. */
 const MAX_NUMBER_LENGTH = 40;
 const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
 const LINE_BREAKS = /[\r\n]/g;
@@ -32,7 +32,7 @@ export class JsonTokens {
     return text[this.#at] ?? -1;
   }
 
-  /** Where the next token begins: for `failAt` and `tokenAt`. */
+  /** Skips whitespace, and returns the position of the next token for use with `failAt` and `tokenAt`. */
   next(): number {
     this.peek();
     return this.#at;
@@ -45,7 +45,10 @@ export class JsonTokens {
     return true;
   }
 
-  /** @throws JsonError if something else comes next. */
+  /**
+   * Skips `character`.
+   * @throws JsonError if something else comes next.
+   */
   expect(character: number): void {
     if (!this.consume(character)) this.unexpected();
   }
@@ -58,8 +61,8 @@ export class JsonTokens {
   }
 
   /**
-   * Reads a string without its line breaks, which base64 may have. The result may be a view of the input. Undefined if
-   * no string comes next.
+   * Reads a string and removes its line breaks, which base64 may have. The result may be a view of the input. Returns
+   * undefined if the next token is not a string.
    * @throws JsonError
    */
   unwrappedBytes(): Uint8Array | undefined {
@@ -67,7 +70,10 @@ export class JsonTokens {
     return this.#plain() ?? bytesOf(this.#escaped().replace(LINE_BREAKS, ""));
   }
 
-  /** Reads a string; undefined if none comes next. @throws JsonError if it is not UTF-8. */
+  /**
+   * Reads a string. Returns undefined if the next token is not a string.
+   * @throws JsonError if the string is malformed or not UTF-8.
+   */
   text(): string | undefined {
     if (this.peek() !== Char.Quote) return undefined;
     const start = this.#at;
@@ -86,7 +92,11 @@ export class JsonTokens {
     return wholeNumber(this.text() ?? this.#word());
   }
 
-  /** Skips any value without building it. @param depth of the object that holds it. @throws JsonError */
+  /**
+   * Skips any value without building it.
+   * @param depth the nesting depth of the object or array that contains the value.
+   * @throws JsonError
+   */
   skip(depth: number): void {
     const first = this.peek();
     if (first === Char.Quote) return this.#skipString();
@@ -112,14 +122,14 @@ export class JsonTokens {
     return lenient.decode(this.#text.subarray(at, Math.min(end, at + MAX_QUOTED_BYTES)));
   }
 
-  /** @throws JsonError for the next token. */
+  /** Throws a JsonError that reports the next token as unexpected. */
   unexpected(): never {
     const at = this.next();
     if (at === this.#text.length) throw new JsonError("BadJson", "unexpected EOF");
     return this.failAt(at, `unexpected token ${this.tokenAt(at)}`, "syntax error ");
   }
 
-  /** @throws JsonError for the position `at`, in the format of Go's protojson. */
+  /** Throws a JsonError for the position `at`, in the format of Go's protojson. */
   failAt(at: number, what: string, kind = ""): never {
     let line = 1;
     let lineStart = 0;
@@ -202,7 +212,7 @@ function wholeNumber(text: string): bigint | undefined {
   return /[1-9]/.test(digits.slice(shift)) ? undefined : BigInt(`${sign}0${digits.slice(0, shift)}`);
 }
 
-// The rest checks the syntax of strings and numbers without building their values, for fields that are ignored.
+// The rest of this file skips ignored fields. It validates strings and numbers without building their values.
 
 const MINUS = 0x2d;
 const PLUS = 0x2b;

@@ -9,13 +9,16 @@ export class JsonValues {
   readonly #chunks: Uint8Array[] = [];
   #at = 0;
   #chunkBytes = 0;
-  /** The value that has begun. */
+  /** Finds the end of the value that is arriving. It is undefined between values. */
   #extent: JsonExtent | undefined = undefined;
-  /** Its bytes: a view of the first part, then a copy, because a body may arrive one byte at a time. */
+  /**
+   * The bytes of the current value. This is a view while the value is within one chunk. Further chunks are copied into
+   * a growing buffer, because a body may arrive one byte at a time.
+   */
   #value: Uint8Array = EMPTY_BYTES;
   #length = 0;
 
-  /** @param maxBytes the size limit of one value. */
+  /** `maxBytes` is the size limit of one value. */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }

@@ -11,7 +11,7 @@ import { Char } from "./json-extent.ts";
 import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from "./json-schema.ts";
 import { textOf } from "./long-text.ts";
 
-/** The longest tag plus number or length. With this much buffered, neither is truncated. */
+/** An upper bound on the size of a tag plus the varint after it. With this much input, both can be read. */
 const MAX_HEAD_BYTES = 16;
 
 const LINE_START = '{"result":';
@@ -22,15 +22,15 @@ const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 export type JsonForm = {
   /** For streams: wraps the JSON in `{"result":...}` and ends it with a newline. */
   readonly isLine?: boolean;
-  /** Bytes that are UTF-8 are written as text. */
+  /** Writes byte fields as text instead of base64 if they are valid UTF-8. */
   readonly hasText?: boolean;
   readonly base64?: Base64;
 };
 
-/** An open message. */
+/** A message whose JSON object has been opened and not yet closed. */
 type Frame = {
   readonly message: JsonMessage;
-  /** Where it ends, counted from the beginning of the message. */
+  /** The offset at which this message ends, counted from the start of the outermost message. */
   readonly end: number;
   /** The last field that was written. */
   last: JsonField | undefined;
@@ -56,7 +56,7 @@ export class JsonPrinter {
   /** Bytes of the message that precede the reader's buffer. */
   #before = 0;
 
-  /** @param byteLength the length of the whole message. */
+  /** `byteLength` is the length of the whole message in the wire format. */
   constructor(
     message: JsonMessage,
     byteLength: number,
@@ -87,7 +87,7 @@ export class JsonPrinter {
     this.#r = new Reader(pos === read.length ? bytes : concatBytes([read.subarray(pos), bytes]));
   }
 
-  /** Returns the next piece, which ends with the value that reaches `maxBytes`. Empty if more input is needed. */
+  /** Returns the next piece of JSON, which may exceed `maxBytes` by one value. It is empty if input is needed. */
   next(maxBytes: number): Uint8Array {
     let frame = this.#frames.at(-1);
     while (frame !== undefined && this.#text.length < maxBytes && this.#step(frame)) frame = this.#frames.at(-1);
@@ -156,7 +156,7 @@ export class JsonPrinter {
     if (field.isRepeated) this.#text.character(Char.OpenArray);
   }
 
-  /** The numbers of a repeated field, which share one tag. */
+  /** Converts a packed repeated field, in which all numbers share one tag. */
   #packed(frame: Frame, field: JsonField, type: ScalarType): void {
     const r = this.#r;
     const length = r.uint32();

@@ -1,6 +1,7 @@
 /**
- * Stands in for `@quorate/proto` in the bundle of `quorate/client/fetch`. It has the same names, but the client's
- * services do not refer to the generated codec, so the bundle gets only the generated functions that it calls by name.
+ * Replaces `@quorate/proto` in the bundle of `quorate/client/fetch`. It exports the same names, but the client's
+ * services use the small table-driven codec. The bundle therefore includes only the generated functions that the client
+ * calls directly.
  */
 import type * as generated from "@quorate/proto";
 import { tableService } from "./table-codec.ts";

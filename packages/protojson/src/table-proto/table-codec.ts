@@ -40,7 +40,7 @@ const BYTES: Coding<Uint8Array> = {
   read: (r) => r.view(),
 };
 
-/** By a field's form, or else by its type. */
+/** The codings of scalars, keyed by a field's `form` if it has one, and otherwise by its type. */
 const SCALARS: Readonly<Record<string, Coding>> = {
   bytes: BYTES,
   seenBytes: { ...BYTES, zero: undefined },
@@ -57,7 +57,10 @@ const SCALARS: Readonly<Record<string, Coding>> = {
 
 const fieldsByMessage = new Map<string, readonly Field[]>();
 
-/** The methods of one of etcd's services, like its generated constant. @param streams what each method streams. */
+/**
+ * Builds the methods of an etcd service, equivalent to a generated constant such as `KVService`.
+ * @param streams the streaming methods, and the directions in which each streams.
+ */
 export function tableService<Service>(
   serviceName: string,
   streams: Readonly<Record<string, "responses" | "both">> = {},
@@ -105,7 +108,7 @@ function writeMessage(type: string, w: Writer, x: Message): void {
   });
 }
 
-/** Visits what goes on the wire, in the order of the field numbers. */
+/** Calls `visit` for each value that must be encoded, in the order of the field numbers. */
 function forEachValue(type: string, x: Message, visit: (tag: number, coding: Coding, value: unknown) => void): void {
   for (const field of codedFields(type)) {
     const values = presentValues(field, x);
@@ -115,7 +118,7 @@ function forEachValue(type: string, x: Message, visit: (tag: number, coding: Cod
   }
 }
 
-/** A default is written only in a oneof or a list. */
+/** Returns the values to encode for a field. A default value is omitted, except in a oneof or a repeated field. */
 function presentValues({ jsonName, isRepeated, oneof }: Field, x: Message): readonly unknown[] {
   if (oneof !== undefined) {
     const one = x[oneof] as Oneof | undefined;
@@ -151,7 +154,7 @@ function isPackable({ isRepeated, coding }: Field): boolean {
   return isRepeated && coding.wire === WireType.Varint;
 }
 
-/** Built on first use, because messages may be recursive. */
+/** Returns the fields of a message with their codings. They are built lazily, because messages may be recursive. */
 function codedFields(type: string): readonly Field[] {
   let fields = fieldsByMessage.get(type);
   if (fields === undefined) {
@@ -172,7 +175,7 @@ function codingOf({ type, form }: TableField): Coding {
   );
 }
 
-/** The numbers of a repeated field, which share one tag. */
+/** Returns the coding of a packed repeated field, in which all numbers share one tag. */
 function packed(coding: Coding): Coding<unknown[]> {
   return withLength<unknown[]>(
     (values) => values.reduce<number>((size, value) => size + coding.size(value), 0),
@@ -209,7 +212,7 @@ function withLength<T>(size: Coding<T>["size"], write: Coding<T>["write"], read:
   };
 }
 
-/** @param write a method of Writer. @param read a method of Reader. */
+/** Returns the coding of a scalar. `write` names a method of Writer, and `read` names a method of Reader. */
 function scalar(
   zero: unknown,
   size: (value: never) => number,
