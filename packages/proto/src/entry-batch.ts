@@ -5,7 +5,7 @@
  *
  *   | length, big-endian u64 | raftpb.Entry | length | raftpb.Entry | ...
  *
- * Raft's API takes arrays of `Entry`, so a batch is found through its first entry for as long as that object lives. An
+ * Raft's API takes arrays of `Entry`, so each batch is cached in a WeakMap whose key is the batch's first entry. An
  * entry must not be modified once it is in a log.
  */
 import { concatBytes, Slab } from "@quorate/base";
@@ -16,9 +16,9 @@ import { Writer } from "./wire/writer.ts";
 export const ENTRY_PREFIX_BYTES = 8;
 /** The size of a full MsgApp, so that batches and messages end at the same entries. */
 const MAX_BATCH_BYTES = 1024 * 1024;
-/** A payload of this size becomes a piece of its batch instead of being copied. */
+/** A payload of at least this size is not copied. The batch refers to it as a separate piece. */
 const SHARED_PAYLOAD_BYTES = 8 * 1024;
-/** Field 4 of raftpb.Entry, its last. */
+/** The protobuf tag of `data`, which is field 4 of raftpb.Entry and is encoded last. */
 const DATA_TAG = 34;
 
 export type EntryBatch = {
@@ -28,7 +28,10 @@ export type EntryBatch = {
   readonly count: number;
 };
 
-/** Identifies the last entry by value: a reference to a WeakMap key would keep it alive through minor collections. */
+/**
+ * A cached batch, with the fields that identify its last entry. It does not refer to the entry itself: that entry may
+ * be a key of the WeakMap, and the reference would keep it alive through minor garbage collections.
+ */
 type KnownBatch = EntryBatch & Readonly<Pick<Entry, "index" | "term" | "data">>;
 
 const known = new WeakMap<Entry, KnownBatch>();
@@ -77,12 +80,12 @@ export function readEntryBatch({ pieces }: EntryBatch, from: number, to: number)
   return entries;
 }
 
-/** The length in the prefix at `at`. No entry needs the upper half. */
+/** Reads the eight-byte length prefix at `at`. The upper four bytes are ignored, since no entry reaches 4 GiB. */
 export function readEntryPrefix(bytes: Uint8Array, at: number): number {
   return ((bytes[at + 4]! << 24) | (bytes[at + 5]! << 16) | (bytes[at + 6]! << 8) | bytes[at + 7]!) >>> 0;
 }
 
-/** A batch in one buffer of its own, of entries that are already encoded. */
+/** Copies entries that are already encoded into a batch with a single new buffer. */
 export function joinEncodedEntries(encoded: readonly Uint8Array[]): EntryBatch {
   const bytes = new Uint8Array(encoded.reduce((sum, { length }) => sum + ENTRY_PREFIX_BYTES + length, 0));
   let at = 0;
@@ -94,7 +97,7 @@ export function joinEncodedEntries(encoded: readonly Uint8Array[]): EntryBatch {
   return { pieces: [bytes], byteLength: bytes.length, count: encoded.length };
 }
 
-/** Writes a prefix over zero bytes. */
+/** Writes a length prefix at `at`. Its upper four bytes must already be zero. */
 function writeEntryPrefix(bytes: Uint8Array, at: number, length: number): void {
   bytes[at + 4] = length >>> 24;
   bytes[at + 5] = length >>> 16;
@@ -102,7 +105,10 @@ function writeEntryPrefix(bytes: Uint8Array, at: number, length: number): void {
   bytes[at + 7] = length;
 }
 
-/** By raft's log matching property, two runs with the same first and last entry are equal. */
+/**
+ * Returns the cached batch that starts at `entries[from]`, if it matches `entries`. Comparing the last entry is enough:
+ * by Raft's log matching property, the entries before it are then equal too.
+ */
 function findBatch(entries: readonly Entry[], from: number): EntryBatch | undefined {
   const batch = known.get(entries[from]!);
   if (batch === undefined || from + batch.count > entries.length) return undefined;

@@ -1,6 +1,7 @@
 /**
- * What a client or proxy must know of each method to route a call and to retry it. The compiler rejects a method
- * without a row, and a test a service without one. What the server requires of a call is in api/src/methods.ts.
+ * The properties of each method that a client or proxy needs to route and retry a call. The compiler reports a method
+ * that is missing from the table, and a test reports a missing service. The server's requirements for each method are
+ * in api/src/methods.ts.
  */
 import type { AuthService } from "./gen/auth.ts";
 import type { ClusterService } from "./gen/cluster.ts";
@@ -25,11 +26,11 @@ export type RequestKind =
 
 export type MethodTraits<Req = never> = {
   readonly kind: RequestKind | ((request: Req) => RequestKind);
-  /** Safe to repeat, but it does change something. */
+  /** The call is safe to repeat, although it changes something, as a lease renewal does. */
   readonly hasEffect?: true;
-  /** It can lose the leader after it has begun. For other methods "no leader" means that nothing was done. */
+  /** The call can fail with "no leader" after it has begun. For other methods, that error means nothing was done. */
   readonly mayLoseLeader?: true;
-  /** A healthy member responds at once, unless there are many keys. A Lock or a Defragment may take any time. */
+  /** A healthy member answers this call at once, unless it covers many keys. Lock and Defragment are not routine. */
   readonly isRoutine?: true;
 };
 
@@ -119,7 +120,7 @@ const SERVICES = {
 /** Built on first use, so that a bundle that makes no calls leaves the table out. */
 let byPath: ReadonlyMap<string, MethodTraits> | undefined;
 
-/** Undefined for an unknown method. */
+/** Returns the traits of the method with this gRPC path, or undefined if the method is unknown. */
 export function traitsOf(path: string): MethodTraits | undefined {
   byPath ??= new Map(
     Object.entries(SERVICES).flatMap(([service, methods]) =>
@@ -129,7 +130,7 @@ export function traitsOf(path: string): MethodTraits | undefined {
   return byPath.get(path);
 }
 
-/** An unknown method is a write. */
+/** Classifies a request. An unknown method counts as a write, so that it is never sent twice. */
 export function kindOf(path: string, request: unknown): RequestKind {
   const kind = traitsOf(path)?.kind ?? "write";
   return typeof kind === "string" ? kind : kind(request as never);
@@ -139,7 +140,7 @@ function rangeKind({ serializable }: RangeRequest): RequestKind {
   return serializable ? "local" : "read";
 }
 
-/** One without any operation only compares, which callers expect to be current. */
+/** A transaction without operations is a "read" and not "local", because its comparisons must see current data. */
 function txnKind({ success, failure }: TxnRequest): RequestKind {
   if (!success.every(isRead) || !failure.every(isRead)) return "write";
   const hasOps = success.length + failure.length > 0;

@@ -12,13 +12,13 @@ type Response = ServerReflectionResponse["messageResponse"];
 
 const V1 = ServerReflectionService.serverReflectionInfo;
 
-/** Many clients know only v1alpha. */
+/** Reflection is served under both v1 and v1alpha, because many clients know only v1alpha. */
 export const REFLECTION_METHODS: readonly Method<ServerReflectionRequest, ServerReflectionResponse>[] = [
   V1,
   { ...V1, path: "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo" },
 ];
 
-/** @param services the full names of the served services; duplicates are ignored. */
+/** Answers a reflection request. `services` has the full names of the served services, and may have duplicates. */
 export function reflect(request: ServerReflectionRequest, services: readonly string[]): ServerReflectionResponse {
   return { validHost: request.host, originalRequest: request, messageResponse: responseTo(request, services) };
 }
@@ -49,7 +49,10 @@ function responseTo({ messageRequest: asked }: ServerReflectionRequest, services
   }
 }
 
-/** For a method, a field or a nested type, only the top-level declaration is checked. The client looks up the rest. */
+/**
+ * Whether a file declares `symbol`. For a method, field or nested type, only the enclosing top-level name is checked.
+ * The client looks up the rest in the file's descriptor.
+ */
 function declares({ packageName, symbols }: FileDescriptor, symbol: string): boolean {
   const [name = ""] = symbol.slice(packageName.length + 1).split(".", 1);
   return symbol.startsWith(`${packageName}.`) && symbols.split(" ").includes(name);

@@ -2,7 +2,7 @@
 import type { MethodDescriptor } from "@quorate/base";
 import type { Writer } from "./writer.ts";
 
-/** Its decoders throw ProtoError. */
+/** A method descriptor that can also size its messages and write them in place. Its decoders throw ProtoError. */
 export type Method<Request, Response> = MethodDescriptor<Request, Response> & {
   readonly sizeRequest: (request: Request) => number;
   readonly writeRequest: (w: Writer, request: Request) => void;

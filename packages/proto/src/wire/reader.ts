@@ -10,8 +10,8 @@ import { decodeUtf8 } from "./utf8.ts";
 export const WireType = { Varint: 0, Fixed64: 1, Bytes: 2, Fixed32: 5 } as const;
 
 /**
- * The limit of nesting. A transaction in a transaction is two levels, and the default of `--max-txn-ops` allows 129 of
- * them; the rest is for the enclosing messages.
+ * The limit on the nesting of messages. Each nested transaction takes two levels, and the default of `--max-txn-ops`
+ * allows 129 nested transactions. The remaining levels are for the enclosing messages.
  */
 export const MAX_DEPTH = 264;
 
@@ -20,12 +20,15 @@ const TWO_32 = 2 ** 32;
 export class Reader {
   readonly bytes: Uint8Array;
   pos: number;
-  /** End of the message being read; nested messages move it in and out. */
+  /** The end of the message that is being read. `enter` and `leave` adjust it for nested messages. */
   end: number;
   depth = 0;
-  /** Read from `bytes` at the first view: V8 creates a small array's buffer lazily, which costs more than decoding. */
+  /**
+   * Caches `bytes.buffer` once `view` needs it. V8 creates the buffer of a small array on first access, which costs
+   * more than decoding the message.
+   */
   #buffer: ArrayBufferLike | undefined = undefined;
-  /** The last varint as signed halves, which V8 stores without allocating. */
+  /** The low and high 32 bits of the last varint. They are signed, so that V8 stores them without allocating. */
   #lo = 0;
   #hi = 0;
 
@@ -49,7 +52,10 @@ export class Reader {
     return this.#lo;
   }
 
-  /** An index-like number. @throws ProtoError `UnsafeInteger` where a number cannot hold it. */
+  /**
+   * Reads a uint64, such as a Raft index, as a number.
+   * @throws ProtoError `UnsafeInteger` if the value is not a safe integer.
+   */
   number(): number {
     const first = this.pos < this.end ? this.bytes[this.pos]! : 0x80;
     if (first < 0x80) {
@@ -63,7 +69,10 @@ export class Reader {
     return value;
   }
 
-  /** A signed index-like number. @throws ProtoError `UnsafeInteger` where a number cannot hold it. */
+  /**
+   * Reads an int64, such as a revision, as a number.
+   * @throws ProtoError `UnsafeInteger` if the value is not a safe integer.
+   */
   int(): number {
     const first = this.pos < this.end ? this.bytes[this.pos]! : 0x80;
     if (first < 0x80) {
@@ -77,7 +86,7 @@ export class Reader {
     return value;
   }
 
-  /** A signed number from a client, clamped to the safe integers. */
+  /** Reads an int64 from a client, and clamps it to the safe integers instead of rejecting it. */
   clampedInt(): number {
     const first = this.pos < this.end ? this.bytes[this.pos]! : 0x80;
     if (first < 0x80) {
@@ -95,19 +104,19 @@ export class Reader {
     return this.#lo;
   }
 
-  /** An identity of up to 64 bits. */
+  /** Reads a uint64, such as a member ID, as a bigint. */
   id(): bigint {
     this.#varint();
     return bigFromHalves(this.#hi >>> 0, this.#lo >>> 0);
   }
 
-  /** A signed identity: a lease. */
+  /** Reads an int64, such as a lease ID, as a bigint. */
   signedId(): bigint {
     this.#varint();
     return signedFromHalves(this.#hi >>> 0, this.#lo >>> 0);
   }
 
-  /** 64 bits in eight bytes, least significant first. */
+  /** Reads a 64-bit number from eight little-endian bytes. */
   fixed64(): bigint {
     const { bytes, pos } = this;
     this.#advance(8);
@@ -137,11 +146,14 @@ export class Reader {
     const { bytes, pos } = this;
     this.pos = pos + length;
     this.#buffer ??= bytes.buffer;
-    // A third cheaper than subarray, which asks for the buffer and for the species each time.
+    // This is a third cheaper than `subarray`, which looks up the buffer and Symbol.species on every call.
     return new Uint8Array(this.#buffer, bytes.byteOffset + pos, length);
   }
 
-  /** A text. @throws ProtoError `BadUtf8`. */
+  /**
+   * Reads a string field.
+   * @throws ProtoError `BadUtf8`.
+   */
   string(): string {
     const length = this.length();
     if (length === 0) return "";
@@ -175,7 +187,7 @@ export class Reader {
     this.end = outer;
   }
 
-  /** Skips an unknown field. A known field with another wire type is an error. */
+  /** Skips an unknown field. Field numbers up to `known` get here only with a wrong wire type, so they throw. */
   skip(tag: number, known: number): void {
     if (tag >>> 3 <= known) throw new ProtoError("WrongWireType", `field ${tag >>> 3} has wire type ${tag & 7}`);
     switch (tag & 7) {

@@ -5,7 +5,7 @@
  */
 
 const REPLACEMENT = 0xfffd;
-/** Code units turned into text at a time: more would be too many arguments of one call. */
+/** The code units that are passed to `String.fromCharCode` at a time, to stay below the limit on arguments. */
 const CHUNK = 4096;
 
 /** The text of bytes[start, end), or undefined where they are not UTF-8. */
@@ -51,7 +51,7 @@ function asciiAt(bytes: Uint8Array, at: number): string {
   return (a | b | c | d | e | f | g | h) < 0x80 ? String.fromCharCode(a, b, c, d, e, f, g, h) : "";
 }
 
-/** The code point of a sequence of two to four bytes, or -1. */
+/** Decodes the sequence of two to four bytes at `at`. Returns its code point, or -1 if it is invalid. */
 function codePointAt(bytes: Uint8Array, at: number, end: number): number {
   const first = bytes[at]!;
   const length = first < 0xc2 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : first < 0xf5 ? 4 : 0;
@@ -66,7 +66,7 @@ function codePointAt(bytes: Uint8Array, at: number, end: number): number {
   return code < least || code > 0x10ffff || (code >= 0xd800 && code < 0xe000) ? -1 : code;
 }
 
-/** How many bytes the text takes. */
+/** Returns the size of `text` in UTF-8, in bytes. */
 export function sizeUtf8(text: string): number {
   let size = 0;
   for (let i = 0; i < text.length; i++) {
@@ -81,7 +81,7 @@ export function sizeUtf8(text: string): number {
   return size;
 }
 
-/** Writes the text at `at`, where `sizeUtf8(text)` bytes must fit. @returns the position after it. */
+/** Writes `text` at `at`, where `sizeUtf8(text)` bytes must be free. Returns the position after the text. */
 export function writeUtf8(bytes: Uint8Array, at: number, text: string): number {
   let pos = at;
   for (let i = 0; i < text.length; i++) {
@@ -106,14 +106,14 @@ export function writeUtf8(bytes: Uint8Array, at: number, text: string): number {
   return pos;
 }
 
-/** The bytes of a text. */
+/** Encodes `text` as UTF-8. */
 export function encodeUtf8(text: string): Uint8Array {
   const bytes = new Uint8Array(sizeUtf8(text));
   writeUtf8(bytes, 0, text);
   return bytes;
 }
 
-/** Whether units i and i + 1 are the two halves of one character. */
+/** Whether the code units at i and i + 1 form a surrogate pair. */
 function isPair(text: string, i: number): boolean {
   const unit = text.charCodeAt(i);
   if (unit < 0xd800 || unit >= 0xdc00) return false;

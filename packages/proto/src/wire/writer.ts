@@ -28,18 +28,18 @@ export function sizeInt(value: number): number {
   return value < 0 ? NEGATIVE_SIZE : sizeNumber(value);
 }
 
-/** Encoded length of a text with the length before it. */
+/** Encoded length of a string, including its length prefix. */
 export function sizeString(text: string): number {
   const length = sizeUtf8(text);
   return sizeNumber(length) + length;
 }
 
-/** Encoded length of an entry of a map: a text, and a message of `length` bytes. */
+/** Encoded length of a map entry whose encoded key has `key` bytes and whose value is a message of `length` bytes. */
 export function entrySize(key: number, length: number): number {
   return 2 + key + sizeNumber(length) + length;
 }
 
-/** Encoded length of a 64-bit id; of a negative one, that of its two's complement. */
+/** Encoded length of a 64-bit ID. A negative ID is encoded in two's complement. */
 export function sizeId(id: bigint): number {
   const hi = highHalf(id);
   if (hi < 0x200000) return sizeNumber(hi * TWO_32 + lowHalf(id));
@@ -56,7 +56,7 @@ export class Writer {
   readonly bytes: Uint8Array;
   pos: number;
 
-  /** Writes into `bytes` from `pos`; the caller has sized what follows. */
+  /** Writes into `bytes` from `pos` on. The caller must have made `bytes` large enough. */
   constructor(bytes: Uint8Array, pos = 0) {
     this.bytes = bytes;
     this.pos = pos;
@@ -91,7 +91,7 @@ export class Writer {
     this.bytes[this.pos++] = value ? 1 : 0;
   }
 
-  /** An entry of a map up to its value, which is a message of `length` bytes. */
+  /** Writes the start of a map entry. The caller then writes the value, which is a message of `length` bytes. */
   entry(key: string, length: number): void {
     this.number(entrySize(sizeString(key), length));
     this.number(10);
@@ -100,14 +100,14 @@ export class Writer {
     this.number(length);
   }
 
-  /** Length and UTF-8 of a text. */
+  /** Writes a length prefix, followed by `text` in UTF-8. */
   string(text: string): void {
     const length = sizeUtf8(text);
     this.number(length);
     this.pos = writeUtf8(this.bytes, this.pos, text);
   }
 
-  /** A 64-bit id as a varint; a negative one in two's complement. */
+  /** Writes a 64-bit ID as a varint. A negative ID is written in two's complement. */
   id(id: bigint): void {
     this.#halves(highHalf(id), lowHalf(id));
   }
@@ -136,7 +136,7 @@ export class Writer {
     this.#int31(lo | 0);
   }
 
-  /** Length and bytes of a byte field. */
+  /** Writes a length prefix, followed by the bytes of `value`. */
   view(value: Uint8Array): void {
     this.number(value.length);
     const { bytes } = this;
