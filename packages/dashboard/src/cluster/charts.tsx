@@ -1,4 +1,4 @@
-/** The charts of the last 15 minutes: from the members' histories at first, then from each report. */
+/** The load charts of the last 15 minutes. They start with the members' recorded samples, and grow with each report. */
 import type { ClusterReport } from "@quorate/proto";
 import { useMemo } from "preact/hooks";
 import { useSession } from "../frame/session.ts";
@@ -7,7 +7,7 @@ import { formatMs, formatNumber } from "../ui/format.ts";
 import { labelOf } from "./member-label.ts";
 import { extended, type History, NO_HISTORY, type Sample } from "./samples.ts";
 
-/** By the session's client, so that the charts survive a visit to another view but not a logout. */
+/** The chart data, keyed by the session's client, so that it survives a visit to another view but not a logout. */
 const histories = new WeakMap<object, History>();
 
 export function Charts({ report }: { readonly report: ClusterReport }) {
@@ -45,7 +45,7 @@ export function Charts({ report }: { readonly report: ClusterReport }) {
   );
 }
 
-/** Without this, the rates would seem to rise when the view is opened. */
+/** Names the members that older samples lack. Otherwise the rates would seem to have risen when the view opened. */
 function Lacking({ report, ids, untilSeconds }: NonNullable<History["lacking"]> & { readonly report: ClusterReport }) {
   const names = report.members.filter(({ ID }) => ids.includes(ID)).map(labelOf);
   if (names.length === 0) return null;

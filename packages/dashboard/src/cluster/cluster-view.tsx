@@ -93,7 +93,7 @@ function MemberButtons({ report, member, start }: Controls & { readonly member: 
   );
 }
 
-/** The page's own member has stopped reporting, so it offers the others. */
+/** Says that the member which served the page has stopped reporting, and links to the other members' dashboards. */
 function Stale({ report, error }: { readonly report: ClusterReport; readonly error: unknown }) {
   const links = report.members.flatMap((member) => {
     const url = member.clientURLs.find((candidate) => /^https?:\/\//.test(candidate));

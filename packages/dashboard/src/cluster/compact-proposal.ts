@@ -3,7 +3,7 @@
 const MIN_KEPT = 1_000;
 const KEPT_FRACTION = 0.1;
 
-/** Keeps the newest tenth of the history and at least 1,000 revisions, but discards at least half of it. */
+/** Keeps the newest tenth of the revisions, or 1,000 if that is more, but never more than half of them. */
 export function proposedRevision(oldest: number, current: number): number {
   const revisions = Math.max(0, current - oldest);
   return current - Math.floor(Math.min(revisions / 2, Math.max(MIN_KEPT, revisions * KEPT_FRACTION)));

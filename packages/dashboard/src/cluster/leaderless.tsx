@@ -1,6 +1,6 @@
 /**
- * The Cluster view on a member without a leader, where nobody can log in: root's password is sent with every request
- * instead. It stays in memory only until the member has a leader again, and is then used for a real login.
+ * The Cluster view on a member without a leader. Nobody can log in there, so root's password is sent with every request
+ * instead. The password stays in memory only until the member has a leader again, and is then used to log in.
  */
 import { ClientError } from "@quorate/client";
 import { type ClusterReport, DashboardService } from "@quorate/proto";
@@ -15,11 +15,11 @@ import { Overview, subtitleOf } from "./overview.tsx";
 
 type LeaderlessProps = {
   readonly credentials: Credentials;
-  /** With an error if the member has refused the credentials. */
+  /** Called to leave the view. `error` is set if the member has refused the credentials. */
   readonly onEnd: (error?: unknown) => void;
 };
 
-/** Each request costs the member a password hash. */
+/** The view polls slowly, because the member must hash the password for each request. */
 const INTERVAL_MS = 3_000;
 
 export function Leaderless({ credentials, onEnd }: LeaderlessProps) {

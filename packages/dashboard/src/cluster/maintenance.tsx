@@ -22,7 +22,7 @@ export type Task =
 type Props = { readonly report: ClusterReport; readonly onClose: () => void };
 type MemberProps = Props & { readonly member: ReportedMember };
 
-/** These take as long as the database is large. */
+/** Defragmentation and compaction get no timeout, because their duration grows with the size of the database. */
 const NO_TIMEOUT = { timeoutMs: Number.POSITIVE_INFINITY };
 
 export function TaskDialog({ task, ...props }: Props & { readonly task: Task }) {

@@ -3,7 +3,7 @@ import { idToHex } from "@quorate/base";
 import type { ReportedMember } from "@quorate/proto";
 import { escapeText } from "../ui/bytes.ts";
 
-/** A member has no name until it has started. */
+/** Returns the member's name, or its ID if it has never started and so has no name. */
 export function labelOf({ ID, name }: Pick<ReportedMember, "ID" | "name">): string {
   return escapeText(name) || idToHex(ID);
 }

@@ -1,4 +1,4 @@
-/** The Cluster view of a user who is not root: what etcd's API tells every user. */
+/** The Cluster view for a user who is not root. It shows only the member list, which every user may read. */
 import { idToHex } from "@quorate/base";
 import type { Client, Member } from "@quorate/client";
 import { Alarms } from "../frame/alarms.tsx";

@@ -1,4 +1,4 @@
-/** One report as a page: the figures, the problems and the members. It needs no session. */
+/** Renders a cluster report: the key figures, the problems and the members. It works without a login. */
 import { idToHex } from "@quorate/base";
 import { diagnose, observationsOf } from "@quorate/client";
 import type { ClusterReport, ReportedMember } from "@quorate/proto";
@@ -9,7 +9,7 @@ import { Summary } from "./summary.tsx";
 
 type OverviewProps = {
   readonly report: ClusterReport;
-  /** The member has stopped reporting. */
+  /** The report is out of date, because the member that served the page has stopped responding. */
   readonly isStale?: boolean;
   readonly actionsOf?: ((member: ReportedMember) => ComponentChildren) | undefined;
 };

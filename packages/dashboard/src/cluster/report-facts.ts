@@ -1,7 +1,7 @@
-/** What follows from the members' reports together, where they may disagree. */
+/** Derives the leader, the roles and the newest revision from the members' reports, which may disagree. */
 import { type ClusterReport, Contact, RaftRole, type ReportedMember, type StoreReport } from "@quorate/proto";
 
-/** A "Voter" is one of which no more is known. An "Old leader" has not noticed yet that there is a later term. */
+/** A "Voter" is a voting member whose Raft role is unknown. An "Old leader" has not yet noticed a later term. */
 export type Role =
   | "Leader"
   | "Follower"
@@ -31,7 +31,7 @@ export function roleOf(member: ReportedMember, report: ClusterReport): Role {
   return raft === undefined && leader === undefined ? "Voter" : "Follower";
 }
 
-/** The leader of the highest term that has one. It may be a member that sends no report, such as one of etcd. */
+/** Returns the leader of the highest term with a known leader. It may be an etcd member, which sends no report. */
 export function leaderOf({ members }: ClusterReport): ReportedMember | undefined {
   const rafts = members.flatMap(({ report }) => report?.raft ?? []).filter(({ leader }) => leader !== 0n);
   const id = rafts.sort((a, b) => b.term - a.term)[0]?.leader;

@@ -1,13 +1,14 @@
 /**
- * Turns reports into rates and latencies for the charts: the totals of two successive ones, or the members' histories
- * where the page has missed a time. It is pure.
+ * Computes the rates and latencies for the charts, without I/O. A sample is normally the difference between the
+ * counters of two successive reports. Periods in which the page did not poll are filled from the members' load
+ * histories.
  */
 import type { ClusterReport, LoadInterval, LoadReport, MemberReport } from "@quorate/proto";
 
-/** What happened since the sample before. A latency is null if nothing was measured. */
+/** The load since the previous sample. A latency is null if nothing was measured. */
 export type Sample = {
   readonly seconds: number;
-  /** Undefined if no member has measured that time. The rates are per second, over all members. */
+  /** Undefined if no member has data for this period. The rates are per second, summed over all members. */
   readonly load?: {
     readonly reads: number;
     readonly writes: number;
@@ -22,31 +23,34 @@ export type Sample = {
 export type History = {
   readonly last: ClusterReport | undefined;
   readonly samples: readonly Sample[];
-  /** The samples up to this time lack these members, which report their load but keep no history. */
+  /** The members that report their load but keep no history. The samples up to `untilSeconds` do not include them. */
   readonly lacking?: { readonly untilSeconds: number; readonly ids: readonly bigint[] } | undefined;
 };
 
-/** One member's part of a sample. `totals` has the bounds of the buckets; each interval counts with its weight. */
+/**
+ * One member's contribution to a sample. `totals` supplies the bounds of the histogram buckets. The `weight` of an
+ * interval is the fraction of it that falls within the sample.
+ */
 type Share = {
   readonly id: bigint;
   readonly totals: LoadReport;
   readonly parts: readonly { readonly interval: LoadInterval; readonly weight: number }[];
 };
 type Kind = "reads" | "writes" | "walFsyncs";
-/** Counts by the upper bound of their bucket, in microseconds, with that bucket's lower bound. */
+/** A latency histogram, keyed by the upper bound of each bucket in microseconds. */
 type Buckets = Map<number, { readonly lowerUs: number; count: number }>;
 
 export const NO_HISTORY: History = { last: undefined, samples: [] };
-/** Over a longer pause, as in a hidden tab, an average would hide too much. */
+/** The longest gap between reports that becomes one sample. Averaging over a longer gap would hide too much. */
 export const MAX_INTERVAL_MS = 10_000;
 const WINDOW_MS = 15 * 60_000;
-/** As the members sample. */
+/** The interval at which members record their load history. */
 const HISTORY_STEP_MS = 5_000;
 
 export function extended(history: History, report: ClusterReport): History {
   if (report === history.last) return history;
   const { nowMs, members } = report;
-  // The member's clock may have been set back.
+  // Start over if the member's clock has been set back.
   const { last, samples, lacking } = nowMs > (history.last?.nowMs ?? 0) ? history : NO_HISTORY;
   const startSeconds = (nowMs - WINDOW_MS) / 1000;
   const kept = samples.filter(({ seconds }) => seconds > startSeconds);
@@ -64,7 +68,7 @@ export function extended(history: History, report: ClusterReport): History {
   };
 }
 
-/** Leaves out the members that are missing from a report, or have restarted in between. */
+/** Returns each member's load between two reports. It skips members that a report lacks, or that have restarted. */
 function sharesBetween(earlier: ClusterReport, later: ClusterReport): Share[] {
   return later.members.flatMap(({ ID: id, report }) => {
     const before = earlier.members.find(({ ID }) => ID === id)?.report;
@@ -81,7 +85,10 @@ function sharesBetween(earlier: ClusterReport, later: ClusterReport): Share[] {
   });
 }
 
-/** Each member samples at its own times, and its history ends with its report. So their clocks need not agree. */
+/**
+ * Builds the samples of the last `missedMs` from the members' histories. Each history ends at the time of the report,
+ * so intervals are aligned by their age, and the members' clocks need not agree.
+ */
 function missedSamples({ nowMs, members }: ClusterReport, missedMs: number): Sample[] {
   const steps = Math.ceil(missedMs / HISTORY_STEP_MS);
   return Array.from({ length: steps }, (_, i) => {
@@ -94,7 +101,7 @@ function missedSamples({ nowMs, members }: ClusterReport, missedMs: number): Sam
   });
 }
 
-/** The intervals that overlap the step which ended so long ago, each weighted by its part inside that step. */
+/** Returns the intervals that overlap the step that ended `endAgeMs` ago, each weighted by its overlapping fraction. */
 function partsOfStep({ history }: MemberReport, endAgeMs: number): Share["parts"] {
   let ageMs = 0;
   return (history?.intervals ?? []).toReversed().flatMap((interval) => {
@@ -141,7 +148,10 @@ function bucketsOf(shares: readonly Share[], kind: Kind): Buckets {
   return buckets;
 }
 
-/** Interpolates within the bucket, as Prometheus does. The last bucket has no end, so its start is the estimate. */
+/**
+ * Estimates a quantile by interpolating within its bucket, as Prometheus does. The last bucket has no upper bound, so
+ * its lower bound is used.
+ */
 function quantileMs(buckets: Buckets, quantile: number): number | null {
   const filled = [...buckets].filter(([, { count }]) => count > 0).sort(([a], [b]) => a - b);
   let rank = quantile * sum(filled.map(([, { count }]) => count));

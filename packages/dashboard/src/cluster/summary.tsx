@@ -1,4 +1,4 @@
-/** The cluster in five figures. */
+/** The five key figures at the top of the Cluster view. */
 import { formatBytes } from "@quorate/base";
 import type { Problem } from "@quorate/client";
 import { type ClusterReport, Contact } from "@quorate/proto";
@@ -8,7 +8,7 @@ import { Name } from "../ui/text.tsx";
 import { labelOf } from "./member-label.ts";
 import { leaderOf, newestStoreOf } from "./report-facts.ts";
 
-/** With one of these, no client can write. */
+/** The labels of the problems that prevent all clients from writing. */
 const OUTAGES: Partial<Record<Problem["code"], string>> = {
   NoLeader: "No leader",
   NoSpace: "No space",

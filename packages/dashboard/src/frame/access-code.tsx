@@ -43,7 +43,7 @@ export function AccessCodePage() {
 }
 
 async function enter(code: string): Promise<void> {
-  // Not every character may be in a header.
+  // The code is sent in a header, so reject input with characters that a header may not allow.
   setAccessCode(/^\w+$/.test(code) ? code : undefined);
   if ((await loadSettings()).needsCode)
     throw new Error("This is not the code. Each start of quorate ui has a new one.");

@@ -1,4 +1,4 @@
-/** Opens and ends the session: the member's settings, login and logout, and the login that survives a reload. */
+/** Opens and ends the session. It loads the member's settings, logs in and out, and restores a login after a reload. */
 import { batch, signal } from "@preact/signals";
 import { ClientError, type Permission } from "@quorate/client";
 import { needsLogin } from "./activity.ts";
@@ -12,7 +12,7 @@ export type Settings = {
   readonly hasGateway: boolean;
   readonly isAuthEnabled: boolean;
   readonly hasLeader: boolean;
-  /** Only from `quorate ui`, which sends nothing else without its access code. */
+  /** Set by `quorate ui` if the request lacked the right access code. All other fields are then missing. */
   readonly needsCode?: true;
   readonly relay?: Relay;
 };
@@ -26,10 +26,10 @@ export type Access =
 
 export type Credentials = { readonly name: string; readonly password: string };
 
-/** `isRoot` is kept because a member without a quorum cannot look up roles. */
+/** The login that is stored for a reload. It has `isRoot` because a member without a quorum cannot look up roles. */
 type Login = { readonly name: string; readonly token: string; readonly isRoot?: boolean };
 
-/** One origin can serve several clusters, under different paths. */
+/** The storage key includes the URL, because one origin can serve several clusters under different paths. */
 const STORED_LOGIN = `quorate.login ${MEMBER_URL}`;
 const EVERY_KEY: readonly Permission[] = [{ access: "readwrite", keys: { prefix: "" } }];
 
@@ -55,7 +55,7 @@ export async function resume(): Promise<void> {
       throw new Error("The dashboard needs the JSON gateway, but this member runs with --enable-grpc-gateway=false.");
     const stored = readStored("sessionStorage", STORED_LOGIN);
     if (!settings.isAuthEnabled) await open(settings, undefined);
-    // Without a leader, roles cannot be looked up.
+    // Without a leader, roles cannot be looked up, so the page assumes that the user is root.
     else if (settings.relay?.user)
       await open(settings, { name: settings.relay.user, token: "", isRoot: !settings.hasLeader });
     else if (stored === undefined) change({ kind: "login" });
@@ -102,7 +102,7 @@ async function open({ isReadOnly }: Settings, login: Login | undefined): Promise
   }
 }
 
-/** Changes the session of `connection`, if that is still open. Its views stay, with their state. */
+/** Updates the session if `connection` is still the current one. The open views keep their state. */
 export function amend(connection: Connection, changes: Partial<Omit<Session, "client">>): void {
   const current = access.peek();
   if (current.kind !== "open" || current.connection !== connection) return;
@@ -122,7 +122,7 @@ export async function rightsOfUser(name: string, connection: Connection): Promis
   return { user: { name, permissions }, isRoot: permissions === EVERY_KEY };
 }
 
-/** Every user may read their own roles. */
+/** Collects the permissions of the user's roles. This needs no root role: users may read their own roles. */
 async function permissionsOf(name: string, { client: { auth } }: Connection): Promise<readonly Permission[]> {
   const { roles } = await auth.users.get(name);
   if (roles.includes("root")) return EVERY_KEY;

@@ -10,7 +10,7 @@ document.addEventListener("visibilitychange", () => {
 /** The member has refused the token, and the user has not logged in again yet. */
 export const needsLogin = signal(false);
 
-/** The member has denied a request that the page took for allowed, so the user's rights may have changed. */
+/** The member has denied a request that the page expected to be allowed, so the user's rights may have changed. */
 export const wasDenied = signal(false);
 
 export const isActive = computed(() => !isHidden.value && !needsLogin.value);

@@ -10,7 +10,7 @@ const ALARMS = [
   ["CORRUPT", "The data of a member is corrupt", "refuses all changes, and what you read may be wrong."],
 ] as const;
 
-/** Asks for the member's status, which every user may. Listing the alarms would put an entry into the log. */
+/** Reads the alarms from the member's status, which is open to all users. Listing alarms would add a Raft entry. */
 export function Alarms() {
   const { client } = useSession();
   const { value } = usePoll((signal) => client.maintenance.status({ signal }), INTERVAL_MS, [client]);

@@ -1,4 +1,4 @@
-/** Chooses what the shell shows: the route's view, or what must happen before it. */
+/** Chooses the content of the page: the view of the current route, or the login or error that precedes it. */
 import { useEffect, useErrorBoundary } from "preact/hooks";
 import { PageHeader } from "../ui/layout.tsx";
 import { Empty, Failure, Loading } from "../ui/states.tsx";
@@ -19,7 +19,7 @@ const AccessCodePage = lazyView(async () => (await import("./access-code.tsx")).
 export function App() {
   const current = access.value;
   const session = current.kind === "open" ? current.session : undefined;
-  // Most of the cluster view needs root, and Quorate.
+  // The start page is the Cluster view only for root on a Quorate member, because most of that view needs both.
   const hasClusterView = session?.isRoot !== false && relay.value?.hasReports !== false;
   const id = route.value.view || (hasClusterView ? "cluster" : "keys");
   const view = VIEWS.find((candidate) => candidate.id === id);

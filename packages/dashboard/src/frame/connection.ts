@@ -1,7 +1,7 @@
 /**
- * Requests to the member that served the page. The token is sent only in the Authorization header, and only to that
- * member. The password is never kept. If `quorate ui` served the page, it stands in for the member and has the login;
- * the page has only its access code.
+ * Sends requests to the member that served the page. The token is sent only in the Authorization header, and only to
+ * that member. The password is never kept. If `quorate ui` served the page, that command relays the requests with its
+ * own credentials, and the page sends only the command's access code.
  */
 import { signal } from "@preact/signals";
 import { messageOf } from "@quorate/base";
@@ -13,18 +13,21 @@ import { readStored, writeStored } from "./storage.ts";
 export const MEMBER_URL: string = new URL("..", location.href).href.slice(0, -1);
 
 const PROBE_URL = `${MEMBER_URL}/v3/cluster/member/list`;
-/** Without it, the gateway refuses a browser whose client certificate has a name. Only the token names the user. */
+/**
+ * This header tells the gateway to identify the user by the token alone. Without it, the gateway refuses a browser
+ * whose client certificate has a common name.
+ */
 const IGNORE_COMMON_NAME = "Quorate-Ignore-Common-Name";
-/** Longer than a member waits for a quorum. */
+/** This is longer than a member waits for a quorum, so the member's own error arrives first. */
 const LOGIN_TIMEOUT_MS = 20_000;
 
-/** Session storage belongs to one port, unlike a cookie, and to one tab. */
+/** The access code is kept in session storage. Unlike a cookie, that is private to one port and one tab. */
 const STORED_CODE = "quorate.access-code";
 
-/** What `quorate ui` says of its connection. */
+/** Describes the connection of `quorate ui` to the cluster. */
 export type Relay = { readonly endpoint: string; readonly hasReports: boolean; readonly user?: string };
 
-/** Undefined if a member served the page. */
+/** Set if `quorate ui` served the page, and undefined if a member did. */
 export const relay = signal<Relay | undefined>(undefined);
 
 let accessCode = readStored("sessionStorage", STORED_CODE);
@@ -41,19 +44,19 @@ export function withAccessCode(given?: HeadersInit): Headers {
 }
 
 export class Connection {
-  /** Replaced by a new login of the same user, so that the client and the views that use it can stay. */
+  /** The auth token. A new login of the same user replaces it, so the client and the views need not be recreated. */
   token: string | undefined;
   readonly client: Client;
   readonly #onRefused: () => void;
 
-  /** `onRefused`: the member needs a token, or another one. */
+  /** `onRefused` is called when the member rejects a request because the token is missing or invalid. */
   constructor(token: string | undefined, onRefused: () => void = () => {}) {
     this.token = token;
     this.#onRefused = onRefused;
     this.client = createClient({
       endpoints: MEMBER_URL,
       sync: false,
-      // The client probes its endpoint every few seconds. An inactive page answers that itself, and so stays silent.
+      // The client probes its endpoint every few seconds. An inactive page must send nothing, so it fakes the reply.
       fetch: async (url, init) => (url === PROBE_URL && !isActive.peek() ? new Response("{}") : this.#send(url, init)),
     });
   }
@@ -83,7 +86,10 @@ export async function authenticate(name: string, password: string): Promise<stri
   return (await jsonOf<{ token: string }>(response)).token;
 }
 
-/** @throws ClientError, as the client's own calls do. */
+/**
+ * Returns the parsed JSON body of a response.
+ * @throws ClientError for any failure, as the client's own calls do.
+ */
 export async function jsonOf<T>(pending: Promise<Response>): Promise<T> {
   try {
     const response = await pending;

@@ -22,10 +22,10 @@ async function refresh(signal: AbortSignal): Promise<void> {
   const { user, isRoot } = session;
   amend(connection, { isReadOnly });
   if (user !== undefined && !isAuthEnabled) amend(connection, { user: undefined, isRoot: true });
-  // Root can only lose rights, which a refusal shows. Looking up roles needs a quorum.
+  // Looking up roles needs a quorum. Root can only lose rights, so it is checked only after a denied request.
   else if (user !== undefined && hasLeader && (!isRoot || wasDenied.peek())) {
     const rights = await rightsOfUser(user.name, connection);
-    // A later round may have seen a later state.
+    // If this refresh was cancelled, it must not overwrite the result of a newer refresh.
     signal.throwIfAborted();
     amend(connection, rights);
   }

@@ -9,7 +9,7 @@ export function lazyView<P extends object>(load: () => Promise<FunctionComponent
     const { value: View = loaded, error } = useLoad(load, []);
     loaded = View;
     if (View !== undefined) return <View {...props} />;
-    // A browser remembers a failed import, and after an upgrade the file has another name.
+    // Retry by reloading the page: a browser caches a failed import, and an upgrade renames the file.
     return error === undefined ? <Loading /> : <Failure error={error} onRetry={() => location.reload()} />;
   };
 }

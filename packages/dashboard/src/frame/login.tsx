@@ -52,7 +52,10 @@ export function LoginPage() {
   );
 }
 
-/** `name` is undefined if auth was enabled while the page was open. Escape does nothing: it would end the session. */
+/**
+ * Asks for a login on top of the open view. `name` is undefined if auth was enabled while the page was open. Escape
+ * does not close the dialog, because that would end the session.
+ */
 export function LoginDialog({ name }: { readonly name: string | undefined }) {
   const submit = async (credentials: Credentials): Promise<void> => {
     try {

@@ -8,7 +8,10 @@ const INTERVAL_MS = 1_000;
 /** Shorter than the client's default, so that the page soon says when its member is gone. */
 const TIMEOUT_MS = 5_000;
 
-/** With `historyAfterMs`, the first report and the one after such a pause include the members' load histories. */
+/**
+ * Polls the cluster report. If `historyAfterMs` is set, the members' load histories are requested with the first
+ * report, and after any pause in polling that is longer than `historyAfterMs`.
+ */
 export function useReport({ historyAfterMs }: { readonly historyAfterMs?: number } = {}): Loaded<ClusterReport> {
   const { client } = useSession();
   const lastMs = useRef(0);

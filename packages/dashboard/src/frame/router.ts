@@ -10,7 +10,7 @@ addEventListener("hashchange", () => {
   route.value = currentRoute();
 });
 
-/** Parameters that are undefined are left out. */
+/** Builds the link to a route. Parameters that are undefined are left out. */
 export function href(path: string, params: Params = {}): string {
   const given = Object.entries(params).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]]));
   // Keys are easier to read with their slashes.

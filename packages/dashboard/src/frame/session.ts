@@ -1,4 +1,7 @@
-/** What a view knows of its user and its member. The member checks every request itself; this only shapes the page. */
+/**
+ * The user and the client that views work with. Permissions here only decide which controls are shown, because the
+ * member checks every request itself.
+ */
 import { fail } from "@quorate/base";
 import type { Client, Permission } from "@quorate/client";
 import { createContext } from "preact";
@@ -6,7 +9,7 @@ import { useContext } from "preact/hooks";
 
 export type User = {
   readonly name: string;
-  /** Of all roles of the user. Root has every key. */
+  /** The combined permissions of the user's roles. For root they cover every key. */
   readonly permissions: readonly Permission[];
 };
 
@@ -15,9 +18,9 @@ export type Session = {
   readonly client: Client;
   /** Undefined while auth is disabled. */
   readonly user: User | undefined;
-  /** Also true while auth is disabled. */
+  /** Whether the user has the root role. It is also true while auth is disabled. */
   readonly isRoot: boolean;
-  /** Views leave out every control that writes. */
+  /** Whether the dashboard is read-only, in which case views hide every control that writes. */
   readonly isReadOnly: boolean;
 };
 

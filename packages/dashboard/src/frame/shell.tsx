@@ -1,4 +1,4 @@
-/** What surrounds every view: the navigation, the user, the theme, and their keyboard shortcuts. */
+/** The layout around every view: the navigation and its keyboard shortcuts, the user's name, and the theme switch. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { IconButton } from "../ui/button.tsx";
@@ -54,7 +54,8 @@ export function Shell({ view, session, children }: ShellProps) {
 
 function Account({ session }: { readonly session: Session | undefined }) {
   const user = session?.user;
-  // With `quorate ui`, the address does not say which cluster this is, and the login is the command's.
+  // With `quorate ui`, the address bar does not identify the cluster, so show the endpoint. There is no logout either,
+  // because the command holds the credentials.
   const endpoint = relay.value?.endpoint.replace(/^https?:\/\//, "");
   const name = [user?.name, endpoint].filter(Boolean).join(" at ");
   return (

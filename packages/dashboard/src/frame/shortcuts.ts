@@ -1,8 +1,8 @@
-/** `g` and then a view's first letter opens that view. */
+/** Keyboard shortcuts: pressing `g` and then the first letter of a view opens that view. */
 import { navigate } from "./router.ts";
 import { VIEWS } from "./views.ts";
 
-/** Where letters are text, or choose a row. */
+/** Shortcuts are disabled in these elements, where typing a letter enters text or selects a row. */
 const TAKES_LETTERS = 'input, textarea, select, dialog, [contenteditable], [role="tree"], [role="listbox"]';
 const SEQUENCE_MS = 2_000;
 

@@ -1,4 +1,4 @@
-/** The browser's storage. A browser that blocks it throws on every access; the page then works without. */
+/** Wraps the browser's storage. If storage is blocked, every access throws, and the page then works without it. */
 
 type Area = "localStorage" | "sessionStorage";
 
@@ -10,12 +10,12 @@ export function readStored(area: Area, key: string): string | undefined {
   }
 }
 
-/** Undefined removes the item. */
+/** Stores `value`, or removes the item if `value` is undefined. */
 export function writeStored(area: Area, key: string, value: string | undefined): void {
   try {
     if (value === undefined) window[area].removeItem(key);
     else window[area].setItem(key, value);
   } catch {
-    // The value lasts until the page is reloaded.
+    // Storage is blocked or full, so the caller's setting lasts only until the page is reloaded.
   }
 }

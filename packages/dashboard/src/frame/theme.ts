@@ -1,4 +1,4 @@
-/** Light or dark: the system's choice, until the user picks the other one. */
+/** The light or dark theme. It follows the system's setting unless the user overrides it. */
 import { computed, effect, signal } from "@preact/signals";
 import { readStored, writeStored } from "./storage.ts";
 
@@ -17,7 +17,7 @@ effect(() => {
   document.documentElement.dataset["theme"] = isDark.value ? "dark" : "light";
 });
 
-/** Switching back to the system's theme follows the system again. */
+/** Switches the theme. If the new theme matches the system's, the override is removed. */
 export function toggleTheme(): void {
   const other = isDark.value ? "light" : "dark";
   chosen.value = isDark.value === isSystemDark.value ? other : undefined;

@@ -1,4 +1,4 @@
-/** The views, in the order of the navigation. Only the first is part of the first page's script. */
+/** The views, in the order of the navigation. All but the Cluster view are downloaded on first use. */
 import type { FunctionComponent } from "preact";
 import { ClusterView } from "../cluster/cluster-view.tsx";
 import type { IconName } from "../ui/icon.tsx";
@@ -10,7 +10,7 @@ export type View = {
   readonly title: string;
   readonly icon: IconName;
   readonly needsSession: boolean;
-  /** It uses calls that etcd lacks. */
+  /** The view uses methods that etcd does not have. */
   readonly needsQuorate?: true;
   readonly component: FunctionComponent;
 };

@@ -6,13 +6,13 @@
 /** `a[from, to)` has become `b[newFrom, newTo)`. */
 export type Change = { readonly from: number; readonly to: number; readonly newFrom: number; readonly newTo: number };
 
-/** Shared by all comparisons for one pair of values. When it is used up, whatever is left counts as replaced. */
+/** The work that may still be spent on diffing two values. At zero, the remaining spans are reported as replaced. */
 export type Budget = { steps: number };
 
 type Items = ArrayLike<number>;
 
 const STEPS = 20_000_000;
-/** A span with more removed and added items is split first. */
+/** Myers' algorithm gives up after this many edits. The span is then split at a run of equal items. */
 const MAX_EDITS = 400;
 const MAX_SAMPLES = 4_096;
 
@@ -20,7 +20,7 @@ export function newBudget(): Budget {
   return { steps: STEPS };
 }
 
-/** In order. `run` is the number of equal items in a row that is unlikely to be a coincidence. */
+/** Returns the changes from `a` to `b`, in order. A match of `run` consecutive items is assumed not to be chance. */
 export function changesBetween(a: Items, b: Items, run: number, budget: Budget): Change[] {
   const changes: Change[] = [];
   const pending: Change[] = [{ from: 0, to: a.length, newFrom: 0, newTo: b.length }];
@@ -50,7 +50,7 @@ export function merged(changes: readonly Change[], gap: number): Change[] {
   return joined;
 }
 
-/** Gives equal strings equal numbers. */
+/** Replaces strings with numbers for fast comparison. Equal strings get the same number. */
 export function numbered(a: readonly string[], b: readonly string[]): [number[], number[]] {
   const numbers = new Map<string, number>();
   const numberOf = (text: string): number => numbers.get(text) ?? numbers.set(text, numbers.size).size - 1;
@@ -64,7 +64,7 @@ function trimmed(a: Items, b: Items, span: Change): Change {
   return { from, to, newFrom, newTo };
 }
 
-/** Undefined if that takes too many edits or steps. */
+/** Runs Myers' algorithm on a span. Returns undefined if it exceeds MAX_EDITS or the budget. */
 function shortestEdits(a: Items, b: Items, span: Change, budget: Budget): Change[] | undefined {
   const { from, to, newFrom, newTo } = span;
   // rows[d][i] is the furthest index in `a` after d edits, of which i are removals.
@@ -102,7 +102,10 @@ function traceBack(rows: readonly Int32Array[], removals: number, firstShift: nu
   return edits.reverse();
 }
 
-/** Where `run` equal items start in `a` and in `b`. The search begins in the middle, so that the halves are similar. */
+/**
+ * Finds `run` consecutive items that `a` and `b` share, and returns their start in each. The search begins in the
+ * middle, so that splitting the span there gives halves of similar size.
+ */
 function commonRun(a: Items, b: Items, span: Change, run: number, budget: Budget): [number, number] | undefined {
   const hashAt = (items: Items, at: number): number => {
     let hash = 0;
@@ -110,7 +113,7 @@ function commonRun(a: Items, b: Items, span: Change, run: number, budget: Budget
     budget.steps--;
     return hash;
   };
-  // A run that occurs twice could be the wrong one.
+  // Maps the hash of a run in `b` to its position. A run that occurs twice is ambiguous, and maps to undefined.
   const samples = new Map<number, number | undefined>();
   const stride = Math.ceil((span.newTo - span.newFrom) / MAX_SAMPLES);
   for (let y = span.newFrom; y + run <= span.newTo; y += stride) {

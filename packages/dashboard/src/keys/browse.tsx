@@ -1,4 +1,4 @@
-/** The tree beside what is selected in it. On a phone, a key or a form takes the tree's place. */
+/** Shows the key tree beside the selected key or folder. On a phone, a key or a form replaces the tree. */
 import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { href, navigate } from "../frame/router.ts";
 import { Icon } from "../ui/icon.tsx";
@@ -50,7 +50,7 @@ export function Browse() {
 function TreeCard({ prefix, selected }: { readonly prefix: Key; readonly selected: Node | undefined }) {
   const tree = useMemo(() => new Tree(prefix, separator.value), [prefix, separator.value]);
   const live = useLive((reader) => tree.load(reader, true), [tree], { before: (reader) => tree.load(reader, false) });
-  // It runs before the first load, which then includes the way to the selected node.
+  // A layout effect runs before the first load, so that load already includes the folders above the selected node.
   useLayoutEffect(() => {
     if (selected !== undefined && tree.reveal(selected)) live.reload();
   }, [tree, selected?.kind, selected?.path]);
@@ -91,7 +91,7 @@ function NoMatch({ prefix }: { readonly prefix: Key }) {
 
 function Filter({ prefix, hasNoMatch }: { readonly prefix: Key; readonly hasNoMatch: boolean }) {
   const input = useRef<HTMLInputElement>(null);
-  // An escape that is being typed must stay as it is.
+  // Replace the text only if it means another prefix, so that an escape sequence is not rewritten during typing.
   useEffect(() => {
     if (parseKey(input.current!.value) !== prefix) input.current!.value = textOf(prefix);
   }, [prefix]);

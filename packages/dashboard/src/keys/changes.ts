@@ -1,4 +1,4 @@
-/** The view's writes. Each applies only to the state that the user has seen, so none overwrites a concurrent change. */
+/** The writes of the Keys view. Each is conditional on the state that the user saw, so no concurrent change is lost. */
 import { bytesFromLatin1, equalBytes } from "@quorate/base";
 import { ClientError, compare, type Entry, type Keyspace, type Op, op } from "@quorate/client";
 import { type Key, rangeOf, under } from "./intervals.ts";
@@ -7,24 +7,25 @@ import { type Key, rangeOf, under } from "./intervals.ts";
 export type KeyState = { readonly entry: Entry | undefined; readonly revision: number };
 
 export type Outcome = {
-  /** The key is as the user wants it. If not, `state` is what somebody else has made of it. */
+  /** The key is now in the requested state. If false, `state` shows the conflicting change. */
   readonly isDone: boolean;
   /** This request has changed the key. */
   readonly isWritten: boolean;
   readonly state: KeyState;
 };
 
-/** An existing key keeps its lease. */
+/** Puts `value` if the key is still at the version `seen`. An existing key keeps its lease. */
 export async function saveKey(db: Keyspace, key: Key, seen: Entry | undefined, value: Uint8Array): Promise<Outcome> {
   const outcome = await swap(db, key, seen, (bytes) => op.put(bytes, value, { keepLease: seen !== undefined }));
-  // An earlier attempt with an unknown outcome, or one that the browser has repeated, may have been applied.
+  // The save is done if the key has the value, even if the comparison failed. An earlier attempt with an unknown
+  // outcome may have been applied, or the browser may have sent the request twice.
   const { entry } = outcome.state;
   const isSame = entry !== undefined && equalBytes(entry.value, value);
-  // A new key is meant to stay.
+  // If the user is creating a permanent key, an equal key with a lease does not count, because it will expire.
   return { ...outcome, isDone: isSame && (seen !== undefined || entry.lease === undefined) };
 }
 
-/** For a save that is done. */
+/** Returns the confirmation message for a successful save. */
 export function describeSave({ isWritten, state }: Outcome): string {
   return `${isWritten ? "Saved at" : "The key has had this value since"} revision ${state.entry?.modRevision}`;
 }
@@ -43,7 +44,7 @@ export async function createExpiringKey(
   const { lease, ttl } = await db.leases.grant(seconds);
   const { state } = await swap(db, key, undefined, (bytes) => op.put(bytes, value, { lease }));
   const isDone = state.entry?.lease === lease;
-  // A failure must not hide the outcome: the lease has no key, and expires by itself.
+  // A failed revocation is ignored, so that it does not hide the outcome. The unused lease expires by itself.
   if (!isDone) await db.leases.revoke(lease).catch(() => undefined);
   return { isDone, isWritten: isDone, state, ttl };
 }

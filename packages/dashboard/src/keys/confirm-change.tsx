@@ -1,4 +1,4 @@
-/** Asks before a key is deleted or its value replaced, and changes only the version that it has shown. */
+/** Confirms the deletion or replacement of a key. The write succeeds only if the key is still at the version shown. */
 import { EMPTY_BYTES, formatBytes } from "@quorate/base";
 import type { Entry } from "@quorate/client";
 import { useState } from "preact/hooks";
@@ -10,7 +10,7 @@ import { DiffView } from "./diff-view.tsx";
 import type { Key } from "./intervals.ts";
 import { KeyText } from "./path.tsx";
 
-/** What the parts of a key's panel get. `onState` takes what a write has found or left. */
+/** The props of the components in a key's panel. `onState` receives the key's state after an attempted write. */
 export type KeyProps = { readonly path: Key; readonly state: KeyState; readonly onState: (state: KeyState) => void };
 
 type ChangeProps = KeyProps & {

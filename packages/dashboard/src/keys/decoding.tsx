@@ -1,6 +1,6 @@
 /**
- * Decodes values for the views that show them. The decoders are loaded when the first value needs them, and such a
- * value is not shown before, because it may be a Secret.
+ * Decodes values of known formats, such as Kubernetes objects, for display. The decoders are downloaded on first use. A
+ * value that may need them stays hidden until then, because it may be a Kubernetes Secret.
  */
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
@@ -15,18 +15,18 @@ import { utf8Of } from "./value-text.ts";
 export type Shown = {
   readonly label: string;
   readonly notice: string | undefined;
-  /** One for each value. */
+  /** The decoded text of each value. */
   readonly texts: readonly string[];
-  /** The stored bytes must not be shown. */
+  /** The value is a Secret that the user has not revealed, so its raw bytes must not be shown either. */
   readonly isHiding: boolean;
   /** For a Secret, the notice with the button that shows and hides it. */
   readonly control: ComponentChildren;
 };
 
 type DecodingProps = {
-  /** One value, or two versions of one. */
+  /** A single value, or two versions of a value to compare. */
   readonly values: readonly [Uint8Array] | readonly [before: Uint8Array, after: Uint8Array];
-  /** Gets undefined if no value has a known format. */
+  /** Renders the result. `shown` is undefined if no value has a known format. */
   readonly children: (shown: Shown | undefined) => ComponentChildren;
 };
 
@@ -35,14 +35,14 @@ export function Decoding({ values, children }: DecodingProps) {
   return isPlain ? children(undefined) : <Decoded values={values}>{children}</Decoded>;
 }
 
-/** False for ordinary text. It is not with the decoders, because any import of theirs would load them all. */
+/** A quick check that rules out ordinary text. It is kept here because importing it would load all decoders. */
 function mayDecode(bytes: Uint8Array): boolean {
   const text = utf8Of(bytes);
   if (text === undefined || text.startsWith("k8s:enc:") || /[^\t\n\r -\uffff]/.test(text)) return true;
   return /^\s*\{/.test(text) && text.includes('"apiVersion"');
 }
 
-/** For a diff of two versions. */
+/** Converts two decoded versions into the input of a diff. */
 export function decodedForm(shown: Shown | undefined): ReadableForm | undefined {
   const [before = "", after = ""] = shown?.texts ?? [];
   return shown && { texts: [before, after], omits: `Compared as decoded: ${escapeText(shown.label)}.` };
@@ -53,13 +53,13 @@ type Result = { readonly readable: Readable | undefined };
 function Decoded({ values, children }: DecodingProps) {
   const load = async (): Promise<Result> => ({ readable: await (await import("./readable.ts")).readableOf(values) });
   const { value: loaded, error } = useLoad(load, values);
-  // A value that changes keeps its view until the next one is ready, and with it the focus and the scroll position.
+  // Keep the previous view while a changed value is being decoded, to preserve the focus and the scroll position.
   const last = useMemo((): { view?: ComponentChildren } => ({}), []);
-  // A click reveals only what it was meant for, not the next version or key.
+  // Remember which result the user revealed, so that the next version or key is hidden again.
   const [revealed, reveal] = useState<Result>();
   const isRevealed = loaded !== undefined && revealed === loaded;
   const texts = useMemo(() => loaded?.readable?.textsOf(isRevealed), [loaded, isRevealed]);
-  // A browser remembers a failed import.
+  // Retry by reloading the page, because a browser caches a failed import.
   if (loaded === undefined && error !== undefined) return <Failure error={error} onRetry={() => location.reload()} />;
   if (loaded === undefined) return last.view ?? <Loading />;
   const { readable } = loaded;

@@ -1,10 +1,13 @@
-/** The diff of binary values, as a hex dump. Bytes are compared, not lines, so an insertion marks nothing after it. */
+/**
+ * The diff of binary values, shown as a hex dump. It compares bytes and not lines of the dump, because one inserted
+ * byte would change every later line.
+ */
 import { type Change, changesBetween, merged, newBudget } from "./align.ts";
 import { type DiffLine, type Mark, markCutter, type TextLine, withContext } from "./diff-line.ts";
 import { HEX_COLUMNS, hexLines } from "./value-text.ts";
 
 const RUN = 16;
-/** So few equal bytes between two changes are probably a coincidence. */
+/** Changes at most this many bytes apart are merged, because such a short match is probably a coincidence. */
 const GAP = 2;
 const OFFSET_DIGITS = 6;
 const MAX_OVERWRITTEN = 4_096;
@@ -28,7 +31,10 @@ export function diffBytes(before: Uint8Array, after: Uint8Array): DiffLine[] {
   );
 }
 
-/** Among equal bytes, an overwritten one could also be an insertion here and a removal elsewhere. */
+/**
+ * Finds the changed bytes. In repetitive data, the general diff may report an overwritten byte as an insertion and a
+ * distant removal. So values of equal length are compared by position, unless that needs more edits.
+ */
 function changedBytes(before: Uint8Array, after: Uint8Array): Change[] {
   const aligned = changesBetween(before, after, RUN, newBudget());
   const edits = aligned.reduce((sum, { from, to, newFrom, newTo }) => sum + to - from + newTo - newFrom, 0);
@@ -36,7 +42,7 @@ function changedBytes(before: Uint8Array, after: Uint8Array): Change[] {
   return merged(inPlace ?? aligned, GAP);
 }
 
-/** Undefined if more than `most` bytes differ. */
+/** Compares values of equal length by position. Returns undefined if more than `most` bytes differ. */
 function overwritten(before: Uint8Array, after: Uint8Array, most: number): Change[] | undefined {
   const changes: Change[] = [];
   for (let at = 0; at < before.length; at++) {
@@ -46,7 +52,7 @@ function overwritten(before: Uint8Array, after: Uint8Array, most: number): Chang
   return changes;
 }
 
-/** To whole lines of the old value. It may end after the last byte. */
+/** Extends a change to whole lines of the old value's hex dump. The result may end beyond the last byte. */
 function widened({ from, to, newFrom, newTo }: Change): Change {
   const head = from % HEX_COLUMNS;
   const tail = (HEX_COLUMNS - (to % HEX_COLUMNS)) % HEX_COLUMNS;

@@ -5,7 +5,7 @@ export type Mark = readonly [from: number, to: number];
 
 export type TextLine = {
   readonly kind: "same" | "removed" | "added";
-  /** With its line feed. */
+  /** The text of the line, including its line feed. */
   readonly text: string;
   /** What has changed within the line, in order. */
   readonly marks: readonly Mark[];
@@ -16,12 +16,15 @@ export type TextLine = {
 export type DiffLine =
   | TextLine
   | { readonly kind: "skipped"; readonly count: number }
-  /** Says what is hard to see in the lines above it. */
+  /** A remark on a difference that is hard to see in the lines above, such as a missing final newline. */
   | { readonly kind: "note"; readonly text: string };
 
 const CONTEXT = 3;
 
-/** The lines of each change, with a few of the `total` old lines around them. The others are only counted. */
+/**
+ * Renders each change with CONTEXT unchanged lines around it, and collapses the other unchanged lines into counts.
+ * `total` is the number of lines in the old value.
+ */
 export function withContext<T extends { readonly from: number; readonly to: number }>(
   changes: readonly T[],
   total: number,

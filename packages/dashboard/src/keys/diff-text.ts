@@ -1,9 +1,9 @@
-/** The diff of two texts: the changed lines, the changed words in them, and notes on what looks alike. */
+/** The diff of two texts. It marks the changed lines and words, and points out characters that look alike. */
 import { formatCount } from "../ui/format.ts";
 import { type Budget, changesBetween, merged, newBudget, numbered } from "./align.ts";
 import { type DiffLine, type Mark, markCutter, type TextLine, withContext } from "./diff-line.ts";
 
-/** With its line feed, so that a missing last one is a difference. */
+/** Matches a line including its line feed, so that a missing final newline counts as a difference. */
 const LINE = /[^\n]+\n?|\n/g;
 const WORD = /[\p{L}\p{N}\p{M}]+|./gsu;
 /** A long line is shown in pieces, so that a page of lines has a bounded size. */
@@ -13,7 +13,7 @@ const CONFUSABLE = /[^\0-\x7f\p{C}\p{Z}\p{Unified_Ideograph}\p{Default_Ignorable
 const RUN = { lines: 2, words: 8 } as const;
 /** A longer word, such as a hash, is compared character by character. */
 const MAX_WORD = 32;
-/** More different characters than these are a different text, which needs no note. */
+/** The limit on characters in a note on lookalikes. If more differ, the change is obvious and gets no note. */
 const MAX_NAMED = 4;
 
 export function diffTexts(before: string, after: string): DiffLine[] {
@@ -62,12 +62,12 @@ function offsetsOf(words: readonly string[]): number[] {
 }
 
 /**
- * Leaves out the pieces of a long line in which nothing has changed, except the first.
- * @param marks are in the joined lines. Undefined: the lines are removed or added as a whole.
+ * Splits lines into pieces for display. Unchanged pieces of a long line are left out, except for its first piece.
+ * @param marks the changed ranges, as offsets into the joined lines. Undefined if whole lines were removed or added.
  */
 function shownLines(kind: TextLine["kind"], lines: readonly string[], marks: readonly Mark[] | undefined): DiffLine[] {
   const marksIn = markCutter(marks ?? []);
-  // An empty mark is where the other side has more, so its piece is needed too.
+  // Widen the marks by one. An empty mark shows where the other version has extra text, and must be shown too.
   const touches = markCutter(marks?.map(([from, to]) => [from - 1, to + 1]) ?? []);
   const shown: DiffLine[] = [];
   let at = 0;

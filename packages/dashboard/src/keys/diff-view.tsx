@@ -1,4 +1,6 @@
-/** The difference between two values. Signs mark the lines as well as colours, and changed white space is visible. */
+/**
+ * Shows the diff of two values. Lines are marked with + and - as well as colour, and changed white space is visible.
+ */
 import { equalBytes } from "@quorate/base";
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
@@ -30,7 +32,7 @@ function Diff({ label, before, after, decoded }: DiffViewProps & { readonly deco
   const { items, page, pages } = pageOf(diff.lines, wanted, PAGE_LINES);
   if (equalBytes(before, after))
     return <p class="keys-code muted">{after.length === 0 ? "The value is empty." : "The values are equal."}</p>;
-  // Equal texts would be compared as stored.
+  // If the decoded texts are equal, the diff falls back to the raw bytes, which would reveal the Secret.
   if (isHiding && decoded.texts[0] === decoded.texts[1])
     return (
       <>
@@ -68,7 +70,7 @@ function lineOf(line: DiffLine) {
   );
 }
 
-/** White space at the end is shown as escapes, and so is a line feed if that is the change. */
+/** Renders a changed line. Trailing white space is shown as escapes, and so is a line feed that has changed. */
 function changedText({ text, marks }: TextLine): ComponentChildren {
   const blankFrom = text.search(/(?<![ \t\r\n])[ \t\r\n]*$/);
   const isLineFeedMarked = text.endsWith("\n") && marks.at(-1)?.[0] === text.length - 1;

@@ -1,4 +1,7 @@
-/** Chooses the form in which two values are compared. A form that is easier to read never hides that they differ. */
+/**
+ * Chooses whether two values are compared as stored or in a more readable form, such as indented JSON. Values that
+ * differ are never shown as equal.
+ */
 import { diffBytes } from "./diff-bytes.ts";
 import type { DiffLine } from "./diff-line.ts";
 import { diffTexts } from "./diff-text.ts";
@@ -7,7 +10,7 @@ import { formatOf, indentJson, utf8Of } from "./value-text.ts";
 /** Two values as texts that are easier to compare than what is stored. */
 export type ReadableForm = {
   readonly texts: readonly [before: string, after: string];
-  /** A sentence on the differences that the texts leave out, if there can be any. */
+  /** A sentence that tells the user which differences the texts may hide, if any. */
   readonly omits: string | undefined;
 };
 
@@ -17,7 +20,7 @@ export type Diff = {
   readonly omits: string | undefined;
 };
 
-/** The one place where bytes become lines. Without a form, or if its texts are equal, they are compared as stored. */
+/** Diffs two values in the readable `form`. If there is none, or its texts are equal, it diffs the stored bytes. */
 export function diffValues(before: Uint8Array, after: Uint8Array, form: ReadableForm | undefined): Diff {
   if (form !== undefined && form.texts[0] !== form.texts[1])
     return { lines: diffTexts(...form.texts), isHex: false, omits: form.omits };
@@ -26,13 +29,13 @@ export function diffValues(before: Uint8Array, after: Uint8Array, form: Readable
   return { lines, isHex, omits: undefined };
 }
 
-/** JSON is indented, unless both values have lines already. */
+/** Returns JSON values indented for comparison, unless both already span several lines. */
 export function readableForm(before: Uint8Array, after: Uint8Array): ReadableForm | undefined {
   const formats = [formatOf(before), formatOf(after)];
   if (formats.includes("hex") || !formats.includes("json")) return undefined;
   const stored = [utf8Of(before)!, utf8Of(after)!];
   const isPlain = (text: string): boolean => text === "" || text.trim().includes("\n");
-  // JSON that has become invalid is best compared with what it was.
+  // If only one version is valid JSON, indenting just that version would make every line differ.
   if (stored.every(isPlain) || (formats.includes("text") && !stored.includes(""))) return undefined;
   const [a = "", b = ""] = stored.map((text) => text && indentJson(text));
   const isExact = stored.includes("") || !stored.some(hasInnerSpace);

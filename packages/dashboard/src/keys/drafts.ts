@@ -1,7 +1,9 @@
 /**
- * What the user has typed and not saved. It outlives the editor, so neither another page of the dashboard nor a new
- * login loses it. It is only in memory, because values can be secrets; the browser asks before the tab is closed.
- * Drafts belong to a user name, and end when another user logs in. Those typed without auth go to the first user.
+ * Keeps the user's unsaved edits. A draft outlives its editor, so it survives navigation and a new login. Drafts are
+ * kept only in memory, because values can be secrets, so the browser asks before the tab is closed.
+ *
+ * Drafts are discarded when a different user logs in. Drafts typed while auth was disabled pass to the first user who
+ * logs in.
  */
 import { signal } from "@preact/signals";
 import { equalBytes } from "@quorate/base";
@@ -16,18 +18,18 @@ export type Draft = {
   readonly seen: Entry | undefined;
   readonly format: "text" | "hex";
   readonly text: string;
-  /** The value of a save that may have been applied, or may still be. */
+  /** The value of a save whose outcome is not known yet. */
   readonly sent?: Uint8Array | undefined;
-  /** The other fields of a new key, and the name that the form has suggested. */
+  /** For a new key: the name and TTL that were typed, and the name with which the form was prefilled. */
   readonly name?: string;
   readonly ttl?: string;
   readonly suggested?: string;
 };
 
-/** Takes the next draft, or a function of the current one, and returns what is kept. */
+/** Sets the draft to a value, or to a function of the current draft. Returns the draft that was stored. */
 export type SetDraft = (next: Draft | undefined | ((now: Draft | undefined) => Draft | undefined)) => Draft | undefined;
 
-/** Where the draft of a new key is kept. No key is empty. */
+/** The map key for the draft of a new key. It cannot collide, because etcd has no empty key. */
 export const NEW_KEY: Key = "";
 
 const encoder = new TextEncoder();
@@ -40,7 +42,7 @@ addEventListener("beforeunload", (event) => {
   if (unsavedKeys().length > 0) event.preventDefault();
 });
 
-// It runs before the next user's page is rendered.
+// The subscriber runs before the page is rendered, so a new user never sees the previous user's drafts.
 access.subscribe((current) => {
   const name = current.kind === "open" ? current.session.user?.name : undefined;
   if (name !== undefined && owner !== undefined && name !== owner) discardDrafts();
@@ -64,7 +66,7 @@ export function discardDrafts(): void {
   kept.value = new Map();
 }
 
-/** A draft without a change ends with its editor. */
+/** Returns the draft of a key and its setter. An unchanged draft is dropped when the component unmounts. */
 export function useDraft(key: Key): readonly [Draft | undefined, SetDraft] {
   const user = owner;
   const set: SetDraft = (next) => {
@@ -81,7 +83,7 @@ export function useDraft(key: Key): readonly [Draft | undefined, SetDraft] {
   return [kept.value.get(key), set];
 }
 
-/** What is left of a draft once `saved` is stored: nothing, unless the user has typed more since. */
+/** Returns the draft to keep after a successful save: undefined, unless the user has typed more in the meantime. */
 export function afterSave(draft: Draft | undefined, saved: Entry): Draft | undefined {
   const rest = draft && { ...draft, seen: saved, sent: undefined };
   return rest && isChanged(rest) ? rest : undefined;
@@ -91,13 +93,13 @@ export function draftOf(seen: Entry): Draft {
   return { seen, ...typed(seen.value, formatOf(seen.value) === "hex" ? "hex" : "text")! };
 }
 
-/** Undefined if the bytes are not text. */
+/** Converts bytes to the editor's text in `format`. Returns undefined for "text" if the bytes are not UTF-8. */
 export function typed(bytes: Uint8Array, format: Draft["format"]): Pick<Draft, "format" | "text"> | undefined {
   const text = format === "hex" ? hexLines(bytes).join("\n") : utf8Of(bytes);
   return text === undefined ? undefined : { format, text };
 }
 
-/** Undefined while the hex digits are incomplete. */
+/** Returns the value that a draft would save, or undefined if its hex digits are incomplete or invalid. */
 export function draftBytes(draft: Draft): Uint8Array | undefined {
   if (!encoded.has(draft))
     encoded.set(draft, draft.format === "hex" ? parseHex(draft.text) : encoder.encode(draft.text));

@@ -1,4 +1,4 @@
-/** What changes a key or shows its changes. The first page imports it only through lazy-parts.ts. */
+/** The components that edit a key or show its versions. Import them through lazy-parts.ts, so that they load lazily. */
 export { ConfirmChange } from "./confirm-change.tsx";
 export { Editor, StrandedDraft } from "./editor.tsx";
 export { History } from "./history.tsx";

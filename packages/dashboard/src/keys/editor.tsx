@@ -60,7 +60,7 @@ export function Editor({ draft, onDraft, ...props }: KeyProps & DraftProps) {
   );
 }
 
-/** A response can come after the user has left and typed more, so it changes the draft as that is then. */
+/** Saves the draft. The user may type more before the response arrives, so the result updates the latest draft. */
 function useSave({ path, state, onState, draft, onDraft }: KeyProps & DraftProps) {
   const { client } = useSession();
   const action = useAction();
@@ -69,7 +69,8 @@ function useSave({ path, state, onState, draft, onDraft }: KeyProps & DraftProps
   const { sent } = draft;
   const seen = draft.seen!;
   const has = (value: Uint8Array | undefined): boolean => !!entry && !!value && equalBytes(entry.value, value);
-  // The page can lag behind what the user has seen. But after a restore of the cluster, an older revision is current.
+  // A polled state that is older than the draft's base version is normally just stale. But if a save was refused, the
+  // state is trusted anyway, because a restored cluster can be back at an older revision.
   const isCurrent = state.revision >= seen.modRevision || refused === seen;
   const isOutdated = isCurrent && !(entry?.modRevision === seen.modRevision && has(seen.value));
   const isApplied = isOutdated && has(sent);

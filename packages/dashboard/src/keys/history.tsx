@@ -1,4 +1,4 @@
-/** A key's versions back to the last compaction, what each has changed, and their restoration. */
+/** Lists the versions of a key back to the last compaction, shows their diffs, and lets the user restore a version. */
 import { EMPTY_BYTES, equalBytes, formatBytes } from "@quorate/base";
 import type { Keyspace } from "@quorate/client";
 import { useEffect, useMemo, useState } from "preact/hooks";
@@ -15,7 +15,7 @@ import { useRights } from "./live.ts";
 import { ValueView } from "./value-view.tsx";
 import { type Before, searchVersions, type Version, type Versions, versionOf, versionsBefore } from "./versions.ts";
 
-/** A key that changes all the time does not grow the list without end. */
+/** The limit on new versions that are added while the list is open, so that a busy key cannot grow it forever. */
 const MAX_NEWER = 20;
 const ENDS: Readonly<Record<Before, string>> = {
   more: "Show older versions",
@@ -111,7 +111,7 @@ async function nextPage(db: Keyspace, key: Key, start: KeyState, last: Versions 
   return { versions: last === undefined ? [versionOf(from), ...versions] : versions, before };
 }
 
-/** The versions that have followed `start` without a gap while the list was shown. */
+/** Collects the versions written after `start` while the list is open. It stops if polling misses a version. */
 function useNewer(start: KeyState, { entry }: KeyState): readonly Version[] {
   const [newer, setNewer] = useState<readonly Version[]>([]);
   useEffect(() => {

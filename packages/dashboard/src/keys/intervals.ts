@@ -1,23 +1,23 @@
 /**
- * Keys as latin1 strings, one character for each byte, so that `<`, `slice` and `Map` work on bytes. Intervals of such
- * keys, and those that a user may read or write.
+ * Keys, intervals of keys, and the intervals that a user may read or write. A key is a latin1 string with one character
+ * for each byte, so that `<`, `slice` and `Map` work on bytes.
  */
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import type { Bytes, Entry, KeyRange, Permission } from "@quorate/client";
 import { encodeUtf8 } from "@quorate/proto";
 
-/** Never shown as it is: see `path.tsx`. */
+/** A key with one character for each byte. Do not display it directly: use `KeyText` from path.tsx. */
 export type Key = string;
 
-/** Without `to` itself. */
+/** The half-open range of keys [from, to). */
 export type Interval = { readonly from: Key; readonly to: Key };
 
-/** Both lists are sorted, and their intervals do not touch. */
+/** The keys that a user may read and write. Each list is sorted, and its intervals neither overlap nor adjoin. */
 export type Rights = { readonly readable: readonly Interval[]; readonly writable: readonly Interval[] };
 
-/** Above every key. */
+/** A string that sorts after every key, because no byte exceeds 0xff. */
 const END = "\u0100";
-/** There is no empty key. */
+/** The smallest possible key, since etcd does not allow an empty key. */
 const LOWEST = "\0";
 
 export function keyOf({ keyBytes }: Pick<Entry, "keyBytes">): Key {
@@ -51,7 +51,7 @@ export function covers(intervals: readonly Interval[], { from, to }: Interval): 
   return intervals.some((one) => one.from <= from && to <= one.to);
 }
 
-/** A change is a compare-and-swap, which also reads. So what cannot be read does not count as writable. */
+/** Converts permissions to intervals. Every write here is a compare-and-swap, so it also needs read permission. */
 export function rightsOf(permissions: readonly Permission[]): Rights {
   const granted = (except: Permission["access"]): Interval[] =>
     merge(permissions.filter(({ access }) => access !== except).map(({ keys }) => intervalOf(keys)));
@@ -67,7 +67,10 @@ export function foldersOf(key: Key, separator: Key, most: number): Key[] {
   return folders;
 }
 
-/** Up to and including the last separator. Like the tree it reads from the left, so `a:::b` is in `a::`. */
+/**
+ * Returns `key` up to and including its last separator. Separators are matched from the left, as in the tree. With the
+ * separator `::`, the key `a:::b` is therefore in `a::`.
+ */
 export function folderOf(key: Key, separator: Key): Key {
   let last = 0;
   for (let end = 0; end >= 0; end = folderEnd(key, separator, end)) last = end;

@@ -1,4 +1,4 @@
-/** One key, kept up to date: its facts, and its value, its editor or its history. */
+/** The panel of one key, kept up to date. It shows the key's metadata above its value, editor or versions. */
 import { formatBytes } from "@quorate/base";
 import type { Entry } from "@quorate/client";
 import { useMemo, useRef, useState } from "preact/hooks";
@@ -45,7 +45,8 @@ export function KeyPanel({ path }: { readonly path: Key }) {
 function ReadableKey({ path }: { readonly path: Key }) {
   const live = useLive<KeyState>((reader, last) => readKey(reader, path, last), [path]);
   const [written, setWritten] = useState<KeyState>();
-  // Once a read has caught up, the write must not return: after a restore its revision is the higher one again.
+  // The result of our own write is shown until polling catches up. Then forget it, or it would reappear if the cluster
+  // were restored to a lower revision.
   if (written !== undefined && written.revision <= (live.value?.revision ?? 0)) setWritten(undefined);
   const onState = (state: KeyState): void => {
     setWritten(state);
@@ -110,7 +111,7 @@ function Value(props: KeyProps) {
   const mayWrite = covers(useRights().writable, only(path));
   const [draft, setDraft] = useDraft(path);
   const [isDeleting, setDeleting] = useState(false);
-  // The editor has had the focus, which returns to the button that opened it.
+  // When the editor closes, return the focus to the Edit button.
   const hasEdited = useRef(false);
   if (draft !== undefined) {
     hasEdited.current = true;

@@ -78,7 +78,7 @@ export function KeysView() {
 }
 
 function SeparatorField() {
-  // An escape that is being typed must stay as it is.
+  // Keep the text as typed, so that an incomplete escape sequence is not rewritten.
   const [text, setText] = useState(textOf(separator.value));
   const change = (typed: string): void => {
     setText(typed);
@@ -110,7 +110,7 @@ function Section({ name }: { readonly name: string }) {
   return name === "locks" ? <Locks name={keyParam("name")} /> : <Browse />;
 }
 
-/** The view reads what its member has, which is current only while that is part of a quorum. */
+/** Warns if the member has no leader. The view's reads are serializable, so the keys may then be out of date. */
 function NoLeader() {
   if (usePoll(loadSettings, LEADER_POLL_MS, []).value?.hasLeader !== false) return null;
   return (
@@ -121,7 +121,7 @@ function NoLeader() {
   );
 }
 
-/** The drafts whose editor is not shown. */
+/** Links to the unsaved drafts of keys other than the open key. */
 function OtherDrafts() {
   const drafts = useDrafts();
   const shown = keyParam("new") === undefined ? keyParam("key") : NEW_KEY;

@@ -1,4 +1,4 @@
-/** The leases with their time and their keys, and one lease, which can be revoked. */
+/** The list of leases with their remaining time and keys, and the page of a single lease, where it can be revoked. */
 import { useState } from "preact/hooks";
 import { useLoad, usePoll } from "../frame/hooks.ts";
 import { href, navigateLater } from "../frame/router.ts";
@@ -81,7 +81,7 @@ async function readPage(reader: Reader, wanted: number) {
   return { list, page, pages, leases: leases.filter((lease) => lease !== undefined) };
 }
 
-/** Counts down between two reads. */
+/** Shows the remaining time of a lease, and counts it down locally between polls. */
 function TimeLeft({ lease }: { readonly lease: LeaseState }) {
   usePoll(async () => performance.now(), 1_000, []);
   const seconds = Math.max(0, (lease.endsAtMs - performance.now()) / 1000);
@@ -148,7 +148,7 @@ function LeaseCard({ lease }: { readonly lease: LeaseState }) {
   );
 }
 
-/** A revocation has no condition, so the keys are read again just before it. */
+/** Confirms revoking a lease. A revocation cannot be conditional, so the lease is checked for new keys just before. */
 function Revoke({ id, onClose }: { readonly id: bigint; readonly onClose: () => void }) {
   const { client } = useSession();
   const newReader = useReader();

@@ -1,13 +1,16 @@
 /**
- * Reads leases and locks. A lock or an election is a queue of keys `NAME/LEASE`, each attached to the lease that its
- * name ends with, and the oldest holds it. Nothing lists them, so they are found through the keys of leases.
+ * Reads leases and locks. A lock or election is a queue of keys named `NAME/LEASE_ID`, each attached to that lease. The
+ * oldest key holds the lock. etcd has no call that lists locks, so they are found through the keys of leases.
  */
 import { compareIds, hasCode, idFromHex, idToHex, latin1FromBytes } from "@quorate/base";
 import type { Entry } from "@quorate/client";
 import { compareKeys, covers, folderOf, type Key, keyOf, under } from "./intervals.ts";
 import { mapFew, type Reader } from "./reader.ts";
 
-/** `ownKeys` is set if the user may not read all keys. It has those of the user's keys, up to `MAX_SCANNED_KEYS`. */
+/**
+ * The leases that a user can see. A user who may not read all keys finds them by scanning up to MAX_SCANNED_KEYS
+ * readable keys. `ownKeys` then has those keys, grouped by lease.
+ */
 export type LeaseList = {
   readonly ids: readonly bigint[];
   readonly ownKeys: ReadonlyMap<bigint, readonly Key[]> | undefined;
@@ -17,10 +20,10 @@ export type LeaseList = {
 export type LeaseState = {
   readonly id: bigint;
   readonly grantedTtl: number;
-  /** By the clock of `performance.now()`. */
+  /** When the lease expires, on the clock of `performance.now()`. */
   readonly endsAtMs: number;
   readonly keys: readonly Key[];
-  /** It may also have keys that the user may not read. */
+  /** `keys` may be incomplete, because it has only keys that the user may read. */
   readonly isPartial: boolean;
 };
 
@@ -30,10 +33,10 @@ export type LockState = { readonly prefix: Key; readonly queue: readonly Entry[]
 export const MAX_SCANNED_KEYS = 5_000;
 const MAX_SEARCHED_LEASES = 200;
 const MAX_QUEUE = 20;
-/** What a member does for so many ids or index entries costs as much as one row. */
+/** For `Reader.cost`: listing this many lease IDs, or sorting this many keys, costs as much as returning one key. */
 const ITEMS_PER_ROW = { ids: 4, sorted: 20 } as const;
 
-/** A lease's id is a signed number, and is written without a sign. */
+/** Formats a lease ID in hex. The ID is a signed number, but is shown as unsigned. */
 export function leaseText(id: bigint): string {
   return idToHex(BigInt.asUintN(64, id));
 }
@@ -52,8 +55,8 @@ export async function listLeases(reader: Reader): Promise<LeaseList> {
 }
 
 /**
- * Undefined if the lease has ended. With the `ownKeys` of a list, it has only those. Otherwise it has all keys,
- * and fails unless the user may read them.
+ * Reads a lease, or returns undefined if it has ended. If `ownKeys` is given, the lease's keys are taken from there.
+ * Otherwise all its keys are requested, which fails unless the user may read them.
  */
 export async function readLease(
   reader: Reader,
@@ -68,7 +71,7 @@ export async function readLease(
   return { id, grantedTtl: lease.grantedTtl, endsAtMs, keys, isPartial: ownKeys !== undefined };
 }
 
-/** With all its keys if the user may read them, and otherwise with the user's own. */
+/** Reads a lease with all its keys. If that is denied, it includes only the keys that the user may read. */
 export async function readVisibleLease(reader: Reader, id: bigint): Promise<LeaseState | undefined> {
   try {
     return await readLease(reader, id);
@@ -78,7 +81,7 @@ export async function readVisibleLease(reader: Reader, id: bigint): Promise<Leas
   }
 }
 
-/** The prefixes `NAME/` of the locks that the first leases wait for or hold. */
+/** Finds the prefixes `NAME/` of locks. If there are too many leases to search, `isComplete` is false. */
 export async function findLocks(reader: Reader): Promise<{ readonly prefixes: Key[]; readonly isComplete: boolean }> {
   const { ids, ownKeys, isComplete } = await listLeases(reader);
   const searched = ownKeys === undefined ? ids.slice(0, MAX_SEARCHED_LEASES) : ids;
@@ -96,7 +99,7 @@ export async function readLock(reader: Reader, prefix: Key): Promise<LockState> 
   return { prefix, queue: entries, count };
 }
 
-/** Go writes a negative id with its sign. */
+/** Whether `key` ends with its lease ID in hex, as lock keys do. etcd's Go client keeps the sign of a negative ID. */
 function isContender(key: Key, lease: bigint): boolean {
   return key.endsWith(`/${lease.toString(16)}`);
 }

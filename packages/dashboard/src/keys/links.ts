@@ -1,4 +1,4 @@
-/** The view's deep links. A key is in a URL as it is shown and typed, with escapes. */
+/** The deep links of the Keys view. A URL contains a key in the same escaped form in which it is shown and typed. */
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import { href, route } from "../frame/router.ts";
 import { escapeBytes, unescapeBytes } from "../ui/bytes.ts";
@@ -19,7 +19,7 @@ export function keyParam(name: string): Key | undefined {
   return text === null ? undefined : parseKey(text);
 }
 
-/** Keeps the tree's filter if the path is within it. */
+/** Returns the route parameters that select `path`. The tree's prefix filter is kept if `path` matches it. */
 export function browseParams(name: Node["kind"] | "new", path: Key): Record<string, string | undefined> {
   const prefix = route.value.section === "" ? keyParam("prefix") : undefined;
   return {
@@ -36,7 +36,7 @@ export function spaceHref(prefix: Key): string {
   return href("keys/space", { prefix: textOf(prefix) || undefined });
 }
 
-/** A search among the keys that exist, or among the deleted ones. */
+/** Returns the route parameters of a search for existing or deleted keys. */
 export function findParams(part: Key, prefix: Key): Record<string, string | undefined> {
   return { part: textOf(part) || undefined, prefix: textOf(prefix) || undefined };
 }

@@ -1,8 +1,10 @@
 /**
- * Lists a page of a folder's children. etcd has no such call, so this is a skip scan: read the first keys of a gap, and
- * jump over the folder that the last one is in. One jump for each round trip would be slow, so the rest of a gap is
- * split where further names are likely, and one transaction probes many gaps. The work does not depend on the number of
- * keys in the subfolders.
+ * Lists a page of a folder's children. etcd has no such call, so this is a skip scan. It reads the first keys of a
+ * "gap", which is a key range that has not been read yet, and then skips the subfolder that contains the last of those
+ * keys. The work therefore does not depend on the number of keys in the subfolders.
+ *
+ * Skipping one subfolder per round trip would be slow. So the rest of a gap is split at guesses for the next names, and
+ * one transaction reads many gaps.
  */
 import {
   clip,
@@ -26,7 +28,7 @@ export type Child =
 
 export type Listing = {
   readonly children: readonly Child[];
-  /** The keys before the page, and after it. */
+  /** The numbers of keys before and after this page. */
   readonly before: number;
   readonly after: number;
 };
@@ -35,17 +37,17 @@ export type ListRequest = {
   readonly prefix: Key;
   /** Default: `/`. */
   readonly separator?: Key;
-  /** The path of the page's first child, or anything below it. */
+  /** The page begins with the first child whose path is not less than this key. */
   readonly start: Key;
   readonly size: number;
   /** An earlier result. Its folders are not searched for again. */
   readonly known?: Listing | undefined;
 };
 
-/** Keys that have not been read yet. `previous` is the child before them, if it is known. */
+/** A key range that has not been read yet. `previous` is the path of the child before it, if that is known. */
 type Gap = Interval & { readonly limit: number; readonly previous?: Key | undefined };
 
-/** The names that are guessed for each of two positions: enough for decimal digits. */
+/** The number of following characters that `namesAfter` tries at each position. Nine covers all decimal digits. */
 const GUESSES = 9;
 const PROBE_LIMIT = 2;
 
@@ -75,13 +77,13 @@ export async function list(reader: Reader, request: ListRequest): Promise<Listin
   const children = found
     .map((child) => (child.kind === "folder" ? { ...child, count: counts.shift() ?? 0 } : child))
     .filter((child) => child.kind === "key" || child.count > 0);
-  // Known folders that are gone have kept others off the page.
+  // Folders from the earlier listing were deleted, which leaves the page too short. List it again from scratch.
   if (known !== undefined && children.length < found.length && after > 0)
     return list(reader, { ...request, known: undefined });
   return { children, before, after };
 }
 
-/** The known folders, which stay unless their count is 0, and the gaps around them. */
+/** Starts a scan with the folders of the earlier listing, so that only the gaps between them must be read. */
 function firstGaps({ readable }: Reader, page: Interval, size: number, known: Listing | undefined) {
   const found: Child[] = [];
   const gaps: Gap[] = [];
@@ -126,7 +128,7 @@ async function scan(reader: Reader, { prefix, separator, size }: ListRequest, fi
   return found;
 }
 
-/** The first gaps, as far as their rows stay bounded. */
+/** Picks the gaps for the next transaction: the leading gaps, up to a limit on the keys that they may return. */
 function nextProbes(gaps: readonly Gap[], size: number): Gap[] {
   let rows = 0;
   return gaps.slice(0, BATCH).filter(({ limit }) => {
@@ -152,7 +154,7 @@ function restOf(gap: Gap, children: readonly Child[], nameStart: number, size: n
   });
 }
 
-/** After `a10/` and `a11/` come, in order, `a12`, `a13`, ... and `a2`, `a3`, ... */
+/** Guesses the next names from the last two. After `a10/` and `a11/`, it returns `a12`, `a13`, ..., `a2`, `a3`, ... */
 function namesAfter(path: Key, previous: Key, nameStart: number): Key[] {
   const differs = commonLength(path, previous);
   const names: Key[] = [];

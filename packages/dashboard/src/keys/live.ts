@@ -12,9 +12,9 @@ import { Reader } from "./reader.ts";
 type Read<T> = (reader: Reader, last: T | undefined) => Promise<T>;
 
 type LiveOptions = {
-  /** For leases, which change without a new revision. */
+  /** Reads again even if the revision is unchanged. Leases need this, because they change without a new revision. */
   readonly ignoresRevision?: boolean;
-  /** Runs first in every round, and after `reload`. */
+  /** Called at the start of every poll or reload, even if the read itself is skipped. */
   readonly before?: (reader: Reader) => Promise<unknown>;
 };
 
@@ -25,7 +25,7 @@ const EVERY_KEY = [{ access: "readwrite", keys: { prefix: "" } }] as const;
 
 const writes = signal(0);
 
-/** Shows the user's own change at once. */
+/** Call this after a write, so that all live data is reloaded at once. */
 export function noteWrite(): void {
   writes.value++;
 }
@@ -54,7 +54,7 @@ export function useLive<T>(read: Read<T>, deps: readonly unknown[], options: Liv
     await options.before?.(newReader(signal));
     // A restored cluster uses its revisions again, for other values.
     if (state.history !== client.history) Object.assign(state, unread());
-    // Other rights show other keys at the same revision.
+    // If the user's permissions have changed, different keys are visible even at the same revision.
     if (state.readable !== readable) Object.assign(state, { readable, revision: -1, dueMs: 0 });
     const seenWrites = writes.peek();
     if (state.writes === seenWrites && performance.now() < state.dueMs) return state.value as T;
@@ -75,7 +75,7 @@ export function useLive<T>(read: Read<T>, deps: readonly unknown[], options: Liv
   return loaded;
 }
 
-/** Any read reports it, so this reads the first key that the user may. */
+/** Returns the store's revision. Every response includes it, so this reads one key that the user may read. */
 async function revisionOf(reader: Reader): Promise<number> {
   return (await reader.range(only(reader.readable[0]!.from), { keysOnly: true })).revision;
 }

@@ -19,7 +19,7 @@ import { mapFew, type Reader } from "./reader.ts";
 const PAGE_LOCKS = 10;
 const VALUE_BYTES = 80;
 
-/** With a name, only that lock. */
+/** Shows all locks that can be found, or only the lock with the given `name`. */
 export function Locks({ name }: { readonly name: Key | undefined }) {
   const [wanted, setPage] = useState(0);
   const live = useLive((reader) => readPage(reader, name, wanted), [name, wanted]);

@@ -19,7 +19,7 @@ import { KeyLink } from "./path.tsx";
 import { separator } from "./separator.ts";
 import { ValueInput } from "./value-input.tsx";
 
-/** `name` is the start of the key, unless an earlier draft continues. */
+/** `name` prefills the key's name, unless an unsaved draft of a new key exists. */
 export function NewKey({ name }: { readonly name: Key }) {
   const { client } = useSession();
   const [kept, onDraft] = useDraft(NEW_KEY);
@@ -44,7 +44,7 @@ export function NewKey({ name }: { readonly name: Key }) {
       noteWrite();
       if (!outcome.isDone) return setExisting({ key, entry: outcome.state.entry });
       toast(describeCreation(outcome), "ok");
-      // The user may have left meanwhile, and begun another key.
+      // Clear the draft only if it is still the saved one. The user may have begun another key in the meantime.
       const rest = onDraft((now) => (now?.name === draft.name && now?.text === draft.text ? undefined : now));
       if (rest === undefined) go("keys", browseParams("key", key));
     });

@@ -4,13 +4,13 @@ import { formatCount } from "../ui/format.ts";
 
 type PagerProps = {
   readonly noun: string;
-  /** From 0. */
+  /** The current page, counted from 0. */
   readonly page: number;
   readonly pages: number;
   readonly onChange: (page: number) => void;
 };
 
-/** The wanted page, or the last one if there are fewer now. */
+/** Returns page number `wanted` of `all`, or the last page if the list has become too short. */
 export function pageOf<T>(all: readonly T[], wanted: number, size: number) {
   const pages = Math.ceil(all.length / size);
   const page = Math.max(0, Math.min(wanted, pages - 1));

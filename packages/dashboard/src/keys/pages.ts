@@ -1,12 +1,15 @@
-/** Reads intervals in pages of a bounded size. Each is at the current revision, so a compaction does not disturb it. */
+/** Reads key ranges in bounded pages. Each page uses the current revision, so a compaction cannot fail the scan. */
 import type { Entry } from "@quorate/client";
 import { type Interval, keyOf, only } from "./intervals.ts";
 import type { Reader } from "./reader.ts";
 
-/** `rest` has not been read yet. */
+/** A page of entries. `rest` has the key ranges that are still to be read. */
 export type Page = { readonly entries: readonly Entry[]; readonly rest: readonly Interval[] };
 
-/** A range has no limit in bytes, so pages start small. etcd counts the rest of the range for each, so they grow. */
+/**
+ * Pages start small, because a Range request cannot be limited in bytes. They then grow, because each request makes
+ * etcd count all remaining keys of the range.
+ */
 const PAGE = { firstKeys: 16, growth: 4, mostKeys: 5_000, mostValues: 500, bytes: 1024 * 1024 } as const;
 
 export async function* pagesOf(

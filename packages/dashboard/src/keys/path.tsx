@@ -7,7 +7,7 @@ import { leaseText } from "./leases.ts";
 import { browseHref, leaseHref } from "./links.ts";
 import { separator } from "./separator.ts";
 
-/** A key can be as long as a value. */
+/** Longer keys are truncated for display, because a key can be as long as a value. */
 const MAX_SHOWN_BYTES = 1_000;
 const MAX_LINKED_FOLDERS = 20;
 
@@ -51,7 +51,7 @@ export function Path({ path, hrefOf }: { readonly path: Key; readonly hrefOf: (f
   );
 }
 
-/** The first of `count` keys. */
+/** Lists `keys`, which are the first of `count` keys in total, and says how many more there are. */
 export function KeyList(props: { readonly keys: readonly Key[]; readonly count: number; readonly asLinks?: boolean }) {
   const { keys, count, asLinks } = props;
   return (

@@ -2,14 +2,14 @@
 import { comparedTexts, decodeValue, textOfTree } from "@quorate/decode";
 
 export type Readable = {
-  /** The format of the last value that has one. */
+  /** The name of the format. If two versions are both decoded, it describes the newer version. */
   readonly label: string;
   readonly notice: string | undefined;
   readonly hasSecrets: boolean;
   readonly textsOf: (showsSecrets: boolean) => readonly string[];
 };
 
-/** For one value, or two versions of one. Undefined if none has a known format. */
+/** Decodes a value, or two versions of a value. Returns undefined if none has a known format. */
 export async function readableOf(values: readonly Uint8Array[]): Promise<Readable | undefined> {
   const versions = await Promise.all(values.map(async (bytes) => ({ bytes, decoded: await decodeValue(bytes) })));
   const last = versions.findLast(({ decoded }) => decoded !== undefined)?.decoded;

@@ -1,26 +1,26 @@
 /**
- * The reads of one task of the view, within the user's rights, and their cost to the member. They are serializable, so
- * they work without a leader. Ranges are read at the current revision: there a member counts keys in logarithmic time,
- * while at an older one it must visit each.
+ * Reads keys for one task of the Keys view, within the user's permissions, and estimates the cost to the member. The
+ * reads are serializable, so they work without a leader. They use the current revision, at which a member counts keys
+ * in logarithmic time. At an older revision it would have to visit every key.
  */
 import { hasCode } from "@quorate/base";
 import { type Client, type Op, op, type RangeOptions, type RangeResult } from "@quorate/client";
 import { clip, type Interval, rangeOf } from "./intervals.ts";
 
-/** Half of the default `--max-txn-ops`. */
+/** The number of reads in one transaction: half of the default `--max-txn-ops`. */
 export const BATCH = 64;
-/** In rows of a response. */
+/** Estimated costs to the member. The unit is a "row", which is the work of returning one key. */
 const COST = { request: 20, operation: 2, bytesPerRow: 1024 } as const;
-/** A browser has six connections to a member, for all its tabs. */
+/** The limit on concurrent requests. A browser opens at most six connections to a member, shared by all tabs. */
 const PARALLEL = 3;
 
 export class Reader {
   readonly db: Client;
   readonly readable: readonly Interval[];
   readonly signal: AbortSignal;
-  /** What the member has done so far, in rows. */
+  /** The estimated work of the member so far, in the units of COST. */
   cost = 0;
-  /** The longest wait for a range. It shows work that the rows do not, such as passing over deleted keys. */
+  /** The duration of the slowest request. It reveals work that `cost` misses, such as skipping deleted keys. */
   slowestMs = 0;
 
   constructor(db: Client, readable: readonly Interval[], signal: AbortSignal) {
@@ -59,7 +59,7 @@ export class Reader {
     return parts.map(({ length }) => counts.splice(0, length).reduce((sum, count) => sum + count, 0));
   }
 
-  /** Adds a request that has read so many rows. */
+  /** Adds the cost of one request that returned `rows` rows. */
   charge(rows: number): void {
     this.cost += COST.request + rows;
   }

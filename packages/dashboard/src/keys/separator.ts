@@ -1,4 +1,4 @@
-/** What divides a key into folders. The browser remembers it for each member's address. */
+/** The separator that divides keys into folders. The browser remembers the choice for each member's address. */
 import { signal } from "@preact/signals";
 import { MEMBER_URL } from "../frame/connection.ts";
 import { readStored, writeStored } from "../frame/storage.ts";
@@ -6,7 +6,7 @@ import type { Key } from "./intervals.ts";
 
 const STORED = `quorate.separator ${MEMBER_URL}`;
 
-/** Empty for a flat list. */
+/** The current separator. If it is empty, keys are shown as a flat list. */
 export const separator = signal<Key>(readStored("localStorage", STORED) ?? "/");
 
 export function chooseSeparator(chosen: Key): void {

@@ -1,4 +1,6 @@
-/** Which prefixes take the space. It reads values, so it measures once, within a budget, and can be stopped. */
+/**
+ * Shows the space that each prefix uses. That needs the values, so it reads a limited amount once, and does not poll.
+ */
 import { formatBytes } from "@quorate/base";
 import { useMemo, useState } from "preact/hooks";
 import { useLoad } from "../frame/hooks.ts";

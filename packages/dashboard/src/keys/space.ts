@@ -1,26 +1,26 @@
 /**
- * Measures what the children of a prefix take. etcd counts keys but cannot add up their sizes, so they are read, within
- * a budget. What has not been read is estimated from the average of what has.
+ * Measures the space that each child of a prefix uses. etcd can count keys but cannot sum their sizes, so the keys are
+ * read, up to a budget. The size of unread keys is estimated from the average of the keys that were read.
  */
 import { clip, type Interval, type Key, keyOf, only, under } from "./intervals.ts";
 import { intervalOf, list } from "./listing.ts";
 import { mapFew, type Reader } from "./reader.ts";
 
-/** A child of the prefix, or the `rest` after the first children. */
+/** The measured size of one child. All children beyond MAX_CHILDREN are combined into one share of kind "rest". */
 export type Share = {
   readonly kind: "key" | "folder" | "rest";
   readonly path: Key;
   readonly count: number;
   readonly readKeys: number;
   readonly readBytes: number;
-  /** Empty once the size is exact. */
+  /** The key ranges that are still to be read. If there are none, the size is exact. */
   readonly unread: readonly Interval[];
 };
 
 const MAX_CHILDREN = 200;
-/** One measurement reads about so much. */
+/** The approximate limit on the keys and bytes that one call of `measure` reads. */
 const BUDGET = { keys: 20_000, bytes: 16 * 1024 * 1024 } as const;
-/** A range has no limit in bytes. So pages start small, and grow only while the values are small too. */
+/** A Range request cannot be limited in bytes. So pages start small, and grow only if the values are small. */
 const PAGE = { firstKeys: 4, growth: 4, mostKeys: 500, bytes: 512 * 1024 } as const;
 const PAGES_PER_ROUND = 6;
 
@@ -28,7 +28,7 @@ export function bytesOf({ count, readKeys, readBytes, unread }: Share): number {
   return unread.length === 0 || readKeys === 0 ? readBytes : (readBytes / readKeys) * Math.max(count, readKeys);
 }
 
-/** The children, with nothing read yet. */
+/** Returns a share for each child of `prefix`, with its keys counted but not yet measured. */
 export async function sharesOf(reader: Reader, prefix: Key, separator: Key = "/"): Promise<Share[]> {
   const { children, after } = await list(reader, { prefix, separator, start: "", size: MAX_CHILDREN });
   const share = (kind: Share["kind"], path: Key, count: number, keys: Interval): Share => {
@@ -40,7 +40,7 @@ export async function sharesOf(reader: Reader, prefix: Key, separator: Key = "/"
   return [...shares, share("rest", last.path, after, { from: intervalOf(last).to, to: under(prefix).to })];
 }
 
-/** Reads one budget: a little of every share first, and then of those with the most unread bytes. */
+/** Reads up to BUDGET. It first samples every share, and then prefers the shares with the most unread bytes. */
 export async function* measure(reader: Reader, from: readonly Share[]): AsyncGenerator<readonly Share[], void> {
   let shares = from;
   const spent = (field: "readKeys" | "readBytes"): number =>

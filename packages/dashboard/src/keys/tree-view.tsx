@@ -1,4 +1,7 @@
-/** The tree as a widget, with the keys of the ARIA tree pattern. It keeps the focus, so rows can come and go. */
+/**
+ * Renders the key tree, with the keyboard controls of the ARIA tree pattern. The focus stays on the tree element and
+ * not on a row, so it is not lost when rows disappear.
+ */
 import { useId, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { formatCount, plural } from "../ui/format.ts";
 import { Icon } from "../ui/icon.tsx";
@@ -11,7 +14,7 @@ type TreeViewProps = {
   readonly tree: Tree;
   readonly selected: Node | undefined;
   readonly onSelect: (node: Node) => void;
-  /** The tree has something to load. */
+  /** Called when a folder was opened, closed or paged, so that the caller loads the missing rows. */
   readonly onChange: () => void;
 };
 
@@ -109,7 +112,7 @@ function rowAfterKey(key: string, rows: readonly Row[], index: number): number |
 type ItemProps = { readonly id: string; readonly row: Row; readonly isActive: boolean; readonly isSelected: boolean };
 
 function Item({ id, row, isActive, isSelected }: ItemProps) {
-  // Most rows are the same after a refresh.
+  // The content is memoized, because most rows are unchanged after a refresh.
   const content = useMemo(() => <ItemContent row={row} />, Object.values(row));
   return (
     // biome-ignore lint/a11y/useFocusableInteractive: the tree has the focus, and names its active row

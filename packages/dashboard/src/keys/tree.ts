@@ -1,10 +1,10 @@
-/** The state of the tree: which folders are open, at which page, and the rows that follow from that. All is bounded. */
+/** The state of the key tree: the open folders, the page of each, and the resulting rows, all of limited size. */
 import { signal } from "@preact/signals";
 import { folderOf, type Key } from "./intervals.ts";
 import { type Child, childTowards, type Listing, list, type Node } from "./listing.ts";
 import { mapFew, type Reader } from "./reader.ts";
 
-/** `folder` is the prefix whose page the row is on. */
+/** A visible row of the tree. `folder` is the prefix of its parent folder. */
 export type Row = { readonly id: string; readonly level: number; readonly folder: Key } & (
   | (Child & { readonly name: Key; readonly isOpen: boolean })
   | { readonly kind: "earlier" | "later"; readonly count: number }
@@ -14,7 +14,7 @@ export type Row = { readonly id: string; readonly level: number; readonly folder
 type Folder = {
   /** Where each page up to the current one starts. */
   readonly starts: readonly Key[];
-  /** Shown until the next one arrives. */
+  /** The latest listing. It stays visible while a newer listing is being loaded. */
   readonly listing: Listing | undefined;
   readonly isLoaded: boolean;
   /** The path of a child that the next read must bring onto the page. */
@@ -31,10 +31,10 @@ export function idOf({ kind, path }: Node): string {
 }
 
 export class Tree {
-  /** The tree has the keys that start with this. It need not end with the separator. */
+  /** The tree shows the keys with this prefix, which need not end with the separator. */
   readonly root: Key;
   readonly #separator: Key;
-  /** In the order of opening. */
+  /** The open folders, in the order in which they were opened. */
   readonly #folders = signal<ReadonlyMap<Key, Folder>>(new Map());
 
   constructor(root: Key, separator: Key = "/") {
@@ -43,7 +43,7 @@ export class Tree {
     this.#set(root, UNREAD);
   }
 
-  /** Undefined until the root is loaded. */
+  /** Whether the tree has no keys. It is undefined until the root folder is loaded. */
   get isEmpty(): boolean | undefined {
     const listing = this.#folders.value.get(this.root)?.listing;
     return listing && listing.children.length + listing.before === 0;
@@ -53,7 +53,7 @@ export class Tree {
     return this.#rowsOf(this.root, 1);
   }
 
-  /** Closes the folder that was opened first, if too many are open. */
+  /** Opens a folder. If too many are open, it closes the oldest folder that is not an ancestor. */
   open(prefix: Key, sought?: Key): void {
     const open = [...this.#folders.value.keys()];
     const oldest = open.find((other) => !prefix.startsWith(other));
@@ -70,7 +70,7 @@ export class Tree {
     const last = folder?.listing?.children.at(-1);
     if (folder === undefined || !folder.isLoaded) return;
     const { starts } = folder;
-    // The last child becomes the first, so that the reader keeps their place.
+    // The next page starts with this page's last child, so that the user does not lose their place.
     if (to === "later" && last !== undefined) this.#turnTo(prefix, [...starts, last.path]);
     else if (to === "earlier" && starts.length > 1) this.#turnTo(prefix, starts.slice(0, -1));
   }
@@ -90,7 +90,7 @@ export class Tree {
     return true;
   }
 
-  /** Reads what the calls above have asked for, and with `isChanged` all other open folders too. */
+  /** Loads the folders that were opened or paged. If `isChanged`, it reloads all other open folders too. */
   async load(reader: Reader, isChanged: boolean): Promise<void> {
     for (let isAll = isChanged; ; isAll = false) {
       const due = [...this.#folders.value].filter(([, { isLoaded }]) => isAll || !isLoaded);
@@ -103,7 +103,7 @@ export class Tree {
     const known = folder.listing;
     const start = folder.starts.at(-1)!;
     const listing = await list(reader, { prefix, separator: this.#separator, start, size: PAGE_SIZE, known });
-    // It was closed or turned meanwhile.
+    // Discard the result if the folder was closed or paged during the read.
     if (this.#folders.value.get(prefix) !== folder) return;
     this.#set(prefix, { starts: folder.starts, listing, isLoaded: true });
     const paths = new Set(listing.children.map(({ path }) => path));

@@ -10,14 +10,14 @@ export class TypeAhead {
   #typed = "";
   #lastMs = 0;
 
-  /** Returns the row to move to from the one at `index`, or -1. */
+  /** Handles a typed letter while the row at `index` is active. Returns the index of the matching row, or -1. */
   type(letter: string, nowMs: number, rows: readonly Row[], index: number): number {
     const lower = letter.toLowerCase();
     const before = nowMs - this.#lastMs < PAUSE_MS ? this.#typed : "";
     this.#typed = before + lower;
     this.#lastMs = nowMs;
     const found = before === "" ? -1 : find(rows, this.#typed, index);
-    // One letter, also a repeated one, steps through the names that start with it.
+    // Typing the same letter repeatedly cycles through the names that start with it.
     return found < 0 && before.replaceAll(lower, "") === "" ? find(rows, lower, index + 1) : found;
   }
 
@@ -26,7 +26,7 @@ export class TypeAhead {
   }
 }
 
-/** Continues at the top after the last row. */
+/** Finds the first row from `from` on whose name begins with `start`, wrapping around after the last row. */
 function find(rows: readonly Row[], start: string, from: number): number {
   const matches = (row: Row): boolean =>
     "name" in row && (decodeUtf8(bytesFromLatin1(row.name)) ?? row.name).toLowerCase().startsWith(start);

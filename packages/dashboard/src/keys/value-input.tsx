@@ -20,7 +20,7 @@ type ValueInputProps = {
   readonly draft: Draft;
   readonly onDraft: (draft: Draft) => void;
   readonly hasFocus?: boolean;
-  /** While it is being saved. */
+  /** The value is being saved, so the field is read-only. */
   readonly isBusy: boolean;
 };
 
@@ -44,7 +44,7 @@ export function ValueInput({ draft, onDraft, hasFocus, isBusy }: ValueInputProps
     if (converted !== undefined) onDraft({ ...draft, ...converted });
     else toast(bytes === undefined ? "The hex digits are incomplete" : "These bytes are not UTF-8 text", "warn");
   };
-  // While the editor was loading, the user may have gone to another control.
+  // Do not take the focus if the user has moved it to another control while the editor was loading.
   const opener = useRef(document.activeElement);
   const takesFocus = (): boolean =>
     hasFocus === true && [document.body, opener.current].includes(document.activeElement);
@@ -82,7 +82,7 @@ export function ValueInput({ draft, onDraft, hasFocus, isBusy }: ValueInputProps
   );
 }
 
-/** `notes` say what the text itself does not show. */
+/** Detects the language of a draft. `notes` lists properties that are hard to see, such as its line endings. */
 function factsOf({ format, text: typedText }: Draft) {
   const text = format === "text" ? typedText : "";
   const language = looksLikeJson(text) ? "json" : looksLikeYaml(text) ? "yaml" : "plain";

@@ -1,4 +1,4 @@
-/** Values as text, JSON and hex, and the way back. Nothing here changes a byte that the user has not touched. */
+/** Converts values to and from text, JSON and hex. Nothing here changes a byte that the user has not edited. */
 import { fromHex, toHex } from "@quorate/base";
 
 export type Format = "text" | "json" | "hex";
@@ -7,18 +7,21 @@ export type LineEnding = "\n" | "\r\n";
 export const HEX_COLUMNS = 16;
 export const BYTE_ORDER_MARK = "\uFEFF";
 
-/** Keeps a byte order mark. */
+/** A decoder that rejects invalid UTF-8 and does not strip a byte order mark. */
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-/** Only for valid JSON. A string's end is found by `stringEnd`: a pattern for it would overflow the stack. */
+/**
+ * Matches a token of valid JSON, but only the opening quote of a string. `stringEnd` finds the rest, because a regular
+ * expression would overflow the stack on a long string.
+ */
 const JSON_TOKEN = /"|[{[]\s*[}\]]|[{}[\],:]|[^\s"{}[\],:]+/g;
 /** Deeper levels are not indented further, or the text would grow quadratically. */
 const MAX_INDENT = 32;
 const ENDINGS: Readonly<Record<string, RegExp>> = { LF: /(?<!\r)\n/, CRLF: /\r\n/, CR: /\r(?!\n)/ };
-/** The start of a document, an item of a list, or a key. */
+/** Matches a line that looks like YAML: a document marker, a list item or a mapping key. */
 const YAML_LINE = /^\uFEFF?(---|- |[\w"'./-]+:(\s|$))/m;
 const YAML_WITHIN = 4_096;
 
-/** Undefined if the bytes are not UTF-8. */
+/** Decodes UTF-8. Returns undefined if the bytes are invalid. */
 export function utf8Of(bytes: Uint8Array): string | undefined {
   try {
     return strict.decode(bytes);
@@ -89,7 +92,7 @@ export function hexLines(bytes: Uint8Array): string[] {
   return lines;
 }
 
-/** Undefined unless the text is pairs of hex digits and white space. */
+/** Parses pairs of hex digits with optional white space between them. Returns undefined for any other text. */
 export function parseHex(text: string): Uint8Array | undefined {
   const words = text.split(/\s+/);
   return words.every((word) => word.length % 2 === 0 && /^[\da-f]*$/i.test(word)) ? fromHex(words.join("")) : undefined;
@@ -100,12 +103,12 @@ export function lineEndingOf(text: string): LineEnding | undefined {
   return /\r?\n/.exec(text)?.[0] as LineEnding | undefined;
 }
 
-/** The names of those that occur. */
+/** Returns the kinds of line ending that occur in `text`: "LF", "CRLF" or "CR". */
 export function lineEndingsIn(text: string): string[] {
   return Object.keys(ENDINGS).filter((name) => ENDINGS[name]!.test(text));
 }
 
-/** Such as "CRLF, final newline". Undefined for a single line without an ending. */
+/** Describes the line endings, as in "CRLF, final newline". Returns undefined if the text has no line break. */
 export function describeEndings(text: string): string | undefined {
   const names = lineEndingsIn(text);
   if (names.length === 0) return undefined;

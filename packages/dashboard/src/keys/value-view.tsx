@@ -1,4 +1,4 @@
-/** A value decoded, or as text, JSON or hex. A long one is shown in parts, and no character in it is invisible. */
+/** Shows a value decoded, or as text, JSON or hex. Long values are paged, and invisible characters are escaped. */
 import { messageOf } from "@quorate/base";
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
@@ -24,7 +24,7 @@ const UNUSUAL = /([^\t\n -~]+)/;
 /** The indentation and the name of a field in a decoded value, both captured. */
 const FIELD_NAME = /^([ -]*)([^\s:"'-][^\s:]*)(?=:(?: |$))/m;
 
-/** The children are further actions. */
+/** `children` are extra buttons, shown beside those for copying and downloading. */
 export function ValueView(props: ValueViewProps) {
   return <Decoding values={[props.value]}>{(decoded) => <Forms {...props} decoded={decoded} />}</Decoding>;
 }
@@ -126,7 +126,7 @@ function highlighted(json: string): ComponentChildren {
   return [parts, json.slice(at)];
 }
 
-/** Does not split a surrogate pair. */
+/** Moves `index` back by one if it would split a surrogate pair. */
 function characterStart(text: string, index: number): number {
   return /[\udc00-\udfff]/.test(text.charAt(index)) ? index - 1 : index;
 }

@@ -1,6 +1,6 @@
 /**
- * The past versions of a key, newest first. Back to its creation each is one lookup, whatever the size of the store.
- * What was before a deletion only a search through the store's history can find.
+ * Reads the past versions of a key, newest first. Each version since the key was created takes one lookup, whatever the
+ * size of the store. Versions from before a deletion can only be found by watching the store's old revisions.
  */
 import { bytesFromLatin1, hasCode } from "@quorate/base";
 import { type Entry, type Keyspace, readHistory } from "@quorate/client";
@@ -10,8 +10,12 @@ import type { Key } from "./intervals.ts";
 export type Version = { readonly revision: number; readonly entry: Entry | undefined };
 
 /**
- * What is before the oldest version: `more` versions; the key was `created` there, and a search may find more; the rest
- * is `compacted`; `nothing`; or `unknown`, because a search has timed out.
+ * Says what precedes the oldest version that was read:
+ * - "more": further versions.
+ * - "created": the key's creation. A search may find versions from before an earlier deletion.
+ * - "compacted": only compacted revisions.
+ * - "nothing": the key was never written before.
+ * - "unknown": the search has timed out.
  */
 export type Before = "more" | "created" | "compacted" | "nothing" | "unknown";
 
@@ -19,12 +23,12 @@ export type Versions = { readonly versions: readonly Version[]; readonly before:
 
 const PAGE_VERSIONS = 20;
 const PAGE_BYTES = 4 * 1024 * 1024;
-/** A search for a deleted key has no event that ends it. It gets this long, and more for a long history. */
+/** No event marks the end of a search, so it ends after this much silence, plus extra time for many revisions. */
 const SEARCH_MS = 2_000;
 const REVISIONS_PER_MS = 50;
 const MAX_SEARCH_MS = 30_000;
 
-/** How long a watch of so many revisions must be silent to count as ended. */
+/** Returns how long a watch over `revisions` revisions must be silent before it is considered finished. */
 export function silenceMs(revisions: number): number {
   return Math.min(SEARCH_MS + revisions / REVISIONS_PER_MS, MAX_SEARCH_MS);
 }
@@ -41,7 +45,7 @@ export async function versionsBefore(db: Keyspace, entry: Entry, signal: AbortSi
     if (versions.length === PAGE_VERSIONS || bytes > PAGE_BYTES) return { versions, before: "more" };
     try {
       const older = await db.get(entry.keyBytes, { revision: oldest.modRevision - 1, serializable: true, signal });
-      // Only one transaction that wrote the key twice leaves such a gap.
+      // The previous version is missing only if one transaction wrote the key twice.
       if (older === undefined) break;
       oldest = older;
       versions.push(versionOf(oldest));

@@ -1,4 +1,4 @@
-/** The Load view: who and what causes the load of the cluster, as `quorate top` shows it. */
+/** The Load view: the clients and keys that cause the cluster's load, as `quorate top` shows them. */
 import { type LoadDimension, type LoadMeasure, type LoadSummary, summarizeLoad } from "@quorate/client";
 import { type LoadResponse, LoadService } from "@quorate/proto";
 import { useState } from "preact/hooks";

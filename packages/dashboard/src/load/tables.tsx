@@ -121,7 +121,7 @@ export function LaggingWatchers({ summary: { watchers } }: Props) {
   );
 }
 
-/** A key or a folder that is known in full links to its place in the Keys view. */
+/** Shows the name of a row. A key or folder links to the Keys view, unless its name was truncated. */
 function Named({ name, dimension }: { readonly name: LoadName; readonly dimension: LoadDimension }) {
   const { text, isRange, isCut } = name;
   const path = latin1FromBytes(text);

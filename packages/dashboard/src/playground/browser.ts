@@ -1,7 +1,7 @@
-/** What the playground takes from the browser: styles, keys, frames, and the wish for reduced motion. */
+/** The browser features that the playground uses: style sheets, shortcuts, animation frames and reduced motion. */
 import { useLayoutEffect, useRef } from "preact/hooks";
 
-/** For styles that are loaded with the script. The page's policy forbids a style element. */
+/** Applies CSS that is bundled with the script. The Content Security Policy forbids adding a `style` element. */
 export function adoptStyles(css: string): void {
   const sheet = new CSSStyleSheet();
   sheet.replaceSync(css);
@@ -28,7 +28,10 @@ export function useFrames(isOn: boolean, onFrame: (ms: number) => void): void {
   }, [isOn]);
 }
 
-/** Shortcuts by `KeyboardEvent.key` in lower case. They leave form fields, dialogs and the browser's own alone. */
+/**
+ * Binds actions to lower-case `KeyboardEvent.key` values. Keys are ignored in form fields and dialogs, and when Ctrl,
+ * Alt or Meta is held.
+ */
 export function useShortcuts(actions: Readonly<Record<string, () => void>>): void {
   const latest = useLatest(actions);
   useLayoutEffect(() => {

@@ -1,4 +1,4 @@
-/** What the bundler provides: Markdown and style sheets as their text, and the tour's lines of source. */
+/** Declares what the bundler provides: Markdown and CSS files as strings, and the source excerpts of the tour. */
 declare module "*.md" {
   // biome-ignore lint/style/noDefaultExport: the bundler's text loader exports it so
   export default text;
@@ -11,5 +11,5 @@ declare module "*.css" {
   const text: string;
 }
 
-/** From tools/package/tour-excerpts.ts. */
+/** The tour's source excerpts, which tools/package/tour-excerpts.ts extracts at build time. */
 declare const TOUR_EXCERPTS_JSON: string;

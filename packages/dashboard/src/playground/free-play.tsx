@@ -1,4 +1,4 @@
-/** Free play: the controls of the model, and its board. */
+/** The free play mode, in which the user controls the modelled cluster and watches its members, logs and messages. */
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { Button } from "../ui/button.tsx";
@@ -112,7 +112,7 @@ function Controls({ player, onStep }: { player: Player; onStep: () => void }) {
   );
 }
 
-/** A component of its own, because it changes in every frame. */
+/** The clock is a separate component, so that the other controls are not rendered again in every frame. */
 function Clock({ player }: { player: Player }) {
   return <span class="pg-clock muted">{`${useText()("clock")} ${Math.floor(player.now.value)} ms`}</span>;
 }

@@ -11,7 +11,9 @@ export const TOUR_PAGES: readonly TourPage[] = [...SCENES, ...STEPS.map(({ id })
 
 export type Place = { readonly isTour: boolean; readonly step: TourPage; readonly language: Language };
 
-/** What is missing or unknown gets its default: the first scene, and the browser's language. */
+/**
+ * Reads the place from the URL. Missing or unknown parameters default to the first scene and the browser's language.
+ */
 export function currentPlace(): Place {
   const { section, params } = route.value;
   return {

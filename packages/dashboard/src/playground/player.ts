@@ -19,7 +19,7 @@ export class Player {
   readonly state = signal(this.#cluster.state());
   /** Changes in every frame; `state` changes only when something has happened. */
   readonly now = signal(this.#cluster.now);
-  /** Where the run is among the points to which it can be rewound. */
+  /** The index of the current point among the points to which the run can be rewound. */
   readonly position = signal(0);
   readonly lastPosition = signal(0);
   readonly isRunning;
@@ -43,7 +43,7 @@ export class Player {
   pause(): void {
     this.isRunning.value = false;
     this.#timeline.mark();
-    // The still picture is drawn at the time of the state.
+    // Publish the current time, because the paused picture is drawn at `state.now`.
     this.#publish();
   }
 
@@ -51,21 +51,21 @@ export class Player {
     this.selected.value = id;
   }
 
-  /** Called for each frame while it runs. */
+  /** Advances the model by one animation frame that took `realMs`. */
   elapse(realMs: number): void {
     const ms = (Math.min(realMs, LONGEST_FRAME_MS) * this.speed.value) / REAL_MS_PER_MODEL_MS;
     if (this.#timeline.pass((cluster) => cluster.advance(ms))) this.#publish();
     else this.now.value = this.#cluster.now;
   }
 
-  /** Pauses after the next message. Returns false if none can be sent. */
+  /** Runs until the next message arrives, and pauses. Returns false if no member can reach another. */
   step(): boolean {
     const hasStepped = this.#timeline.pass((cluster) => cluster.stepMessage());
     this.pause();
     return hasStepped;
   }
 
-  /** Pauses before the last message or action. */
+  /** Pauses, and rewinds by one message or action. */
   back(): void {
     this.pause();
     this.seek(this.#timeline.position - 1);
@@ -77,7 +77,7 @@ export class Player {
     this.#publish();
   }
 
-  /** Sends a put to the leader, or without one to the first member that runs. */
+  /** Sends a put to the leader. If there is no leader, the put goes to the first running member. */
   propose(): void {
     const state = this.state.value;
     const member = leadersOf(state)[0] ?? state.members.find(({ role }) => role !== "stopped");

@@ -1,4 +1,4 @@
-/** The script of the playground as a single file: the view without the dashboard's frame. */
+/** The entry point of the standalone playground, a single HTML file without the dashboard's navigation. */
 import { h, render } from "preact";
 import { Toasts } from "../ui/toast.tsx";
 import { PlaygroundView } from "./playground-view.tsx";

@@ -10,13 +10,13 @@ export type Election = {
   readonly candidates: readonly bigint[];
   /** The leader, and the others that are known to have voted for it. */
   readonly voters: readonly bigint[];
-  /** When a member first knew the leader or, without one, the term. */
+  /** How long ago the first member learned of the winner or, if there was no winner, entered the term. */
   readonly ageMs: number;
-  /** From when a member first missed the previous leader. Undefined if none did. */
+  /** The time from when a member first lost the previous leader until the winner was known, if both were seen. */
   readonly tookMs: number | undefined;
 };
 
-/** The newest first. */
+/** Returns the elections that the members have seen, newest first. */
 export function electionsOf(witnesses: readonly Witness[]): Election[] {
   const all = witnesses.flatMap(({ id, changes }) => changes.map((change) => ({ id, ...change })));
   const isContested = ({ leader, role }: RoleChange): boolean => leader !== 0n || role === RaftRole.CANDIDATE;
@@ -40,7 +40,7 @@ export function electionsOf(witnesses: readonly Witness[]): Election[] {
   });
 }
 
-/** How long ago a member lost the leader that it had before the one of `term`. */
+/** Returns how long ago a member lost its previous leader, if it was leaderless before it knew the leader of `term`. */
 function lossBefore(term: number, changes: readonly RoleChange[]): number | undefined {
   const found = changes.findIndex((change) => change.term === term && change.leader !== 0n);
   const previous = changes.slice(0, Math.max(0, found)).findLastIndex(({ leader }) => leader !== 0n);

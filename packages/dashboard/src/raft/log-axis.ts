@@ -1,14 +1,14 @@
-/** The range of indexes on which all logs are drawn, so that their marks can be compared. */
+/** The common index axis of all logs, on which their stored, committed and applied indexes can be compared. */
 import type { RaftReport } from "@quorate/proto";
 
 export const CELLS = 16;
 
-/** Cell `i` covers the indexes above `start + i * step`, up to and including the next such index. */
+/** Cell `i` covers the `step` indexes that follow index `start + i * step`. */
 export type LogAxis = { readonly start: number; readonly step: number };
 
 type Marks = Pick<RaftReport, "storedIndex" | "commitIndex" | "appliedIndex">;
 
-/** One cell for each entry if all marks then fit. Otherwise a cell stands for 2, 5, 10, 20 or more entries. */
+/** Chooses the finest axis that shows the indexes of all members. A cell covers 1, 2, 5, 10, 20 or more entries. */
 export function axisOf(logs: readonly Marks[]): LogAxis {
   const marks = logs.flatMap(({ storedIndex, commitIndex, appliedIndex }) => [storedIndex, commitIndex, appliedIndex]);
   const high = Math.max(0, ...marks);
@@ -21,7 +21,7 @@ export function axisOf(logs: readonly Marks[]): LogAxis {
   }
 }
 
-/** Where an entry ends, from 0 to 1. */
+/** Returns the position of an entry's right edge on the axis, from 0 to 1. */
 export function positionOf(index: number, { start, step }: LogAxis): number {
   return Math.min(1, Math.max(0, (index - start) / (step * CELLS)));
 }

@@ -10,7 +10,7 @@ import { Table } from "../ui/table.tsx";
 import { axisOf, CELLS, type LogAxis, positionOf } from "./log-axis.ts";
 import { MemberName } from "./member-name.tsx";
 
-/** What fits into a cell. */
+/** Abbreviations for the kinds of entry whose names do not fit into a cell. */
 const SHORT_KINDS: Readonly<Record<string, string>> = {
   membership: "conf",
   "member attributes": "attrs",

@@ -5,7 +5,7 @@ import { Name } from "../ui/text.tsx";
 type Named = { readonly ID: bigint; readonly name: string };
 type Among = { readonly members: readonly Named[] };
 
-/** A member that has not started, or was removed, has only its id. */
+/** Shows a member's name, or its ID if the member has never started or was removed. */
 export function MemberName({ id, members }: Among & { readonly id: bigint }) {
   return <Name value={members.find(({ ID }) => ID === id)?.name || idToHex(id)} />;
 }

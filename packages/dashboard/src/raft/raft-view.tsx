@@ -59,7 +59,7 @@ function RaftForRoot() {
   );
 }
 
-/** As the member that served the page sees it. */
+/** Whether the member that served the page knows a leader. */
 function hasLeader({ header, members }: ClusterReport): boolean {
   return members.find(({ ID }) => ID === header?.memberId)?.report?.raft?.leader !== 0n;
 }

@@ -6,7 +6,7 @@ import { Icon } from "../ui/icon.tsx";
 import { MemberName } from "./member-name.tsx";
 import { endOf, type MessageKind, type Step, ticksUpTo } from "./trace-steps.ts";
 
-/** In pixels. */
+/** These heights are in pixels. */
 const AXIS_HEIGHT = 24;
 const LANE_HEIGHT = 84;
 const BAR_HEIGHT = 14;
@@ -15,7 +15,7 @@ const MESSAGE_KINDS: readonly MessageKind[] = ["forward", "append", "ack", "comm
 type DiagramProps = {
   readonly trace: WriteTrace;
   readonly steps: readonly Step[];
-  /** The others are dimmed. */
+  /** The highlighted step. If it is set, all other steps are dimmed. */
   readonly chosen: Step | undefined;
 };
 type ToX = (us: number) => string;

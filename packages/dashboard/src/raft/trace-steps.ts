@@ -1,15 +1,18 @@
-/** Pairs the events of a trace into steps: a message with its two ends, a write to a disk, or a moment. */
+/**
+ * Groups the events of a trace into steps. A step is a message with its send and receive times, a disk write with its
+ * start and end, or a single event such as the commit.
+ */
 import { type MemberTrace, TracePoint, type WriteTrace } from "@quorate/proto";
 
 export type MessageKind = "forward" | "append" | "ack" | "commit";
 export type MomentKind = "proposed" | "committed" | "applied" | "responded";
 
-/** Lanes are positions in the trace's members. */
+/** A step of the traced write. `lane` is the index of its member in the trace's `members`. */
 export type Step = { readonly lane: number; readonly atUs: number } & (
   | { readonly kind: MomentKind }
   /** `endUs` is undefined if the write had not finished. */
   | { readonly kind: "disk"; readonly endUs: number | undefined }
-  /** If only one end was recorded, `atUs` is its time and `endUs` is undefined. */
+  /** If only the send or only the receipt was recorded, `atUs` is that time and `endUs` is undefined. */
   | { readonly kind: MessageKind; readonly toLane: number; readonly endUs: number | undefined }
 );
 
@@ -25,10 +28,10 @@ const MESSAGES = [
   ["ack", TracePoint.ACK_SENT, TracePoint.ACK_RECEIVED],
   ["commit", TracePoint.COMMIT_SENT, TracePoint.COMMIT_RECEIVED],
 ] as const;
-/** For steps that begin at the same time. */
+/** The order in which steps are listed if they begin at the same time. */
 const ORDER = ["proposed", "forward", "append", "disk", "ack", "committed", "applied", "commit", "responded"];
 
-/** In the order of their beginnings. */
+/** Returns the steps of a trace, sorted by their start time. */
 export function stepsOf({ members }: Pick<WriteTrace, "members">): Step[] {
   const steps: Step[] = [];
   for (const [lane, member] of members.entries()) {
@@ -54,7 +57,7 @@ export function endOf(step: Step): number | undefined {
   return "endUs" in step ? step.endUs : undefined;
 }
 
-/** Round times from 0 up to `lastUs`, at most six. */
+/** Returns at most six evenly spaced, round values from 0 to `lastUs`, for the ticks of the time axis. */
 export function ticksUpTo(lastUs: number): number[] {
   const power = 10 ** Math.floor(Math.log10(Math.max(10, lastUs / 5)));
   const interval = [1, 2, 5, 10].map((factor) => factor * power).find((us) => lastUs / us < 6)!;

@@ -12,10 +12,12 @@ import { MemberName } from "./member-name.tsx";
 import { formatUs, TraceDiagram } from "./trace-diagram.tsx";
 import { endOf, type Step, stepsOf } from "./trace-steps.ts";
 
-/** Longer than the member waits for the cluster, so that its error is the one that is shown. */
+/** This exceeds the member's own timeout, so that the user sees the member's error. */
 const TIMEOUT_MS = 45_000;
 
-/** The name in the legend, and what the member does. A message's text continues with its receiver. */
+/**
+ * For each kind of step, its name in the legend and its description. For a message, the receiver's name is appended.
+ */
 const KINDS: Readonly<Record<Step["kind"], readonly [name: string, action: string]>> = {
   proposed: ["", "receives the put and proposes it"],
   forward: ["Forward", "forwards the proposal to"],

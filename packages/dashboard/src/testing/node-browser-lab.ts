@@ -12,26 +12,26 @@ import axe from "axe-core";
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
 
 export type LabOptions = {
-  /** Default: 3. */
+  /** The number of members. Default: 3. */
   readonly size?: number;
   readonly flags?: readonly string[];
 };
 
 export type OpenOptions = {
-  /** Default: the first running member. */
+  /** The member whose dashboard is opened. Default: the first running member. */
   readonly member?: LabMember;
-  /** Replaces the member's address. */
+  /** The URL to open instead of the member's dashboard. */
   readonly url?: string;
-  /** Logs in. */
+  /** If set, the page logs in as this user. */
   readonly user?: string;
   readonly password?: string;
-  /** Chromium logs every request that fails or gets an error status. */
+  /** Tolerates the console errors that Chromium logs for failed requests, which would otherwise fail the test. */
   readonly expectFailedRequests?: boolean;
   readonly context?: BrowserContextOptions;
 };
 
 export const PASSWORD = "correct horse";
-/** For tests that a busy machine must not disturb with an election. */
+/** A long election timeout, so that a busy machine does not cause an election during a test. */
 export const STEADY_LEADER = "--election-timeout=3000";
 const WITHIN_MS = 60_000;
 const DESKTOP = { width: 1360, height: 860 };
@@ -61,7 +61,7 @@ export class BrowserLab {
     return this.#cluster ?? assert.fail("the lab has started");
   }
 
-  /** A client of all members; root after `enableAuth`. */
+  /** A client that is connected to all members. After `enableAuth` it is logged in as root. */
   get db(): Client {
     return this.#db ?? assert.fail("the lab has started");
   }
@@ -81,7 +81,7 @@ export class BrowserLab {
   async restart(member: LabMember, flags: readonly string[] = []): Promise<void> {
     await member.dispose();
     await this.cluster.boot(member, flags);
-    // Unlike Status, this needs no login.
+    // Poll /health, which needs no login, unlike the Status call.
     const ask = (): Promise<Response> => fetch(`${urlOf(member.place.clientPort)}/health`);
     await member.waitAlive("it is healthy", async () => (await ask().catch(() => undefined))?.ok || undefined);
   }
@@ -174,7 +174,7 @@ export async function typeValue(page: Page, text: string): Promise<void> {
   await (text === "" ? page.keyboard.press("Delete") : page.keyboard.insertText(text));
 }
 
-/** Like `page.route`, which can resolve before Chromium intercepts the requests of a page that is already loaded. */
+/** Like `page.route`, but waits until interception is active. On a loaded page, `page.route` can resolve too early. */
 export async function intercept(page: Page, ...route: Parameters<Page["route"]>): Promise<void> {
   await page.route(...route);
   await page.route(/\?probe$/, (probe) => probe.fulfill({ status: 204 }));
@@ -187,7 +187,7 @@ async function setTheme(page: Page, colorScheme: "light" | "dark"): Promise<void
   await nextFrames(page);
 }
 
-/** Media queries and resize observers have reported, and the page is laid out again. */
+/** Waits two frames, so that media queries and resize observers have fired and the page is laid out again. */
 function nextFrames(page: Page): Promise<unknown> {
   return page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
 }
@@ -195,7 +195,7 @@ function nextFrames(page: Page): Promise<unknown> {
 function findingsIn(page: Page, options: axe.RunOptions): Promise<string[]> {
   return page.evaluate(async (given) => {
     const inPage = (window as unknown as { axe: typeof axe }).axe;
-    // Preloading would fetch the styles again, for rules that are not serious.
+    // Preloading would fetch the styles again, and only rules below the "serious" level need it.
     const { violations } = await inPage.run({ ...given, preload: false, resultTypes: ["violations"] });
     return violations
       .filter(({ impact }) => impact === "serious" || impact === "critical")

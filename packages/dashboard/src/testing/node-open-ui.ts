@@ -4,7 +4,7 @@ import { startUi } from "@quorate/harness";
 import type { Page } from "playwright-core";
 import type { BrowserLab } from "./node-browser-lab.ts";
 
-/** Starts the command with these flags for the time of the test, and enters its code. */
+/** Runs `quorate ui` with these flags until the test ends, opens its page, and enters the access code. */
 export async function openUi(t: TestContext, lab: BrowserLab, route: string, flags: readonly string[]): Promise<Page> {
   const { url, code, stop } = await startUi(flags);
   const page = await lab.open(t, route, { url });

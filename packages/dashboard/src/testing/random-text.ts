@@ -1,4 +1,4 @@
-/** Random texts made of what editors tend to change. */
+/** Generates random texts from characters that editors tend to alter, such as line endings and invisible characters. */
 import type { Prng } from "@quorate/base";
 
 const PLAIN = ["a", "b", "key: ", "{", " ", "  ", "\t", "\n", "\n", "\r\n", "\r\n", "\r"];

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 export type Action = {
   readonly isRunning: boolean;
   readonly error: unknown;
-  /** Does nothing while earlier work runs. */
+  /** Starts `work`, unless earlier work is still running. */
   readonly run: (work: () => Promise<unknown>) => void;
 };
 

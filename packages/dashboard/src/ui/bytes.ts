@@ -1,14 +1,14 @@
 /**
- * Bytes as one line of text that hides nothing: a backslash is doubled, and bytes that are not UTF-8 or that encode an
- * invisible character become `\xNN`. So different keys never look alike through control or direction characters,
- * nor through Unicode's normal forms: what is not in the usual one, NFC, is escaped too.
+ * Escapes bytes as one unambiguous line of text. A backslash is doubled. Invalid UTF-8, invisible characters, and text
+ * that is not in Unicode's normal form NFC become `\xNN`. Two keys therefore never look alike because of control
+ * characters, direction marks or normalization.
  */
 import { concatBytes, toHex } from "@quorate/base";
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
 
-/** One escape of `escapeBytes`, captured. */
+/** Matches and captures one escape sequence that `escapeBytes` writes. */
 export const ESCAPE = /(\\\\|\\x[0-9a-fA-F]{2})/;
-/** U+2800 is the blank Braille pattern. */
+/** Matches invisible characters other than the plain space. U+2800 is the blank Braille pattern. */
 export const INVISIBLE = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]/gu;
 /** A character and what combines with it: marks, and Hangul's vowels and final consonants. */
 const CLUSTER = /(.)([\p{M}\u1160-\u11ff]*)/gsu;
@@ -39,7 +39,7 @@ export function unescapeBytes(text: string): Uint8Array {
   return concatBytes(parts);
 }
 
-/** For names and messages, which are never read back: a backslash stays as it is. */
+/** Escapes a name or message for display. The result is never parsed again, so backslashes are not doubled. */
 export function escapeText(text: string): string {
   // A mark at the start would combine with whatever is shown before the text.
   const rest = text.replace(FIRST_MARKS, escapeAll);

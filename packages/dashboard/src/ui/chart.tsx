@@ -5,16 +5,16 @@ import { Card } from "./layout.tsx";
 
 export type Series = {
   readonly label: string;
-  /** One for each time; null leaves a gap. */
+  /** One value for each of the chart's `times`. A null leaves a gap in the line. */
   readonly values: readonly (number | null)[];
-  /** 1 to 5; by default its position. */
+  /** The colour's number in the palette, from 1 to 5. Default: the position of the series. */
   readonly color?: number;
 };
 
 type ChartProps = {
   readonly title: string;
   readonly hint?: string;
-  /** In seconds since 1970. */
+  /** The times of the samples, in seconds since 1970. */
   readonly times: readonly number[];
   readonly series: readonly Series[];
   readonly format: (value: number) => string;
@@ -26,7 +26,7 @@ const MIN_SPAN_SECONDS = 60;
 const FONT = "11px Inter, system-ui, sans-serif";
 const clock = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23" });
 
-/** As the time axis shows it. */
+/** Formats a Unix time as the time of day, like the labels of the time axis. */
 export function formatClock(seconds: number): string {
   return clock.format(1000 * seconds);
 }
@@ -111,13 +111,13 @@ function optionsOf(
   };
 }
 
-/** A label near the right edge would be cut off. */
+/** Formats the labels of the time axis, and omits a label that the right edge would cut off. */
 function timeLabels(plot: UPlot, seconds: readonly number[]): (string | null)[] {
   const right = plot.valToPos(plot.scales["x"]?.max ?? 0, "x");
   return seconds.map((at) => (right - plot.valToPos(at, "x") < 14 ? null : formatClock(at)));
 }
 
-/** The values that no line reaches, as on a cluster with only occasional requests. */
+/** Returns the indexes of values with a gap on both sides. No line shows them, so they are drawn as dots. */
 function lonePoints(plot: UPlot, series: number): number[] {
   const has = (i: number): boolean => typeof plot.data[series]?.[i] === "number";
   return Array.from(plot.data[0], (_, i) => i).filter((i) => has(i) && !has(i - 1) && !has(i + 1));

@@ -1,4 +1,4 @@
-/** Modal dialogs on the browser's own element, which keeps the focus inside and returns it afterwards. */
+/** Modal dialogs built on the native `dialog` element, which traps the focus and restores it on closing. */
 import { ClientError } from "@quorate/client";
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
@@ -9,14 +9,14 @@ import { toast } from "./toast.tsx";
 
 type DialogProps = {
   readonly title: string;
-  /** Must stop rendering the dialog. Without it, the user cannot dismiss the dialog. */
+  /** Called when the user dismisses the dialog, and must unmount it. If undefined, the dialog cannot be dismissed. */
   readonly onClose: (() => void) | undefined;
   readonly wide?: boolean;
   readonly footer?: ComponentChildren;
   readonly children: ComponentChildren;
 };
 
-/** Open for as long as it is rendered. The focus starts on its first control, unless one has `autofocus`. */
+/** A dialog that is open while it is mounted. Its first control gets the focus, unless another has `autofocus`. */
 export function Dialog({ title, onClose, wide, footer, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const titleId = useId();
@@ -33,7 +33,7 @@ export function Dialog({ title, onClose, wide, footer, children }: DialogProps) 
   };
   const isDismissible = onClose !== undefined;
   useLayoutEffect(() => (isDismissible ? undefined : ignoreEscape(element.current!)), [isDismissible]);
-  // A page cannot always prevent that the browser closes a dialog.
+  // The browser may close a dialog despite `preventDefault`. Reopen the dialog if it must not be dismissed.
   const onClosed = (): void => {
     if (element.current?.open !== false) return;
     if (onClose === undefined) element.current.showModal();
@@ -60,8 +60,9 @@ export function Dialog({ title, onClose, wide, footer, children }: DialogProps) 
 }
 
 /**
- * Keeps Escape from closing a dialog, and then the dialogs below it with what was typed there. It listens on the
- * document, because the key does not reach the dialog while no control has the focus. Returns a function that stops it.
+ * Prevents Escape from closing `dialog`. Otherwise Escape could also close the dialogs below it and lose their input.
+ * The listener is on the document, because the dialog gets no key events while none of its controls has the focus.
+ * Returns a function that removes the listener.
  */
 function ignoreEscape(dialog: HTMLDialogElement): () => void {
   const onKeyDown = (event: KeyboardEvent): void => {
@@ -72,7 +73,7 @@ function ignoreEscape(dialog: HTMLDialogElement): () => void {
   return () => document.removeEventListener("keydown", onKeyDown);
 }
 
-/** Fields in which Enter does what a button elsewhere in the dialog does. */
+/** A form that Enter submits, for dialogs whose submit button is outside the form. */
 export function Form(props: { readonly onSubmit: (() => void) | undefined; readonly children: ComponentChildren }) {
   const submit = (event: Event): void => {
     event.preventDefault();
@@ -97,7 +98,7 @@ type ConfirmProps = Pick<DialogProps, "title" | "children"> & {
   readonly run: () => Promise<unknown>;
 };
 
-/** Asks before an action; the children say what it will affect. Closes when it succeeds, and shows why it failed. */
+/** Asks the user to confirm an action, which `children` describe. It closes on success, or shows the error. */
 export function Confirm({ title, action, danger, disabled = false, isForm, run, onClose, children }: ConfirmProps) {
   const state = useAction();
   const body = useRef<HTMLDivElement>(null);

@@ -6,7 +6,7 @@ import { escapeText } from "./bytes.ts";
 const SENTENCES: Partial<Record<ClientErrorCode, string>> = {
   AuthFailed: "The user name or the password is wrong.",
   PermissionDenied: "Your user does not have the permission for this.",
-  // This sentence is still shown after the next login.
+  // This is in the past tense, because it stays on the page after the user has logged in again.
   Unauthenticated: "The request was refused because your login had expired. Try again.",
 };
 

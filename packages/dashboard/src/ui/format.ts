@@ -1,4 +1,4 @@
-/** Numbers as people read them. */
+/** Formats numbers and durations for display. */
 
 const TIME_UNITS = [
   ["d", 86_400],
@@ -21,7 +21,7 @@ export function formatMs(ms: number): string {
   return ms < 1000 ? `${formatNumber(ms)} ms` : `${formatNumber(ms / 1000)} s`;
 }
 
-/** The two largest units: "4 min 10 s". */
+/** Formats a duration with its two largest units, as in "4 min 10 s". */
 export function formatSeconds(seconds: number): string {
   const whole = Math.max(0, Math.round(seconds));
   const first = TIME_UNITS.findIndex(([, size]) => whole >= size);

@@ -1,4 +1,4 @@
-/** Line icons on a grid of 24 units. They are decoration: the text beside one, or its button's label, names it. */
+/** Line icons on a grid of 24 units. Screen readers skip them, so each needs text beside it or a button label. */
 
 const PATHS = {
   cluster: "M4 4h16v6H4zM4 14h16v6H4zM7.5 7h.01M7.5 17h.01",

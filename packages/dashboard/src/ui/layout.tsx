@@ -7,7 +7,7 @@ export type Tone = "neutral" | "accent" | "ok" | "warn" | "danger";
 type Parent = { readonly children?: ComponentChildren };
 type Toned = { readonly tone?: Tone | undefined };
 
-/** The children are the page's actions. */
+/** The heading of a view. `children` are the buttons beside the title. */
 export function PageHeader(props: Parent & { readonly title: string; readonly subtitle?: ComponentChildren }) {
   return (
     <div class="page-header spread">
@@ -23,7 +23,7 @@ export function PageHeader(props: Parent & { readonly title: string; readonly su
 type CardProps = Parent & {
   readonly title?: ComponentChildren;
   readonly actions?: ComponentChildren;
-  /** Without padding, for a table or a list. */
+  /** Removes the padding, so that a table or list can fill the card. */
   readonly flush?: boolean;
 };
 
@@ -130,7 +130,7 @@ export function Segmented<T>({ label, value, options, onChange }: SegmentedProps
 type FieldProps = {
   readonly label: string;
   readonly hint?: ComponentChildren;
-  /** Replaces the hint. */
+  /** A validation error, which is shown instead of the hint. */
   readonly error?: string | undefined;
   /** One input, select or textarea. */
   readonly children: VNode;

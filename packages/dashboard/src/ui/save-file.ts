@@ -1,8 +1,8 @@
 /** Hands a stream to the browser as a download, but only once it is complete: a failed transfer leaves no file. */
 
-/** Browsers keep large blobs on disk, so no more than this stays in the page's memory. */
+/** Chunks are moved into blobs of this size. Browsers keep large blobs on disk, which bounds the page's memory. */
 const PART_BYTES = 16 * 1024 * 1024;
-/** The browser reads the blob some time after the click. */
+/** How long the blob's URL stays valid, because the browser starts the download some time after the click. */
 const KEEP_MS = 60_000;
 
 /** Resolves to the file's size. */
@@ -20,7 +20,7 @@ export async function saveFile(name: string, chunks: AsyncIterable<Uint8Array> |
   }
   // A browser never shows a blob of this type as a page.
   const file = new Blob([...parts, ...pending], { type: "application/octet-stream" });
-  // A browser that has run out of space for blobs reports that only when one is read.
+  // Read the last byte, because a browser that has run out of space for blobs reports the error only on a read.
   await file.slice(-1).arrayBuffer();
   const href = URL.createObjectURL(file);
   Object.assign(document.createElement("a"), { href, download: name }).click();

@@ -78,7 +78,7 @@ export function Notice(props: Message & { readonly tone: Tone; readonly title?: 
   );
 }
 
-/** Shows a value once it is loaded. After a later failure it stays, below a notice. */
+/** Renders a value once it is loaded. If a reload fails, the old value stays visible below a warning. */
 export function Await<T>(props: { readonly loaded: Loaded<T>; readonly children: (value: T) => ComponentChildren }) {
   const { value, error, reload } = props.loaded;
   if (value === undefined) return error === undefined ? <Loading /> : <Failure error={error} onRetry={reload} />;

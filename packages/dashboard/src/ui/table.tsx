@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 export type Column<Row> = {
   readonly title: string;
   readonly cell: (row: Row) => ComponentChildren;
-  /** Aligned to the right. */
+  /** Aligns the column to the right. */
   readonly numeric?: boolean;
   /** Only screen readers get the title, as for a column of buttons. */
   readonly hidesTitle?: boolean;

@@ -1,4 +1,4 @@
-/** Text that users have chosen. It is isolated, so that right-to-left text cannot reorder what surrounds it. */
+/** Displays user-supplied text. It is isolated, so that right-to-left text cannot reorder the text around it. */
 import { encodeUtf8 } from "@quorate/proto";
 import { ESCAPE, escapeBytes, escapeOuterSpaces, escapeText } from "./bytes.ts";
 

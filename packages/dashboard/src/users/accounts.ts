@@ -1,4 +1,4 @@
-/** All users and roles, as one read finds them, and what a change of them would do to the user who makes it. */
+/** Reads all users and roles, and finds out whether a change would affect the user who makes it. */
 import { hasCode } from "@quorate/base";
 import type { Auth, Permission } from "@quorate/client";
 import { mapFew } from "../keys/reader.ts";
@@ -11,7 +11,7 @@ export type Accounts = {
   readonly roles: readonly Role[];
 };
 
-/** The name of a user and of a role. The role can be granted without having been added. */
+/** The name of both the root user and the root role. That role can be granted without having been added. */
 export const ROOT = "root";
 
 export async function readAccounts(auth: Auth, signal: AbortSignal): Promise<Accounts> {
@@ -28,7 +28,7 @@ export async function readAccounts(auth: Auth, signal: AbortSignal): Promise<Acc
   };
 }
 
-/** Leaves out what was deleted after the list was read. */
+/** Gets the user or role for each name, and skips any that was deleted after the names were listed. */
 async function getEach<T>(names: readonly string[], get: (name: string) => Promise<T>): Promise<T[]> {
   const orNone = (error: unknown): T[] => {
     if (hasCode(error, "NotFound")) return [];
@@ -41,7 +41,7 @@ export function holdersOf({ users }: Accounts, role: string): string[] {
   return users.filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
 }
 
-/** Whether the page acts as this user. If it does not know its name, it may be any user with root's role. */
+/** Whether the page is logged in as `user`. If `ownName` is unknown, any user with the root role is a "perhaps". */
 export function isSelf({ isEnabled }: Accounts, user: Account, ownName: string | undefined): "yes" | "perhaps" | "no" {
   if (!isEnabled) return "no";
   if (ownName !== undefined) return ownName === user.name ? "yes" : "no";

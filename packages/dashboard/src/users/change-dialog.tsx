@@ -1,4 +1,4 @@
-/** What the dialogs of this view share. */
+/** The confirmation dialog and the form fields that the dialogs of the Users view share. */
 import type { Auth } from "@quorate/client";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
@@ -18,11 +18,11 @@ export type Open = (dialog: (props: DialogProps) => ComponentChildren) => void;
 type ChangeProps = DialogProps & {
   readonly title: string;
   readonly action: string;
-  /** The text of the toast. */
+  /** The message that is shown when the change has succeeded. */
   readonly done: string;
   readonly danger?: boolean;
   readonly isValid?: boolean;
-  /** How the change can lock the user out. They must tick a box. */
+  /** A warning that the change can lock the user out. If it is set, the user must tick a box to continue. */
   readonly lockOut?: string | undefined;
   readonly change: (auth: Auth) => Promise<unknown>;
   /** Replaces `onChanged` after a change that ends the session. */
@@ -46,7 +46,7 @@ export function ChangeDialog({
     try {
       await change(auth);
     } catch (error) {
-      // The list may be out of date, or the change may have been applied.
+      // Reload even after an error: the list may be out of date, or the change may have been applied anyway.
       onChanged();
       throw error;
     }
@@ -85,7 +85,7 @@ export function Check(props: {
   );
 }
 
-/** The name of a new user or role, and its field. */
+/** Returns the input field for the name of a new user or role, with its current value and validity. */
 export function useNewName(taken: readonly { readonly name: string }[]) {
   const [name, setName] = useState("");
   const isTaken = taken.some((other) => other.name === name);
@@ -108,10 +108,10 @@ export function useNewName(taken: readonly { readonly name: string }[]) {
   return { name, isValid: name !== "" && error === undefined, field };
 }
 
-/** bcrypt's limit. */
+/** bcrypt cannot hash a longer password. */
 const MAX_PASSWORD_BYTES = 72;
 
-/** A password that is typed twice, and its fields. */
+/** Returns the two fields in which a new password is typed and repeated, with its value and validity. */
 export function useNewPassword(hint?: string) {
   const [password, setPassword] = useState("");
   const [again, setAgain] = useState("");

@@ -1,4 +1,4 @@
-/** The list of users and the list of roles. Without `open` they have no control that changes something. */
+/** The lists of users and of roles. They are read-only if the `open` prop is undefined. */
 import type { Permission } from "@quorate/client";
 import { useSession } from "../frame/session.ts";
 import { Button, IconButton } from "../ui/button.tsx";
@@ -16,7 +16,7 @@ type ListProps = { readonly accounts: Accounts; readonly open: Open | undefined 
 
 export function UserTable({ users, accounts, open }: ListProps & { readonly users: readonly Account[] }) {
   const ownName = useSession().user?.name;
-  // While auth is enabled, the cluster refuses to delete root or to take its role.
+  // While auth is enabled, the cluster refuses to delete the root user or to revoke its root role.
   const isFixed = ({ name }: Account): boolean => accounts.isEnabled && name === ROOT;
   const roleOf = (user: Account, role: string) => (
     <span key={role} class="users-role">

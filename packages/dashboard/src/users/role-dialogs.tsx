@@ -1,4 +1,4 @@
-/** The changes of roles and their permissions. */
+/** The dialogs that add and delete roles, and grant and revoke their permissions. */
 import { bytesFromLatin1 } from "@quorate/base";
 import type { Access, Auth, KeyRange, Permission } from "@quorate/client";
 import { useState } from "preact/hooks";
@@ -106,7 +106,9 @@ export function GrantPermission({ role, ...props }: RoleProps) {
   );
 }
 
-/** Undefined while the fields are not valid. An empty field never means all keys by accident. */
+/**
+ * Returns the key range of the form, or undefined if invalid. An empty prefix is invalid, as it would grant all keys.
+ */
 function rangeFrom(extent: Extent, first: Key, end: Key): KeyRange | undefined {
   if (extent === "all") return { prefix: "" };
   if (first === "") return undefined;

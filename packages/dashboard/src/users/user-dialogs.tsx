@@ -1,4 +1,4 @@
-/** The changes of users, and enabling and disabling auth. */
+/** The dialogs that change users, and that enable and disable auth. */
 import type { Auth } from "@quorate/client";
 import { useState } from "preact/hooks";
 import { logOut, resume } from "../frame/access.ts";
@@ -131,14 +131,14 @@ export function RevokeRole({ user, role, ...props }: UserProps & { readonly role
   );
 }
 
-/** The warning and the logout, if a change takes the root role from the page's own user. */
+/** Returns the dialog props that warn and then log out, if a change takes the root role from the logged-in user. */
 function useLoss({ accounts }: DialogProps, user: Account, effect: string) {
   const self = isSelf(accounts, user, useSession().user?.name);
   if (self === "yes") return { lockOut: `This is your own user. ${effect} ${ANOTHER_ROOT}`, afterwards: logOut };
   return self === "no" ? {} : { lockOut: `If your certificate names this user, you lose your rights. ${ANOTHER_ROOT}` };
 }
 
-/** It first makes sure of the user root with the role root, which auth needs. */
+/** Enables auth. That requires a root user with the root role, so the dialog first sets up that user. */
 export function EnableAuth(props: DialogProps) {
   const root = props.accounts.users.find(({ name }) => name === ROOT);
   const { password, isEmpty, isValid, fields } = useNewPassword(

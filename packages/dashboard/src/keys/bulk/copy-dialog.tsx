@@ -121,7 +121,7 @@ function Examples({ copy, preview }: { readonly copy: Copy; readonly preview: Pr
   );
 }
 
-/** Keys that were skipped, or were created behind the rename, are still there. */
+/** Links to the new prefix. After a rename, it counts the old keys that were skipped or were created meanwhile. */
 function Afterwards({ copy }: { readonly copy: Copy }) {
   const newReader = useReader();
   const { value: counts = [] } = useLoad(async (signal) => {

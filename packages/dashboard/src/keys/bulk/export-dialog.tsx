@@ -1,4 +1,6 @@
-/** Saves the keys of a prefix as a file for an import or for `quorate load`. A failed or stopped export saves none. */
+/**
+ * Saves the keys of a prefix as a file for an import or `quorate load`. If it fails or is stopped, no file is saved.
+ */
 import { hasCode } from "@quorate/base";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { useLoad } from "../../frame/hooks.ts";

@@ -12,7 +12,7 @@ import type { Reader } from "../reader.ts";
 import { ExistingField, JobDialog, useLoadOnce, useWriteJob } from "./job-dialog.tsx";
 import { importedRows } from "./sources.ts";
 
-/** `expiring` of the rows have a TTL, and `denied` may not be written. */
+/** A summary of the file. `expiring` counts the rows with a TTL, and `denied` those that the user may not write. */
 type Survey = { revision: number; count: number; expiring: number; denied: number; first: Key[] };
 
 const NAMED_KEYS = 3;

@@ -1,4 +1,4 @@
-/** Runs a job that writes many keys, in a dialog: first its form, then its progress, and then what it has done. */
+/** The dialog of a job that writes many keys. It shows the job's form, then its progress, and finally its report. */
 import { hasCode } from "@quorate/base";
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
@@ -34,9 +34,9 @@ type Run = {
 type Rows = (signal: AbortSignal) => AsyncIterable<Row | Skip>;
 
 type WriteJob = {
-  /** Such as "Copied". */
+  /** The past-tense verb for the job's report, such as "Copied". */
   readonly verb: string;
-  /** Undefined until it is started. */
+  /** The job's progress, or undefined until the job is started. */
   readonly run: Run | undefined;
   readonly start: (rows: Rows, options: Omit<WriterOptions, "writable"> & { readonly total: number }) => void;
   readonly stopper: AbortController;
@@ -94,7 +94,10 @@ export function useWriteJob(verb: string): WriteJob {
   return { verb, run, start, stopper: own.stopper };
 }
 
-/** Unlike `useLoad`, it does not load again when the tab returns: only what the user has seen may be replaced. */
+/**
+ * Like `useLoad`, but does not reload when the tab becomes visible again. A job may overwrite only the keys that
+ * existed when the user saw the preview, so the preview's revision must not advance.
+ */
 export function useLoadOnce<T>(
   load: (signal: AbortSignal) => Promise<T | undefined>,
   deps: readonly unknown[],
@@ -119,7 +122,7 @@ function summaryOf(verb: string, { status, tally, total }: Run): string {
 
 type JobDialogProps = {
   readonly title: string;
-  /** The label of the button that starts it. */
+  /** The label of the button that starts the job. */
   readonly action: string;
   readonly job: WriteJob;
   /** Undefined while the form is not complete. */
@@ -134,9 +137,10 @@ type JobDialogProps = {
 export function JobDialog({ title, action, job, onStart, onClose, after, children }: JobDialogProps) {
   const { verb, run, stopper } = job;
   const isRunning = run?.status === "running";
-  // The first Escape stops the job, and leaves its report.
+  // The first Escape stops a running job, but keeps the dialog open to show the report.
   const close = (): void => (isRunning && !stopper.signal.aborted ? stopper.abort() : onClose());
-  // The last button stays the same element, and so keeps the focus. A double click must not start and then stop.
+  // One button serves as Start, Stop and Done, so that it keeps the focus. It ignores the second click of a double
+  // click, which would stop the job that the first click started.
   const footer = (
     <>
       {run === undefined && <Button onClick={onClose}>Cancel</Button>}

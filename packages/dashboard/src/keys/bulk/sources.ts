@@ -10,10 +10,13 @@ import type { Row, Skip } from "./writer.ts";
 /** Replaces the prefix `from` of keys by `to`. */
 export type Copy = { readonly kind: "copy" | "rename"; readonly from: Key; readonly to: Key };
 
-/** Each lease among them takes a request. */
+/** The size of an export batch. It is small because each lease in a batch costs a request for its TTL. */
 const EXPORTED_AT_ONCE = { keys: 128, bytes: 1024 * 1024 } as const;
 
-/** A target inside the source is left out. So nothing is copied twice, also by a second run after a stop. */
+/**
+ * Returns the key ranges to copy. If the target prefix is inside the source prefix, it is excluded, so that copies are
+ * never copied again, even when a stopped job is rerun.
+ */
 export function sourceOf(readable: readonly Interval[], { from, to }: Copy): Interval[] {
   const [whole, target] = [under(from), under(to)];
   if (!to.startsWith(from)) return clip(readable, whole);
@@ -37,7 +40,8 @@ function copiedRow(entry: Entry, copy: Copy): Row | Skip {
   const key = keyOf(entry);
   const target = targetOf(copy, key);
   if (target === "") return { key, reason: "emptyName" };
-  // From a/b/ to a/, the key a/b/b/x would replace a/b/x before that is read, or be read again.
+  // Skip a key whose new name is still in the source. When copying a/b/ to a/, the key a/b/b/x becomes a/b/x, which
+  // could overwrite a key that has not been copied yet, or be copied again.
   if (target.startsWith(copy.from) && !copy.to.startsWith(copy.from)) return { key, reason: "overlaps" };
   return { key: target, value, source: { key, modRevision, lease, isMoved: copy.kind === "rename" } };
 }
@@ -47,7 +51,7 @@ export async function* importedRows(file: Blob, prefix: Key): AsyncGenerator<Row
     yield { ...row, key: latin1FromBytes(row.key) };
 }
 
-/** Safari cannot iterate over a stream. */
+/** Yields the chunks of a file through a reader, because Safari does not support `for await` on a stream. */
 async function* chunksOf(file: Blob): AsyncGenerator<Uint8Array, void> {
   const reader = file.stream().getReader();
   const read = () =>

@@ -1,6 +1,7 @@
 /**
- * Writes many keys, in transactions that fit the cluster's limits, and counts exactly what it has done. Each key has a
- * nested transaction with its own comparisons, so one that has changed meanwhile is skipped and the others are written.
+ * Writes many keys in transactions that fit the cluster's limits, and counts exactly what it has done. Each key has its
+ * own nested transaction with its own comparisons. A key that someone else has changed is therefore skipped without
+ * failing the rest of its batch.
  */
 import { bytesFromLatin1, hasCode } from "@quorate/base";
 import { type Comparison, compare, type Keyspace, op } from "@quorate/client";
@@ -9,11 +10,11 @@ import { covers, type Interval, type Key, only } from "../intervals.ts";
 export type Row = {
   readonly key: Key;
   readonly value: Uint8Array;
-  /** In seconds, for a new lease. */
+  /** If set, the key is attached to a new lease with this TTL, in seconds. */
   readonly ttl?: number | undefined;
-  /** The key that is copied, as it was read. The new key gets its lease. */
+  /** For a copy or rename, the original key as it was read. The new key gets the original's lease. */
   readonly source?: Source;
-  /** In a file. */
+  /** For an import, the row's line number in the file. */
   readonly line?: number;
 };
 
@@ -29,12 +30,12 @@ export type SkipReason = "exists" | "changed" | "denied" | "tooLarge" | "overlap
 export type Skip = { readonly key: Key; readonly reason: SkipReason };
 
 export type Tally = {
-  /** Of the written keys, `replaced` had existed. */
+  /** The number of keys written. `replaced` counts how many of them already existed. */
   readonly written: number;
   readonly replaced: number;
   /** Rows that have replaced an earlier row of the same key. */
   readonly repeated: number;
-  /** With the first few keys of each reason. */
+  /** For each reason, the number of skipped keys and the first few of those keys. */
   readonly skipped: ReadonlyMap<SkipReason, { readonly count: number; readonly keys: readonly Key[] }>;
   /** Every row up to this one is written or skipped. No later row is written, except perhaps those of `uncertain`. */
   readonly last: Row | undefined;
@@ -44,13 +45,16 @@ export type Tally = {
 
 export type WriterOptions = {
   readonly writable: readonly Interval[];
-  /** An existing key is replaced if it has not changed after this revision. Default: none is. */
+  /** An existing key is overwritten only if it has not changed after this revision. By default, no key is. */
   readonly replaceUpTo?: number | undefined;
-  /** After each transaction. */
+  /** Called after each batch with the keys that were written. */
   readonly onWritten?: ((keys: readonly Key[]) => void) | undefined;
 };
 
-/** Half of the default --max-txn-ops, which nested operations share, and a third of the default --max-request-bytes. */
+/**
+ * The limits of one transaction. `rows` is half of the default --max-txn-ops, which leaves the rest for the nested
+ * operations. `bytes` is a third of the default --max-request-bytes.
+ */
 const BATCH = { rows: 64, bytes: 512 * 1024 } as const;
 const NAMED_KEYS = 5;
 
@@ -67,7 +71,7 @@ export class Writer {
   tally: Tally = NOTHING_DONE;
   readonly #db: Keyspace;
   readonly #options: WriterOptions;
-  /** The revisions of this writer's transactions: one number for each batch. */
+  /** The revisions of this writer's transactions, by which it recognizes keys that it has written itself. */
   readonly #revisions = new Set<number>();
   #maxRows: number = BATCH.rows;
 
@@ -98,7 +102,7 @@ export class Writer {
     await this.#send([...batch.values()], signal);
   }
 
-  /** Halves a batch that exceeds a limit, which the cluster does not tell in advance. */
+  /** Commits a batch. The cluster's limits are unknown, so a batch that is refused as too large is split in half. */
   async #send(rows: readonly Row[], signal: AbortSignal): Promise<void> {
     if (rows.length === 0) return;
     signal.throwIfAborted();
@@ -144,7 +148,7 @@ export class Writer {
     this.tally = { ...this.tally, last: rows.at(-1) };
   }
 
-  /** Replaces what this writer has itself written, at the given revisions. */
+  /** Writes rows whose keys this writer has already written. `repeats` has the revision of each earlier write. */
   async #repeat(repeats: ReadonlyMap<Row, number>): Promise<void> {
     const rows = [...repeats.keys()];
     for (const [i, { succeeded }] of (await this.#apply(rows, (row) => repeats.get(row)!)).entries())
@@ -172,12 +176,15 @@ export class Writer {
   }
 }
 
-/** The rows that a tally accounts for. */
+/** Returns the number of rows that have been processed, whether they were written or skipped. */
 export function rowsIn({ written, repeated, skipped }: Tally): number {
   return [...skipped.values()].reduce((sum, { count }) => sum + count, written + repeated);
 }
 
-/** Either branch first reads the key as it was. The revision of a missing key is 0. */
+/**
+ * Builds the nested transaction for one row. Both branches first read the key, to report its previous state. A missing
+ * key has mod revision 0, so it always passes the comparison.
+ */
 function guarded({ key, value, ttl, source }: Row, replaceUpTo: number) {
   const target = bytesFromLatin1(key);
   const before = op.range({ key: target, keysOnly: true });
@@ -189,13 +196,16 @@ function guarded({ key, value, ttl, source }: Row, replaceUpTo: number) {
   });
 }
 
-/** A move must not delete a newer value. A copy needs only its lease, which exists while the source has it. */
+/**
+ * Returns the conditions on the source key. A rename requires an unchanged source, so that it deletes no newer value. A
+ * copy only requires that the source still has its lease, which proves that the lease exists.
+ */
 function guardsOf({ key, modRevision, lease, isMoved }: Source): Comparison[] {
   if (isMoved) return [compare.modRevision(bytesFromLatin1(key), "=", modRevision)];
   return lease === undefined ? [] : [compare.lease(bytesFromLatin1(key), "=", lease)];
 }
 
-/** A key is in a request up to four times, and its source twice. */
+/** Estimates the request bytes of a row. Its key appears up to four times, and its source key twice. */
 function sizeOf({ key, value, source }: Row): number {
   return 4 * key.length + value.length + 2 * (source?.key.length ?? 0);
 }

@@ -1,4 +1,6 @@
-/** How the editor looks. The colours are the page's tokens, which follow the theme. No character is invisible. */
+/**
+ * The editor's appearance. Its colours are the theme's CSS variables, and invisible characters are shown as escapes.
+ */
 import { bracketMatching, HighlightStyle, LRLanguage, syntaxHighlighting } from "@codemirror/language";
 import type { Extension } from "@codemirror/state";
 import {
@@ -69,7 +71,7 @@ export const APPEARANCE: Extension = [
   highlightSpecialChars({ specialChars: new RegExp(`(?!\\t)${INVISIBLE.source}`, "gu"), render: invisibleCharacter }),
 ];
 
-/** As in the rest of the dashboard. A CR can be on every line, so it is less prominent. */
+/** Renders an invisible character as an escape. A CR gets a subtler marker, because it may be on every line. */
 function invisibleCharacter(code: number): HTMLElement {
   const span = document.createElement("span");
   const character = String.fromCodePoint(code);

@@ -1,6 +1,7 @@
 /**
- * CodeMirror as a component. It is in a shadow root, because only there it adopts its style sheets; elsewhere it adds
- * a `style` element, which the page's policy forbids. Tab leaves it, and Ctrl+Enter submits its form.
+ * Wraps CodeMirror as a component. The editor is in a shadow root, where CodeMirror uses adopted style sheets.
+ * Elsewhere it would add a `style` element, which the Content Security Policy forbids. Tab leaves the editor, and
+ * Ctrl+Enter submits its form.
  */
 import { deleteCharBackwardStrict, historyKeymap, standardKeymap } from "@codemirror/commands";
 import { Compartment, EditorState, type Extension } from "@codemirror/state";
@@ -11,14 +12,14 @@ import { exactState, exactText, insertLine, replacement, stepOverEnding } from "
 
 export type CodeInputProps = {
   readonly label: string;
-  /** For screen readers. A reference to an element cannot leave the shadow root. */
+  /** A description for screen readers. It is text because `aria-describedby` cannot point out of a shadow root. */
   readonly description: string;
   readonly text: string;
   readonly onText: (text: string) => void;
   readonly language: keyof typeof LANGUAGES;
   readonly isInvalid: boolean;
   readonly isReadOnly: boolean;
-  /** Asked when the editor appears. */
+  /** Called once when the editor is mounted. Returns whether the editor should take the focus. */
   readonly takesFocus: () => boolean;
 };
 
@@ -38,7 +39,7 @@ export function CodeInput(props: CodeInputProps) {
   const view = useRef<EditorView>();
   const latest = useRef(props);
   latest.current = props;
-  /** What the editor holds, to tell its own changes from others. */
+  /** The editor's current text. If `props.text` differs from it, the text was changed from outside. */
   const held = useRef(props.text);
   const submit = (): boolean => {
     host.current!.closest("form")?.requestSubmit();
@@ -74,7 +75,7 @@ export function CodeInput(props: CodeInputProps) {
     () => view.current!.dispatch({ effects: settings.reconfigure(settingsOf(props)) }),
     [props.description, props.language, props.isInvalid, props.isReadOnly],
   );
-  // The page's shortcuts see only this element as the target, and would not know that the user is typing.
+  // Hide key presses from the page's shortcuts, which see only the shadow host and cannot tell that it is an editor.
   const keepTyping = (event: KeyboardEvent): void => event.stopPropagation();
   // biome-ignore lint/a11y/noStaticElementInteractions: the text box is inside
   return <div ref={host} class="keys-editor" data-invalid={props.isInvalid} dir="ltr" onKeyDown={keepTyping} />;

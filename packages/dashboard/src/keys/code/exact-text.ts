@@ -20,7 +20,7 @@ import { EditorView } from "@codemirror/view";
 import { BYTE_ORDER_MARK, type LineEnding, lineEndingOf, lineEndingsIn } from "../value-text.ts";
 
 type Edit = { readonly from: number; readonly to: number; readonly insert: string };
-/** What the text had when the editor was opened. `ending` is used while the document has only one line. */
+/** The byte order mark and line ending of the initial text. `ending` applies while the document has only one line. */
 type Original = { readonly hasMark: boolean; readonly ending: LineEnding | undefined };
 
 const original = Facet.define<Original, Original>({ combine: ([only]) => only! });
@@ -55,7 +55,7 @@ export function replacement(state: EditorState, text: string): TransactionSpec |
   return { changes: { from: 0, to: state.doc.length, insert: text.slice(hasMark ? 1 : 0) }, filter: false };
 }
 
-/** Repeats the line's indentation. CodeMirror's own commands would also rewrite the white space around the cursor. */
+/** Inserts a line with the same indentation. CodeMirror's own command would also rewrite nearby white space. */
 export const insertLine: StateCommand = ({ state, dispatch }) => {
   if (state.readOnly) return false;
   const { from } = state.selection.main;
@@ -64,7 +64,7 @@ export const insertLine: StateCommand = ({ state, dispatch }) => {
   return true;
 };
 
-/** Moves from before a CRLF to the next line. CodeMirror would stop after the CR, which is no place for the cursor. */
+/** Moves the cursor over a whole CRLF. By default, CodeMirror would stop between the CR and the LF. */
 export function stepOverEnding(isSelecting: boolean): StateCommand {
   return ({ state, dispatch }) => {
     const { anchor, head, empty } = state.selection.main;
@@ -85,7 +85,7 @@ function rememberCopy(text: string): string {
   return text;
 }
 
-/** Text from elsewhere gets the document's line ending, if that has exactly one kind. */
+/** Converts text pasted from outside the editor to the document's line ending, unless the document mixes endings. */
 function pastedText(text: string, state: EditorState): string {
   if (withEnding(text, "\n") === withEnding(copied, "\n")) return copied;
   const isStart = state.selection.main.from === 0 && !state.facet(original).hasMark;
@@ -102,7 +102,7 @@ function isInEnding(doc: Text, at: number): boolean {
   return at > 0 && doc.sliceString(at - 1, at + 1) === "\r\n";
 }
 
-/** No change splits a CRLF, and a typed line break gets the document's ending. */
+/** Adjusts a transaction so that no change splits a CRLF, and a typed line break uses the document's line ending. */
 function keepEndingsWhole(transaction: Transaction): Transaction | TransactionSpec {
   const { startState } = transaction;
   const isPasted = transaction.isUserEvent("input.paste") || transaction.isUserEvent("input.drop");
@@ -123,7 +123,10 @@ function keepEndingsWhole(transaction: Transaction): Transaction | TransactionSp
   return { changes, selection, scrollIntoView: true, ...(userEvent === undefined ? {} : { userEvent }) };
 }
 
-/** Deleting either half of a CRLF deletes both. A range that merely ends with the line leaves the CR. */
+/**
+ * Adjusts an edit so that it does not split a CRLF. Deleting just the CR or just the LF deletes both. Any other range
+ * that ends between them is shortened to keep the CR.
+ */
 function aroundEndings(doc: Text, { from, to, insert }: Edit): Edit {
   const isOnlyHalf = to === from + 1 && insert === "";
   return {
@@ -133,7 +136,7 @@ function aroundEndings(doc: Text, { from, to, insert }: Edit): Edit {
   };
 }
 
-/** The end of a line is before its CR. */
+/** Moves a cursor that is between a CR and its LF to before the CR. */
 function keepCursorOutOfEndings(transaction: Transaction): readonly (Transaction | TransactionSpec)[] {
   const { newDoc, newSelection } = transaction;
   const { anchor, head } = newSelection.main;

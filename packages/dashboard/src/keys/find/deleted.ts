@@ -1,6 +1,7 @@
 /**
- * Finds deleted keys, newest first. Only a watch reports deletions, and only oldest first, so this reads windows of the
- * history that grow towards the past. The watch includes puts: without them, silence would not mean that it has ended.
+ * Finds deleted keys, newest first. Only a watch reports deletions, and it reports the oldest first. So the search
+ * watches one window of revisions at a time, each older and larger than the last. The watch does not filter out puts,
+ * because silence must mean that the watch has reached the end of its window.
  */
 import { bytesFromLatin1 } from "@quorate/base";
 import { type Entry, type Keyspace, readHistory, type WatchEvent } from "@quorate/client";
@@ -12,11 +13,11 @@ import { indexOfPart, MAX_MATCHES, type Query } from "./search.ts";
 export type Deletion = { readonly key: Key; readonly revision: number };
 
 export type DeletedSearch = {
-  /** The last deletion of keys that did not exist when it was found. */
+  /** The latest deletion of each matching key. Keys that exist again are left out. */
   readonly matches: readonly Deletion[];
-  /** The store's revision at the start. */
+  /** The store's revision when the search began. */
   readonly latest: number;
-  /** The first place, in the order of the list, that has not been searched. Undefined at the end. */
+  /** The revision and key at which the search continues. Undefined when the search is complete. */
   readonly next: Deletion | undefined;
   /** The revision of the last compaction, once the search has reached it. */
   readonly compacted: number | undefined;
@@ -26,7 +27,7 @@ export type DeletedSearch = {
 const FIRST_REVISION = 2;
 const WINDOW = { first: 1_000, growth: 4 } as const;
 
-/** Yields after each window. Continues `last`, if there is one. */
+/** Yields the state of the search after each window of revisions. Pass `last` to resume an earlier search. */
 export async function* searchDeleted(
   reader: Reader,
   query: Query,
@@ -55,7 +56,10 @@ export async function* searchDeleted(
   }
 }
 
-/** The key as it was just before its deletion. @throws Compacted */
+/**
+ * Reads the key as it was just before its deletion.
+ * @throws ClientError `Compacted` if that revision no longer exists.
+ */
 export async function entryBefore(db: Keyspace, { key, revision }: Deletion, signal?: AbortSignal): Promise<Entry> {
   const entry = await db.get(bytesFromLatin1(key), { revision: revision - 1, serializable: true, signal });
   if (entry !== undefined) return entry;
@@ -67,12 +71,12 @@ async function firstSearch(reader: Reader): Promise<DeletedSearch> {
   return { matches: [], latest: revision, next: { key: "", revision }, compacted: undefined };
 }
 
-/** The read is linearizable, so it fails where a watch would only be silent: without a leader. */
+/** Reads the revision linearizably. This also detects a member without a leader, on which a watch is just silent. */
 async function currentRevision({ db, readable, signal }: Reader): Promise<number> {
   return (await db.range({ ...rangeOf(only(readable[0]!.from)), keysOnly: true, signal })).revision;
 }
 
-/** Resolves to the revision of the last compaction, if that has cut the window. */
+/** Adds the events of revisions `from` to `to` to `newest`. Returns the compaction revision if some were compacted. */
 async function readWindow(
   reader: Reader,
   keys: Interval,
@@ -104,7 +108,10 @@ function compareDeletions(a: Deletion, b: Deletion): number {
   return b.revision - a.revision || compareKeys(a.key, b.key);
 }
 
-/** Keeps the first `size` deletions from `start` on, in the order of the list, out of events in any order of keys. */
+/**
+ * Collects the first `size` deletions from `start` on, as ordered by `compareDeletions`. The events of different keys
+ * may arrive in any order.
+ */
 class NewestDeletions {
   readonly #start: Deletion;
   readonly #size: number;
@@ -130,7 +137,7 @@ class NewestDeletions {
     }
   }
 
-  /** Drops what does not fit. The list has no gap before `omitted`. */
+  /** Trims the list to `size` deletions. The list is complete up to `omitted`, where the search can resume. */
   finish(): { readonly deletions: Deletion[]; readonly omitted: Deletion | undefined } {
     const before = this.#omitted;
     const sorted = [...this.#byKey.values()]

@@ -1,4 +1,4 @@
-/** A key that a search has found, as a link, with the part marked. */
+/** Shows a search result as a link to the key, with the matching text highlighted. */
 import type { Key } from "../intervals.ts";
 import { KeyText } from "../path.tsx";
 import { indexOfPart } from "./search.ts";

@@ -1,4 +1,4 @@
-/** What both searches share: their form, and a scan that shows its progress and can be stopped and continued. */
+/** The form and the resumable scan that the searches for existing keys and for deleted keys share. */
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useLoad } from "../../frame/hooks.ts";
@@ -12,7 +12,7 @@ import { useReader } from "../live.ts";
 import type { Reader } from "../reader.ts";
 import type { Query } from "./search.ts";
 
-/** `paused`: the scan has ended by itself, at the end or with a full list. */
+/** "paused" means that the scan stopped by itself, because it is complete or its list of matches is full. */
 export type ScanStatus = "running" | "stopped" | "failed" | "paused";
 
 export type Scan<State> = {
@@ -25,7 +25,7 @@ export type Scan<State> = {
 
 export const PAGE_ROWS = 50;
 
-/** Starts at once. It waits while the tab is hidden, and then continues from the last state. */
+/** Starts a scan at once. The scan is suspended while the tab is hidden, and then resumes from its last state. */
 export function useScan<State>(scan: (reader: Reader, last: State | undefined) => AsyncIterable<State>): Scan<State> {
   const newReader = useReader();
   const last = useRef<State>();
@@ -53,9 +53,9 @@ export function useScan<State>(scan: (reader: Reader, last: State | undefined) =
 
 type FinderProps = {
   readonly section: "search" | "deleted";
-  /** Called once the address has a query, and again with a new `key` for each search. */
+  /** Renders the results if the URL has a query. `key` changes with each search, to reset the component's state. */
   readonly results: (query: Query, key: string) => ComponentChildren;
-  /** Shown until then. */
+  /** The content to show before the first search. */
   readonly children: ComponentChildren;
 };
 
@@ -104,7 +104,7 @@ type ProgressProps<State> = {
   readonly scan: Scan<State>;
   readonly isDone: boolean;
   readonly fraction: number;
-  /** How far it has come. */
+  /** A sentence that describes the scan's progress. */
   readonly children: ComponentChildren;
 };
 

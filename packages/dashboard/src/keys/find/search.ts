@@ -1,4 +1,4 @@
-/** Finds the keys that contain a part. etcd has no such call, so this reads every name and keeps the matches. */
+/** Finds the keys that contain a substring. etcd has no such call, so this reads every key and keeps the matches. */
 import { clip, type Interval, type Key, keyOf, under } from "../intervals.ts";
 import { pagesOf } from "../pages.ts";
 import type { Reader } from "../reader.ts";
@@ -7,14 +7,14 @@ export type Query = { readonly part: Key; readonly prefix: Key };
 
 export type KeySearch = {
   readonly matches: readonly Key[];
-  /** The keys that have been read, of those that there were at the start. */
+  /** The number of keys read so far, out of the `total` that existed when the search began. */
   readonly read: number;
   readonly total: number;
-  /** Empty at the end. */
+  /** The key ranges that are still to be read. It is empty when the search is complete. */
   readonly rest: readonly Interval[];
 };
 
-/** A search pauses when it has found so much. */
+/** A search pauses when its matches reach this number or this total size. */
 export const MAX_MATCHES = 1_000;
 const MAX_MATCH_BYTES = 8 * 1024 * 1024;
 
@@ -24,7 +24,7 @@ export function indexOfPart(key: Key, part: Key): number {
   return lower(key).indexOf(lower(part));
 }
 
-/** Yields after each page. Continues `last`, if there is one. */
+/** Yields the state of the search after each page of keys. Pass `last` to resume an earlier search. */
 export async function* searchKeys(
   reader: Reader,
   { part, prefix }: Query,

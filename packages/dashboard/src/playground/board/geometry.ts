@@ -1,4 +1,4 @@
-/** Where things are on the stage, in the units of its viewBox: members on a circle, messages on two lanes a link. */
+/** Positions in the cluster picture, in viewBox units. Members are on a circle, and a link has a lane each way. */
 import { MEMBER_IDS, type MemberId } from "../model/settings.ts";
 
 export type Point = { readonly x: number; readonly y: number };
@@ -21,7 +21,7 @@ export function placeOf(id: MemberId): Point {
   return { x: CENTER.x + CIRCLE_RADIUS * Math.sin(angle), y: CENTER.y - CIRCLE_RADIUS * Math.cos(angle) };
 }
 
-/** The point after this fraction of the way, on the right-hand lane. `margin` is left free at both members. */
+/** Returns the point at `fraction` of the lane from one member to another. The lane stops `margin` short of each. */
 export function placeOnLane(from: MemberId, to: MemberId, fraction: number, margin: number = LANE_END): Point {
   const [a, b] = [placeOf(from), placeOf(to)];
   const length = Math.hypot(b.x - a.x, b.y - a.y);

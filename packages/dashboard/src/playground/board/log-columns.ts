@@ -1,7 +1,7 @@
 /** Which indexes the table of logs shows, so that it stays narrow when the members are far apart. */
 import type { MemberState } from "../model/state.ts";
 
-/** A gap stands for all indexes after the previous column up to its own. No member has them as entries. */
+/** A column of the table. A gap column covers all indexes since the previous column, which exist only in snapshots. */
 export type LogColumn = { readonly index: number; readonly isGap: boolean };
 
 export function logColumns(members: readonly Pick<MemberState, "compacted" | "entries">[]): LogColumn[] {

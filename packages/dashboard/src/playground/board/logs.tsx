@@ -83,7 +83,7 @@ function RowHeader({ member }: { member: MemberState }) {
   );
 }
 
-/** Each term has its colour. */
+/** Returns the style that gives an entry the colour of its term. */
 export function termStyle(term: number): Record<string, string> {
   return { "--pg-term": `var(--series-${((term - 1) % TERM_COLORS) + 1})` };
 }

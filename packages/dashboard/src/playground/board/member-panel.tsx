@@ -1,4 +1,4 @@
-/** Everything about one member: its raft state, its data, its queues, and as a leader the progress of each log. */
+/** Shows one member's Raft state, data and queues. For a leader it also shows the progress of each follower. */
 import type { Message } from "@quorate/proto";
 import type { ComponentChildren } from "preact";
 import { Card, Facts } from "../../ui/layout.tsx";

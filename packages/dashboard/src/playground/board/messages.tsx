@@ -1,4 +1,4 @@
-/** The messages in flight with their fields, and one message in words. */
+/** Lists the messages in flight with their fields, and explains the selected message in a sentence. */
 import { decodeMessage, type Message } from "@quorate/proto";
 import { IconButton } from "../../ui/button.tsx";
 import { Badge, Card } from "../../ui/layout.tsx";
@@ -13,7 +13,7 @@ type MessagesProps = {
   readonly onDrop?: (packet: Packet) => void;
 };
 
-/** The packet to explain: the chosen one while it is in flight, or else one that has arrived at this very moment. */
+/** Returns the packet to explain: `chosen` while it is in flight, or else the packet that has just arrived, if any. */
 export function packetToShow({ packets, lastArrival, now }: ClusterState, chosen: Packet | undefined) {
   return packets.find((packet) => packet === chosen) ?? (lastArrival?.at === now ? lastArrival.packet : undefined);
 }

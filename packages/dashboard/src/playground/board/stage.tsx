@@ -43,7 +43,7 @@ export function Stage(props: StageProps) {
   );
 }
 
-/** The picture alone. Without handlers it is only to be looked at. */
+/** Draws the cluster without its status and legend. It is interactive only if handlers are given. */
 export function Members(props: StageProps) {
   const { state, selected, onMember, onLink } = props;
   const t = useText();
@@ -65,7 +65,7 @@ export function Members(props: StageProps) {
 
 type LinkProps = { a: MemberId; b: MemberId; isCut: boolean; onLink: StageProps["onLink"] };
 
-/** For pointers only: the member's panel has the same switches as buttons. */
+/** Draws a link that can be clicked to cut or restore it. Keyboard users have buttons in the member's controls. */
 function Link({ a, b, isCut, onLink }: LinkProps) {
   const t = useText();
   const [from, to] = [placeOf(a), placeOf(b)];
@@ -119,7 +119,7 @@ function Member({ member, isSelected, onMember }: MemberProps) {
   );
 }
 
-/** What waits on a member: clients, the disk, and messages that it has not sent yet. Its panel says the same. */
+/** Draws a member's pending work: waiting puts, a running disk sync and unsent messages. Its panel has them as text. */
 function Waiting({ member: { id, waitingRequests, isSyncing, outbox, afterSync } }: { member: MemberState }) {
   const t = useText();
   const { x, y } = placeOf(id);
@@ -146,7 +146,10 @@ function Waiting({ member: { id, waitingRequests, isSyncing, outbox, afterSync }
   );
 }
 
-/** For pointers only, like the links. It alone reads the clock, so it alone is drawn in every frame. */
+/**
+ * Draws the messages in flight, which keyboard users select in the message list instead. No other part of the picture
+ * reads the clock, so only this component is redrawn in every frame.
+ */
 function Packets({ state, clock, shownPacket, onPacket }: StageProps) {
   const isGliding = clock !== undefined && !prefersReducedMotion();
   const now = isGliding ? clock.value : state.now;
@@ -157,7 +160,7 @@ function Packets({ state, clock, shownPacket, onPacket }: StageProps) {
       {packets.map((packet) => {
         const { id, from, to, sentAt, arrivesAt } = packet;
         const fraction = clock && !isGliding ? 0.4 : Math.min(1, (now - sentAt) / (arrivesAt - sentAt));
-        // A delivered message is on the rim of its member, and leaves the lane to the response.
+        // A delivered message is drawn on the rim of its receiver, so that it does not cover the response.
         const isDelivered = packet === state.lastArrival?.packet && !state.lastArrival.isLost;
         const { x, y } = placeOnLane(from, to, fraction, isDelivered ? TIMER_RADIUS : undefined);
         return (

@@ -61,7 +61,7 @@ export class Cluster {
     return this.#lastArrival;
   }
 
-  /** May be called at a trace point, in the middle of a member's turn. */
+  /** Returns the state of the cluster. It may also be called from a trace point, while a member is at work. */
   state(): ClusterState {
     return {
       now: this.#now,
@@ -98,7 +98,7 @@ export class Cluster {
     return true;
   }
 
-  /** Runs the next tick, sync, apply or arrival. Returns false if there is none until the time `end`. */
+  /** Runs the next tick, disk sync, apply or message arrival. Returns false if none is due by the time `end`. */
   runNext(end: number): boolean {
     const packet = this.#network.packets[0];
     const members = [...this.#running.values()];
@@ -112,7 +112,7 @@ export class Cluster {
     return true;
   }
 
-  /** A client sends a put to this member. Without a key and a value it writes the number of the request. */
+  /** Sends a client's put to a member. By default the keys rotate, and the value is the request's sequence number. */
   put(id: MemberId, key?: string, value?: string): void {
     const number = ++this.#writes;
     const write = { id: number, key: key ?? KEYS[(number - 1) % KEYS.length]!, value: value ?? `${number}` };
@@ -131,7 +131,7 @@ export class Cluster {
     this.#running.get(id)?.campaign();
   }
 
-  /** A crash: what is not on the disk is lost. Messages that it has sent still arrive. */
+  /** Crashes a member, which loses everything that is not on its disk. Messages that it has sent still arrive. */
   stop(id: MemberId): void {
     const member = this.#running.get(id);
     if (member === undefined) return;
@@ -159,7 +159,7 @@ export class Cluster {
     if (packet !== undefined) this.#finish(packet, undefined);
   }
 
-  /** Takes a packet off the network. Without a receiver it is lost. */
+  /** Removes a packet from the network and delivers it. If `receiver` is undefined, the packet is lost. */
   #finish(packet: Packet, receiver: RunningMember | undefined): void {
     const isLost = receiver === undefined;
     this.#network.remove(packet);

@@ -49,7 +49,7 @@ export function stateOfRaft(
   } satisfies Partial<MemberState>;
 }
 
-/** A stopped member is what its disk has. It will apply the entries after its snapshot again. */
+/** Returns the state of a stopped member from its disk. Entries after the snapshot are applied again on restart. */
 export function stateOfDisk(id: MemberId, disk: MemoryStorage): MemberState {
   const { hardState } = disk.initialState();
   const [first, last] = [disk.firstIndex(), disk.lastIndex()];

@@ -17,7 +17,7 @@ export class Network {
     this.#around = around;
   }
 
-  /** In order of arrival. Later calls do not change the returned array, or the set of `cutLinks`. */
+  /** The packets in flight, in order of arrival. Like `cutLinks`, the result is never modified afterwards. */
   get packets(): readonly Packet[] {
     return this.#packets;
   }
@@ -42,7 +42,7 @@ export class Network {
     this.#packets = this.#packets.filter((other) => other !== packet);
   }
 
-  /** Returns the packets that are on the link. */
+  /** Cuts a link. Returns the packets in flight on it, which the caller must drop. */
   cut(a: MemberId, b: MemberId): Packet[] {
     const key = linkKey(a, b);
     this.#cutLinks = new Set(this.#cutLinks).add(key);

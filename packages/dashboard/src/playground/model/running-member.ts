@@ -1,7 +1,7 @@
 /**
- * One member from its start to its stop: the real raft `Node`, and around it a model of the example service, which
- * handles one Ready at a time. Only `disk` outlives it, so a stop loses what a crash would lose. Its trace points have
- * the names of those in the example.
+ * One member from its start until it stops. It runs the real Raft `Node` inside a model of the raftexample service,
+ * which handles one Ready at a time. Only `disk` survives a stop, as in a crash. The trace points have the same names
+ * as in raftexample.
  */
 import { decodeMessage, type Message, MessageType } from "@quorate/proto";
 import { type Config, type MemoryStorage, Node, type Proposal, RawNode, type Ready } from "@quorate/raft";
@@ -26,7 +26,7 @@ import type { Happening, MemberState, Read, Role, Write } from "./state.ts";
 import { encodeWrite, readEntry, Store } from "./store.ts";
 import { draw, type Surroundings } from "./surroundings.ts";
 
-/** A Ready that is not advanced yet, and what it waits for. */
+/** The Ready that is being handled. It waits until `doneAt` for the disk to save it, or for the store to apply it. */
 type Serving = { readonly ready: Ready; readonly waitsFor: "disk" | "store"; readonly doneAt: number };
 type Request = { readonly write: Write; readonly deadline: number; proposal?: Proposal };
 type Outcome = "succeeded" | "refused" | "timedOut" | "disconnected";
@@ -45,7 +45,7 @@ export class RunningMember {
   readonly #requests = new Map<number, Request>();
   readonly #reads = new PendingReads();
   #serving: Serving | undefined;
-  /** The queues of the stream writers. They are flushed before the next turn. */
+  /** Models the send queues of the transport's stream writers. They are flushed before the Node runs again. */
   readonly #unflushed: Message[] = [];
   #turn: (() => void) | undefined;
   #tickAt: number;
@@ -87,12 +87,12 @@ export class RunningMember {
     });
   }
 
-  /** When `work` has something to do. */
+  /** The time of this member's next event, at which `work` must be called. */
   get busyAt(): number {
     return Math.min(this.#tickAt, this.#serving?.doneAt ?? Infinity);
   }
 
-  /** Does the one thing that is due at `busyAt`. */
+  /** Runs the event that is due at `busyAt`: a tick, the end of a disk write, or the applying of entries. */
   work(): void {
     const serving = this.#serving;
     if (serving?.doneAt !== this.busyAt) this.#tick();
@@ -109,7 +109,7 @@ export class RunningMember {
     this.#requests.set(write.id, request);
     const data = encodeWrite(write);
     this.#trace("kvstore.propose");
-    // The example passes the bytes through a channel here.
+    // At this point raftexample passes the bytes through its proposeC channel.
     this.#trace("raftNode.serveChannels");
     this.#trace("raftNode.propose");
     request.proposal = this.#node.propose(data, (error) => error && this.#answer(write.id, "refused"));
@@ -193,7 +193,7 @@ export class RunningMember {
     const { raftState, hardState } = this.#raw.basicStatus();
     const { term, commit } = hardState;
     const role = roleOf(raftState);
-    // Followers take each new term, which would fill the history.
+    // A follower that only adopts a new term is not recorded, because such events would flood the history.
     if (role !== this.#role || (term !== this.#term && role !== "follower")) this.#record({ kind: "role", role, term });
     if (role === "leader" && commit > this.#committed) this.#record({ kind: "committed", index: commit });
     this.#role = role;

@@ -11,7 +11,7 @@ export const TICK_MS = 10;
 export const ELECTION_TICKS = 15;
 export const HEARTBEAT_TICKS = 6;
 
-/** Both ends are included. */
+/** A range from which a random duration is drawn. Both ends are included. */
 export type Duration = { readonly min: number; readonly max: number };
 export const NETWORK_MS: Duration = { min: 8, max: 12 };
 export const SYNC_MS: Duration = { min: 3, max: 5 };

@@ -1,4 +1,6 @@
-/** What the model shows of itself: immutable values, so that the page can draw them and the tour can keep them. */
+/**
+ * The observable state of the model. All values are immutable, so the page can draw them and the tour can keep them.
+ */
 import type { Message } from "@quorate/proto";
 import type { Ready } from "@quorate/raft";
 import type { MemberId } from "./settings.ts";
@@ -15,7 +17,7 @@ export type Read = {
   readonly respond: (value: string | undefined) => void;
 };
 
-/** An entry without a write is the empty one of a new leader. */
+/** `write` is undefined for the empty entry that a new leader appends. */
 export type LogEntry = { readonly index: number; readonly term: number; readonly write: Write | undefined };
 
 export type FollowerProgress = {
@@ -29,28 +31,28 @@ export type MemberState = {
   readonly id: MemberId;
   readonly role: Role;
   readonly term: number;
-  /** 0 for none, as in raft. */
+  /** The member that got this member's vote in the current term. As in Raft, 0 means none, also for `leader`. */
   readonly vote: MemberId;
   readonly leader: MemberId;
-  /** In ticks. Leaders and stopped members have none. */
+  /** The election timer, in ticks. It is undefined for leaders and stopped members. */
   readonly electionTimer: { readonly elapsed: number; readonly timeout: number } | undefined;
-  /** The last index that only a snapshot has. */
+  /** The index of the last compacted entry. `entries` begins after it. */
   readonly compacted: number;
   readonly entries: readonly LogEntry[];
   readonly stored: number;
   readonly committed: number;
   readonly applied: number;
-  /** Empty unless it leads. */
+  /** The leader's view of each member's log. It is empty unless this member is the leader. */
   readonly progress: readonly FollowerProgress[];
   readonly store: ReadonlyMap<string, string>;
   readonly waitingRequests: readonly Write[];
   /** Raft's messages for the next Ready. */
   readonly outbox: readonly Message[];
-  /** Messages that are sent when the disk has finished. */
+  /** Messages that must not be sent until the disk write has finished. */
   readonly afterSync: readonly Message[];
-  /** The Ready that is not advanced yet. */
+  /** The Ready that the member is handling, until it calls `advance`. */
   readonly ready: Ready | undefined;
-  /** In the queues of the stream writers. Empty except at a trace point. */
+  /** The messages in the transport's send queues. The list is empty except when it is read at a trace point. */
   readonly unflushed: readonly Message[];
   readonly isSyncing: boolean;
 };
@@ -67,7 +69,7 @@ export type Packet = {
 
 export type Arrival = { readonly packet: Packet; readonly at: number; readonly isLost: boolean };
 
-/** Something worth a line in the history. */
+/** An event that the History panel lists. */
 export type Happening =
   | { readonly kind: "role"; readonly role: Role; readonly term: number }
   | { readonly kind: "restarted" }
@@ -80,16 +82,16 @@ export type ModelEvent = Happening & { readonly id: number; readonly at: number;
 export type ClusterState = {
   readonly now: number;
   readonly members: readonly MemberState[];
-  /** In order of arrival. */
+  /** The packets in flight, in the order in which they will arrive. */
   readonly packets: readonly Packet[];
   readonly lastArrival: Arrival | undefined;
-  /** Keys of `linkKey`. */
+  /** The links that are cut, as named by `linkKey`. */
   readonly cutLinks: ReadonlySet<string>;
-  /** Oldest first. */
+  /** The most recent events, oldest first. */
   readonly events: readonly ModelEvent[];
 };
 
-/** Names a link in both of its directions. */
+/** Returns the name of the link between two members, which is the same for both directions. */
 export function linkKey(a: MemberId, b: MemberId): string {
   return a < b ? `${a}-${b}` : `${b}-${a}`;
 }

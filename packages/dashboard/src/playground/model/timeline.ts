@@ -6,10 +6,13 @@ import type { Cluster, Moment } from "./cluster.ts";
 
 export type Action = (cluster: Cluster) => void;
 
-/** A point to which the run can return: its moment, after this many actions. */
+/** A point to which the run can be rewound. `actions` is the number of user actions before it. */
 type Mark = Moment & { readonly actions: number };
 
-/** A longer run would take seconds to repeat, and cannot be rewound. At normal speed that is after some hours. */
+/**
+ * Rewinding is disabled beyond these limits, because a replay would take seconds. At normal speed, a run reaches them
+ * after some hours.
+ */
 const LIMITS = { maxEvents: 200_000, maxActions: 10_000 };
 
 export class Timeline {
@@ -22,7 +25,7 @@ export class Timeline {
   #cluster: Cluster;
   #isTooLong = false;
 
-  /** @param start returns an identical cluster at each call. */
+  /** `start` must return a new, identical cluster each time it is called. */
   constructor(start: () => Cluster, limits = LIMITS) {
     this.#start = start;
     this.#limits = limits;
@@ -30,7 +33,7 @@ export class Timeline {
     this.#marks = [{ ...this.#cluster.moment, actions: 0 }];
   }
 
-  /** Change it only through `act` and `pass`. */
+  /** The current cluster. Change it only through `act` and `pass`, or a replay will differ. */
   get cluster(): Cluster {
     return this.#cluster;
   }
@@ -53,7 +56,7 @@ export class Timeline {
     this.#addMark();
   }
 
-  /** `run` may only let time pass. */
+  /** Lets time pass by calling `run`. It must not act on the cluster in any other way, because it is not replayed. */
   pass<T>(run: (cluster: Cluster) => T): T {
     this.#forgetFuture();
     const { lastArrival } = this.#cluster;
@@ -68,7 +71,7 @@ export class Timeline {
     if (events !== marked.events || now !== marked.now) this.#addMark();
   }
 
-  /** Goes to a mark, if there is one at this position. */
+  /** Replays the run from its start up to the mark at `position`, if that mark exists. */
   seek(position: number): void {
     const mark = this.#marks[position];
     if (mark === undefined || this.#isTooLong) return;
@@ -89,7 +92,7 @@ export class Timeline {
   #addMark(): void {
     const mark = { ...this.#cluster.moment, actions: this.#actions.length };
     const { maxEvents, maxActions } = this.#limits;
-    // Pauses add marks without an event or an action.
+    // The marks are limited too, because pausing adds a mark without an event or an action.
     this.#isTooLong ||= Math.max(mark.events, this.#marks.length) > maxEvents || mark.actions > maxActions;
     if (this.#isTooLong) this.#marks = [];
     this.#position = this.#marks.push(mark) - 1;

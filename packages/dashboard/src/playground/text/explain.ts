@@ -48,7 +48,7 @@ export function explainMessage(t: Translate, m: Message): string {
   return key === undefined ? "" : t(key, { from, to, term, index, logTerm, commit, rejectHint, last });
 }
 
-/** Undefined for the types that the model never sends. */
+/** Chooses the text that explains a message. Returns undefined for message types that have no explanation. */
 function messageKey({ type, reject, index, entries }: Message): TextKey | undefined {
   switch (type) {
     case MessageType.MsgPreVote:

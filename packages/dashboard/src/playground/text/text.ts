@@ -11,12 +11,12 @@ export type Translate = (key: TextKey, values?: TextValues) => string;
 
 export const TEXTS: Readonly<Record<Language, Readonly<Record<TextKey, string>>>> = { en, "zh-CN": zh };
 
-/** Every kind of Chinese gets the one translation, and every other language tag gets English. */
+/** Maps all Chinese language tags to "zh-CN", and every other tag to English. */
 export function languageOf(tag: string): Language {
   return /^zh\b/i.test(tag) ? "zh-CN" : "en";
 }
 
-/** `{name}` in a text stands for that value. */
+/** Returns a function that looks up a text and replaces each `{name}` in it with `values[name]`. */
 export function translator(language: Language): Translate {
   return (key, values = {}) => TEXTS[language][key].replace(/\{(\w+)\}/g, (_, name: string) => `${values[name]}`);
 }

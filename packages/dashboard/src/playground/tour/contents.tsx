@@ -1,4 +1,6 @@
-/** What each part of a member holds at one step. It is read from the recording, and drawn relative to the part. */
+/**
+ * Draws the recorded contents of each box in the tour's picture, such as the WAL. Coordinates are relative to the box.
+ */
 import { type Entry, type Message, messageTypeName } from "@quorate/proto";
 import type { ComponentChildren } from "preact";
 import { MEMBER_IDS, type MemberId } from "../model/settings.ts";
@@ -14,7 +16,7 @@ type ContentsProps = {
   readonly member: MemberState;
   readonly frame: Frame;
   readonly width: number;
-  /** The token of the request is in this part. */
+  /** The moving marker that represents the request is in this part. */
   readonly isHere: boolean;
 };
 
@@ -159,7 +161,7 @@ function MemberChip({ id, text, form }: { id: MemberId; text: string; form?: For
   );
 }
 
-/** An entry is stable once the Ready that saves it has been advanced. */
+/** Draws the log's stable and unstable entries. An entry is stable once the Ready that saves it has been advanced. */
 function RaftLog({ member, isCommitting }: { member: MemberState; isCommitting: boolean }) {
   const { entries, stored, committed, ready } = member;
   const firstUnstable = ready?.entries[0]?.index ?? stored + 1;
@@ -177,7 +179,7 @@ function RaftLog({ member, isCommitting }: { member: MemberState; isCommitting: 
   );
 }
 
-/** Draws entries as their indexes. The entry of the request has the colour of its form. */
+/** Draws each entry as its index. The entry of the tour's put is highlighted. */
 function Entries({ x, y, entries }: { x: number; y: number; entries: readonly LogEntry[] }) {
   return (
     <>
@@ -198,7 +200,7 @@ function Entries({ x, y, entries }: { x: number; y: number; entries: readonly Lo
   );
 }
 
-/** Names the acknowledgement that waits for the disk, unless the token already shows it. */
+/** Labels the MsgAppResp that waits for the disk, unless the request's moving marker already shows that message. */
 function heldBack({ afterSync, ready }: MemberState, { form }: Step): ComponentChildren {
   const held = afterSync.find((message) => !ready?.messages.includes(message));
   return held && form !== "MsgAppResp" && <Label x={7} y={29} text={messageTitle(held)} />;
@@ -236,7 +238,7 @@ function ReadyFields({ member: { ready } }: { member: MemberState }) {
   );
 }
 
-/** The messages of one step all have the same type. */
+/** Returns the type and the number of `messages`. Within one step of the tour, they all have the same type. */
 function summary(messages: readonly Message[]): string {
   const name = messages[0] === undefined ? "" : messageTypeName(messages[0].type);
   return messages.length > 1 ? `${name} \u00d7${messages.length}` : name;

@@ -1,4 +1,4 @@
-/** The forms of the request, each wrapped around the one before. Their values are those of the recording. */
+/** Describes the request at each step as nested layers, such as bytes in an entry in a MsgApp, with recorded values. */
 import { fail } from "@quorate/base";
 import { decodeMessage, type Message } from "@quorate/proto";
 import { writeText } from "../text/explain.ts";
@@ -7,7 +7,7 @@ import { type Form, hasReached } from "./steps.ts";
 
 export type Layer = { readonly form: Form; readonly fields: string };
 
-/** Returns the request at this frame, from the outside in. */
+/** Returns the layers of the request at this frame, outermost first. */
 export function layersOf(frame: Frame, frames: readonly Frame[]): Layer[] {
   const { step, state, value } = frame;
   const queued = frames.find((each) => each.step.point === "raft.send")?.state.members[LEADER - 1];
@@ -67,7 +67,7 @@ function addressOf({ from, to }: Message): string {
   return `${from}\u2192${to}`;
 }
 
-/** A MsgApp names the entry before its own. */
+/** Formats the fields of a MsgApp. `index` and `logTerm` identify the entry that precedes the new entries. */
 function previousOf({ index, logTerm, commit }: Message): string {
   return `index=${index} logTerm=${logTerm} commit=${commit}`;
 }

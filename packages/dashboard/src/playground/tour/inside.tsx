@@ -20,7 +20,7 @@ import {
 import { FOLLOWER, type Frame, LEADER } from "./recording.ts";
 import { destinationOf, goes, isRead, type Side, type Spot, type Step, touches } from "./steps.ts";
 
-/** The names are those of the source and of etcd, in every language. */
+/** The labels of the parts. They are not translated, because they match the names in this source and in etcd. */
 const NAMES: Readonly<Record<Part, string>> = {
   api: "HTTP API",
   store: "store",
@@ -48,7 +48,7 @@ const NAMES: Readonly<Record<Part, string>> = {
   ready: "Ready",
 };
 const INNER: readonly Part[] = ["peer", "outQueue", "inQueue", "propc", "recvc"];
-/** These names are lower than the others. That of a peer leaves the token its place beside the outgoing queue. */
+/** The labels that are drawn lower than usual. The label of "peer" makes space for the request's marker above it. */
 const NAME_Y: Partial<Record<Part, number>> = { match: 27, acks: 27, peer: 46 };
 const CHARACTER_WIDTH = 6.7;
 const OUT = boxOf("outQueue", false);
@@ -59,7 +59,7 @@ export function Inside({ frame }: { frame: Frame }) {
   const { step, state } = frame;
   const scroller = useRef<HTMLElement>(null);
   const [x] = tokenOf(step).at;
-  // On a narrow screen the picture follows the request.
+  // On a narrow screen, scroll the picture so that the request stays in the middle.
   useLayoutEffect(() => {
     const { scrollWidth, clientWidth } = scroller.current!;
     scroller.current!.scrollLeft = (x / WIDTH) * scrollWidth - clientWidth / 2;
@@ -174,7 +174,7 @@ function tokenOf(step: Step): { width: number; at: Point } {
   return { width, at: part === undefined ? [WIDTH / 2, WIRE_Y] : slotOf(part, side === "follower", width) };
 }
 
-/** The token is the same element in all steps, so that it glides from one to the next. */
+/** Draws the marker that represents the request. It stays the same element, so CSS animates it between steps. */
 function Token({ step }: { step: Step }) {
   const { width, at } = tokenOf(step);
   return (

@@ -73,7 +73,7 @@ export const ARROWS: readonly Arrow[] = [
 
 /** The follower's queues are swapped, so that each connection is a straight line. */
 const FACING: Partial<Record<Part, Part>> = { inQueue: "outQueue", outQueue: "inQueue" };
-/** These parts have no space for the token beside their title, so it is at their bottom. */
+/** These parts have no space beside their title, so the request's marker is drawn at their bottom. */
 const NARROW: readonly Part[] = ["propc", "recvc", "msgs", "ready"];
 
 export function boxOf(part: Part, isFollower: boolean): Box {
@@ -84,7 +84,7 @@ export function mirrored(original: Box): Box {
   return { ...original, x: WIDTH - original.x - original.width };
 }
 
-/** Returns the centre of a token in a part. A row has no free space, so its token is at the top of `raft`. */
+/** Returns the centre of the request's marker in a part. ROWS have no free space, so they use the top of `raft`. */
 export function slotOf(part: Part, isFollower: boolean, tokenWidth: number): Point {
   const { x, y, width, height } = boxOf(ROWS.includes(part) ? "raft" : part, isFollower);
   if (NARROW.includes(part)) return [x + width / 2, y + height - 12];

@@ -1,6 +1,6 @@
 /**
- * Sends one put and two gets through the model, and records the cluster at their trace points. The tour shows only
- * these recordings: a step that does not happen has none, and fails the tour.
+ * Sends one put and two gets through the model, and records the cluster's state at each trace point. The tour shows
+ * only recorded states, so it fails if the model does not perform one of its steps.
  */
 import { assert } from "@quorate/base";
 import { decodeMessage, type Message, MessageType, messageTypeName } from "@quorate/proto";
@@ -11,25 +11,25 @@ import type { ClusterState, MemberState } from "../model/state.ts";
 import { isRead, STEPS, type Step, type StepId } from "./steps.ts";
 
 export const LEADER: MemberId = 1;
-/** The member to which the leader sends first. */
+/** The follower that the tour shows. It is the first member to which the leader sends. */
 export const FOLLOWER: MemberId = 2;
 /** With this seed the follower sends the response that completes the quorum, both for the write and for the read. */
 const SEED = 99;
 /** After this time the election is over, and the answers to the leader's first heartbeats have arrived. */
 const SETTLE_MS = 130;
 const LONGEST_TOUR_MS = 150;
-/** These steps are recorded at their trace point, because what follows in the same event is not part of them. */
+/** These steps keep the state at their trace point, because the rest of the same event belongs to other steps. */
 const RECORDED_AT_ONCE: readonly StepId[] = [13, 20, 22];
 const KEY = "greeting";
 
 export type Frame = {
   readonly step: Step;
   readonly member: MemberId;
-  /** The time is counted from step 1. */
+  /** The model time since step 1. */
   readonly elapsedMs: number;
-  /** This is the cluster as the step has left it. */
+  /** The state of the cluster after the step. */
   readonly state: ClusterState;
-  /** This is the value that the latest get has returned, if there is one. */
+  /** The value that the latest get has returned, if any. */
   readonly value: string | undefined;
   /** These members have confirmed the leader for the linearizable read. The leader counts itself. */
   readonly readAcks: readonly MemberId[];
@@ -48,7 +48,7 @@ export function clusterAfter(id: StepId): Cluster {
 class Recording {
   readonly frames: Frame[] = [];
   #isRecording = false;
-  /** An open frame follows the cluster until the next step, the next Ready, or the end of the current event. */
+  /** The last frame is still being updated, until the next step, the next Ready, or the end of the current event. */
   #isOpen = false;
   #value: string | undefined;
   readonly #readAcks = new Set([LEADER]);

@@ -1,4 +1,4 @@
-/** An opening scene: what a word means, and three pictures of it with their captions. */
+/** An opening scene of the tour, which explains one Raft concept with three captioned pictures. */
 import { useMemo } from "preact/hooks";
 import { termStyle } from "../board/logs.tsx";
 import { Members } from "../board/stage.tsx";

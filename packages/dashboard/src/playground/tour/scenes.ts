@@ -1,4 +1,4 @@
-/** The opening scenes of the tour: for term, quorum and log, three moments of a run of the model. */
+/** Records the tour's opening scenes. For each of "term", "quorum" and "log", it captures three states of the model. */
 import { assert } from "@quorate/base";
 import { Cluster } from "../model/cluster.ts";
 import { MEMBER_IDS, type MemberId } from "../model/settings.ts";
@@ -7,13 +7,13 @@ import { type ClusterState, leadersOf } from "../model/state.ts";
 export const SCENES = ["term", "quorum", "log"] as const;
 export type Scene = (typeof SCENES)[number];
 
-/** `member` is the one that the caption is about. */
+/** One picture of a scene. `member` is the member that its caption names. */
 export type Panel = { readonly state: ClusterState; readonly member: MemberId };
 
 /** With this seed only one member campaigns in each election. */
 const SEED = 2;
 const LONGEST_SCENE_MS = 3_000;
-/** Long enough for a put to be stored wherever it can be. */
+/** This is long enough for every reachable member to store a put. */
 const REPLICATION_MS = 40;
 
 export function recordScene(scene: Scene): Panel[] {
@@ -28,7 +28,7 @@ function* term(cluster: Cluster): Generator<Panel> {
   cluster.stop(1);
   const asking = runUntil(cluster, ({ members }) => members.some((m) => m.role === "candidate" && !m.isSyncing));
   const member = asking.members.find(({ role }) => role === "candidate")!.id;
-  // The requests for votes are on their way.
+  // Advance a little, so that the picture shows the vote requests in flight.
   cluster.advance(4);
   yield { state: cluster.state(), member };
   runUntil(cluster, (state) => leadersOf(state).length > 0);

@@ -1,6 +1,6 @@
 /**
- * The steps of docs/guides/walkthrough.md in order of time: which trace point reports each, which way the request
- * takes in it, and in which form it arrives.
+ * The steps of docs/guides/walkthrough.md, in the order in which they happen. Each step has the trace point that
+ * reports it, the route of the request through the picture, and the form that the request has afterwards.
  */
 import { BEFORE_READY } from "../model/running-member.ts";
 import type { Part } from "./layout.ts";
@@ -24,7 +24,7 @@ export type Step = {
   readonly point: string;
   readonly side: Side;
   readonly form: Form;
-  /** The route ends where the request is after the step. */
+  /** The spots that the request passes through in this step, ending at its new position. */
   readonly route: Route;
   /** Branches lead to or from the other parts that the step changes or reads. */
   readonly branches?: readonly Route[];

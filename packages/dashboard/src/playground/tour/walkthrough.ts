@@ -15,7 +15,10 @@ export type StepText = {
 /** "Ditto" in the Chinese page. */
 const SAME_AS_ABOVE = "\u540c\u4e0a";
 
-/** @throws Error if a row is incomplete or out of order. */
+/**
+ * Parses the tables of steps in a walkthrough.
+ * @throws Error if a row is incomplete or out of order.
+ */
 export function parseWalkthrough(markdown: string): StepText[] {
   const steps: StepText[] = [];
   for (const line of markdown.split(/\r?\n/)) {
