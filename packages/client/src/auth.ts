@@ -1,4 +1,4 @@
-/** Users, roles and permissions. The keys of a permission are never in a namespace. */
+/** Manages users, roles and permissions. The client's namespace is never applied to the keys of a permission. */
 import { equalBytes, prefixEnd } from "@quorate/base";
 import {
   AuthService,
@@ -15,7 +15,7 @@ import type { CallOptions, Scope } from "./scope.ts";
 
 export type Access = "read" | "write" | "readwrite";
 
-/** `keys` is in the form that `grant` and `revoke` take. It has strings where the bytes are UTF-8. */
+/** `keys` can be passed to `grant` and `revoke`. A key is a string if it is valid UTF-8, and otherwise bytes. */
 export type Permission = { readonly access: Access; readonly keys: KeyRange };
 
 const ACCESS = { read: PermissionType.READ, write: PermissionType.WRITE, readwrite: PermissionType.READWRITE };
@@ -33,7 +33,7 @@ export class Auth {
     this.roles = new Roles(scope);
   }
 
-  /** Needs a user `root` with the role `root`. */
+  /** Enables auth. The user `root` must exist and have the role `root`. */
   async enable(options?: CallOptions): Promise<void> {
     await this.#scope.call(AuthService.authEnable, {}, options);
   }
@@ -127,7 +127,7 @@ export class Roles {
     await this.#scope.call(AuthService.roleGrantPermission, { name: nameOf(name), perm }, options);
   }
 
-  /** `keys` must be exactly those of a granted permission. */
+  /** Revokes a permission. `keys` must be exactly the key or range that was granted. */
   async revoke(name: string, keys: Bytes | KeyRange, options?: CallOptions): Promise<void> {
     await this.#scope.call(AuthService.roleRevokePermission, { role: nameOf(name), ...wireRange(keys) }, options);
   }

@@ -1,4 +1,4 @@
-/** Keys, values and ranges as users give them, checked and turned into the bytes of a request. */
+/** Validates the keys, values and ranges that users pass, and converts them to the bytes of a request. */
 import { isBytes, prefixEnd } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
 import { invalidArgument } from "./core/errors.ts";
@@ -8,27 +8,31 @@ import type { Interval } from "./core/requests.ts";
 export type Bytes = string | Uint8Array;
 
 /**
- * All keys with a prefix, or those from `from` up to but not including `to`, or one key. `{ prefix: "" }` is all keys.
+ * Selects keys in one of three ways: by `prefix`, as the range from `from` up to but not including `to`, or as a single
+ * `key`. `{ prefix: "" }` selects all keys.
  */
 export type KeyRange =
   | { readonly prefix: Bytes; readonly from?: never; readonly to?: never; readonly key?: never }
   | { readonly from: Bytes; readonly to?: Bytes | undefined; readonly prefix?: never; readonly key?: never }
   | { readonly key: Bytes; readonly prefix?: never; readonly from?: never; readonly to?: never };
 
-/** `Uint8Array<ArrayBuffer>`, as `Response` and `Blob` need it, written so that TypeScript before 5.7 reads it too. */
+/**
+ * This is `Uint8Array<ArrayBuffer>`, the type that `Response` and `Blob` require. It is written indirectly, because
+ * TypeScript before 5.7 does not accept that type argument.
+ */
 export type StoredBytes = ReturnType<Uint8Array["slice"]>;
 
 export const RANGE_OPTIONS: readonly string[] = ["prefix", "from", "to", "key"];
 
 /** The lowest key. As the end of a range it means that there is no end. */
 const ZERO = new Uint8Array(1);
-/** `TextEncoder` is faster from this length on. */
+/** For strings of at least this length, `TextEncoder` is faster than `encodeUtf8`. */
 const LONG_TEXT = 200;
 const encoder = new TextEncoder();
 /** Keeps a byte order mark, so that text comes back as it was stored. */
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** Always a copy: a request may be sent later, or again, when the caller has reused its buffer. */
+/** Always returns a copy, because the request may be sent or retried after the caller has reused its buffer. */
 export function bytesOf(given: Bytes, what: string): Uint8Array {
   if (typeof given === "string") {
     checkText(given, what);
@@ -39,9 +43,9 @@ export function bytesOf(given: Bytes, what: string): Uint8Array {
   throw invalidArgument(`the ${what} must be a string or a Uint8Array, not ${describe(given)}${hint}`);
 }
 
-/** UTF-8 has no form for half a character, so two different keys would become the same one. */
+/** Rejects lone surrogates. UTF-8 cannot encode them, so two different strings could be stored as the same key. */
 export function checkText(text: string, what: string): string {
-  // The method is from ES2024. Node 20 has it, and an old browser goes without the check.
+  // `isWellFormed` is from ES2024, and Node 20 has it. In an older browser the check is skipped.
   if ((text as string & { isWellFormed?(): boolean }).isWellFormed?.() !== false) return text;
   throw invalidArgument(`the ${what} has a lone surrogate, which UTF-8 cannot store; use toWellFormed() or bytes`);
 }
@@ -57,7 +61,9 @@ export function textOf(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }
 
-/** A range must be named in exactly one way: a misspelt or undefined `prefix` must never mean all keys. */
+/**
+ * Requires exactly one of `key`, `prefix` and `from`, so that a misspelt or undefined `prefix` never selects all keys.
+ */
 export function intervalOf(range: Bytes | KeyRange): Interval {
   if (typeof range !== "object" || range === null || isBytes(range)) return { key: keyOf(range), rangeEnd: undefined };
   const { prefix, from, to, key } = range;
@@ -76,7 +82,7 @@ export function intervalOf(range: Bytes | KeyRange): Interval {
   return { key: first, rangeEnd: end };
 }
 
-/** A whole number of at least `least`, or `undefined`. */
+/** Throws unless the value is undefined, or a whole number that is not below `least`. */
 export function checkWhole<N extends number | undefined>(value: N, name: string, least: number): N {
   if (value === undefined || (Number.isSafeInteger(value) && value >= least)) return value;
   throw invalidArgument(`${name} must be a whole number of at least ${least}, not ${describe(value)}`);
@@ -87,7 +93,7 @@ export function checkId(id: bigint, what: string): bigint {
   return id;
 }
 
-/** A misspelt option could turn a conditional write into an unconditional one, so it is an error. */
+/** Rejects unknown options, because a misspelt option could make a conditional write unconditional. */
 export function checkOptions(options: object, ...known: readonly (readonly string[])[]): void {
   if (typeof options !== "object" || options === null)
     throw invalidArgument(`the options must be an object, not ${describe(options)}`);

@@ -1,4 +1,4 @@
-/** The client: a keyspace, the calls for operators, and the connections that they share. */
+/** The public client. It adds the cluster, maintenance and auth APIs to `Keyspace`, and owns the connections. */
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import { KVService } from "@quorate/proto";
@@ -15,7 +15,7 @@ import { ignore, operationOf } from "./core/task.ts";
 import { endpointUrl, parseEndpoint } from "./core/urls.ts";
 import { realHost } from "./host.ts";
 import { Keyspace } from "./keyspace.ts";
-import { type BriefWork, Maintenance } from "./maintenance.ts";
+import { type EndpointWork, Maintenance } from "./maintenance.ts";
 import { type ClientOptions, DEFAULT_CONNECT_TIMEOUT_MS, endpointsOf } from "./options.ts";
 import { CALL_OPTIONS, type CallOptions, deferred, promiseOf, Scope } from "./scope.ts";
 
@@ -42,7 +42,7 @@ export class Client extends Keyspace {
     this.#scope = scope;
     this.cluster = new Cluster(scope);
     this.auth = new Auth(scope);
-    this.maintenance = new Maintenance({ scope, core, at: (endpoint, work) => this.#briefly(endpoint, work) });
+    this.maintenance = new Maintenance({ scope, core, at: (endpoint, work) => this.#withClientAt(endpoint, work) });
   }
 
   /** @internal Waits until an endpoint is ready and the user is logged in. Closes the client if that fails. */
@@ -61,12 +61,12 @@ export class Client extends Keyspace {
     return this.#core.pool.statuses;
   }
 
-  /** @internal Another object after a restore that the client has noticed. */
+  /** @internal The cluster's identity. It is replaced with a new object whenever the client notices a restore. */
   get history(): Identity {
     return this.#core.history.current;
   }
 
-  /** @internal For a program that relays the requests of another client. It ignores the namespace. */
+  /** @internal The underlying core, for programs that relay another client's requests. It ignores the namespace. */
   get core(): ClientCore {
     return this.#core;
   }
@@ -91,7 +91,7 @@ export class Client extends Keyspace {
     await this.#scope.call(KVService.compact, request, options);
   }
 
-  /** A new client with the same login and TLS settings that talks to only one endpoint. Close it after use. */
+  /** Creates a client that uses only this endpoint, with the same login and TLS settings. Close it after use. */
   at(endpoint: string, options: Pick<ClientOptions, "onEndpointChange"> = {}): Client {
     checkOptions(options, ["onEndpointChange"]);
     if (typeof endpoint !== "string") throw invalidArgument("the endpoint must be a string");
@@ -106,7 +106,7 @@ export class Client extends Keyspace {
     return new Client({ ...this.#setup, core });
   }
 
-  /** @internal Any unary method of `@quorate/proto`, with the usual failover and retries. */
+  /** @internal Calls any unary method of `@quorate/proto`, with the usual failover and retries. */
   async call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options?: CallOptions): Promise<Res> {
     return this.#scope.call(method, request, options);
   }
@@ -135,7 +135,7 @@ export class Client extends Keyspace {
     await promiseOf(operationOf(this.#core.close()));
   }
 
-  async #briefly<T>(endpoint: string, work: BriefWork<T>): Promise<T> {
+  async #withClientAt<T>(endpoint: string, work: EndpointWork<T>): Promise<T> {
     if (this.#closing !== undefined) throw clientClosed();
     let onDown: (problem: string) => void = ignore;
     const client = this.at(endpoint, { onEndpointChange: ({ state, problem }) => state === "down" && onDown(problem) });

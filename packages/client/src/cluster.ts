@@ -23,13 +23,13 @@ export class Cluster {
     this.#scope = scope;
   }
 
-  /** With `serializable`, one member answers alone, even without a quorum. */
+  /** Lists the members. With `serializable`, a member answers from its local state, even without a quorum. */
   async members(options: CallOptions & { readonly serializable?: boolean | undefined } = {}): Promise<Member[]> {
     const request = { linearizable: options.serializable !== true };
     return (await this.#scope.call(ClusterService.memberList, request, options)).members.map(memberOf);
   }
 
-  /** Resolves to the new member, and to all members with it. */
+  /** Adds a member. Resolves to the new member and the updated member list. */
   async add(
     peerUrls: readonly string[],
     options: CallOptions & { readonly learner?: boolean | undefined } = {},

@@ -1,12 +1,14 @@
 /**
- * Rewords the failure of a connection attempt to say what is wrong, and recognizes those words again. A member's TLS
- * alert is not enough for that: one alert covers both an expired certificate and one that is not yet valid, and with
- * TLS 1.2 there may be no alert. So the dates of the client's own certificate are checked too.
+ * Turns the error of a failed connection attempt into an explanation for the user. `refusedCertificate` parses these
+ * explanations, so it depends on their wording.
+ *
+ * A member's TLS alert does not always show the cause. The same alert is sent for an expired certificate and for a
+ * certificate that is not yet valid, and TLS 1.2 may send no alert. So the client also checks its certificate's dates.
  */
 
 export type Attempt = {
   readonly isTls: boolean;
-  /** The client's certificate, if it has one. */
+  /** The validity period of the client's certificate, if it has one. */
   readonly own: { readonly validFromMs: number; readonly validToMs: number } | undefined;
   readonly nowMs: number;
 };
@@ -32,7 +34,7 @@ const WITHOUT_CERTIFICATE: Causes = [
   [CERTIFICATE_ALERT, "it requires a trusted client certificate"],
   [/alert handshake failure/, "the TLS handshake failed (does it require a client certificate?)"],
 ];
-/** For a client certificate that is valid by the client's clock. */
+/** These causes apply if the client has a certificate that is valid according to its own clock. */
 const WITH_CERTIFICATE: Causes = [
   [/alert certificate revoked/, "the client certificate is revoked: get a new one"],
   [/alert unknown ca/, "the client certificate is not from a CA that the member trusts: get one from the cluster's CA"],
@@ -60,8 +62,8 @@ export function explainAttempt(message: string, attempt: Attempt): string {
 }
 
 /**
- * Whose certificate was refused, according to a text that contains an explanation. "client" includes a missing
- * certificate. An explanation that only guesses gives undefined.
+ * Finds out whose certificate was refused, from a text that contains the result of `explainAttempt`. A missing client
+ * certificate also gives "client". Returns undefined if the text does not clearly blame a certificate.
  */
 export function refusedCertificate(problem: string): "client" | "member" | undefined {
   if (/the client certificate (is|has) |requires a trusted client certificate/.test(problem)) return "client";

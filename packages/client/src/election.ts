@@ -1,4 +1,4 @@
-/** Leader election among processes: a lock whose holder publishes a value. It works with etcd's own elections. */
+/** Leader election among processes, built as a lock whose holder publishes a value. It is compatible with etcd's. */
 import { KVService } from "@quorate/proto";
 import { type Bytes, bytesOf, checkId, keyOf } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
@@ -23,13 +23,13 @@ export class Election {
     this.#name = keyOf(name, "name");
   }
 
-  /** Resolves when this process is elected, for one term. */
+  /** Resolves when this process is elected. It does not campaign again if the leadership is lost later. */
   async campaign(value: Bytes, options: LockOptions = {}): Promise<Leadership> {
     const request = lockRequest(this.#name, value, options);
     return new Leadership(this.#scope, await waitForLock(this.#scope, request, options));
   }
 
-  /** Continues a term after a restart, given its `lease`. Undefined if that term is over. */
+  /** Resumes a leadership after a restart, given its `lease`. Resolves to undefined if that leadership has ended. */
   async resume(lease: bigint, { signal, timeoutMs }: CallOptions = {}): Promise<Leadership | undefined> {
     const task = resumeLock(this.#scope.rpc, this.#name, checkId(lease, "lease"), checkTimeout(timeoutMs));
     const hold = await this.#scope.run(task, signal);
@@ -37,9 +37,11 @@ export class Election {
   }
 
   /**
-   * Runs `work` in each term, and campaigns again whenever the leadership is lost. `work` must stop when its
-   * `leadership.signal` fires. If it ends by itself, `lead` resigns and ends likewise. `options.signal` ends the term
-   * or the campaign, and then `lead` resolves; so does closing the client.
+   * Runs `work` each time this process is elected, and campaigns again whenever the leadership is lost. `work` must
+   * stop when its `leadership.signal` fires.
+   *
+   * If `work` returns or throws while still the leader, `lead` resigns, and then resolves or rethrows. Aborting
+   * `options.signal` or closing the client ends the leadership or the campaign, and `lead` resolves.
    */
   async lead(value: Bytes, work: (leadership: Leadership) => unknown, options: LockOptions = {}): Promise<void> {
     const [proposal, given] = [bytesOf(value, "value"), { ...options }];
@@ -57,7 +59,9 @@ export class Election {
     return entryOf((await this.#scope.call(KVService.range, holderRequest(this.#name), options)).kvs[0]);
   }
 
-  /** Yields the current leader, and again when it or its value changes. A slow consumer gets only the latest. */
+  /**
+   * Yields the current leader, and then each change of the leader or its value. A slow consumer skips to the latest.
+   */
   observe({ signal, timeoutMs }: CallOptions = {}): AsyncGenerator<Entry | undefined, void> {
     return abortable(signal, (stop) => this.#observe({ signal: stop, timeoutMs }));
   }
@@ -74,7 +78,7 @@ export class Election {
     try {
       for (let last: string | undefined; !view.signal.aborted; ) {
         const [leader] = [...view].sort((a, b) => a.createRevision - b.createRevision);
-        // A restored cluster uses its revisions again.
+        // The revision alone does not identify a change, because a restored cluster reuses revisions.
         const state = leader === undefined ? "" : `${leader.modRevision} ${leader.lease} ${leader.text()}`;
         if (state === last) await changed();
         else yield leader;
@@ -86,7 +90,10 @@ export class Election {
     }
   }
 
-  /** A service that is running also waits for the end of an alarm, as its workers and registrations do. */
+  /**
+   * Unlike the first campaign, this retries during a NOSPACE or CORRUPT alarm. A service that is already running should
+   * survive an alarm, as its workers and registrations do.
+   */
   async #campaignAgain(value: Bytes, options: LockOptions): Promise<Leadership> {
     const { rpc } = this.#scope;
     const request = lockRequest(this.#name, value, options);
@@ -95,7 +102,7 @@ export class Election {
     return new Leadership(this.#scope, await withinTimeout(this.#scope, campaign, options));
   }
 
-  /** Returns whether the term was lost. */
+  /** Runs `work` and then resigns. Returns true if the leadership was lost, so that `lead` must campaign again. */
   async #leadOneTerm(
     leadership: Leadership,
     work: (leadership: Leadership) => unknown,
@@ -104,10 +111,10 @@ export class Election {
     const forget = onAbort(signal, () => leadership.stepDown());
     try {
       await work(leadership);
-      // Work can learn of the loss from its guard, and end because of it, before the signal has fired.
+      // `work` may have returned because its guard failed before the signal fired. So ask the cluster who leads.
       if (!leadership.signal.aborted) return await leadership.isLost({ signal, timeoutMs: REVOKE_TIMEOUT_MS });
     } catch (error) {
-      // Work that is stopped by its signal or its guard usually throws.
+      // Ignore the error if the leadership has ended, because `work` usually throws when its signal or guard stops it.
       if (!leadership.signal.aborted && !(await losesTerm(leadership))) throw error;
     } finally {
       forget?.();
@@ -117,7 +124,7 @@ export class Election {
   }
 }
 
-/** Waits until the cluster has confirmed the term, or the term has ended. */
+/** Waits until the cluster has confirmed the leadership or the leadership has ended. Returns whether it was lost. */
 async function losesTerm(leadership: Leadership): Promise<boolean> {
   await leadership.isLost({ signal: leadership.signal, timeoutMs: Number.POSITIVE_INFINITY });
   return wasLost(leadership);

@@ -1,4 +1,4 @@
-/** A key with its value, and a change of one, as the client returns them. */
+/** The results of reads and watches: `Entry` is a key with its value, and `WatchEvent` is a change of a key. */
 import { decodeUtf8, type Event, EventType, type KeyValue, newKeyValue } from "@quorate/proto";
 import { type StoredBytes, textOf } from "./bytes.ts";
 import { invalidArgument } from "./core/errors.ts";
@@ -12,11 +12,11 @@ export class Entry {
   readonly value: StoredBytes;
   /** The revision at which the key was created, after its last deletion. */
   readonly createRevision: number;
-  /** The revision of its last change. */
+  /** The revision at which the key was last changed. */
   readonly modRevision: number;
-  /** The number of puts since it was created. */
+  /** The number of puts since the key was created. */
   readonly version: number;
-  /** The id of the lease that it is attached to. */
+  /** The ID of the lease that the key is attached to, if any. */
   readonly lease: bigint | undefined;
 
   /** @internal */
@@ -48,12 +48,12 @@ export class Entry {
     throw invalidArgument("this schema is asynchronous: use await db.json(schema).parse(entry)");
   }
 
-  /** For `JSON.stringify`: the value as text, and the lease in hexadecimal. */
+  /** Makes `JSON.stringify` print the value as text, and the lease in hexadecimal. */
   toJSON(): object {
     return { ...this, keyBytes: undefined, value: this.text(), lease: this.lease?.toString(16) };
   }
 
-  // For `console.log`: the key and the value as text, unless they are binary.
+  // Makes `console.log` print the key and the value as text, unless they are binary.
   static {
     const value = function (this: Entry): object {
       const { key: _, keyBytes, value, lease, ...rest } = this;
@@ -67,7 +67,7 @@ export class Entry {
 /** A change of one key, at `modRevision`. A deletion has an empty value. */
 export class WatchEvent extends Entry {
   readonly type: "put" | "delete";
-  /** The key before the change, if the watch asked for it and it existed. */
+  /** The entry before the change. It is set only if the watch has the option `previous` and the key existed. */
   readonly previous: Entry | undefined;
 
   /** @internal */

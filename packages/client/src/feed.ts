@@ -1,4 +1,4 @@
-/** A bounded queue from callbacks to one `for await` loop. When it is full it pauses its source, and drops nothing. */
+/** Buffers items from callbacks for one `for await` loop. A full buffer pauses the source, so nothing is dropped. */
 
 export type Pausable = { pause(): void; resume(): void };
 
@@ -25,13 +25,13 @@ export class Feed<T> {
     this.#wake?.();
   }
 
-  /** The loop ends, or throws `error`, after the queued items. */
+  /** Ends the reader's loop after the queued items. If `error` is given, the loop throws it. */
   end(error?: Error): void {
     this.#end ??= { error };
     this.#wake?.();
   }
 
-  /** The loop ends, or throws `error`, at once. */
+  /** Drops the queued items, and ends the reader's loop at once. If `error` is given, the loop throws it. */
   discard(error?: Error): void {
     this.#isDiscarded = true;
     this.#items = [];

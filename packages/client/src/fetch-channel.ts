@@ -37,19 +37,25 @@ type Exchange = {
   readonly end: (status: Status) => void;
 };
 
-/** Each takes a socket, or a place in the browser's queue. Further calls wait here, and the client bounds them. */
+/**
+ * Each call in flight occupies a socket, or a slot in the browser's queue. Calls beyond this limit wait in the channel,
+ * and the client's core limits their number.
+ */
 const MAX_CALLS_IN_FLIGHT = 32;
 /** Probes and lease renewals do not wait for other calls. */
 const URGENT = /\/(MemberList|LeaseKeepAlive)$/;
 /** A browser opens six HTTP/1.1 connections to a host. If streams took them all, every other call would hang. */
 const MAX_PLAIN_STREAMS = 5;
 const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
-/** Only bulk data can explain why the other sockets are silent. A heartbeat or a small event cannot. */
+/**
+ * Only chunks of at least this size count as progress of the whole channel. A bulk transfer can delay the responses on
+ * other sockets, but a heartbeat or a small event cannot, and must not hide that those sockets are dead.
+ */
 const BULK_CHUNK_BYTES = 1_000;
 const HAS_LEADER = "Grpc-Metadata-Hasleader";
 const OK: Status = { code: StatusCode.OK, message: "" };
 
-/** The open streams of all clients of this page, by the origin that they go to. */
+/** The number of open streams to each origin, counted over all clients in this page. */
 const streamsByOrigin = new Map<string, number>();
 
 export class FetchChannel implements Channel {
@@ -60,12 +66,12 @@ export class FetchChannel implements Channel {
   readonly #idle: IdleSockets;
   readonly #isCrossOrigin: boolean;
   readonly #open = new Set<Exchange>();
-  /** Starts the calls that wait for `MAX_CALLS_IN_FLIGHT`, oldest first. */
+  /** The start functions of the calls that are waiting because of `MAX_CALLS_IN_FLIGHT`, oldest first. */
   readonly #waiting = new Set<() => void>();
   readonly #lifetime = new AbortController();
   #callsInFlight = 0;
   #acceptsHasLeader: Promise<boolean> | undefined;
-  /** Why it takes no more calls. */
+  /** The reason why the channel accepts no more calls. It is undefined while the channel is open. */
   #closing: string | undefined;
 
   constructor(options: FetchChannelOptions) {
@@ -169,7 +175,7 @@ export class FetchChannel implements Channel {
     for (const exchange of [...this.#open]) exchange.end(unavailable("the connection was closed"));
   }
 
-  /** `onEnd` is called once. */
+  /** Registers a new call. `onEnd` is called exactly once, when the call ends. */
   #begin(onEnd: (status: Status) => void): Exchange {
     const controller = new AbortController();
     const end = (status: Status): void => {
@@ -189,7 +195,7 @@ export class FetchChannel implements Channel {
       (error: unknown) => {
         if (exchange.signal.aborted) return;
         if (error instanceof StatusError) return exchange.end({ code: error.code, message: error.message });
-        // Further writes wait for a successful probe, instead of ending with an unknown outcome too.
+        // Close the channel, so that further writes wait for a successful probe and do not get unknown outcomes too.
         const why = this.#explain(error);
         this.#closing ??= why;
         exchange.end(unavailable(why));
@@ -197,7 +203,7 @@ export class FetchChannel implements Channel {
     );
   }
 
-  /** Resolves to a response with the status 200. */
+  /** Sends the request and resolves to the response. Throws unless the HTTP status is 200. */
   async #send<Req, Res>(
     exchange: Exchange,
     method: RpcMethod<Req, Res>,
@@ -215,10 +221,10 @@ export class FetchChannel implements Channel {
     if (response.status === 200) return response;
     const error = errorOf(response.status, await response.text());
     this.#idle.release();
-    // Behind a load balancer, a new socket may lead to another member.
+    // Drop the sockets to the leaderless member. Behind a load balancer, a new socket may reach another member.
     if (error.message === NO_LEADER && method.path !== ClusterService.memberList.path && !this.isInBrowser)
       realHost.after(0, () => this.isClosing || this.discardIdleSockets());
-    // The reverse proxy has lost its member.
+    // Status 502 means that a reverse proxy cannot reach the member.
     if (response.status === 502) this.#closing ??= error.message;
     throw error;
   }
@@ -245,7 +251,10 @@ export class FetchChannel implements Channel {
     return fetch(url + path, { method: "POST", headers, body, signal, redirect: "manual" });
   }
 
-  /** Quorate lets pages of other origins send the header, and etcd does not. A refusal looks like any other failure. */
+  /**
+   * Tests once whether CORS allows the `hasleader` header, which Quorate does and etcd does not. A CORS refusal looks
+   * like any network failure, so a second request without the header tells the two apart.
+   */
   #maySendHasLeader(): Promise<boolean> {
     const ask = async (headers: Readonly<Record<string, string>>): Promise<boolean> => {
       const request = requestOf(ClusterService.memberList, { linearizable: false });
@@ -278,7 +287,9 @@ export class FetchChannel implements Channel {
     queueMicrotask(() => this.#options.onClosed(why));
   }
 
-  /** Node names the cause. A browser names it only in its console. */
+  /**
+   * Describes a failure of `fetch`. Node provides the cause. A browser hides it from scripts, so a CORS hint is added.
+   */
   #explain(error: unknown): string {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause.message : "";
     const hint = this.#isCrossOrigin ? ` (is it running, and does its --cors allow ${this.#options.pageOrigin}?)` : "";
@@ -286,9 +297,9 @@ export class FetchChannel implements Channel {
   }
 }
 
-/** Holds a stream's reader while its consumer is paused. */
+/** Blocks the reading of a stream while its consumer has paused it. */
 class Valve {
-  /** Undefined while it is open. */
+  /** Resolves when reading may continue. It is undefined while the valve is open. */
   opened: Promise<void> | undefined;
   #release: () => void = ignore;
 
@@ -304,7 +315,7 @@ class Valve {
   }
 }
 
-/** The JSON values of a body. The next chunk is read only when all earlier values were taken. */
+/** Splits a response body into JSON values. It reads the next chunk only after all earlier values were consumed. */
 async function* valuesIn(chunks: AsyncGenerator<Uint8Array, void>): AsyncGenerator<Uint8Array, void> {
   const values = new JsonValues(MAX_MESSAGE_BYTES);
   for (let isLast = false; !isLast; ) {

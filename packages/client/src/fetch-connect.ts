@@ -6,8 +6,8 @@ import { FetchChannel } from "./fetch-channel.ts";
 import { type ClientOptions, coreOptionsOf } from "./options.ts";
 
 /**
- * An endpoint may have a path, such as `https://example.com/etcd` for a reverse proxy. In a web page it may be only a
- * path, and the default is the page's origin.
+ * An endpoint may have a path, such as `https://example.com/etcd` for a reverse proxy. In a web page, an endpoint may
+ * also be just a path, and the default endpoint is the page's origin.
  */
 export type ConnectOptions = ClientOptions & {
   /** Replaces the global `fetch`, for example to add headers, cookies or certificates. */
@@ -19,7 +19,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Client> {
   return Client.connected(createClient(options), options);
 }
 
-/** Returns at once. Each call waits for a connection within its own timeout. */
+/** Creates a client without waiting for a connection. Each call waits for a connection within its own timeout. */
 export function createClient(options: ConnectOptions = {}): Client {
   const pageOrigin = (globalThis as { readonly location?: { readonly origin: string } }).location?.origin;
   const core = coreOptionsOf(inPage(options, pageOrigin), pageOrigin?.startsWith("https:") === true, ["fetch"]);
@@ -33,7 +33,7 @@ export function createClient(options: ConnectOptions = {}): Client {
   return new Client({ core, dial, namespace });
 }
 
-/** Completes the endpoints that are only a path. A page that was loaded from a file has no origin for that. */
+/** Prefixes the page's origin to endpoints that are only a path. Does nothing in a page that was loaded from a file. */
 function inPage(options: ConnectOptions, origin: string | undefined): ConnectOptions {
   if (origin === undefined || !origin.startsWith("http")) return options;
   const { endpoints = origin } = options;

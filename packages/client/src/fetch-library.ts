@@ -1,3 +1,3 @@
-/** `quorate/client/fetch`, which is also `quorate/client` in a browser. Nothing that it loads may need Node. */
+/** The entry point `quorate/client/fetch`, which browsers also get as `quorate/client`. It must not depend on Node. */
 export * from "./api.ts";
 export { type ConnectOptions, connect, createClient } from "./fetch-connect.ts";

@@ -1,11 +1,11 @@
-/** Requests and responses as etcd's JSON gateway takes and gives them. */
+/** Encodes requests for etcd's JSON gateway, and decodes its responses and errors. */
 import { StatusCode } from "@quorate/base";
 import { Reader } from "@quorate/proto";
 import { CLIENT_PATHS, jsonOf, messagesOf, streamedMessage, wireOf } from "@quorate/protojson";
 import { textOf } from "./bytes.ts";
 import type { RpcMethod, Status } from "./core/ports.ts";
 
-/** Ends a call with a status that was received, or that stands for what was received. */
+/** An error with a gRPC status, which either came from the gateway or was derived from the HTTP response. */
 export class StatusError extends Error {
   readonly code: number;
 
@@ -15,7 +15,10 @@ export class StatusError extends Error {
   }
 }
 
-/** For responses that the gateway did not write, such as those of a reverse proxy. Others leave a write in doubt. */
+/**
+ * The gRPC codes for HTTP errors that do not come from the gateway, but for example from a reverse proxy. An unlisted
+ * HTTP status becomes `Unknown`, which means that a write may have been applied.
+ */
 const CODES_BY_HTTP_STATUS: Readonly<Record<number, number>> = {
   401: StatusCode.Unauthenticated,
   403: StatusCode.PermissionDenied,
@@ -31,7 +34,9 @@ const MAX_QUOTED_CHARACTERS = 200;
 
 const PATHS = new Map([...CLIENT_PATHS].map(([path, method]) => [method.path, path]));
 
-/** @throws StatusError if the gateway lacks the method. */
+/**
+ * @throws StatusError if the gateway lacks the method.
+ */
 export function requestOf<Req, Res>(method: RpcMethod<Req, Res>, request: Req): { path: string; body: Uint8Array } {
   const path = PATHS.get(method.path);
   if (path === undefined) throw new StatusError(StatusCode.Unimplemented, `the JSON gateway lacks ${method.path}`);
@@ -65,7 +70,7 @@ export function decoderOf<Req, Res>(method: RpcMethod<Req, Res>): (json: Uint8Ar
 /** The error of a response whose HTTP status is not 200. */
 export function errorOf(httpStatus: number, body: string): StatusError {
   const status = statusIn(body);
-  // The gateway of etcd 3.6 reports an unknown path like an unknown key.
+  // The gateway of etcd 3.6 also uses NotFound for an unknown URL path. That case is handled below, as an HTTP 404.
   if (status !== undefined && !(status.code === StatusCode.NotFound && status.message === "Not Found"))
     return new StatusError(status.code, status.message);
   if (httpStatus === TOO_LARGE)
@@ -79,7 +84,9 @@ export function errorOf(httpStatus: number, body: string): StatusError {
   return new StatusError(code, `HTTP status ${httpStatus}${hint || quoted}`);
 }
 
-/** A stream wraps its status in `error`, and etcd 3.5 calls the code `grpc_code` there. */
+/**
+ * Parses a gRPC status from JSON. In a stream it is nested under `error`, where etcd 3.5 calls the code `grpc_code`.
+ */
 function statusIn(text: string): Status | undefined {
   try {
     const outer = JSON.parse(text);

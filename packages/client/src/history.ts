@@ -1,4 +1,4 @@
-/** The past changes of keys, read by a watch that ends at a given revision. For the command line and the dashboard. */
+/** Reads the past changes of keys with a watch that stops at a given revision. The CLI and the dashboard use this. */
 import type { KeyRange } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
 import type { Entry, WatchEvent } from "./entry.ts";
@@ -10,20 +10,24 @@ export type HistoryRequest = {
   /** The first and the last revision. */
   readonly from: number;
   readonly to: number;
-  /** How long the watch may be silent. */
+  /** The read gives up if the watch delivers nothing for this long. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
-  /** Called first if `from` has been compacted. `kept` is the last put of each key that existed at `revision`. */
+  /**
+   * Called before any events if `from` has been compacted. `kept` yields the keys as of the compaction's `revision`.
+   */
   readonly onCompacted: (revision: number, kept: AsyncIterable<Entry>) => Promise<void>;
   readonly onEvents: (events: readonly WatchEvent[]) => void | Promise<void>;
 };
 
-/** Longer than the 100 ms between the rounds in which etcd sends past events. */
+/** etcd sends past events in rounds that are 100 ms apart, so this interval must be longer than that. */
 const PROGRESS_INTERVAL_MS = 150;
 
 /**
- * Reports the changes oldest first, and resolves to whether `to` was reached. A watch waits through any outage, and
- * neither etcd's gRPC proxy nor the JSON gateway reports its progress: there only an event at `to` or later ends it.
+ * Reports the changes, oldest first. Resolves to true if revision `to` was reached, and to false after a timeout.
+ *
+ * The timeout is needed because a watch would otherwise wait through any outage. Also, etcd's gRPC proxy and the JSON
+ * gateway do not answer progress requests, so there only an event at `to` or later shows that the read is complete.
  */
 export async function readHistory(db: Keyspace, request: HistoryRequest): Promise<boolean> {
   const { range, signal, onCompacted, onEvents } = request;

@@ -1,11 +1,14 @@
-/** The clock, timers and randomness of any JavaScript runtime. */
+/** Implements `Host` with the clock, timers and random numbers that every JavaScript runtime has. */
 import type { Host } from "./core/ports.ts";
 
-/** A longer timer would fire at once. */
+/** The longest delay that `setTimeout` supports. A longer timer would fire at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
-/** Pauses and turns need little randomness, and loading `crypto` takes milliseconds. Only ids are larger than this. */
+/**
+ * Random numbers up to this bound, as for backoff and endpoint choice, come from a simple generator, because loading
+ * `crypto` takes milliseconds. Larger numbers are needed only for IDs, and come from `crypto`.
+ */
 const MAX_JITTER = 2 ** 16;
-/** The MINSTD generator uses this modulus. It adds less to a bundle than `Prng`. */
+/** The parameters of the MINSTD generator, which is used because it adds less code to a bundle than `Prng`. */
 const MODULUS = 2 ** 31 - 1;
 const MULTIPLIER = 48_271;
 let jitter = 1 + (Math.floor((Date.now() + performance.now() * MULTIPLIER) * 1_000) % (MODULUS - 1));

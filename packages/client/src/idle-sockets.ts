@@ -1,14 +1,19 @@
 /**
- * Gets rid of the idle sockets that `fetch` keeps for an origin. They may be dead, or lead through a load balancer to
- * a member without a leader, and `fetch` cannot be asked for a new one. So each gets a request that closes it: a dead
- * socket when the request is aborted, and a live one by a header, which only browsers ignore.
+ * Closes the idle sockets that `fetch` keeps for an origin. They may be dead, or lead through a load balancer to a
+ * member without a leader, and `fetch` has no option to force a new socket.
+ *
+ * So each idle socket gets a dummy request. A live socket is closed by the header `Connection: close`, which only
+ * browsers ignore. A dead socket is closed when its request is aborted.
  */
 import { ignore } from "./core/task.ts";
 import { realHost } from "./host.ts";
 
-/** A request that is aborted before a busy process has written it leaves its socket open. */
+/**
+ * The dummy requests are aborted after this time. It must be long enough for a busy process to send them, because
+ * aborting an unsent request leaves the socket open.
+ */
 const ABORT_MS = 1_000;
-/** Each round costs the member some new connections. */
+/** The minimum time between two rounds of closing sockets, because each round costs the member new connections. */
 const PAUSE_MS = 900;
 const MAX_REQUESTS = 64;
 const MAX_ORIGINS = 256;
@@ -17,7 +22,7 @@ const MAX_ORIGINS = 256;
 const byOrigin = new Map<string, IdleSockets>();
 
 export class IdleSockets {
-  /** How many sockets the finished calls have left, and later calls have not taken. */
+  /** The estimated number of idle sockets. A finished call adds one, and a new call takes one. */
   #count = 0;
   #discardFromMs = 0;
 
@@ -36,14 +41,17 @@ export class IdleSockets {
     this.#count++;
   }
 
-  /** @param post sends a cheap request. */
+  /**
+   * @param post sends a cheap request.
+   */
   discard(post: (headers: Record<string, string>, signal: AbortSignal) => Promise<unknown>): void {
     if (realHost.now() < this.#discardFromMs) return;
     this.#discardFromMs = realHost.now() + PAUSE_MS;
-    // Node frees a socket only after its response has been delivered, so a series of calls alternates between two.
+    // Double the estimate. Node frees a socket only after delivering its response, so consecutive calls alternate
+    // between two sockets.
     for (let left = Math.min(2 * this.#count + 1, MAX_REQUESTS); left > 0; left--)
       post({ Connection: "close" }, AbortSignal.timeout(ABORT_MS)).catch(ignore);
-    // If this round misses some sockets, the next one still covers them.
+    // Halve the count instead of clearing it, so that the next round covers any sockets that this round misses.
     this.#count >>= 1;
   }
 }

@@ -1,4 +1,4 @@
-/** Adds to a counter: in a batch with the client's other increments of that key, or alone if it has a guard. */
+/** Implements `db.increment`. A client's increments of one key are batched, except for increments with a guard. */
 import { type Bytes, checkOptions, checkWhole, describe, keyOf } from "./bytes.ts";
 import { countOf, type Increment, incrementStep, sumOf, ttlAfter } from "./core/counter.ts";
 import { invalidArgument } from "./core/errors.ts";

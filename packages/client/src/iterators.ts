@@ -1,8 +1,13 @@
-/** Async generators that end at once on `return()`. A plain one first waits for its next item, which may never come. */
+/**
+ * Makes async generators stop at once on `return()`. An ordinary generator first waits for its next item, which may
+ * never come.
+ */
 import { hasCode } from "@quorate/base";
 import { checkSignal, onAbort } from "./scope.ts";
 
-/** @param interrupt makes a pending `next()` end. It is also called if the generator has never started. */
+/**
+ * @param interrupt must make a pending `next()` finish. It is called even if the generator has never started.
+ */
 export function interruptible<T>(generator: AsyncGenerator<T, void>, interrupt: () => void): AsyncGenerator<T, void> {
   const [finish, fail] = [generator.return.bind(generator), generator.throw.bind(generator)];
   generator.return = (value) => {
@@ -16,7 +21,7 @@ export function interruptible<T>(generator: AsyncGenerator<T, void>, interrupt: 
   return generator;
 }
 
-/** For a generator that stops when its signal fires: that is when `given` does, or on `return()`. */
+/** Runs a generator with an abort signal, which fires when `given` fires or when the consumer calls `return()`. */
 export function abortable<T>(
   given: AbortSignal | undefined,
   generate: (signal: AbortSignal) => AsyncGenerator<T, void>,

@@ -9,7 +9,7 @@ import type { JobQueue } from "./core/queue/job-queue.ts";
 import { givenIdOf } from "./core/queue/layout.ts";
 
 export type JobOptions = {
-  /** The push does nothing while a job with this ID waits, runs, is delayed or has failed. */
+  /** Deduplicates jobs: the push does nothing if a job with this ID is waiting, running, delayed or failed. */
   readonly id?: string | undefined;
   /** No consumer gets the job before this time has passed. It is rounded up to whole seconds. */
   readonly delayMs?: number | undefined;
@@ -23,7 +23,7 @@ export type QueueRef = { push(value: Bytes): Promise<string> };
 export type JobRef = { ack(): Promise<void> };
 
 export const JOB_OPTIONS: readonly string[] = ["id", "delayMs"];
-/** An ID is part of several keys, which a member keeps in memory. */
+/** IDs are limited because an ID is part of several keys, and members keep all keys in memory. */
 const MAX_ID_BYTES = 512;
 
 export function pushRequest(queue: QueueRef, value: Bytes, options: JobOptions): RequestOp {
@@ -48,12 +48,15 @@ export function ackRequest(job: JobRef): RequestOp {
   throw invalidArgument(`expected a job from take or work, not ${describe(job)}`);
 }
 
-/** The callers check a field and not the class, so that a bundle without queues can leave the classes out. */
+/**
+ * Returns the internal object behind a queue or job. Callers validate it by a field and not with `instanceof`, so that
+ * a bundle which uses no queues can omit the classes.
+ */
 function coreOf<Core>(given: QueueRef | JobRef): Core | undefined {
   return (given as { readonly core?: Core } | undefined)?.core;
 }
 
-/** Returns the ID that users see of the job with this name. */
+/** Converts a job's internal name to the ID that users see. */
 export function idOf(name: string): string {
   return textOf(bytesFromLatin1(givenIdOf(name) ?? name));
 }
@@ -63,7 +66,7 @@ export function storedId(id: string): string {
   return latin1FromBytes(keyOf(id, "ID of a job"));
 }
 
-/** A negative delay counts as none, because it is often the difference to a date that has just passed. */
+/** Validates a delay. A negative delay becomes 0, because it is often computed from a date that has just passed. */
 export function checkDelay(ms: number, name: string): number {
   if (typeof ms === "number" && ms <= Number.MAX_SAFE_INTEGER) return Math.max(0, ms);
   throw invalidArgument(`${name} must be a finite number of milliseconds, not ${describe(ms)}`);

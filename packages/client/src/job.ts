@@ -1,4 +1,4 @@
-/** A job that a consumer has taken from a queue, and one that was only listed. */
+/** `Job` is a job that a consumer has taken from a queue. `JobInfo` is a read-only description of a job. */
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Compare, KeyValue } from "@quorate/proto";
 import { checkOptions, type StoredBytes } from "./bytes.ts";
@@ -17,15 +17,15 @@ import { Leased } from "./session.ts";
 
 const NO_LEASE: PropertyDescriptor = { enumerable: false, get: () => refuseSharedLease("job.lease") };
 
-/** No other consumer gets it until it is released or `signal` fires. */
+/** A job that was taken from a queue. No other consumer gets the job until it is released or `signal` fires. */
 export class Job extends Leased {
   /** A job keeps its ID when it is delivered again. */
   readonly id: string;
   readonly key: string;
   readonly value: StoredBytes;
-  /** Counts the deliveries of this job, from 1. */
+  /** The number of this attempt. The first delivery of a job is attempt 1. */
   readonly attempt: number;
-  /** Holds in a transaction only while this consumer has the job. It works in every namespace. */
+  /** A comparison for transactions that is true only while this consumer holds the job. It works in every namespace. */
   readonly guard: Comparison;
   readonly #claim: Claim;
   readonly #entry: Entry;
@@ -53,14 +53,15 @@ export class Job extends Leased {
     return this.#entry.text();
   }
 
-  /** As `Entry.json`. */
+  /** Parses the value as JSON, as `Entry.json` does. */
   json<T = unknown>(schema?: Schema<unknown, T>): T {
     return this.#entry.json(schema);
   }
 
   /**
-   * Removes the job from the queue. Rejects with `LockLost` if this consumer has lost it. After any other error it
-   * returns to the queue, unless it was removed after all; another call tells which.
+   * Removes the finished job from the queue. Rejects with `LockLost` if this consumer has lost the job.
+   *
+   * After any other error, the job either was removed or returns to the queue. Call `ack` again to find out which.
    */
   async ack(options: CallOptions = {}): Promise<void> {
     checkOptions(options, CALL_OPTIONS);
@@ -75,13 +76,13 @@ export class Job extends Leased {
     }
   }
 
-  /** Keeps the job as failed, with this error and without further attempts. Rejects with `LockLost` if it was lost. */
+  /** Marks the job as failed with this error, without further attempts. Rejects with `LockLost` if the job was lost. */
   async fail(error: unknown, options: CallOptions = {}): Promise<void> {
     const note = { attempts: this.attempt, error: errorTextOf(error) };
     return this.#decide({ note, cause: error }, "the job has failed", options);
   }
 
-  /** Delays the job, and does not count this attempt. Rejects with `LockLost` if it was lost. */
+  /** Delays the job, and does not count this attempt. Rejects with `LockLost` if the job was lost. */
   async postpone(delayMs: number, options: CallOptions = {}): Promise<void> {
     const note = { attempts: this.attempt - 1, error: this.#claim.lastError };
     const decision = { note, delayMs: checkDelay(delayMs, "the delay") };
@@ -120,16 +121,16 @@ export class Job extends Leased {
   }
 }
 
-/** A job as `queue.list` or `queue.get` has found it. */
+/** A read-only description of a job, as returned by `queue.list` and `queue.get`. */
 export class JobInfo {
   readonly id: string;
   readonly state: JobState;
   readonly value: StoredBytes;
   /** Counts the attempts that have begun. */
   readonly attempts: number;
-  /** The latest error of one of its attempts. */
+  /** The error of the job's most recent failed attempt. */
   readonly error: string | undefined;
-  /** What is left of the delay of a delayed job. */
+  /** The remaining delay, if the job is delayed. */
   readonly delayMs: number | undefined;
   readonly #entry: Entry;
 
@@ -148,12 +149,12 @@ export class JobInfo {
     return this.#entry.text();
   }
 
-  /** As `Entry.json`. */
+  /** Parses the value as JSON, as `Entry.json` does. */
   json<T = unknown>(schema?: Schema<unknown, T>): T {
     return this.#entry.json(schema);
   }
 
-  /** For `JSON.stringify`: the value as text. */
+  /** Makes `JSON.stringify` print the value as text. */
   toJSON(): object {
     return { ...this, value: this.text() };
   }
@@ -166,7 +167,10 @@ function refuseSharedLease(what: string): never {
   );
 }
 
-/** The key loses the namespace's prefix. The value is a copy, because the original is stored again if the job fails. */
+/**
+ * Builds the entry that the user sees, without the namespace prefix. The value is copied so that the user cannot modify
+ * the original, which is stored again if the job fails.
+ */
 function entryIn(scope: Scope, row: KeyValue): Entry {
   const prefixLength = scope.nameOf(new Uint8Array(0)).length;
   return new Entry({ ...row, key: row.key.subarray(prefixLength), value: new Uint8Array(row.value) });

@@ -1,4 +1,4 @@
-/** The keys of a keyspace as JSON values of one type. A schema checks each one that is read or written. */
+/** Reads and writes values as typed JSON. A schema validates every value that is read or written. */
 import { messageOf } from "@quorate/base";
 import { type Bytes, describe, keyOf, textOf } from "./bytes.ts";
 import { invalidArgument } from "./core/errors.ts";
@@ -19,7 +19,10 @@ type Keys = {
   ): Promise<unknown>;
 };
 
-/** A stored value that does not fit fails with `FailedPrecondition`, and a given one with `InvalidArgument`. */
+/**
+ * Reads and writes JSON values that must fit a schema. Reading an invalid value fails with `FailedPrecondition`, and
+ * writing an invalid value fails with `InvalidArgument`.
+ */
 export class JsonValues<Input, Output = Input> {
   readonly #keys: Keys;
   readonly #schema: Schema<Input, Output>;
@@ -30,7 +33,7 @@ export class JsonValues<Input, Output = Input> {
     this.#schema = checkSchema(schema);
   }
 
-  /** Undefined if the key does not exist. */
+  /** Resolves to the validated value, or to undefined if the key does not exist. */
   async get(key: Bytes, options?: ReadOptions & CallOptions): Promise<Output | undefined> {
     const entry = await this.#keys.get(key, options);
     return entry && this.parse(entry);
@@ -39,11 +42,11 @@ export class JsonValues<Input, Output = Input> {
   async put(key: Bytes, value: Input, options: PutOptions & GuardOption & CallOptions = {}): Promise<PutResult> {
     const [name, given] = [keyOf(key), { ...options }];
     const text = this.#checked(name, value);
-    // Without a pause if the schema needs none, so that a later call cannot overtake this one.
+    // Do not await a synchronous schema, because a later call could then overtake this put.
     return this.#keys.put(name, typeof text === "string" ? text : await text, given);
   }
 
-  /** As `db.update`. Resolves to the last result of `change`. */
+  /** Works like `db.update`, with parsed values. Resolves to the last result of `change`. */
   async update<T extends Input | undefined>(
     key: Bytes,
     change: (current: Output | undefined) => T | Promise<T>,
@@ -59,12 +62,12 @@ export class JsonValues<Input, Output = Input> {
     return value;
   }
 
-  /** The value of an entry from a list, watch, view or queue. */
+  /** Parses and validates the value of an entry from a list, watch, view or queue. */
   async parse(entry: Pick<Entry, "key" | "json">): Promise<Output> {
     return accepted(await this.#schema["~standard"].validate(storedJsonOf(entry)), entry.key, "FailedPrecondition");
   }
 
-  /** Checks what a reader will see, which lacks what JSON cannot hold. */
+  /** Serializes a value, and validates the result of parsing it again, because JSON may drop or change parts of it. */
   #checked(key: Uint8Array, value: unknown): string | Promise<string> {
     const text = stringify(value);
     const result = this.#schema["~standard"].validate(JSON.parse(text));

@@ -1,4 +1,4 @@
-/** JSON in both directions: values that a schema checks, and results whose ids `JSON.stringify` can print. */
+/** JSON helpers that validate values against a schema, and that let `JSON.stringify` print results with bigint IDs. */
 import { messageOf } from "@quorate/base";
 import { ClientError, type ClientErrorCode } from "./core/errors.ts";
 
@@ -28,7 +28,9 @@ export function checkSchema<S extends Schema<unknown>>(schema: S): S {
   throw new ClientError("InvalidArgument", "the schema must implement Standard Schema, as those of Zod and Valibot do");
 }
 
-/** Parses a value for a schema. Text that is not JSON fails in the same way as JSON that does not fit. */
+/**
+ * Parses a stored value before validation. Invalid JSON fails with `FailedPrecondition`, as a schema violation does.
+ */
 export function storedJsonOf(entry: { json(): unknown }): unknown {
   try {
     return entry.json();
@@ -40,7 +42,7 @@ export function storedJsonOf(entry: { json(): unknown }): unknown {
   }
 }
 
-/** The validated value of `key`, or throws an error whose `cause` is the list of issues. */
+/** Returns the validated value of `key`, or throws an error whose `cause` is the list of issues. */
 export function accepted<Output>(result: Validation<Output>, key: string, code: ClientErrorCode): Output {
   if (result.issues === undefined) return result.value;
   const issues = Array.from(result.issues).slice(0, MAX_ISSUES_SHOWN).map(describeIssue).join("; ");
@@ -54,7 +56,7 @@ function describeIssue({ message, path = [] }: Issue): string {
   return place === "" ? message : `${place}: ${message}`;
 }
 
-/** Makes `JSON.stringify` print the ids in a result, in hexadecimal as etcdctl does. Nothing else sees a change. */
+/** Adds a non-enumerable `toJSON` to a result, which prints its bigint IDs in hexadecimal as etcdctl does. */
 export function printable<T extends object>(result: T): T {
   return Object.defineProperty(result, "toJSON", { value: withHexIds });
 }

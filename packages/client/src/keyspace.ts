@@ -1,4 +1,4 @@
-/** Everything that works on keys: for a whole cluster, or for a namespace of it. */
+/** The API for all operations on keys, either in the whole cluster or in a namespace. */
 import { KVService } from "@quorate/proto";
 import {
   type Bytes,
@@ -61,7 +61,7 @@ import { Transaction, type TransactOptions, type UpdateOptions } from "./transac
 import { View } from "./view.ts";
 import { Watch, type WatchOptions } from "./watch.ts";
 
-/** `timeoutMs` is for each page. */
+/** The options of `list`. `timeoutMs` applies to each page separately. */
 export type ListOptions = KeyRange &
   RangeOptions &
   CallOptions & {
@@ -70,7 +70,7 @@ export type ListOptions = KeyRange &
   };
 
 export type SessionOptions = CallOptions & {
-  /** In seconds. Default: 10. */
+  /** The TTL of the lease, in seconds. Default: 10. */
   readonly ttl?: number | undefined;
   /** Takes over this lease instead of granting one. */
   readonly lease?: bigint | undefined;
@@ -89,13 +89,15 @@ export class Keyspace {
     this.leases = new Leases(scope);
   }
 
-  /** Undefined if the key does not exist. */
+  /** Resolves to the key's entry, or to undefined if the key does not exist. */
   async get(key: Bytes, options: ReadOptions & CallOptions = {}): Promise<Entry | undefined> {
     checkOptions(options, READ_OPTIONS, CALL_OPTIONS);
     return entryOf((await this.#scope.call(KVService.range, getRequest(key, options), options)).kvs[0]);
   }
 
-  /** The entries in the order of `keys`, all at one revision. `timeoutMs` is for each request of 128 keys. */
+  /**
+   * Reads keys at one revision, and returns them in the given order. `timeoutMs` applies to each request of 128 keys.
+   */
   async getMany(keys: readonly Bytes[], options: ReadOptions & CallOptions = {}): Promise<(Entry | undefined)[]> {
     checkOptions(options, READ_OPTIONS, CALL_OPTIONS);
     if (!Array.isArray(keys)) throw invalidArgument(`the keys must be an array, not ${describe(keys)}`);
@@ -126,9 +128,12 @@ export class Keyspace {
     return deleteResult(await this.#scope.call(KVService.deleteRange, deleteRequest(keys, options), options));
   }
 
-  /** Reads a range of any size in pages, all at one revision. Any order but ascending keys takes a single request. */
+  /**
+   * Reads a range of any size in pages, all at one revision. Only ascending key order can be paged, so any other order
+   * is read in a single request.
+   */
   list(options: ListOptions = ALL_KEYS): AsyncGenerator<Entry, void> {
-    // The options are read now, since the caller may reuse them, but it is the loop that reports a wrong one.
+    // Read the options now, because the caller may change them later. An error is thrown only when iteration starts.
     try {
       checkOptions(options, RANGE_OPTIONS, LIST_OPTIONS, ["pageSize"], CALL_OPTIONS);
       const pages = new Pages(this.#scope.rpc, rangeRequest(options), {
@@ -152,18 +157,18 @@ export class Keyspace {
     return (await this.#scope.call(KVService.range, { ...rangeRequest(options), countOnly: true }, options)).count;
   }
 
-  /** Reports every change once and in order, through failovers. */
+  /** Watches keys. Every change is reported once and in order, even across failovers. */
   watch(options: WatchOptions): Watch {
     return new Watch(this.#scope, options);
   }
 
-  /** Resolves when the range is loaded. `signal` also closes the view later. */
+  /** Creates a live local copy of a range, and resolves when it is loaded. Aborting `signal` later closes the view. */
   async view(options: KeyRange & StatusOption & CallOptions): Promise<View> {
     checkOptions(options, RANGE_OPTIONS, ["onStatus"], CALL_OPTIONS);
     return View.open(this.#scope, intervalOf(options), options);
   }
 
-  /** One atomic step, built with `compare` and `op`. */
+  /** Runs an atomic transaction, whose parts are built with `compare` and `op`. */
   async txn<const S extends readonly Op[] = [], const F extends readonly Op[] = []>(
     txn: Txn<S, F>,
     options: CallOptions = {},
@@ -174,8 +179,10 @@ export class Keyspace {
   }
 
   /**
-   * Puts `value` only if the key is as expected: unchanged since an entry was read, equal to a value, or missing if
-   * `expected` is undefined. Resolves to whether it was.
+   * Puts `value` only if the key matches `expected`, and resolves to whether the put was applied.
+   *
+   * If `expected` is an entry, the key must be unchanged since that entry was read. If it is a value, the key must have
+   * that value. If it is undefined, the key must not exist.
    */
   async compareAndSwap(
     key: Bytes,
@@ -192,8 +199,9 @@ export class Keyspace {
   }
 
   /**
-   * Replaces a value with what `change` returns, and calls it again if the key was changed meanwhile. `undefined`
-   * leaves the key as it is. Without `ttl` the key keeps its lease. Resolves to the last result of `change`.
+   * Replaces a key's value with the result of `change`, which is called again if the key was modified meanwhile. If
+   * `change` returns undefined, nothing is written. Without `ttl` the key keeps its lease. Resolves to the last result
+   * of `change`.
    */
   async update<T extends Bytes | undefined>(
     key: Bytes,
@@ -223,7 +231,7 @@ export class Keyspace {
     return Transaction.run(this.#scope, work, options);
   }
 
-  /** A lease that is renewed until the session or the client is closed. */
+  /** Opens a session, which is a lease that is renewed until the session or the client is closed. */
   async session(options: SessionOptions = {}): Promise<Session> {
     checkOptions(options, ["ttl", "lease"], CALL_OPTIONS);
     const { rpc } = this.#scope;
@@ -235,12 +243,14 @@ export class Keyspace {
     return new Session(this.#scope, await this.#scope.run(first, options.signal));
   }
 
-  /** Puts a key that exists until the registration or the client is closed, or `ttl` seconds after a crash. */
+  /**
+   * Puts a key that exists until the registration or the client is closed. After a crash it expires in `ttl` seconds.
+   */
   register(key: Bytes, value: Bytes, options: RegisterOptions = {}): Promise<Registration> {
     return Registration.open(this.#scope, key, value, options);
   }
 
-  /** Waits for a lock. Waiters get it in order. Its keys are under `name/`, which must hold no others. */
+  /** Waits for a lock, which is granted in order of arrival. Store no other keys under its prefix `name/`. */
   async lock(name: Bytes, options: LockOptions = {}): Promise<Lock> {
     return new Lock(this.#scope, await waitForLock(this.#scope, lockRequest(name, "", options), options));
   }
@@ -252,18 +262,18 @@ export class Keyspace {
     return hold === undefined ? undefined : new Lock(this.#scope, hold);
   }
 
-  /** Like `lock`, for `limit` holders at once. */
+  /** Works like `lock`, but allows up to `limit` holders at once. */
   async semaphore(name: Bytes, limit: number, options: LockOptions = {}): Promise<Lock> {
     const request = { ...lockRequest(name, "", options), limit: checkWhole(limit ?? Number.NaN, "limit", 1) };
     return new Lock(this.#scope, await waitForLock(this.#scope, request, options));
   }
 
-  /** Its keys are under `name/`, which must hold no others. */
+  /** Returns the job queue with this name. Store no other keys under its prefix `name/`. */
   queue(name: Bytes): Queue {
     return new Queue(this.#scope, name);
   }
 
-  /** The keys as JSON values that `schema` checks. */
+  /** Returns an API that reads and writes values as JSON, and validates them with `schema`. */
   json<Input, Output = Input>(schema: Schema<Input, Output>): JsonValues<Input, Output> {
     return new JsonValues(this, schema);
   }
@@ -272,7 +282,9 @@ export class Keyspace {
     return new Election(this.#scope, name);
   }
 
-  /** The keys under `prefix`, seen without it. The namespace shares this client's connections. */
+  /**
+   * Returns a keyspace that adds `prefix` to all keys, and strips it from results. It shares this client's connections.
+   */
   namespace(prefix: Bytes): Keyspace {
     return new Keyspace(this.#scope.namespace(bytesOf(prefix, "prefix")));
   }

@@ -1,4 +1,4 @@
-/** Leases that the caller renews. `session` gives one that renews itself. */
+/** The API for leases that the caller renews itself. For a lease that is renewed automatically, use `db.session`. */
 import { LeaseService } from "@quorate/proto";
 import { checkId, checkWhole, type StoredBytes, textOf } from "./bytes.ts";
 import { grantLease, renewLease, revokeLease } from "./core/session.ts";
@@ -9,7 +9,7 @@ import { type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.t
 /** `ttl` is in seconds. */
 export type Lease = { readonly lease: bigint; readonly ttl: number };
 
-/** `ttl` is what is left of `grantedTtl`. */
+/** Here `ttl` is the remaining time in seconds, and `grantedTtl` is the lease's full TTL. */
 export type LeaseInfo = Lease & {
   readonly grantedTtl: number;
   readonly keys: string[];
@@ -24,7 +24,7 @@ export class Leases {
     this.#scope = scope;
   }
 
-  /** The cluster raises a TTL that is shorter than an election takes. */
+  /** Grants a lease for `ttl` seconds. The cluster raises a TTL that is too short to outlast an election. */
   async grant(ttl: number, { signal, timeoutMs }: CallOptions = {}): Promise<Lease> {
     const seconds = checkWhole(ttl ?? Number.NaN, "ttl", 1);
     const term = await promiseOf(operationOf(grantLease(this.#scope.rpc, seconds, checkTimeout(timeoutMs))), signal);
@@ -43,7 +43,7 @@ export class Leases {
     return promiseOf(operationOf(task), signal, true);
   }
 
-  /** Undefined if there is no such lease. With `keys`, also lists the keys that are attached to it. */
+  /** Looks up a lease, and resolves to undefined if it does not exist. With `keys`, also lists the attached keys. */
   async get(lease: bigint, options: CallOptions & { readonly keys?: boolean } = {}): Promise<LeaseInfo | undefined> {
     const request = { ID: checkId(lease, "lease"), keys: options.keys === true };
     const { TTL, grantedTTL, keys } = await this.#scope.call(LeaseService.leaseTimeToLive, request, options);

@@ -1,6 +1,6 @@
 /**
  * Adds up the members' load reports, for `quorate top` and the dashboard. Each member counts only the requests that it
- * has received, over a window of its own, so the sums are rates per second.
+ * has received. Their time windows differ, so the counts are converted to rates per second before they are added.
  */
 import { idToHex, latin1FromBytes } from "@quorate/base";
 import type { LaggingWatcher, LoadCounts, LoadMember, LoadName, MemberLoad, SlowRequest } from "@quorate/proto";
@@ -9,14 +9,14 @@ export const LOAD_MEASURES = ["calls", "rowsScanned", "bytesRead", "bytesWritten
 export const LOAD_DIMENSIONS = ["users", "addresses", "prefixes", "keys"] as const;
 export type LoadMeasure = (typeof LOAD_MEASURES)[number];
 export type LoadDimension = (typeof LOAD_DIMENSIONS)[number];
-/** Per second. */
+/** The rate of each measure, per second. */
 export type LoadRates = Readonly<Record<LoadMeasure, number>>;
 
-/** The true rates may be higher by `error`. */
+/** The load of one user, address, prefix or key. The true rates may exceed `rates` by up to `error`. */
 export type RankedLoad = { readonly name: LoadName; readonly rates: LoadRates; readonly error: LoadRates };
 
 export type LoadSummary = Readonly<Record<LoadDimension, readonly RankedLoad[]>> & {
-  /** A member that does not report has no rates, and an error. */
+  /** The load of each member. A member that sent no report has an `error` instead of `rates`. */
   readonly members: readonly {
     readonly id: bigint;
     readonly name: string;
@@ -32,7 +32,10 @@ export type LoadSummary = Readonly<Record<LoadDimension, readonly RankedLoad[]>>
 };
 
 export type LoadOrder = {
-  /** Without it, rows are ranked by the largest share that they have of any total, so each measure's leader is high. */
+  /**
+   * The measure to sort by. By default each row is ranked by its largest share of any measure's total, so that the top
+   * row of every measure ranks high.
+   */
   readonly sort?: LoadMeasure | undefined;
   readonly limit: number;
 };
@@ -70,13 +73,16 @@ export function summarizeLoad(members: readonly LoadMember[], { sort, limit }: L
   };
 }
 
-/** The largest error of these rows in each measure. Undefined if they have none. */
+/** Returns the largest error margin among these rows for each measure, or undefined if all rows are exact. */
 export function largestLoadError(rows: readonly RankedLoad[]): LoadRates | undefined {
   const largest = eachMeasure((m) => Math.max(0, ...rows.map(({ error }) => error[m])));
   return LOAD_MEASURES.some((m) => largest[m] > 0) ? largest : undefined;
 }
 
-/** A member that does not list a name adds its bound for unlisted names to the error. */
+/**
+ * Sums the members' rows by name. A member that does not list a name may still have some load for it, so that member's
+ * upper bound for unlisted names is added to the error margin.
+ */
 function merged(loads: readonly MemberLoad[], dimension: LoadDimension): RankedLoad[] {
   const tables = loads.map((load) => new Map(load[dimension]?.rows.map((row) => [idOf(row.name ?? NO_NAME), row])));
   const names = new Map(tables.flatMap((table) => [...table].map(([id, { name }]) => [id, name ?? NO_NAME] as const)));
@@ -94,7 +100,9 @@ function idOf({ text, isRange, isCut }: LoadName): string {
   return `${isRange} ${isCut} ${latin1FromBytes(text)}`;
 }
 
-/** The first moments of a member would give absurd rates, so a window counts as at least a second. */
+/**
+ * Converts counts to rates. A window counts as at least 1 s, or a member that has just started would show huge rates.
+ */
 function ratesOf(counts: LoadCounts | undefined, { windowMs }: MemberLoad): LoadRates {
   return eachMeasure((m) => ((counts?.[m] ?? 0) * MS) / Math.max(MS, windowMs));
 }

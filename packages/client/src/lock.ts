@@ -1,4 +1,4 @@
-/** The options of what is held with a lease, such as a lock, and the wait for it. */
+/** The options and the timeout handling that locks, elections, registrations and `queue.take` share. */
 import { type Bytes, bytesOf, checkOptions, checkWhole, keyOf } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
 import { acquireLock, type Hold, type LockRequest } from "./core/lock.ts";
@@ -6,17 +6,17 @@ import { type Operation, operationOf, perform, within } from "./core/task.ts";
 import { CALL_OPTIONS, type CallOptions, checkTimeout, type Scope } from "./scope.ts";
 
 export type LockOptions = {
-  /** The seconds after which the lock of a holder that has died is free again. Default: 10. */
+  /** If the holder dies, the lock is released after this many seconds. Default: 10. */
   readonly ttl?: number | undefined;
   /** Cancels the wait. It has no effect once the lock is held. */
   readonly signal?: AbortSignal | undefined;
-  /** Limits the wait, which otherwise continues through outages. */
+  /** The longest time to wait. By default the wait has no limit, and continues during outages. */
   readonly timeoutMs?: number | undefined;
 };
 
 export const DEFAULT_TTL = 10;
 
-/** Checks the options. */
+/** Validates the options, and returns the TTL. `others` names any further options that are allowed. */
 export function ttlOf(options: LockOptions, others: readonly string[] = []): number {
   checkOptions(options, ["ttl"], others, CALL_OPTIONS);
   return checkWhole(options.ttl, "ttl", 1) ?? DEFAULT_TTL;

@@ -1,4 +1,4 @@
-/** Calls for operators. Those that concern one member take its endpoint. */
+/** The maintenance API. Calls that concern a single member take that member's endpoint. */
 import { AlarmAction, AlarmType, DowngradeAction, MaintenanceService } from "@quorate/proto";
 import { checkId, checkOptions, checkWhole, type StoredBytes } from "./bytes.ts";
 import type { ClientCore } from "./core/client-core.ts";
@@ -11,13 +11,16 @@ import { choose } from "./op.ts";
 import { CALL_OPTIONS, type CallOptions, onAbort, type Scope } from "./scope.ts";
 
 export type MemberOptions = CallOptions & {
-  /** The member to ask, which need not be one of the client's endpoints. Default: any of those. */
+  /** The endpoint of the member to ask, which the client need not be using. Default: any of the client's endpoints. */
   readonly endpoint?: string | undefined;
 };
 
 export type MemberStatus = {
   readonly clusterId: bigint;
-  /** Changes with every bootstrap, restore and forced cluster. Undefined beside etcd or an earlier release. */
+  /**
+   * An ID that changes with every bootstrap, restore and `--force-new-cluster`. It is undefined if the cluster has
+   * members that run etcd or an earlier release.
+   */
   readonly historyId: bigint | undefined;
   readonly memberId: bigint;
   /** Undefined if the member knows no leader. */
@@ -31,10 +34,10 @@ export type MemberStatus = {
   readonly raftTerm: number;
   readonly raftIndex: number;
   readonly raftAppliedIndex: number;
-  /** In bytes, with free pages. */
+  /** The size of the database in bytes, including free pages. */
   readonly dbSize: number;
   readonly dbSizeInUse: number;
-  /** Undefined if the member does not report it, as etcd 3.5. */
+  /** The quota in bytes, or undefined if the member does not report it. etcd 3.5 does not. */
   readonly dbSizeQuota: number | undefined;
   readonly errors: readonly string[];
 };
@@ -52,11 +55,11 @@ export type MaintenanceDeps = {
   readonly scope: Scope;
   readonly core: ClientCore;
   /** Runs `work` with a temporary client for one endpoint. */
-  readonly at: <T>(endpoint: string, work: BriefWork<T>) => Promise<T>;
+  readonly at: <T>(endpoint: string, work: EndpointWork<T>) => Promise<T>;
 };
 
-/** `nextDown` resolves to the reason when the connection is next lost. */
-export type BriefWork<T> = (scope: Scope, nextDown: () => Promise<string>) => Promise<T>;
+/** Work to do with a temporary client. `nextDown` waits until its connection is lost, and resolves to the reason. */
+export type EndpointWork<T> = (scope: Scope, nextDown: () => Promise<string>) => Promise<T>;
 
 const ALARMS = { NOSPACE: AlarmType.NOSPACE, CORRUPT: AlarmType.CORRUPT };
 const DOWNGRADES = {
@@ -102,9 +105,9 @@ export class Maintenance {
   async defragment(endpoint: string, options: CallOptions = {}): Promise<void> {
     const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
     await this.#deps.at(endpoint, async (scope, nextDown) => {
-      // With the usual timeout, so that an unreachable member is reported.
+      // Ask for the status first, with the usual timeout, so that an unreachable member causes an error.
       const { isLearner, isReplica } = await scope.call(MaintenanceService.status, {}, options);
-      // Without a deadline, the retries at a learner or at a member that has died would never end.
+      // The call below may have no deadline, so it would retry forever at a learner or at a member that has died.
       if (isLearner && !isReplica) throw new ClientError("FailedPrecondition", "a learner refuses to defragment");
       const end = await Promise.race([
         scope.call(MaintenanceService.defragment, {}, { signal, timeoutMs }),
@@ -141,7 +144,9 @@ export class Maintenance {
     await this.#deps.scope.call(MaintenanceService.alarm, request, options);
   }
 
-  /** Transfers the leadership to a voter. Only the leader accepts this, so it must be among the endpoints. */
+  /**
+   * Transfers the leadership to a voter. The current leader must be among the endpoints, because only it can do that.
+   */
   async moveLeader(targetId: bigint, options: CallOptions = {}): Promise<void> {
     const request = { targetID: checkId(targetId, "member") };
     const { core, at } = this.#deps;
@@ -160,14 +165,14 @@ export class Maintenance {
   }
 
   /**
-   * The bytes of a snapshot file from any endpoint; use `at` to choose one. The last 32 bytes are the SHA-256 of the
-   * others. The loop throws if the transfer is incomplete.
+   * Streams a snapshot file from any endpoint. To choose the member, use `db.at(endpoint)`. The last 32 bytes are the
+   * SHA-256 of the preceding bytes. The iteration throws if the transfer is incomplete.
    */
   snapshot(options: SnapshotOptions = {}): AsyncGenerator<StoredBytes, void> {
     return abortable(options?.signal, (signal) => this.#snapshot({ ...options, signal }));
   }
 
-  /** Resolves to the cluster's version. */
+  /** Validates, enables or cancels a downgrade. Resolves to the cluster's version. */
   async downgrade(action: "validate" | "enable" | "cancel", version = "", options?: CallOptions): Promise<string> {
     const request = { action: choose(DOWNGRADES, action, "action"), version };
     return (await this.#deps.scope.call(MaintenanceService.downgrade, request, options)).version;

@@ -12,9 +12,12 @@ import { type ClientOptions, coreOptionsOf } from "./options.ts";
 
 /** Certificates and keys are PEM text, not file names. */
 export type TlsOptions = {
-  /** The CAs to trust. Default: the system's, or Node's if it has none, and those of `NODE_EXTRA_CA_CERTS`. */
+  /**
+   * The CAs to trust. The default is the system's CAs plus those in `NODE_EXTRA_CA_CERTS`. If the system has no CAs,
+   * Node's built-in CAs replace them.
+   */
   readonly ca?: Bytes | undefined;
-  /** A client certificate, with `key`. With auth enabled, its common name is the user. */
+  /** A client certificate, which also requires `key`. If auth is enabled, its common name is the user name. */
   readonly cert?: Bytes | undefined;
   readonly key?: Bytes | undefined;
   /** The name that the members' certificates must have. Default: the host of each endpoint. */
@@ -25,10 +28,11 @@ export type TlsOptions = {
 
 export type ConnectOptions = ClientOptions & {
   /**
-   * Makes endpoints without a scheme use TLS. A function is called for each connection, so it can read renewed files.
+   * The TLS settings. With this option, endpoints without a scheme use TLS. If it is a function, it is called for each
+   * connection, so that it can read renewed certificates.
    */
   readonly tls?: TlsOptions | (() => TlsOptions) | undefined;
-  /** Instead of `endpoints`: a domain whose SRV records list them. Only for `connect`, which looks them up once. */
+  /** A domain whose SRV records replace `endpoints`. Only `connect` accepts it, and looks the records up once. */
   readonly srv?: string | SrvOptions | undefined;
 };
 
@@ -37,7 +41,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Client> {
   return Client.connected(createClient(options?.srv === undefined ? options : await resolveSrv(options)), options);
 }
 
-/** Returns at once. Each call waits for a connection within its own timeout. */
+/** Creates a client without waiting for a connection. Each call waits for a connection within its own timeout. */
 export function createClient(options: ConnectOptions = {}): Client {
   const core = coreOptionsOf(options, options?.tls !== undefined, ["tls", "srv"]);
   const { tls, namespace, srv } = options;
@@ -53,7 +57,7 @@ export function createClient(options: ConnectOptions = {}): Client {
   return new Client({ core, dial: grpcDial({ tls: current }), namespace });
 }
 
-/** @internal Replaces `srv`, if it is given, with the endpoints and the server name that it stands for. */
+/** @internal Resolves the option `srv`, if it is given, and replaces it with endpoints and a TLS server name. */
 export async function resolveSrv({ srv, ...options }: ConnectOptions): Promise<ConnectOptions> {
   if (srv === undefined) return options;
   if (options.endpoints !== undefined) throw invalidArgument("give either endpoints or srv");
@@ -69,14 +73,14 @@ function isPlain(url: string): boolean {
   return /^(http|unix):/.test(url);
 }
 
-/** Windows and slim container images have no CA files. */
+/** Falls back on Node's built-in CAs, because Windows and slim container images have no CA files. */
 function defaultCas(): string[] {
   const system = systemCas();
   const extra = process.env["NODE_EXTRA_CA_CERTS"];
   return [...(system.length > 0 ? system : rootCertificates), ...(extra ? [readIfPossible(extra)] : [])];
 }
 
-/** Node has warned at its start if the file is unreadable. */
+/** Ignores an unreadable file, because Node has already warned about it at startup. */
 function readIfPossible(path: string): string {
   try {
     return readFileSync(path, "latin1");
@@ -102,7 +106,7 @@ function connectionOptionsOf(tls: TlsOptions): ConnectionOptions {
   };
 }
 
-/** An address must not be sent as SNI. */
+/** Returns the options that check the server's certificate against `name`. An IP address must not be sent as SNI. */
 function nameCheckOf(name: string): ConnectionOptions {
   if (typeof name !== "string" || name === "") throw invalidArgument("tls.serverName must be a host name");
   if (isIP(name) === 0) return { servername: name };

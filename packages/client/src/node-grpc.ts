@@ -26,9 +26,9 @@ export type GrpcDialOptions = Pick<
   readonly tls?: (() => ConnectionOptions) | undefined;
 };
 
-/** Calls that keep their stream until something else happens, or for a whole download. */
+/** The methods that can occupy an HTTP/2 stream for a long time, because they wait for an event or download data. */
 const LONG = /\/(Watch|Observe|Lock|Campaign|Snapshot|RangeStream|Defragment)$/;
-/** Renewals, probes and logins. */
+/** The methods for lease renewals, probes and logins, which must not wait behind other calls. */
 const URGENT = /\/(LeaseKeepAlive|MemberList|Authenticate)$/;
 
 const metadataOfHeaders = new WeakMap<CallHeaders, Metadata>();
@@ -51,14 +51,16 @@ export function checkNoPath(url: string): void {
     throw invalidArgument(`invalid endpoint: URL must not contain a path: ${url} (quorate/client/fetch accepts one)`);
 }
 
-/** One connection, and more if that has too few streams. */
+/** A gRPC channel to one endpoint. It opens further connections if the first runs out of HTTP/2 streams. */
 export class GrpcChannel implements Channel {
-  /** For the proxy, which forwards calls as they are. */
+  /** The underlying connections. They are public for the proxy, which forwards calls unchanged. */
   readonly client: ConnectionGroup;
   /** The options of the latest connection; undefined without TLS. */
   #tls: ConnectionOptions | undefined;
   #hasConnected = false;
-  /** All waiting calls fail with one message, and parsing the certificate for each would be slow. */
+  /**
+   * Caches the last explanation. All waiting calls fail with the same message, and explaining it parses a certificate.
+   */
   #explained: { readonly message: string; readonly text: string } | undefined;
 
   constructor(options: Omit<GrpcGroupOptions, "laneOf">, onClosed: (why: string) => void) {
@@ -144,7 +146,9 @@ export class GrpcChannel implements Channel {
   }
 }
 
-/** @param request of a unary call, unless the proxy forwards it. */
+/**
+ * @param request the request of a unary call. It is not available for calls that the proxy forwards.
+ */
 function laneOf(path: string, request: unknown): Lane {
   if (LONG.test(path)) return "long";
   return URGENT.test(path) || (path.endsWith("/Txn") && isEmpty(request as TxnRequest | undefined))
@@ -152,7 +156,7 @@ function laneOf(path: string, request: unknown): Lane {
     : "short";
 }
 
-/** The second request of a probe. */
+/** Recognizes the empty transaction that a probe sends to learn the cluster ID. */
 function isEmpty(txn: TxnRequest | undefined): boolean {
   return txn !== undefined && txn.compare.length + txn.success.length + txn.failure.length === 0;
 }

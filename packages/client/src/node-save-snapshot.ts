@@ -6,12 +6,18 @@ import { platformOf } from "@quorate/base";
 
 const DIGEST_BYTES = 32;
 const WRITE_BYTES = 1024 * 1024;
-/** A single sync of gigabytes at the end would delay the syncs of other files, such as a backup's change log. */
+/**
+ * The file is synced each time this many bytes have been written. A single sync of gigabytes at the end would delay the
+ * syncs of other files, such as a backup's change log.
+ */
 const SYNC_BYTES = 32 * 1024 * 1024;
 
-/** Resolves to the size. `chunks` end with the SHA-256 of what precedes it. After a failure, `path` is unchanged. */
+/**
+ * Saves a snapshot, and resolves to its size. The data must end with the SHA-256 of the preceding bytes. After a
+ * failure, the file at `path` is unchanged.
+ */
 export async function saveSnapshot(path: string, chunks: AsyncIterable<Uint8Array>): Promise<number> {
-  // The rename would replace a device such as /dev/null.
+  // Accept only a regular file, because the final rename would replace a device such as /dev/null.
   if (path === "" || path.endsWith("/") || statSync(path, { throwIfNoEntry: false })?.isFile() === false)
     throw new Error(`"${path}" is not a regular file`);
   const temporary = join(dirname(path), `.${basename(path).slice(0, 40)}.${crypto.randomUUID().slice(0, 8)}.part`);
@@ -50,7 +56,7 @@ async function writeVerified(file: FileHandle, chunks: AsyncIterable<Uint8Array>
   return size;
 }
 
-/** Members send 32 KiB at a time. */
+/** Combines chunks into larger writes, because members send only 32 KiB at a time. */
 async function* batched(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   let pending: Uint8Array[] = [];
   let length = 0;
@@ -64,7 +70,7 @@ async function* batched(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffe
   yield Buffer.concat(pending);
 }
 
-/** Not storage's function, which would load LMDB into a client command. */
+/** The storage package has the same function, but importing it would load LMDB into every client command. */
 async function syncDirectory(path: string): Promise<void> {
   if (!platformOf(process.platform).syncsReadHandles) return;
   const directory = await process.getBuiltinModule("node:fs/promises").open(path, "r");

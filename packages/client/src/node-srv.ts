@@ -15,8 +15,9 @@ export type SrvOptions = {
   /** For several clusters in one domain: the records are `_etcd-client-ssl-NAME` and `_etcd-client-NAME`. */
   readonly serviceName?: string | undefined;
   /**
-   * Trusts DNS: plain-text records are accepted, and a certificate only has to name its own host. Otherwise only TLS
-   * records count, and every certificate must name `domain`. Default: true without the option `tls`, false with it.
+   * If true, records without TLS are accepted, and a member's certificate only has to match its own host name. If
+   * false, only TLS records are used, and every certificate must be valid for `domain`. The default is false if the
+   * option `tls` is given, and true otherwise.
    */
   readonly insecure?: boolean | undefined;
   /** `address:port` of the name servers to ask for the SRV records. Default: the system's. */
@@ -25,18 +26,18 @@ export type SrvOptions = {
 
 type Discovery = {
   readonly endpoints: readonly string[];
-  /** The name that the certificates must have, if it is not that of their host. */
+  /** The name that the members' certificates must have. If it is undefined, each must match its own host name. */
   readonly serverName: string | undefined;
 };
 
-type Circumstances = {
+type DiscoverOptions = {
   readonly tls?: unknown;
   readonly connectTimeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 };
 
 /** @internal */
-export async function discover(given: string | SrvOptions, options: Circumstances): Promise<Discovery> {
+export async function discover(given: string | SrvOptions, options: DiscoverOptions): Promise<Discovery> {
   const srv = typeof given === "string" ? { domain: given } : given;
   checkOptions(srv, ["domain", "serviceName", "insecure", "nameServers"]);
   const { domain, insecure = options.tls === undefined } = srv;

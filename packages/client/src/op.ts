@@ -44,7 +44,7 @@ import {
 export type ReadOptions = {
   /** Reads the state at this revision, which must not be compacted. */
   readonly revision?: number | undefined;
-  /** Lets one member answer alone: faster, and possible without a quorum, but the result may be stale. */
+  /** Reads from one member's local state. That is faster and works without a quorum, but the result may be stale. */
   readonly serializable?: boolean | undefined;
 };
 
@@ -64,21 +64,21 @@ export type RangeOptions = ReadOptions & {
 export type LeaseRef = bigint | { readonly lease: bigint };
 
 export type TtlOption = {
-  /** Deletes the key after this many seconds, through a new lease. */
+  /** Attaches the key to a new lease, so that it is deleted after this many seconds. */
   readonly ttl?: number | undefined;
 };
 
 export type GuardOption = {
-  /** Must hold when the write is applied, or the call rejects with `GuardFailed`: `lock.guard`, or several. */
+  /** One or more comparisons, such as `lock.guard`. Unless they all hold, the write rejects with `GuardFailed`. */
   readonly guard?: Comparison | readonly Comparison[] | undefined;
 };
 
 export type PutOptions = TtlOption & {
   /** The key is deleted when this lease ends. */
   readonly lease?: LeaseRef | undefined;
-  /** Keeps the lease of the existing key. A put otherwise detaches it. */
+  /** Keeps the key attached to its current lease. By default a put detaches the key. */
   readonly keepLease?: boolean | undefined;
-  /** Ignores the given value and keeps that of the existing key. */
+  /** Ignores the given value, and keeps the key's current value. */
   readonly keepValue?: boolean | undefined;
   /** Returns the entry that the put replaces. */
   readonly previous?: boolean | undefined;
@@ -91,7 +91,7 @@ export type DeleteOptions = {
 
 export type RangeResult = {
   readonly entries: Entry[];
-  /** The number of keys in the range, whatever the limit and the revision filters. */
+  /** The number of keys in the range, ignoring the limit and the revision filters. */
   readonly count: number;
   /** There are more keys than `limit`. */
   readonly more: boolean;
@@ -101,7 +101,7 @@ export type RangeResult = {
 export type PutResult = { readonly revision: number; readonly previous: Entry | undefined };
 export type DeleteResult = { readonly revision: number; readonly deleted: number; readonly previous: Entry[] };
 
-/** A step of a transaction whose result is a `T`. */
+/** An operation within a transaction. `T` is the type of the operation's result. */
 export type Op<T = unknown> = { readonly request: RequestOp; readonly decode: (response: ResponseOp) => T };
 export type Comparison = { readonly compare: Compare };
 export type Operator = keyof typeof OPERATORS;
@@ -155,7 +155,7 @@ export type OpBuilders = {
   put(key: Bytes, value: Bytes, options?: PutOptions): Op<PutResult>;
   delete(keys: Bytes | KeyRange, options?: DeleteOptions): Op<DeleteResult>;
   txn<const S extends readonly Op[] = [], const F extends readonly Op[] = []>(txn: Txn<S, F>): Op<TxnResult<S, F>>;
-  /** Pushes a job. The queue may be in any namespace of the transaction's client. */
+  /** Pushes a job. The queue must belong to the same client as the transaction, but may be in another namespace. */
   push(queue: QueueRef, value: Bytes, options?: JobOptions): Op<PushResult>;
   /** Finishes a job. If the job was lost, neither branch is applied and the transaction rejects with `LockLost`. */
   ack(job: JobRef): Op<undefined>;
@@ -314,7 +314,7 @@ export function deleteResult({ header, deleted, prevKvs }: DeleteRangeResponse):
   return { revision: header?.revision ?? 0, deleted, previous: prevKvs.map((row) => new Entry(row)) };
 }
 
-/** Keeps its own lists of the operations: the caller may reuse its arrays before the response is there. */
+/** Returns the decoder for a response. It copies the operations, because the caller may reuse its arrays meanwhile. */
 export function txnDecoder<S extends readonly Op[], F extends readonly Op[]>(
   txn: Txn<S, F>,
 ): (response: TxnResponse) => TxnResult<S, F> {

@@ -1,4 +1,4 @@
-/** The options of `connect` that every runtime has, checked and turned into those of the core. */
+/** Validates the options of `connect` that all runtimes share, and converts them to `CoreOptions`. */
 import { messageOf } from "@quorate/base";
 import { type Bytes, checkOptions, checkText } from "./bytes.ts";
 import type { CoreOptions } from "./core/client-core.ts";
@@ -11,42 +11,47 @@ import { endpointUrl } from "./core/urls.ts";
 import { realHost } from "./host.ts";
 import { checkTimeout, deferred } from "./scope.ts";
 
-/** A function is called for each login, so that the secret can rotate. */
+/** A password or token. If it is a function, it is called for each login, so that the secret can be rotated. */
 export type SecretOption = string | (() => string | Promise<string>);
 
 export type ClientOptions = {
   /**
-   * `host:port`, or a URL with `http`, `https`, `unix` or `unixs`. A string may list several. Default: 127.0.0.1:2379.
+   * Each endpoint is `host:port`, or a URL with the scheme `http`, `https`, `unix` or `unixs`. A string may list
+   * several endpoints, separated by commas. Default: 127.0.0.1:2379.
    */
   readonly endpoints?: string | readonly string[] | undefined;
-  /** With `password`. The client logs in, and again whenever its token expires. */
+  /** The user to log in as, which also requires `password`. The client logs in again whenever its token expires. */
   readonly user?: string | undefined;
   readonly password?: SecretOption | undefined;
-  /** A token to send instead, such as a JWT. A function is called again when its token is rejected. */
+  /**
+   * A token, such as a JWT, to use instead of a password. A function is called again whenever its token is rejected.
+   */
   readonly token?: SecretOption | undefined;
   /** A prefix for all keys. */
   readonly namespace?: Bytes | undefined;
-  /** For a call with all its retries. Default: 10 s. */
+  /** The timeout of a call, including all its retries. Default: 10 s. */
   readonly timeoutMs?: number | undefined;
   /** How long `connect` waits for a first endpoint, and how long a connection attempt may take. Default: 5 s. */
   readonly connectTimeoutMs?: number | undefined;
   /**
-   * `connect` and calls fail as soon as each endpoint is down or has failed the call, instead of waiting for one to
-   * recover. For commands and health checks. Watches still wait.
+   * Makes `connect` and calls fail as soon as every endpoint is down or has failed the call, instead of waiting for an
+   * endpoint to recover. This suits command-line tools and health checks. Watches still wait.
    */
   readonly failFast?: boolean | undefined;
   /**
-   * Sends reads and watches to healthy read replicas, and to voters while there is none. It uses the replicas among
-   * `endpoints`, or else those of the member list.
+   * Sends reads and watches to read replicas, and falls back on voters while no replica is healthy. If `endpoints`
+   * includes replicas, only those are used. Otherwise the client finds the replicas in the member list.
    */
   readonly preferReplicas?: boolean | undefined;
   /**
-   * Whether the client follows the member list. By default it adds the other voters if one of `endpoints` is an address
-   * that a member advertises. `true` replaces `endpoints` with the advertised addresses, and `false` never does.
-   * Without `preferReplicas`, a client whose endpoints are all read replicas stays with them.
+   * Whether the client updates its endpoints from the member list. `true` replaces `endpoints` with the members'
+   * advertised addresses, and `false` keeps `endpoints` unchanged. By default the client adds the other voters,
+   * provided that one of `endpoints` is an advertised address.
+   *
+   * Without `preferReplicas`, a client whose endpoints are all read replicas keeps those endpoints.
    */
   readonly sync?: boolean | undefined;
-  /** Default: 30 s. */
+  /** How often the member list is read. Default: 30 s. */
   readonly syncIntervalMs?: number | undefined;
   /**
    * Called when an endpoint becomes ready, stops responding, fails a connection attempt, or is found to be a learner.
@@ -72,12 +77,15 @@ const OPTIONS: readonly (keyof ClientOptions)[] = [
   "signal",
 ];
 const DEFAULT_ENDPOINT = "127.0.0.1:2379";
-/** Longer than the 7 s after which a member reports a timeout itself. */
+/** The default is longer than the 7 s after which a member reports a timeout itself. */
 const DEFAULT_TIMEOUT_MS = 10_000;
 const DEFAULT_SYNC_INTERVAL_MS = 30_000;
 export const DEFAULT_CONNECT_TIMEOUT_MS = 5_000;
 
-/** `isTls`: endpoints without a scheme use TLS. `more`: the names of the runtime's own options. */
+/**
+ * @param isTls whether endpoints without a scheme use TLS.
+ * @param more the names of the additional options that this runtime accepts.
+ */
 export function coreOptionsOf(options: ClientOptions, isTls: boolean, more: readonly string[]): CoreOptions {
   checkOptions(options, OPTIONS, more);
   const { endpoints = DEFAULT_ENDPOINT, onEndpointChange } = options;
@@ -122,7 +130,7 @@ function secretOf(given: SecretOption, what: "password" | "token", timeoutMs: nu
         (value) => done({ value }),
         (cause: unknown) => done(failed(messageOf(cause), cause)),
       );
-    // `race` ignores a late result.
+    // There is nothing to cancel, because `race` ignores a late result.
     return ignore;
   };
   return race(asked, (done) => delay(realHost, timeoutMs)(() => done(failed(`no result within ${timeoutMs} ms`))));

@@ -1,4 +1,4 @@
-/** A queue of jobs among processes. */
+/** The public API of a job queue that several processes share. */
 import { type Bytes, bytesOf, checkOptions, keyOf } from "./bytes.ts";
 import { guardFailed } from "./core/errors.ts";
 import { Consumers } from "./core/queue/consumers.ts";
@@ -15,7 +15,7 @@ import { Worker, type WorkOptions } from "./worker.ts";
 
 export type PushOptions = JobOptions & GuardOption & CallOptions;
 
-/** A `take` with a shorter timeout is taken for a poll. */
+/** A `take` with a shorter timeout than this counts as polling, and does not normally join the wait list. */
 const BRIEF_MS = 2_000;
 
 const consumersByClient = new WeakMap<Scope["shared"], Consumers>();
@@ -56,14 +56,15 @@ export class Queue {
   }
 
   /**
-   * Calls `handler` for each job, through outages, until the worker is closed. A job is done when the handler returns.
-   * If it throws, the job is tried again after a delay, and after its last attempt it is kept as failed.
+   * Starts a worker that calls `handler` for each job until the worker is closed. It survives outages. A job is done
+   * when the handler returns. If the handler throws, the job is retried after a delay, or is marked as failed if that
+   * was its last attempt.
    */
   work(handler: (job: Job) => unknown, options: WorkOptions = {}): Worker {
     return new Worker(this.#scope, { queue: this.#queue, consumers: consumersOf(this.#scope) }, handler, options);
   }
 
-  /** Waits for a job. It returns to the queue `ttl` seconds after this process has died. */
+  /** Waits for a job and takes it. If this process dies, the job returns to the queue after `ttl` seconds. */
   async take(options: LockOptions = {}): Promise<Job> {
     const scope = this.#scope;
     const take = consumersOf(scope).take(this.#queue, ttlOf(options), (options.timeoutMs ?? BRIEF_MS) < BRIEF_MS);
@@ -84,7 +85,9 @@ export class Queue {
     return job && new JobInfo(this.#scope, job);
   }
 
-  /** Yields the jobs of one state at one revision: delayed ones as they become due, and others as they were pushed. */
+  /**
+   * Yields the jobs in one state, all at one revision. Delayed jobs are sorted by due time, and others in push order.
+   */
   async *list(state: JobState, options: CallOptions = {}): AsyncGenerator<JobInfo, void> {
     checkOptions(options, CALL_OPTIONS);
     choose(INDEXES, state, "state");
@@ -93,7 +96,7 @@ export class Queue {
       for (const job of await promiseOf(operationOf(pages.next()), options.signal)) yield new JobInfo(this.#scope, job);
   }
 
-  /** Returns a failed job to the queue, with all its attempts. Resolves to false if no failed job has this ID. */
+  /** Returns a failed job to the queue, and resets its attempts. Resolves to false if no failed job has this ID. */
   retry(id: string, options: CallOptions = {}): Promise<boolean> {
     return this.#resolveFailed(id, "retry", options);
   }
@@ -103,7 +106,7 @@ export class Queue {
     return this.#resolveFailed(id, "remove", options);
   }
 
-  /** Deletes a waiting or delayed job. Resolves to false if no such job has this ID, as when it is running. */
+  /** Deletes a waiting or delayed job. Resolves to false if the job is in another state or does not exist. */
   async cancel(id: string, options: CallOptions = {}): Promise<boolean> {
     checkOptions(options, CALL_OPTIONS);
     const task = cancelJob(this.#queue, storedId(id), checkTimeout(options.timeoutMs));

@@ -20,7 +20,7 @@ import {
 
 export type RegisterOptions = LockOptions & StatusOption;
 
-/** The key is put again after a lost lease, a deletion or a restore. */
+/** A registered key. The client puts it again if its lease is lost, it is deleted, or the cluster is restored. */
 export class Registration {
   readonly key: string;
   readonly #scope: Scope;
@@ -49,8 +49,9 @@ export class Registration {
   }
 
   /**
-   * Changes the value, also for when the key is put again. After a timeout or an abort it is still stored as soon as
-   * possible. While a newer registration has the key, the value is only remembered.
+   * Changes the key's value. The new value is also used whenever the key is put again. If the call times out or is
+   * aborted, the value is still stored as soon as possible. While a newer registration owns the key, the value is
+   * remembered but not written.
    */
   async update(value: Bytes, options: CallOptions = {}): Promise<void> {
     checkOptions(options, CALL_OPTIONS);

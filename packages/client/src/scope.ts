@@ -1,6 +1,6 @@
 /**
- * Connects the pure core to promises and AbortSignals, and owns what a client has open: watches, sessions, locks and
- * the waits for them. Closing the scope closes those.
+ * Adapts the callback-based core to promises and AbortSignals. A scope also tracks a client's open watches, sessions,
+ * locks and pending waits, and closes them all when the client is closed.
  */
 import { bytesFromLatin1, type Cancel, latin1FromBytes } from "@quorate/base";
 import { type Compare, KVService, kindOf, type TxnRequest, type TxnResponse } from "@quorate/proto";
@@ -18,18 +18,18 @@ import { Turns } from "./core/turns.ts";
 export type CallOptions = {
   /** Cancels the call. It rejects with `Aborted`, or with `OutcomeUnknown` if it is a write. */
   readonly signal?: AbortSignal | undefined;
-  /** For the call with all its retries. Default: the client's `timeoutMs`. */
+  /** The timeout of the call, including all its retries. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number | undefined;
 };
 
 export type StatusOption = {
-  /** Called with the cause of an interruption, and without one when all is up to date again. */
+  /** Called with the cause of each interruption, and with undefined once the interruption is over. */
   readonly onStatus?: ((interruption: ClientError | undefined) => void) | undefined;
 };
 
 type Close = () => void | Promise<void>;
 
-/** What all namespaces of a client have in common. The names in it are those of `nameOf`. */
+/** The state that all namespaces of a client share. Keys are identified by their full names, from `Scope.nameOf`. */
 type Shared = {
   readonly open: Set<Close>;
   readonly updates: Turns;
@@ -55,12 +55,12 @@ export class Scope {
     return new Scope(inNamespace(this.rpc, prefix), this.shared, this.nameOf(prefix));
   }
 
-  /** Returns a name for the key that includes the namespace's prefix, so a key has one name in all namespaces. */
+  /** Returns the full key, including the namespace prefix, as a latin1 string. */
   nameOf(key: Uint8Array): string {
     return this.#prefix + latin1FromBytes(key);
   }
 
-  /** Turns a comparison of one key of this scope into a guard, which names that key in every namespace. */
+  /** Makes a comparison of one key usable in every namespace, by adding this scope's prefix to the key. */
   guardOf(compare: Compare): { readonly compare: MaybeAbsolute<Compare> } {
     return { compare: { ...compare, key: bytesFromLatin1(this.nameOf(compare.key)), isAbsolute: true } };
   }
@@ -71,7 +71,10 @@ export class Scope {
     return promiseOf(operation, signal, signal !== undefined && kindOf(method.path, request) === "write");
   }
 
-  /** Sends a transaction that may have jobs, and puts with a `ttl`. @param doubts see `RequestOptions`. */
+  /**
+   * Sends a transaction, which may include job operations and puts with a `ttl`.
+   * @param doubts see `RequestOptions.doubts`.
+   */
   txn(request: TxnRequest, { signal, timeoutMs }: CallOptions, doubts?: number): Promise<TxnResponse> {
     const { rpc } = this;
     const options = { timeoutMs: checkTimeout(timeoutMs), doubts };
@@ -81,13 +84,13 @@ export class Scope {
     return commitJobs(request, { rpc, timeoutMs: timeoutMs ?? rpc.timeoutMs, send }, signal);
   }
 
-  /** Closing the scope waits for the task. */
+  /** Runs a task in the background. Closing the scope waits until the task has finished. */
   readonly background = (task: Task<void>): void => {
     const ended = promiseOf(operationOf(task));
     void ended.then(this.add(() => ended));
   };
 
-  /** Runs a task that cleans up when it is cancelled. Closing the scope cancels it. */
+  /** Runs a task, and cancels it if `signal` fires or the scope is closed. The task must clean up when cancelled. */
   async run<T>(task: Task<T>, signal: AbortSignal | undefined): Promise<T> {
     const operation = operationOf(task);
     let forget: Cancel | undefined;
@@ -105,13 +108,13 @@ export class Scope {
     }
   }
 
-  /** Registers something to close with the client. Returns a function that removes it. */
+  /** Registers a function to run when the client is closed. Returns a function that unregisters it. */
   add(close: Close): Cancel {
     this.shared.open.add(close);
     return () => void this.shared.open.delete(close);
   }
 
-  /** What a close lets through, such as a lock that was just granted, is closed in the next round. */
+  /** Closes all open resources. It loops because more can appear meanwhile, such as a lock that was just granted. */
   async close(): Promise<void> {
     while (this.shared.open.size > 0) {
       const open = [...this.shared.open];
@@ -143,14 +146,17 @@ export async function promiseOf<T>(operation: Operation<T>, signal?: AbortSignal
   });
   forget?.();
   if (result.error === undefined) return result.value;
-  // The error was made in a socket's callback. Its stack should show who awaited it.
+  // The error was created in a socket's callback. Replace its stack trace, so that it shows the awaiting caller.
   Error.captureStackTrace?.(result.error);
   throw result.error;
 }
 
 type AbortListeners = { readonly listeners: Set<(error: ClientError) => void>; readonly notify: () => void };
 
-/** One listener on each signal serves all. Node warns about more than ten, and removes them in linear time. */
+/**
+ * All calls that use the same signal share one event listener. Node warns if a signal has more than ten listeners, and
+ * takes linear time to remove each.
+ */
 const abortListeners = new WeakMap<AbortSignal, AbortListeners>();
 
 /** Calls `listener` when `signal` fires. Returns a function that removes it. */
@@ -177,7 +183,7 @@ function listenTo(signal: AbortSignal): AbortListeners {
   return entry;
 }
 
-/** Calls the listener in a microtask, so that an exception of the user's code cannot reach the connection. */
+/** Wraps a user's listener to run in a microtask, so that its exceptions cannot break the connection's code. */
 export function deferred<T>(
   listener: ((value: T) => void) | undefined,
   name: string,
@@ -190,7 +196,7 @@ function aborted(signal: AbortSignal): ClientError {
   return new ClientError("Aborted", "the call was aborted", { cause: signal.reason });
 }
 
-/** A wrong signal must be refused before the request is sent. */
+/** Validates a signal. This must happen before the request is sent. */
 export function checkSignal(signal: AbortSignal | undefined): AbortSignal | undefined {
   if (signal === undefined || typeof signal?.addEventListener === "function") return signal;
   throw invalidArgument("signal must be an AbortSignal, such as controller.signal");

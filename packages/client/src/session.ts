@@ -1,4 +1,4 @@
-/** A lease that the client keeps alive, and the locks and leaderships that depend on one. */
+/** The public classes for sessions, locks and leaderships, which all depend on a lease that the client renews. */
 /// <reference lib="esnext.disposable" preserve="true" />
 import { KVService, type RequestOp } from "@quorate/proto";
 import { type Bytes, bytesOf, textOf } from "./bytes.ts";
@@ -10,14 +10,14 @@ import { ignore, operationOf } from "./core/task.ts";
 import type { Comparison } from "./op.ts";
 import { type CallOptions, promiseOf, type Scope } from "./scope.ts";
 
-/** What is held for as long as its lease is renewed. */
+/** The base class of sessions, locks and jobs, which are held for as long as their lease is renewed. */
 export class Leased {
-  /** The id of the lease. The object itself can be given as the `lease` of a put. */
+  /** The ID of the lease. The option `lease` of a put accepts either this ID or this whole object. */
   readonly lease: bigint;
-  /** In seconds. */
+  /** The TTL of the lease, in seconds. */
   readonly ttl: number;
   readonly #session: HeldSession;
-  /** It is made on first use, because firing it costs more than the rest of a short job. */
+  /** The signal is created on first use, because firing it costs more than all other work for a short job. */
   #signal: AbortSignal | undefined;
   #closing: Promise<void> | undefined;
 
@@ -30,11 +30,11 @@ export class Leased {
   }
 
   /**
-   * Fires when the lease is lost, before the cluster lets it expire, and when it is given up. `reason` is a
-   * `ClientError`.
+   * Fires when the lease is released or lost. If renewals fail, it fires before the cluster lets the lease expire. Its
+   * `reason` is a `ClientError`.
    */
   get signal(): AbortSignal {
-    // Reads the clock: after a blocked event loop the timer has not fired yet.
+    // This getter ends an expired session. If the event loop was blocked, the expiry timer has not fired yet.
     void this.#session.isAlive;
     if (this.#signal === undefined) {
       const controller = new AbortController();
@@ -50,7 +50,7 @@ export class Leased {
     this.#session.stop(new ClientError("Closed", "the lease is detached"));
   }
 
-  /** For `JSON.stringify`: the lease in hexadecimal. */
+  /** Makes `JSON.stringify` print the lease in hexadecimal. */
   toJSON(): object {
     return { ...this, lease: this.lease.toString(16), guard: undefined };
   }
@@ -75,9 +75,9 @@ export class Session extends Leased {
 export class Lock extends Leased {
   /** The key of this holder. */
   readonly key: string;
-  /** A fencing token: each later holder of the lock has a greater one. */
+  /** The fencing token. Each later holder of the lock has a greater token. */
   readonly token: number;
-  /** Holds in a transaction only while the lock is held. It works in every namespace. */
+  /** A comparison for transactions that is true only while the lock is held. It works in every namespace. */
   readonly guard: Comparison;
 
   /** @internal */
@@ -118,13 +118,18 @@ export class Leadership extends Lock {
     if (!(await this.#ifLeader(success, options))) throw notLeader();
   }
 
-  /** @internal Asks the cluster whether the term is over, and then fires `signal`. False if there is no answer. */
+  /**
+   * @internal Asks the cluster whether the leadership is lost, and fires `signal` if so. Resolves to false if the
+   * request fails.
+   */
   async isLost(options: CallOptions): Promise<boolean> {
     // The range makes the transaction linearizable.
     return !(await this.#ifLeader([rangeOp({ key: this.#hold.key, countOnly: true })], options).catch(() => true));
   }
 
-  /** @internal Fires `signal`, but keeps the key until `resign` or the TTL, so that the work can stop first. */
+  /**
+   * @internal Fires `signal`, but keeps the key until `resign` or the lease's expiry, so that the work can stop first.
+   */
   stepDown(): void {
     this.#hold.session.stop(new ClientError("Closed", "the leader is stepping down"));
   }

@@ -1,4 +1,4 @@
-/** An optimistic read-modify-write transaction, as etcd's STM: the user's function runs again after each conflict. */
+/** An optimistic read-modify-write transaction, like etcd's STM. The user's function runs again after each conflict. */
 import type { TxnRequest, TxnResponse } from "@quorate/proto";
 import { type Bytes, checkOptions, keyOf } from "./bytes.ts";
 import { AccessSet, type Isolation } from "./core/access-set.ts";
@@ -10,7 +10,7 @@ import { ackRequest, type JobOptions, type JobRef, pushRequest, type QueueRef } 
 import { comparesOf, type GuardOption, op, type PutOptions, type TtlOption } from "./op.ts";
 import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
 
-/** `timeoutMs` is for each request. Conflicts are retried until `signal` fires. */
+/** `timeoutMs` applies to each request separately. Conflicts are retried until `signal` fires. */
 export type TransactOptions = CallOptions &
   GuardOption & {
     /** Default: `serializable-snapshot`. */
@@ -25,9 +25,11 @@ export class Transaction {
   readonly #scope: Scope;
   readonly #accesses: AccessSet;
   readonly #options: CallOptions;
-  /** The first read fixes the revision, so concurrent ones wait for it. */
+  /** The first read determines the transaction's revision, so concurrent reads wait for it. */
   #firstRead: Promise<void> | undefined;
-  /** When the first read returned, and `history.doubts` then. */
+  /**
+   * The time at which the first read returned, and the value of `history.doubts` then. They serve to detect a restore.
+   */
   #begun: { readonly atMs: number; readonly doubts: number } | undefined;
   /** The error of a read whose revision the cluster no longer has. */
   #outdated: ClientError | undefined;
@@ -39,7 +41,10 @@ export class Transaction {
     this.#options = options;
   }
 
-  /** @internal @param key if it is the only one, attempts of this client for it take turns. */
+  /**
+   * @internal Runs `work` until it commits without a conflict.
+   * @param key the only key that the transaction uses, if known. This client's attempts for that key then take turns.
+   */
   static async run<T>(
     scope: Scope,
     work: (tx: Transaction) => T | Promise<T>,
@@ -63,7 +68,7 @@ export class Transaction {
     }
   }
 
-  /** Sees the transaction's own writes. */
+  /** Reads a key. The result reflects the transaction's own earlier writes. */
   async get(key: Bytes): Promise<Entry | undefined> {
     const bytes = keyOf(key);
     if (this.#firstRead !== undefined) await this.#firstRead;
@@ -75,38 +80,41 @@ export class Transaction {
     return entryOf(this.#accesses.lookup(bytes)?.row);
   }
 
-  /** Buffered until the commit. */
+  /** Puts a key. The write is buffered until the commit. */
   put(key: Bytes, value: Bytes, options: Pick<PutOptions, "lease" | "ttl"> = {}): void {
     this.#checkOpen();
     checkOptions(options, ["lease", "ttl"]);
     this.#accesses.addWrite(keyOf(key), op.put(key, value, options).request);
   }
 
-  /** Buffered until the commit. */
+  /** Deletes a key. The deletion is buffered until the commit. */
   delete(key: Bytes): void {
     this.#checkOpen();
     this.#accesses.addWrite(keyOf(key), op.delete(key).request);
   }
 
-  /** Pushes a job with the commit. The queue may be in any namespace of this client. */
+  /** Pushes a job as part of the commit. The queue may be in any namespace of this client. */
   push(queue: QueueRef, value: Bytes, options: JobOptions = {}): void {
     this.#checkOpen();
     this.#accesses.addJobOp(pushRequest(queue, value, options));
   }
 
-  /** Finishes a job with the commit. If the job was lost, nothing is written and the call rejects with `LockLost`. */
+  /**
+   * Acknowledges a job as part of the commit. If the job was lost, nothing is written and the transaction rejects with
+   * `LockLost`.
+   */
   ack(job: JobRef): void {
     this.#checkOpen();
     this.#accesses.addJobOp(ackRequest(job));
   }
 
-  /** Undefined after a conflict. */
+  /** Runs `work` once and commits. Resolves to undefined after a conflict. */
   async #attempt<T>(work: (tx: Transaction) => T | Promise<T>): Promise<{ readonly value: T } | undefined> {
     let value: T;
     try {
       value = await work(this);
     } catch (error) {
-      // A new attempt has a new revision.
+      // The cluster no longer has this attempt's revision. Treat that as a conflict, and retry at a new revision.
       if (error !== undefined && error === this.#outdated) return undefined;
       throw error;
     } finally {
@@ -121,7 +129,10 @@ export class Transaction {
     return outcome === "committed" ? { value } : undefined;
   }
 
-  /** The revisions that were read say nothing in another history, so that counts as a conflict. */
+  /**
+   * Whether the cluster may have been restored since the first read. That counts as a conflict, because the revisions
+   * that were read mean nothing after a restore.
+   */
   async #mayBeRestored(): Promise<boolean> {
     if (this.#begun === undefined) return false;
     const { rpc } = this.#scope;
@@ -130,7 +141,7 @@ export class Transaction {
     return rpc.history.doubts !== this.#begun.doubts;
   }
 
-  /** Undefined if it was not sent, because the cluster may have been restored while it waited for a member. */
+  /** Sends the commit. Resolves to undefined, without sending it, if the cluster may have been restored meanwhile. */
   async #commit(request: TxnRequest): Promise<TxnResponse | undefined> {
     try {
       return await this.#scope.txn(request, this.#options, this.#begun?.doubts);

@@ -51,13 +51,14 @@ export class View implements Iterable<Entry> {
   }
 
   /**
-   * Fires when the view stops following: it was closed, or the user lost the permission. `reason` is a `ClientError`.
+   * Fires when the view stops updating, because it was closed or the user has lost the read permission. Its `reason` is
+   * a `ClientError`.
    */
   get signal(): AbortSignal {
     return this.#controller.signal;
   }
 
-  /** False while the view may lack changes: from an interruption until it has caught up, and after its end. */
+  /** Whether the view is up to date. It is false from an interruption until the view has caught up, and once closed. */
   get isCurrent(): boolean {
     return this.#mirror.isCurrent && !this.signal.aborted;
   }
@@ -74,21 +75,21 @@ export class View implements Iterable<Entry> {
     return entryOf(this.#mirror.get(bytesOf(key, "key")));
   }
 
-  /** In the order of the keys. */
+  /** Yields the entries, sorted by key. */
   *[Symbol.iterator](): Generator<Entry, void> {
     for (const row of this.#mirror.rows()) yield new Entry(row);
   }
 
   /**
-   * Calls `listener` after changes. After a compaction or a restore they are the differences between two states, not
-   * each step. Returns a function that removes the listener.
+   * Calls `listener` with the events of each change. After a compaction or a restore, the events are only the
+   * differences between the old and the new state. Returns a function that removes the listener.
    */
   onChange(listener: (events: readonly WatchEvent[]) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Resolves when the view shows all changes up to `revision`, such as that of a put. */
+  /** Resolves when the view includes all changes up to `revision`. Pass the revision of a put to see your own write. */
   async waitFor(revision: number, options: CallOptions = {}): Promise<void> {
     checkOptions(options, CALL_OPTIONS);
     const { signal, timeoutMs = this.#scope.rpc.timeoutMs } = options;
@@ -118,7 +119,7 @@ export class View implements Iterable<Entry> {
   #notify(changes: readonly Event[]): void {
     if (changes.length === 0 || this.#listeners.size === 0) return;
     const events = changes.map((event) => new WatchEvent(event));
-    // In a microtask, so that an exception of the user's code cannot reach the connection.
+    // Listeners run in microtasks, so that their exceptions cannot break the connection's code.
     for (const listener of this.#listeners) queueMicrotask(() => this.#listeners.has(listener) && listener(events));
   }
 

@@ -14,7 +14,9 @@ import { choose } from "./op.ts";
 import { checkSignal, checkTimeout, deferred, onAbort, type Scope } from "./scope.ts";
 
 export type WatchOptions = KeyRange & {
-  /** The first revision to report. Default: from now on, including every write that this client starts later. */
+  /**
+   * The first revision to report. By default the watch starts now, and sees every write that this client starts later.
+   */
   readonly fromRevision?: number | undefined;
   /** Begins with a put event for each key that exists, all in the first batch. */
   readonly initial?: boolean | undefined;
@@ -23,21 +25,24 @@ export type WatchOptions = KeyRange & {
   readonly previous?: boolean | undefined;
   /** Ends the iteration, without an error. */
   readonly signal?: AbortSignal | undefined;
-  /** Called with the cause when the watch loses its member, and without one when it is established or resumed. */
+  /** Called with the cause when the watch is interrupted, and with undefined when it is established or resumed. */
   readonly onStatus?: ((interruption: ClientError | undefined) => void) | undefined;
   /** How often an idle watch asks for the current revision, which `batches` reports. Default: 10 s. */
   readonly progressIntervalMs?: number | undefined;
 };
 
-/** All further events up to `revision`. The events of one transaction are in one batch. */
+/** The next events, up to and including `revision`. The events of one transaction are always in the same batch. */
 export type WatchBatch = { readonly events: readonly WatchEvent[]; readonly revision: number };
 
 const OPTIONS = ["fromRevision", "initial", "only", "previous", "signal", "onStatus", "progressIntervalMs"];
 const FILTERS = { put: FilterType.NODELETE, delete: FilterType.NOPUT };
-/** The memory of a queued event besides its key and value. */
+/** The estimated memory use of a queued event, not counting its key and value. */
 const EVENT_BYTES = 200;
 
-/** It starts at once. Leaving the loop closes it. The loop throws `Compacted` if events are no longer available. */
+/**
+ * A watch starts as soon as it is created, and is closed when its `for await` loop is left. The loop throws `Compacted`
+ * if the next events are no longer available.
+ */
 export class Watch implements AsyncIterable<WatchEvent> {
   /** Resolves when the watch is established, with the last revision before its first event. */
   readonly ready: Promise<number>;
@@ -72,7 +77,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
         },
         onInterrupted: report,
         onEvents: (events, revision) => {
-          // A large first batch pauses the stream until the loop has begun.
+          // Resolve `ready` now. A large initial batch pauses the stream until the user's loop starts, so waiting for
+          // `onConnected` could deadlock.
           if (initial === true) resolve(revision);
           this.#feed.push({ events, revision }, events.reduce(addSize, EVENT_BYTES));
         },
@@ -93,9 +99,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
         onAbort(signal, close),
       );
     });
-    // The watch may have failed before there was anything to clean up.
+    // The watch may have failed synchronously, before the cleanups above were registered.
     if (this.#feed.hasEnded) this.#cleanUp();
-    // Most callers see the error in their loop, and never look here.
+    // Avoid an unhandled rejection. Most callers get the error from their loop, and never await `ready`.
     this.ready.catch(ignore);
     if (signal?.aborted === true) this.close();
   }

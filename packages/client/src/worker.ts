@@ -1,4 +1,4 @@
-/** Checks the options of `queue.work`, and connects the user's functions to the pure worker. */
+/** Validates the options of `queue.work`, and adapts the user's async functions to the core's `QueueWorker`. */
 /// <reference lib="esnext.disposable" preserve="true" />
 import { checkOptions, checkWhole, describe } from "./bytes.ts";
 import { MAX_PENDING_CALLS } from "./core/call-window.ts";
@@ -19,19 +19,19 @@ export type WorkOptions = {
   /** A job fails for good after this many attempts, which may be `Infinity`. Default: 5. */
   readonly attempts?: number | undefined;
   /**
-   * The milliseconds after the first failed attempt, which double with each further one up to an hour. A function gets
-   * the number of the failed attempt, and returns the delay. Default: 1000.
+   * The delay in milliseconds before the first retry. It doubles with each further retry, up to an hour. It can also be
+   * a function that gets the number of the failed attempt and returns the delay. Default: 1000.
    */
   readonly backoff?: number | ((attempt: number) => number) | undefined;
   /** An attempt fails after this time, and its `job.signal` fires. By default there is no limit. */
   readonly timeoutMs?: number | undefined;
-  /** The seconds after which the jobs of a worker that has died return to the queue. Default: 10. */
+  /** If the worker dies, its jobs return to the queue after this many seconds. Default: 10. */
   readonly ttl?: number | undefined;
   /** All jobs use one lease, which is much faster. `job.lease` and `job.detach` then throw. Default: false. */
   readonly sharedLease?: boolean | undefined;
   /** Closes the worker. */
   readonly signal?: AbortSignal | undefined;
-  /** Gets the cause of each failed attempt with its job, and without a job each error that holds the worker up. */
+  /** Receives the cause of each failed attempt, with its job. Errors that only delay the worker come without a job. */
   readonly onError?: ((error: unknown, job: Job | undefined) => void) | undefined;
 };
 
@@ -44,7 +44,7 @@ const MAX_BACKOFF_MS = 3_600_000;
 const MAX_DOUBLINGS = 32;
 
 export class Worker {
-  /** Resolves when the worker or its client is closed. Rejects if it cannot continue, as without a permission. */
+  /** Resolves when the worker or its client is closed. Rejects after a fatal error, such as a missing permission. */
   readonly closed: Promise<void>;
   readonly #worker: QueueWorker;
 
@@ -93,7 +93,8 @@ function planOf(scope: Scope, handler: (job: Job) => unknown, options: WorkOptio
     timeoutMs: checkTimeout(options.timeoutMs) ?? Number.POSITIVE_INFINITY,
     ttl: checkWhole(options.ttl, "ttl", 1) ?? DEFAULT_TTL,
     sharedLease,
-    // The user's functions run in microtasks, so that neither their calls nor their exceptions reach the connection.
+    // The user's functions run in microtasks, so that they can neither re-enter the connection's code nor throw into
+    // it.
     onError: (error, claim) => queueMicrotask(() => onError(error, claim && jobOf(claim))),
     handle: (claim) => (done) => {
       let end = done;

@@ -1,4 +1,4 @@
-/** What the dashboard gets as `@quorate/client`: the part of the index that needs no Node, with the fetch transport. */
+/** The dashboard's version of `@quorate/client`. It uses the fetch transport, and exports nothing that needs Node. */
 
 export { classify } from "../core/failures.ts";
 export { observationsOf } from "../diagnosis/cluster-report.ts";

@@ -14,7 +14,7 @@ import {
 } from "@quorate/proto";
 import { modifiedAt } from "./requests.ts";
 
-/** The levels of etcd's STM. */
+/** The isolation levels of etcd's software transactional memory (STM). */
 export type Isolation =
   /** Reads are at one revision. A change to a key that was read or written is a conflict. */
   | "serializable-snapshot"
@@ -33,7 +33,7 @@ export class AccessSet {
   readonly #reads = new Map<string, Access>();
   readonly #writes = new Map<string, Access & { readonly op: RequestOp }>();
   readonly #jobOps: RequestOp[] = [];
-  /** Holds the revision of the first read, if all reads are at one revision. */
+  /** The revision of the first read, which all later reads use. It stays 0 unless the isolation is serializable. */
   #revision = 0;
 
   constructor(isolation: Isolation, guards: readonly Compare[]) {
@@ -41,7 +41,7 @@ export class AccessSet {
     this.#guards = guards;
   }
 
-  /** What the transaction sees of a key; undefined if it has to be read. */
+  /** Returns the buffered write or the earlier read of a key, or undefined if the key has yet to be read. */
   lookup(key: Uint8Array): Access | undefined {
     const name = latin1FromBytes(key);
     return this.#writes.get(name) ?? this.#reads.get(name);
@@ -57,19 +57,20 @@ export class AccessSet {
     if (!this.#reads.has(name)) this.#reads.set(name, { key, row: kvs[0] });
   }
 
-  /** `op` puts or deletes one key. */
+  /** Buffers a put or a deletion of one key until the commit. */
   addWrite(key: Uint8Array, op: RequestOp): void {
     const row = op.request?.kind === "requestPut" ? newKeyValue(op.request.value) : undefined;
     this.#writes.set(latin1FromBytes(key), { key, row, op });
   }
 
-  /** `op` pushes or acknowledges a job. Reads do not see it, and it conflicts with nothing. */
+  /** Buffers the push or acknowledgement of a queue job. Reads do not see this operation, and it causes no conflict. */
   addJobOp(op: RequestOp): void {
     this.#jobOps.push(op);
   }
 
   /**
-   * Undefined if there is nothing to commit or to check. Guards enclose the rest, so that their failure is distinct.
+   * Builds the transaction that commits this attempt, or returns undefined if there is nothing to write or to check.
+   * The user's guards go into an outer transaction, so that a failed guard can be told apart from a conflict.
    */
   commitRequest(): TxnRequest | undefined {
     const success = [...this.#writes.values()].map(({ op }) => op).concat(this.#jobOps);

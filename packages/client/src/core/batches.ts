@@ -1,6 +1,6 @@
 /**
- * Combines one client's concurrent calls for the same key or queue into one request at a time, in the order of the
- * calls. A lone call is not delayed.
+ * Batches one client's concurrent calls for the same key or queue. Only one request is in flight at a time, and the
+ * calls that arrive meanwhile are combined, in order, into the next request. A lone call is not delayed.
  */
 import type { Cancel } from "@quorate/base";
 import { MAX_PENDING_CALLS, overloaded } from "./call-window.ts";
@@ -11,7 +11,10 @@ import { attempt, delay, ignore, type Operation, operationOf, type Result, type 
 
 export type BatchedCall<In, Out> = { readonly input: In; readonly end: (result: Result<Out>) => void };
 
-/** Makes progress with a batch. Calls that it does not end are in the next one. If it throws, they all fail. */
+/**
+ * Processes one batch. Calls that the step does not end are carried over to the next batch. If the step throws, all
+ * calls of the batch fail.
+ */
 export type Step<In, Out> = (batch: Batch<In, Out>) => Task<void>;
 
 type Pending<In, Out> = BatchedCall<In, Out> & {
@@ -22,19 +25,26 @@ type Pending<In, Out> = BatchedCall<In, Out> & {
 };
 
 const MAX_BATCH_CALLS = 1_000;
-/** Lets a request fail before the last of its calls: its error is the more precise one. */
+/**
+ * A call's timer fires this long after its deadline. That lets the batch's request time out first, which gives a more
+ * precise error.
+ */
 const GRACE_MS = 50;
 
 export class Batches<In, Out> {
   readonly #host: Host;
-  /** Only names with a running step. */
+  /** The pending calls for each key or queue. A name has an entry only while its batches are being processed. */
   readonly #waiting = new Map<string, Set<Pending<In, Out>>>();
 
   constructor(host: Host) {
     this.#host = host;
   }
 
-  /** @param newStep called if no calls for `name` are pending. Its step serves them until none is left. */
+  /**
+   * Adds a call to the next batch for the key or queue `name`.
+   * @param newStep creates the function that processes the batches. It is called only if no calls for `name` are
+   *   pending, and its result is used until no call is left.
+   */
   submit(
     name: string,
     { input, timeoutMs }: { readonly input: In; readonly timeoutMs: number },
@@ -85,7 +95,7 @@ export class Batches<In, Out> {
   }
 }
 
-/** The oldest calls that were waiting when a step began. */
+/** The calls that are processed together: the oldest calls that were waiting when the step began. */
 export class Batch<In, Out> {
   readonly #host: Host;
   #calls: readonly Pending<In, Out>[];
@@ -103,13 +113,13 @@ export class Batch<In, Out> {
     return this.#calls;
   }
 
-  /** For a request on behalf of the calls. */
+  /** The timeout for a request of this batch, which is the time until the latest deadline among its calls. */
   get timeoutMs(): number {
     const deadlineMs = this.#calls.reduce((latest, call) => Math.max(latest, call.deadlineMs), 0);
     return Math.max(1, Math.ceil(deadlineMs - this.#host.now()));
   }
 
-  /** Sends a write for `calls`, and leaves the others to the next batch. */
+  /** Sends one write on behalf of `calls`. The batch's other calls are left for the next batch. */
   *write<T>(calls: readonly BatchedCall<In, Out>[], send: (timeoutMs: number) => Operation<T>): Task<Result<T>> {
     const chosen = new Set(calls);
     this.#calls = this.#calls.filter((call) => chosen.has(call));

@@ -1,6 +1,8 @@
 /**
- * Limits the calls that a client has in flight; further ones wait in order. A burst of writes then does not bury probes
- * and lease renewals in the members' queues, and those that run out of time were never sent, so their outcome is known.
+ * Limits the number of calls that a client has in flight. Further calls wait here, in order.
+ *
+ * This keeps a burst of writes from delaying probes and lease renewals in the members' queues. Also, a write that times
+ * out while it waits here was never sent, so the caller knows that it had no effect.
  */
 import { ClientError } from "./errors.ts";
 import { DONE, type Operation, type Result } from "./task.ts";
@@ -16,19 +18,22 @@ export function overloaded(): ClientError {
 
 export class CallWindow {
   readonly #waiting = new Set<(result: Result<undefined>) => void>();
-  /** Never exhausted, so it sees later waiters. A new iterator would first skip all removed ones, in linear time. */
+  /**
+   * Yields the oldest waiting call. This iterator never reaches the end of the set, so it also sees calls that are
+   * added later. Creating an iterator each time would be slow, because it would have to skip all deleted entries.
+   */
   readonly #next = this.#waiting.values();
   #inFlight = 0;
   #isAdmitting = false;
 
-  /** Takes a place if one is free. */
+  /** Admits a call and returns true, unless the window is full or earlier calls are waiting. */
   tryEnter(): boolean {
     if (this.#inFlight >= MAX_CALLS_IN_FLIGHT || this.#waiting.size > 0) return false;
     this.#inFlight++;
     return true;
   }
 
-  /** Waits for a place, after `tryEnter` has failed. */
+  /** Waits until the call is admitted. Use it after `tryEnter` has returned false. */
   readonly entered: Operation<undefined> = (done) => {
     this.#waiting.add(done);
     return () => void this.#waiting.delete(done);
@@ -36,7 +41,7 @@ export class CallWindow {
 
   leave(): void {
     this.#inFlight--;
-    // An admitted call may end at once, and must not admit the next by recursion.
+    // An admitted call may end synchronously and call `leave` again. Return then, to avoid deep recursion.
     if (this.#isAdmitting) return;
     this.#isAdmitting = true;
     while (this.#inFlight < MAX_CALLS_IN_FLIGHT && this.#waiting.size > 0) {
@@ -49,7 +54,7 @@ export class CallWindow {
   }
 }
 
-/** The place of a call that has entered the window. */
+/** The slot that an admitted call occupies in the window. */
 export class Place {
   #window: CallWindow | undefined;
 
@@ -57,7 +62,7 @@ export class Place {
     this.#window = window;
   }
 
-  /** A second call has no effect. */
+  /** Frees the slot. Calling this again has no effect. */
   readonly leave = (): void => {
     const window = this.#window;
     this.#window = undefined;

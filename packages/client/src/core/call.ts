@@ -1,5 +1,5 @@
 /**
- * Starts a request on the path that suits it. The paths share the loop in `repeat.ts`.
+ * Starts a request on one of four paths, which differ in how they retry. All use the retry loop in `repeat.ts`.
  *
  *     path         waits behind other calls  its attempts
  *     ordinary     yes                       follow each other
@@ -20,7 +20,7 @@ import type { Task } from "./task.ts";
 
 export type { CallDeps, RequestOptions } from "./pending-call.ts";
 
-/** The request's time begins to run at once. */
+/** Returns the task that sends a request, with retries. The timeout starts now, even if the task is run later. */
 export function call<Req, Res>(
   deps: CallDeps,
   method: RpcMethod<Req, Res>,
@@ -44,7 +44,8 @@ function* ordinary<Req, Res>(call: Call<Req, Res>): Task<Res> {
   if (mustAwaitWatches(call)) yield* retries.wait(deps.barrier.passed);
   if (!deps.window.tryEnter()) yield* retries.wait(deps.window.entered);
   const place = new Place(deps.window);
-  // A write must wait for a member that has stopped responding, but other members can serve further calls meanwhile.
+  // If the member stops responding, a repeatable request is cancelled and sent to another member. Any other write must
+  // keep waiting, but it frees its slot in the window so that other members can serve further calls.
   const sending = { onLeave: isRepeatable(call) ? ("cancel" as const) : place.leave };
   try {
     return yield* repeat(call, (route) => send(call, route, sending));
@@ -53,7 +54,10 @@ function* ordinary<Req, Res>(call: Call<Req, Res>): Task<Res> {
   }
 }
 
-/** The steps of locks and queues take this path. They must not wait behind a burst of other calls. */
+/**
+ * Sends a further attempt when a response is overdue, without cancelling the earlier attempts. Locks and queues use
+ * this path. It bypasses the call window, because their requests must not wait behind a burst of other calls.
+ */
 function* overlapping<Req, Res>(call: Call<Req, Res>, firstMs: number): Task<Res> {
   const { deps, retries } = call;
   if (mustAwaitWatches(call)) yield* retries.wait(deps.barrier.passed);
@@ -61,14 +65,15 @@ function* overlapping<Req, Res>(call: Call<Req, Res>, firstMs: number): Task<Res
   return yield* late.repeat((route) => late.limit(send(call, route, {}), route, firstMs * 2 ** late.timeouts));
 }
 
-/** A login takes no place in the window, because the calls that fill it may be waiting for the token. */
+/** A login bypasses the call window, because the window may be full of calls that are waiting for the token. */
 function* logIn<Req, Res>(call: Call<Req, Res>): Task<Res> {
   let last!: Route;
   const response = yield* repeat(call, (route) => {
     last = route;
     return send(call, route, { onLeave: "cancel" });
   });
-  // If a rejection, the login and the retry each took a turn, every retry could go to the same hanging member.
+  // Send the next request to the member that has just answered the login. With plain round-robin, the cycle of rejected
+  // token, login and retry could send every retry to the same hanging member.
   call.deps.pool.turnTo(last.endpoint);
   return response;
 }

@@ -1,4 +1,6 @@
-/** The pure client: it owns the endpoints and the login, and starts calls and watches on them. */
+/**
+ * The core of the client, which does no I/O itself. It owns the endpoints and the login, and starts calls and watches.
+ */
 import type { Cancel } from "@quorate/base";
 import { AuthService, type WatchCreateRequest } from "@quorate/proto";
 import { type CallDeps, call, type RequestOptions } from "./call.ts";
@@ -17,18 +19,23 @@ import { ResumingWatch, type StreamControl, type WatchControl, type WatchListene
 import { WatchBarrier } from "./watch-barrier.ts";
 
 export type CoreOptions = {
-  /** Complete URLs. */
+  /** The endpoints as complete URLs, with scheme and port. */
   readonly endpoints: readonly string[];
   readonly credentials: Credentials;
-  /** The default for a call with all its attempts. */
+  /** The default timeout of a call, including all its attempts. */
   readonly timeoutMs: number;
   readonly sync: SyncOptions | undefined;
-  /** For a connection and the answer to its first probe. */
+  /** The time allowed for opening a connection and receiving the response to its first probe. */
   readonly dialTimeoutMs?: number | undefined;
-  /** A call fails once each endpoint is down or has failed it, instead of waiting for one to recover. */
+  /**
+   * If set, a call fails as soon as every endpoint is down or has failed that call. It does not wait for a recovery.
+   */
   readonly failsFast?: boolean | undefined;
   readonly preferReplicas?: boolean | undefined;
-  /** For a proxy: the calls that it forwards may not require a leader, and then their errors do not show its loss. */
+  /**
+   * Regularly checks that each member has a leader. The gRPC proxy needs this, because the calls that it forwards may
+   * not require a leader, and then no error reveals that a member has lost its leader.
+   */
   readonly alwaysChecksLeader?: boolean | undefined;
   readonly onEndpointChange?: ((status: EndpointStatus) => void) | undefined;
 };
@@ -36,9 +43,9 @@ export type CoreOptions = {
 /** The calls and watches of one user. */
 export type Caller = Pick<ClientCore, "call" | "watch">;
 
-/** How long `connected` waits for other members that have accepted their connections. */
+/** How long `connected` waits for the other reachable members to report which cluster they belong to. */
 const IDENTIFY_MS = 200;
-/** How long it waits for the member list and a preferred replica, besides their round trips. */
+/** How long `connected` waits to find a read replica if the client prefers replicas. Round trips are added to this. */
 const REPLICAS_MS = 1_000;
 const NO_OPTIONS: RequestOptions = {};
 
@@ -79,7 +86,10 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
     this.setEndpoints(endpoints);
   }
 
-  /** Replaces the configured endpoints. Watches and reads move; writes that have been sent may finish. */
+  /**
+   * Replaces the configured endpoints. Watches and reads move to the new endpoints. Writes that have already been sent
+   * may finish on their old connections.
+   */
   setEndpoints(endpoints: readonly string[]): void {
     this.#stopSync();
     this.pool.use(endpoints);
@@ -110,7 +120,7 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
     return startWatch(this.#deps, request, listener);
   }
 
-  /** Acts for another user over the same connections, as a proxy does. */
+  /** Returns an object that makes calls with another user's credentials over the same connections, for the proxy. */
   actAs(credentials: Credentials): Caller {
     const deps = { ...this.#deps, login: this.#loginWith(credentials), barrier: new WatchBarrier() };
     return {
@@ -147,7 +157,10 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
       yield* attempt(race(pool.changed, pool.lost, this.#synced.next, delay(host, untilMs - host.now())));
   }
 
-  /** First among the waiters, so that the others' requests get a new token. */
+  /**
+   * Notifies the login whenever the cluster may have been restored. This listener is registered before all others, so
+   * that the requests which they start already use a new token.
+   */
   #doubtLogin(): void {
     this.history.doubted(() => {
       this.#doubtLogin();

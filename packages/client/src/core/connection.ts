@@ -1,10 +1,12 @@
 /**
- * One connection of an endpoint: its calls, its probes, and whether it has fallen silent.
+ * One connection to an endpoint. It counts the pending calls, sends probes, and detects when the member falls silent.
  *
- * A probe shows that the member is alive, which role it has, and which cluster it belongs to. HTTP/2 pings cannot
- * even do the first: etcd drops clients that ping every second. On a slow link a probe waits behind other data, so that
- * data counts as a sign of life too, and the time until a probe is overdue follows the round trip. Time is counted in
- * ticks, so that a pause of this process is no silence.
+ * A probe is a small request that shows whether the member is alive, which role it has, and which cluster it belongs
+ * to. HTTP/2 pings cannot even serve as a liveness check, because etcd disconnects clients that ping every second.
+ *
+ * On a slow link a probe waits behind other data. So any data counts as a sign of life, and the time allowed for a
+ * probe grows with the round-trip time. Time is counted in ticks, so that a pause of this process is not mistaken for a
+ * silent member.
  */
 import { type Cancel, StatusCode } from "@quorate/base";
 import { type Identified, type ProbeOptions, probe, probeOutcomeOf } from "./identity.ts";
@@ -16,22 +18,25 @@ export type ConnectionDeps = { readonly host: Host; readonly alwaysChecksLeader?
 /** The interval of `tick`. */
 export const TICK_MS = 500;
 export const PROBE_TIMEOUT_MS = 10_000;
-/** Silent ticks before a probe: with pending calls, and otherwise. */
+/** A probe is sent after this many ticks without data. The connection counts as busy while it has pending calls. */
 const BUSY_PROBE_TICKS = 1;
 const IDLE_PROBE_TICKS = 10;
-/** Ticks between the probes of a busy connection, whose identity can change behind a proxy. */
+/**
+ * Even a connection that keeps receiving data is probed at this interval, because the cluster behind a proxy can change
+ * while the connection stays open.
+ */
 const IDENTIFY_TICKS = 20;
-/** Ticks between the probes with `alwaysChecksLeader`. */
+/** The number of ticks between two probes if `alwaysChecksLeader` is set. */
 const LEADER_CHECK_TICKS = 2;
-/** Ticks until a nearby member counts as silent or leaderless. A distant one gets some round trips more. */
+/** A member counts as silent or leaderless after this many ticks, plus the number of round trips given below. */
 const OVERDUE_TICKS = 2;
 const SILENT_ROUND_TRIPS = 1.5;
 const LEADERLESS_ROUND_TRIPS = 4;
 /** How long other connections are preferred after this one has failed a request. */
 const AVOID_MS = 2_000;
-/** How long a connection is probed at each tick. A member needs this long to notice that it has lost its leader. */
+/** For how many ticks `examine` keeps probing. A member needs this long to notice that it has lost its leader. */
 const EXAMINE_TICKS = 4;
-/** The silent ticks for the steps of `tickDraining`. */
+/** After how many ticks of silence `tickDraining` pings the member, moves the watches away, and aborts all calls. */
 const DRAINING_TICKS = { ping: 10, giveUp: 30, abort: 60 };
 
 export class Connection<C extends Channel = Channel> {
@@ -48,7 +53,7 @@ export class Connection<C extends Channel = Channel> {
   readonly #onRevived: () => void;
   /** Calls and streams that want to know when the client leaves this connection. */
   readonly #movable = new Set<(why: Status) => void>();
-  /** The shortest time of a probe. It shows the distance, also once the member has become slow. */
+  /** The shortest round trip of any probe. It estimates the network delay even after the member has become slow. */
   #bestRoundTripMs = Number.POSITIVE_INFINITY;
   #progress: number | undefined;
   #calls = 0;
@@ -57,7 +62,9 @@ export class Connection<C extends Channel = Channel> {
   #examineTicks = 0;
   #avoidUntilMs = Number.NEGATIVE_INFINITY;
 
-  /** @param onRevived is called when a silent connection receives something. */
+  /**
+   * @param onRevived is called when data arrives on a connection that was marked as silent.
+   */
   constructor(channel: C, deps: ConnectionDeps, onRevived: () => void) {
     this.channel = channel;
     this.#deps = deps;
@@ -78,25 +85,25 @@ export class Connection<C extends Channel = Channel> {
     return owesResponse || this.#examineTicks > 0 || this.leader.state === "missing";
   }
 
-  /** Counts a pending call, so that silence is noticed sooner. Call the result when the call ends. */
+  /** Registers a pending call, so that silence is noticed sooner. Returns a function to run when the call ends. */
   trackCall(): Cancel {
     this.#calls++;
     return () => void this.#calls--;
   }
 
-  /** Calls `move` if the client leaves this connection while it is still open. */
+  /** Registers `move`, which is called if the client stops using this connection while it is still open. */
   onLeave(move: (why: Status) => void): Cancel {
     this.#movable.add(move);
     return () => void this.#movable.delete(move);
   }
 
-  /** Sends the reads and watches elsewhere. Writes and downloads stay, because they may still finish. */
+  /** Moves the reads and watches to another connection. Writes and downloads stay, because they may still finish. */
   leave(message: string): void {
     for (const move of [...this.#movable])
       if (this.#movable.delete(move)) move({ code: StatusCode.Unavailable, message });
   }
 
-  /** The member has sent something. */
+  /** Records that data has arrived from the member. */
   responded(): void {
     this.#silentTicks = -1;
     if (!this.isSilent) return;
@@ -113,7 +120,7 @@ export class Connection<C extends Channel = Channel> {
     return nowMs < this.#avoidUntilMs;
   }
 
-  /** For a while, each tick probes the member and checks its leader. */
+  /** Makes each of the next few ticks probe the member and check whether it has a leader. */
   examine(): void {
     this.#examineTicks = EXAMINE_TICKS;
   }
@@ -138,7 +145,11 @@ export class Connection<C extends Channel = Channel> {
     });
   }
 
-  /** @param commonRoundTripMs no endpoint is quicker at present, so the client's own network is that slow. */
+  /**
+   * Advances the connection's timers, and marks it as silent if a probe is overdue.
+   * @param commonRoundTripMs the current round-trip time of the fastest endpoint. A probe gets at least this much extra
+   *   time, because a delay that all endpoints share comes from the client's own network.
+   */
   tick(commonRoundTripMs: number): void {
     this.#countSilence();
     this.leader.tick();
@@ -149,8 +160,9 @@ export class Connection<C extends Channel = Channel> {
   }
 
   /**
-   * A connection that only finishes its calls cannot be probed, but it can still die.
-   * @param hasAlternative the client has another connection that works, so its callers can go there.
+   * Replaces `tick` for a draining connection, which only finishes its open calls. Such a connection cannot send
+   * probes, so a ping is used to detect that it has died.
+   * @param hasAlternative whether the client has another working connection that callers could use instead.
    */
   tickDraining(hasAlternative: boolean): void {
     this.#countSilence();
@@ -160,11 +172,15 @@ export class Connection<C extends Channel = Channel> {
     if (ticks < DRAINING_TICKS.giveUp || !(this.isSilent || channel.ping)) return;
     this.leave("the connection is silent");
     this.closeIfIdle();
-    // The remaining calls may have no deadline. With `fetch` they may be uploading, unseen, on other sockets.
+    // Finally abort the remaining calls, which may have no deadline. A channel without `ping` uses `fetch`, and is left
+    // open because its calls may still be uploading on other sockets.
     if (ticks >= DRAINING_TICKS.abort && hasAlternative && channel.ping) channel.close();
   }
 
-  /** Pending calls keep their own deadlines: closing would make the outcome of a merely slow write unknown. */
+  /**
+   * Closes the connection unless calls are pending. Those are left to reach their own deadlines, because aborting a
+   * write that is merely slow would make its outcome unknown.
+   */
   closeIfIdle(): void {
     if (this.#calls === 0) this.channel.close();
   }
@@ -180,7 +196,8 @@ export class Connection<C extends Channel = Channel> {
     this.#silentTicks = -1;
     this.isSilent = false;
     this.leader.onProbeAnswered();
-    // The time may include a handshake or a pause, which must not delay the detection of a failure for long.
+    // A sudden rise may come from a handshake or a pause. Measure again soon, because an inflated round-trip time would
+    // delay the detection of failures.
     if (roundTripMs > this.lastRoundTripMs + TICK_MS / 2) this.probeSoon();
     this.lastRoundTripMs = roundTripMs;
     this.#bestRoundTripMs = Math.min(this.#bestRoundTripMs, roundTripMs);

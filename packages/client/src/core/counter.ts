@@ -1,6 +1,6 @@
 /**
- * Counters: whole numbers in decimal text. The increments of a batch are one compare-and-swap. It compares the value,
- * which unlike a revision means the same after a restore.
+ * Implements counters, which are stored as whole numbers in decimal text. All increments of a batch are applied with
+ * one compare-and-swap. It compares the value and not the revision, because a restored cluster reuses revisions.
  */
 import {
   CompareResult,
@@ -18,7 +18,7 @@ import { createdAt, firstKey, rangeOp } from "./requests.ts";
 import { type Rpc, readForWrite } from "./rpc.ts";
 import { pauseAfterConflicts, perform, type Task } from "./task.ts";
 
-/** `ttl` starts the key's time again, and `initialTtl` starts it only if the key is created. Both are in seconds. */
+/** `ttl` resets the key's expiry each time. `initialTtl` applies only if the key is created. Both are in seconds. */
 export type Increment = {
   readonly by: number;
   readonly ttl?: number | undefined;
@@ -32,7 +32,7 @@ export function ttlAfter(increments: readonly Increment[], exists: boolean): num
   return increments.findLast(({ ttl }) => ttl !== undefined)?.ttl ?? (exists ? undefined : increments[0]?.initialTtl);
 }
 
-/** The number in a stored value. A missing key counts as 0. */
+/** Parses the stored value of a counter. A missing key counts as 0. */
 export function countOf(key: Uint8Array, value: Uint8Array | undefined): number {
   const text = value === undefined ? "0" : (decodeUtf8(value)?.trim() ?? "");
   if (/^[-+]?\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
@@ -45,9 +45,9 @@ export function sumOf(count: number, by: number): number {
   throw invalidArgument(`${count} + ${by} exceeds 53 bits`);
 }
 
-/** Each call gives an amount, and gets the count after it. */
+/** Returns the step that applies a batch of increments. Each call gets the count just after its own increment. */
 export function incrementStep(rpc: Rpc, key: Uint8Array, background: Background): Step<Increment, number> {
-  /** What the key was last seen to hold. */
+  /** The last known value of the key. If `seen` is undefined, the key must be read first. */
   let seen: { readonly value: Uint8Array | undefined } | undefined;
   let conflicts = 0;
   return function* (batch) {
@@ -65,7 +65,7 @@ export function incrementStep(rpc: Rpc, key: Uint8Array, background: Background)
   };
 }
 
-/** Returns what the key holds afterwards. */
+/** Tries to apply the batch with one compare-and-swap. Returns the key's value afterwards, also after a conflict. */
 function* addUp(
   { rpc, key, background }: Counter,
   before: Uint8Array | undefined,

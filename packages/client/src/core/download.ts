@@ -1,5 +1,6 @@
 /**
- * A call with a stream of responses that cannot be resumed, such as Snapshot. It is retried until the first response.
+ * Runs a streaming call that cannot be resumed, such as Snapshot. A failed call is retried only if no response has
+ * arrived yet.
  */
 import { StatusCode } from "@quorate/base";
 import type { CallDeps } from "./call.ts";
@@ -17,7 +18,7 @@ export type DownloadListener<Res> = {
   readonly onEnd: (result: Result<void>) => void;
 };
 
-/** Once a snapshot has begun, some part of it is expected at this interval. */
+/** Once a snapshot has begun, the member is expected to send data at least this often. */
 const PART_MS = 10_000;
 
 export function download<Req, Res>(
@@ -30,7 +31,8 @@ export function download<Req, Res>(
   const silence = new StreamSilence(deps.host, slot);
   let hasBegun = false;
   const onMessage = (response: Res): undefined => {
-    // With `fetch`, no probe covers this socket. Other streams than a snapshot may be idle for any time.
+    // With `fetch`, probes use other sockets, so the stream must detect a dead socket itself. That works only for a
+    // snapshot, because other streams may be idle for any length of time.
     if (!hasBegun && slot.progress !== undefined && method.path.endsWith("/Snapshot")) silence.expect(PART_MS);
     hasBegun = true;
     listener.onMessage(response);

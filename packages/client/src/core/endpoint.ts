@@ -1,5 +1,5 @@
 /**
- * One endpoint: which connection it uses, and whether it should get requests. Only a ready endpoint gets any.
+ * Manages the connection to one endpoint, and tracks its state. Only an endpoint that is ready gets requests.
  *
  *     state         event                                         next state
  *     connecting    The first probe is answered.                  ready
@@ -10,7 +10,7 @@
  *     any           The connection is lost, or the probe fails.   down
  *     down          After a backoff, a new connection responds.   ready
  *
- * `connection.ts` decides when to probe and what is overdue, and `replacement.ts` finds the second connection.
+ * `connection.ts` decides when to probe and when a probe is overdue. `replacement.ts` opens the second connection.
  */
 import { type Cancel, messageOf } from "@quorate/base";
 import { Connection, type ConnectionDeps, PROBE_TIMEOUT_MS } from "./connection.ts";
@@ -24,13 +24,13 @@ export type EndpointState = "connecting" | "ready" | "unresponsive" | "down";
 export type EndpointStatus = {
   readonly url: string;
   readonly state: EndpointState;
-  /** It is false for a read replica, which serves every request. */
+  /** Whether the member is a learner. This is false for a read replica, which serves every request. */
   readonly isLearner: boolean;
-  /** It is present once the endpoint has responded as a read replica. */
+  /** Present once the endpoint has identified itself as a read replica. */
   readonly isReplica?: true;
-  /** Why it is not ready; empty if it is. */
+  /** The reason why the endpoint is not ready, or an empty string if it is ready. */
   readonly problem: string;
-  /** Present while it is much slower than the others, and gets requests only if they fail. */
+  /** Present while the member is much slower than the others. It then gets requests only if the others fail. */
   readonly isSlow?: true;
   /** Present once the client has noticed that the member has no leader. The client then prefers all others. */
   readonly isLeaderless?: true;
@@ -43,23 +43,26 @@ export type EndpointDeps<C extends Channel> = ConnectionDeps & {
   readonly preferReplicas?: boolean | undefined;
 };
 
-/** What an endpoint shares with the others of its pool. */
+/** The functions through which an endpoint queries and notifies its pool. */
 export type PoolLink = {
   /** The history ID that the client saw last. */
   readonly knownId: () => bigint;
   readonly isDisputed: () => boolean;
-  /** The state or the identity of the endpoint has changed. */
+  /** Notifies the pool that the state or the identity of the endpoint has changed. */
   readonly update: () => void;
-  /** The connections of the other endpoints that could take this one's calls. */
+  /** Returns the ready connections of the other endpoints, which could take over the calls of `endpoint`. */
   readonly alternativesTo: (endpoint: Endpoint) => readonly Connection[];
 };
 
-/** The limit of a dial doubles with each timeout. After this many it starts over, since the host may be down. */
+/**
+ * The dial timeout doubles each time that it expires, in case the link is slow. After this many dials it returns to its
+ * initial value, because the host may simply be down.
+ */
 const DIAL_STEPS = 3;
 const DIAL_TIMEOUT_MS = 5_000;
 const MAX_REDIAL_MS = 2_000;
 
-/** The limit of a first dial, if the distance is known. With TLS it takes four round trips. */
+/** Returns the initial dial timeout for a known round-trip time. With TLS, a dial takes four round trips. */
 export function dialTimeoutAt(roundTripMs: number): number {
   return DIAL_TIMEOUT_MS * (1 + Math.floor(roundTripMs / 1_000));
 }
@@ -78,7 +81,7 @@ export class Endpoint<C extends Channel = Channel> {
   #isLearner = false;
   #isReplica = false;
   #isLeaderless = false;
-  /** Connections in a row that have failed, and how many of them never responded within their limit. */
+  /** The number of consecutive connections that have failed. `#dialTimeouts` counts those that never responded. */
   #failures = 0;
   #dialTimeouts = 0;
   #cancelRedial: Cancel = ignore;
@@ -111,12 +114,14 @@ export class Endpoint<C extends Channel = Channel> {
     return this.#isLearner;
   }
 
-  /** According to the last probe on this connection; `UNKNOWN` if that did not tell. */
+  /**
+   * The cluster ID and history ID from the last probe on this connection, or `UNKNOWN` if no probe has returned any.
+   */
   get identity(): Identity {
     return this.#identity;
   }
 
-  /** When that probe was sent. */
+  /** The time at which the last successful probe was sent. */
   get identifiedAtMs(): number {
     return this.#current?.identified?.sentMs ?? Number.NEGATIVE_INFINITY;
   }
@@ -125,7 +130,7 @@ export class Endpoint<C extends Channel = Channel> {
     return this.#current?.lastRoundTripMs ?? 0;
   }
 
-  /** The member is up, and has yet to respond to the first probe. */
+  /** Whether the member has accepted the connection, but has not answered the first probe yet. */
   get isAboutToRespond(): boolean {
     return this.#state === "connecting" && this.#current?.channel.isEstablished === true;
   }
@@ -154,7 +159,7 @@ export class Endpoint<C extends Channel = Channel> {
     }
   }
 
-  /** Probes now, or after the probe that is under way. */
+  /** Sends a probe to refresh the identity. If a probe is already in flight, the new probe follows it. */
   identify(): void {
     this.#current?.probeSoon();
     this.#probe();
@@ -170,7 +175,9 @@ export class Endpoint<C extends Channel = Channel> {
     this.#deps.onChange(this.status);
   }
 
-  /** @param commonRoundTripMs no endpoint is quicker at present. */
+  /**
+   * @param commonRoundTripMs the current round-trip time of the pool's fastest endpoint.
+   */
   tick(commonRoundTripMs: number): void {
     for (const other of this.#connections) if (other !== this.#current) other.tickDraining(this.#hasUsableConnection);
     const current = this.#current;
@@ -182,7 +189,7 @@ export class Endpoint<C extends Channel = Channel> {
     this.#replaceIfDefective();
   }
 
-  /** Takes no more calls. Those that cannot move may finish. */
+  /** Stops using this endpoint. Reads and watches move to other endpoints, while writes and downloads may finish. */
   retire(): void {
     this.#stop()?.channel.drain();
     for (const connection of this.#connections) connection.leave(`${this.url} is no longer an endpoint`);
@@ -225,15 +232,15 @@ export class Endpoint<C extends Channel = Channel> {
       this.#identity = identityOf(response);
       this.#isReplica = response.isReplica === true;
       if (response.isHistoryPending) current.probeSoon();
-      // A member that is stale says so in each probe, and so stays avoided without failing further requests.
+      // A stale member reports that in every probe response, so it stays avoided without any request having to fail.
       if (response.isStale) current.avoid();
     }
     const isLearner = probeOutcomeOf(end) === "learner";
-    const isNews = this.#state !== "ready" || isLearner !== this.#isLearner;
+    const hasChanged = this.#state !== "ready" || isLearner !== this.#isLearner;
     this.#isLearner = isLearner;
     this.#failures = 0;
     this.#dialTimeouts = 0;
-    if (isNews) this.#change("ready", "");
+    if (hasChanged) this.#change("ready", "");
     else this.#pool.update();
   }
 
@@ -250,7 +257,7 @@ export class Endpoint<C extends Channel = Channel> {
     const alternatives = this.#pool.alternativesTo(this);
     if (this.#state === "ready") {
       this.#change("unresponsive", "it does not respond");
-      // Whatever has forgotten this connection may have forgotten the others too.
+      // A NAT or firewall that has dropped this connection may have dropped the other connections too.
       for (const other of alternatives) other.probeSoon();
     }
     if (alternatives.length > 0) this.#leaveSilent();
@@ -261,7 +268,7 @@ export class Endpoint<C extends Channel = Channel> {
   }
 
   #followLeader(current: Connection<C>): void {
-    // Leaving helps only if another member has a leader.
+    // Moving calls away helps only if another member has a leader, so check the other members now.
     if (current.leader.missingTicks === 1) for (const other of this.#pool.alternativesTo(this)) other.examine();
     if (current.isLeaderless !== this.#isLeaderless) {
       this.#isLeaderless = current.isLeaderless;
@@ -295,9 +302,10 @@ export class Endpoint<C extends Channel = Channel> {
 
   #replace(old: Connection<C>, { connection, end }: Candidate<C>, defect: Defect): void {
     this.#stop();
-    // A cluster without history IDs may have been restored during the silence, as after any lost connection.
+    // Let the pool see this as a lost connection. The cluster may have been restored during the silence, and without
+    // history IDs a lost connection is the only sign of that.
     if (defect === "silent") this.#pool.update();
-    // The new connection is known to work, while one that owes a response may have been forgotten too.
+    // Prefer the new connection, which is known to work. A connection with an unanswered probe may be dead too.
     for (const other of this.#pool.alternativesTo(this)) if (other.isProbing) other.avoid();
     this.#current = connection;
     old.channel.drain();

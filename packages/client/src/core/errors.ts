@@ -21,7 +21,7 @@ export type ClientErrorCode =
   /** The quota or the memory limit is reached. */
   | "NoSpace"
   | "Corrupt"
-  /** No such user, role or member, or no key for a put that keeps the value or lease. */
+  /** The user, role or member does not exist, or a put with `keepValue` or `keepLease` found no key. */
   | "NotFound"
   | "AlreadyExists"
   | "LeaseNotFound"
@@ -42,7 +42,9 @@ export type ClientErrorCode =
   | "FailedPrecondition"
   /** The cluster was restored or replaced during a watch or a list, so its revisions now mean something else. */
   | "ClusterChanged"
-  /** The endpoints belong to two clusters, or to two histories of one. */
+  /**
+   * The endpoints belong to different clusters, or some have the data from before a restore and others from after it.
+   */
   | "ClusterMismatch"
   | "Unimplemented"
   | "Internal";
@@ -53,11 +55,11 @@ export type ClientErrorDetails = {
   readonly compactRevision?: number;
 };
 
-/** Compare `code`, never the message. */
+/** The error of a failed operation. To tell errors apart, compare `code` and never the message. */
 export class ClientError extends Error {
   override readonly name = "ClientError";
   readonly code: ClientErrorCode;
-  /** For `OutcomeUnknown`, the code of what went wrong, such as `Timeout` or `NoSpace`. Otherwise equal to `code`. */
+  /** If `code` is `OutcomeUnknown`, this is the underlying cause, such as `Timeout`. Otherwise it equals `code`. */
   readonly reason: ClientErrorCode;
   /** Set if a watch ends with `Compacted`: the oldest revision that can be watched. */
   declare readonly compactRevision?: number;
@@ -74,13 +76,16 @@ export function asClientError(cause: unknown): ClientError {
   return cause instanceof ClientError ? cause : new ClientError("Internal", messageOf(cause), { cause });
 }
 
-/** The error of a write that `error` interrupted. */
+/** Wraps the error of a write that may or may not have been applied. */
 export function outcomeUnknown(error: ClientError): ClientError {
   const message = `the write may or may not have been applied: ${error.message}`;
   return new ClientError("OutcomeUnknown", message, { reason: error.reason, cause: error });
 }
 
-/** What went wrong, for a write whose possible effect is harmless or is undone. */
+/**
+ * Unwraps an `OutcomeUnknown` error to its cause, and returns other errors unchanged. Use it if the write's possible
+ * effect is harmless or will be undone.
+ */
 export function underlying(error: unknown): unknown {
   return error instanceof ClientError && error.code === "OutcomeUnknown" ? error.cause : error;
 }
@@ -89,7 +94,7 @@ export function invalidArgument(message: string): ClientError {
   return new ClientError("InvalidArgument", message);
 }
 
-/** Starts the message of `ClusterChanged`, by which a client behind the gRPC proxy recognizes it. */
+/** The start of every `ClusterChanged` message. A client behind the gRPC proxy recognizes the error by this text. */
 export const CLUSTER_CHANGED = "the cluster was restored or replaced";
 
 export function clusterChanged(evidence: string): ClientError {
@@ -109,10 +114,10 @@ export function isTransient({ reason }: ClientError): boolean {
   return reason === "Unavailable" || reason === "Timeout" || reason === "Overloaded";
 }
 
-/** There is no valid token now, but a later login may get one: the user has given nothing that is certainly wrong. */
+/** The client has no valid token, but its credentials are not known to be wrong, so a later login may succeed. */
 export class LoginError extends ClientError {}
 
-/** Whether what is meant to last, such as the wait for a lock, tries again after this error. */
+/** Whether a long-running operation, such as the wait for a lock, should retry after this error. */
 export function isRecoverable(error: ClientError): boolean {
   return isTransient(error) || underlying(error) instanceof LoginError;
 }

@@ -1,9 +1,10 @@
 /**
- * Transactions whose puts have a `ttl`. Each gets new leases, so that a write which fails extends the life of nothing.
- * The leases of the values that it replaces are revoked, or they would pile up until they expire.
+ * Sends transactions whose puts have a `ttl`. Each transaction gets new leases, so that a failed write never extends
+ * the life of a key. The leases of the replaced values are revoked, because they would otherwise pile up.
  *
- * The id of such a lease ends with a checksum of its other bits and of the number of its keys. So any client can tell
- * that it has replaced all of them, and that nobody needs the lease without keys, as one needs a session's.
+ * Not every lease without keys may be revoked: a session, for example, still needs its lease. So the leases granted
+ * here are marked. The low bits of the ID are a checksum of the other bits and of the number of attached keys. From
+ * that, any client can tell that a lease was granted for a `ttl`, and that its write has replaced all of the keys.
  */
 import { latin1FromBytes } from "@quorate/base";
 import {
@@ -29,14 +30,14 @@ type KeysByTtl = Map<number, Set<string>>;
 export type Background = (task: Task<void>) => void;
 
 const CHECK_BITS = 24n;
-/** Odd, with well-mixed bits: 2^64 divided by the golden ratio. */
+/** The multiplier of the checksum: 2^64 divided by the golden ratio, which is odd and has well-mixed bits. */
 const MIXER = 0x9e3779b97f4a7c15n;
-/** A lease that cannot be revoked by then is left to expire. */
+/** A lease that cannot be revoked within this time is left to expire. */
 const CLEANUP_TIMEOUT_MS = 2_000;
-/** A lease can expire between its grant and the write, if the cluster stalls. */
+/** If the cluster stalls, a lease can expire between its grant and the write. Both are tried up to this many times. */
 const MAX_ATTEMPTS = 3;
 
-/** Like `rpc.call` for a transaction. */
+/** Sends a transaction as `rpc.call` does, but first grants the leases for any puts with a `ttl`. */
 export function sendTxn(
   rpc: Rpc,
   txn: TxnRequest,
@@ -54,7 +55,8 @@ function* withLeases(
   options: RequestOptions,
   background: Background,
 ): Task<TxnResponse> {
-  // Reading the previous value needs a permission that a put does not.
+  // The previous values show which leases can be revoked, but they need read permission. If the user lacks it, the
+  // transaction is sent again without asking for them.
   for (let attempts = 1, readsPrevious = true; ; ) {
     const beganMs = rpc.host.now();
     const leases = new Map<number, bigint>();
@@ -77,7 +79,7 @@ function marked(id: bigint, keys: number): bigint {
   return (random << CHECK_BITS) | (BigInt.asUintN(64, (random + BigInt(keys)) * MIXER) >> (64n - CHECK_BITS));
 }
 
-/** Undefined if no put has a TTL. */
+/** Groups the keys of the transaction's puts by their TTL. Returns undefined if no put has a TTL. */
 function keysByTtl({ success, failure }: TxnRequest, earlier: KeysByTtl | undefined): KeysByTtl | undefined {
   let found = earlier;
   for (const { request } of failure.length === 0 ? success : [...success, ...failure]) {
@@ -103,10 +105,13 @@ function attach(txn: TxnRequest, leases: ReadonlyMap<number, bigint>, readsPrevi
   return { ...txn, success: txn.success.map(withLease), failure: txn.failure.map(withLease) };
 }
 
-/** The new leases by TTL that no applied put has, and how many replaced values had each old lease. */
+/**
+ * The leases that may no longer be needed. `unused` maps a TTL to a new lease that no applied put has used. `replaced`
+ * maps an old lease to the number of its keys that the transaction has overwritten.
+ */
 type Spare = { readonly unused: Map<number, bigint>; readonly replaced: Map<bigint, number> };
 
-/** Also removes from the response the previous values that the caller has not asked for. */
+/** Fills `spare` from the response, and strips the previous values that the caller has not asked for. */
 function collect(txn: TxnRequest, { succeeded, responses }: TxnResponse, spare: Spare): void {
   for (const [i, { request }] of (succeeded ? txn.success : txn.failure).entries()) {
     const response = responses[i]?.response;
@@ -128,13 +133,13 @@ function* revokeSpare(rpc: Rpc, { unused, replaced }: Spare): Task<void> {
     for (const lease of unused.values()) yield* revokeLease(rpc, lease, timeoutMs);
     for (const [ID, count] of replaced) {
       if (ID !== marked(ID, count)) continue;
-      // Somebody may have given it to further keys. A namespace would hide some of those.
+      // Someone may have attached further keys to the lease. Ask through `root`, because a namespace could hide them.
       const { TTL, keys } = yield* perform(
         rpc.root.call(LeaseService.leaseTimeToLive, { ID, keys: true }, { timeoutMs }),
       );
       if (TTL >= 0 && keys.length === 0) yield* revokeLease(rpc, ID, timeoutMs);
     }
   } catch {
-    // They expire.
+    // The remaining leases expire by themselves.
   }
 }

@@ -1,6 +1,6 @@
 /**
- * What a failed call means: its error code, whether a write may have been applied, and what a retry needs. etcd's
- * status codes are too coarse and vary between versions, so known messages come first, as in etcd's own client.
+ * Classifies a failed call: which error code it gets, whether a write may have been applied, and what a retry needs.
+ * etcd's status codes are too coarse and vary between versions, so the message is matched first, as in etcd's client.
  */
 import { StatusCode } from "@quorate/base";
 import { traitsOf } from "@quorate/proto";
@@ -11,11 +11,11 @@ export type Remedy =
   /** A retry would fail again. */
   | "none"
   | "otherMember"
-  /** The member is a learner. */
+  /** The member is a learner, so the retry must go to a voter. */
   | "voter"
   | "later"
   | "newToken"
-  /** Auth may have been enabled since the client logged in. */
+  /** The member found no user in the request. Auth may just have been enabled, so a login may help. */
   | "firstToken";
 
 export type Failure = {
@@ -23,7 +23,7 @@ export type Failure = {
   readonly remedy: Remedy;
   /** False only if the member guarantees that the request had no effect. */
   readonly mayHaveApplied: boolean;
-  /** The error has it on a line after the member's message. */
+  /** A hint for the user, which is appended to the member's message on a new line. */
   readonly advice?: string;
 };
 
@@ -42,11 +42,11 @@ const TIMEOUT = uncertain("Timeout", "otherMember");
 const LOST = uncertain("Unavailable", "otherMember");
 const NOT_SERVED = refused("Unavailable", "otherMember");
 
-/** By the start of the message. */
+/** The known failures, which are recognized by the start of the error message. */
 const BY_MESSAGE: readonly (readonly [start: string, failure: Failure])[] = [
   [NO_LEADER, NOT_SERVED],
   ["etcdserver: rpc not supported for learner", refused("Unavailable", "voter")],
-  // A gRPC proxy without a member.
+  // A gRPC proxy sends these two messages when it cannot reach any member.
   ["there is no connection available", NOT_SERVED],
   ["there is no address available", NOT_SERVED],
   [CLUSTER_CHANGED, refused("ClusterChanged")],
@@ -113,7 +113,9 @@ export function classify(path: string, { code, message }: Status): Failure {
   return BY_MESSAGE.find(([start]) => message.startsWith(start))?.[1] ?? BY_CODE[code] ?? uncertain("Internal");
 }
 
-/** The status in the reason of a cancelled watch, which is a bare message or a status as Go prints it. */
+/**
+ * Converts the `cancelReason` of a watch to a status. The reason may have Go's "rpc error" prefix, which is removed.
+ */
 export function statusOfReason(reason: string): Status {
   return { code: StatusCode.FailedPrecondition, message: reason.replace(/^rpc error: code = \w+ desc = /, "") };
 }

@@ -9,7 +9,7 @@ type GetManyOptions = Pick<RangeRequest, "revision" | "serializable"> & { readon
 /** The default of `--max-txn-ops`. */
 const MAX_KEYS = 128;
 
-/** The rows are in the order of `keys`. `timeoutMs` is for each request. */
+/** Returns the rows in the order of `keys`. `timeoutMs` applies to each request separately. */
 export function* getMany(
   rpc: Rpc,
   keys: readonly Uint8Array[],
@@ -21,7 +21,7 @@ export function* getMany(
   }
 }
 
-/** Undefined if the cluster has lost the revision of the first part. */
+/** Returns undefined if the read must start over, because a compaction or a restore may have come between two parts. */
 function* readInParts(
   rpc: Rpc,
   keys: readonly Uint8Array[],
@@ -32,7 +32,7 @@ function* readInParts(
   let begun: { readonly revision: number; readonly doubts: number; readonly atMs: number } | undefined;
   for (let size = MAX_KEYS; rows.length < keys.length; ) {
     const part = keys.slice(rows.length, rows.length + size);
-    // A later part needs a member that has reached the revision, which a serializable read does not ensure.
+    // Later parts are read linearizably, because a serializable read may go to a member that lacks the revision.
     const at = begun === undefined ? first : { revision: begun.revision };
     const result = yield* attempt(
       rpc.call(KVService.txn, together(part.map((key) => rangeOp({ key, ...at }))), { timeoutMs }),

@@ -1,13 +1,15 @@
-/** What a member says about the cluster and the history that it belongs to, and the probe that asks for it. */
+/** A member's identity, which is its cluster ID and history ID, and the probe request that asks for it. */
 import { idToHex } from "@quorate/base";
 import { ClusterService, KVService, type ResponseHeader } from "@quorate/proto";
 import { classify } from "./failures.ts";
 import type { CallHeaders, Channel, UnaryEnd } from "./ports.ts";
 
-/** 0n is unknown: etcd has no history ID, and its gRPC proxy leaves the cluster ID out of some responses. */
+/**
+ * An ID is 0n if it is unknown. etcd has no history ID, and its gRPC proxy omits the cluster ID from some responses.
+ */
 export type Identity = { readonly clusterId: bigint; readonly historyId: bigint };
 
-/** `isContinued` says that an upgrade drew the history ID, so that a change of the ID proves no restore. */
+/** `isContinued` is set if an upgrade generated the history ID. A changed ID then does not imply a restore. */
 export type ReportedIdentity = Identity & { readonly isContinued?: true };
 
 /** The response to a probe. */
@@ -23,14 +25,14 @@ export type Identified = {
 export type ProbeOptions = {
   readonly knownId: bigint;
   readonly timeoutMs: number;
-  /** Makes a second request if the member refuses the first for lack of a login. */
+  /** If the member refuses the probe because it has no token, a second request is sent to learn the cluster ID. */
   readonly needsIdentity: boolean;
 };
 
 export const UNKNOWN: Identity = { clusterId: 0n, historyId: 0n };
 
 const ANONYMOUS: CallHeaders = { token: undefined, requiresLeader: false };
-/** Errors of a probe that do not come from a working member. */
+/** A probe that fails with one of these codes has not reached a working member. */
 const NOT_A_MEMBER: readonly string[] = ["Unavailable", "Timeout", "Internal", "Unimplemented"];
 const EMPTY_TXN = { compare: [], success: [], failure: [] };
 
@@ -38,7 +40,10 @@ export function identityOf({ header, historyId = 0n, isHistoryContinued }: Ident
   return { clusterId: header?.clusterId ?? 0n, historyId, ...(isHistoryContinued && { isContinued: true }) };
 }
 
-/** An ID that appears or disappears, as in a rolling upgrade or a rollback, is no difference. */
+/**
+ * Whether two identities conflict. An unknown ID matches any ID, because history IDs appear and disappear during a
+ * rolling upgrade or a rollback.
+ */
 export function differ(a: Identity, b: Identity): boolean {
   const conflict = (x: bigint, y: bigint): boolean => x !== 0n && y !== 0n && x !== y;
   return conflict(a.clusterId, b.clusterId) || conflict(a.historyId, b.historyId);
@@ -48,7 +53,7 @@ export function describeIdentity({ clusterId, historyId }: Identity): string {
   return `cluster ${idToHex(clusterId)}${historyId === 0n ? "" : `, history ${idToHex(historyId)}`}`;
 }
 
-/** How a probe has ended. A read replica counts as a member here, because it serves every request. */
+/** Classifies the result of a probe. A read replica counts as a "member", because it serves every request. */
 export function probeOutcomeOf(end: UnaryEnd<unknown>): "member" | "learner" | "timeout" | "failure" {
   if (end.kind === "ok") return "member";
   const { code, remedy } = classify(ClusterService.memberList.path, end.status);
@@ -58,8 +63,10 @@ export function probeOutcomeOf(end: UnaryEnd<unknown>): "member" | "learner" | "
 }
 
 /**
- * Sends a MemberList without a token. A learner refuses it before auth is checked, and any other response, even an auth
- * error, shows that the member is alive. With auth enabled, etcd tells its cluster ID only in response to an empty Txn.
+ * Probes a member with a MemberList request that has no token. A learner reveals itself by refusing the method before
+ * auth is checked. Any other response, even an auth error, shows that the member is alive.
+ *
+ * An auth error has no cluster ID. If the ID is needed, an empty Txn follows, which etcd answers without a token.
  */
 export function probe(channel: Channel, options: ProbeOptions, done: (end: UnaryEnd<Identified>) => void): void {
   const { knownId, timeoutMs, needsIdentity } = options;

@@ -1,4 +1,4 @@
-/** A watch that begins with the current values: a list as its first events, and the changes from its revision on. */
+/** A watch that first reports all current keys as put events, and then reports every later change. */
 import { EventType, type WatchCreateRequest } from "@quorate/proto";
 import { listAll } from "./pages.ts";
 import { persist, type Rpc } from "./rpc.ts";

@@ -1,6 +1,6 @@
 /**
- * Keeps the attempts of one request that have exceeded their limit. The client cannot tell a lost request from a
- * distant member, so it sends another one, and takes whichever succeeds first.
+ * Keeps the overdue attempts of one request running. The client cannot tell whether a request was lost or the member is
+ * just far away. So it sends a further attempt, and uses whichever attempt succeeds first.
  */
 import { type Cancel, StatusCode } from "@quorate/base";
 import type { Connection } from "./connection.ts";
@@ -11,12 +11,12 @@ import type { Route } from "./retries.ts";
 import { failedWith } from "./send.ts";
 import { delay, ignore, operationOf, perform, race, type Task, Waiters } from "./task.ts";
 
-/** Above this the oldest one is cancelled. */
+/** If more overdue attempts than this are open, the oldest is cancelled. */
 const MAX_ATTEMPTS = 8;
 const OVERDUE: Status = { code: StatusCode.DeadlineExceeded, message: "context deadline exceeded" };
 
 export class LateAttempts<Req, Res> {
-  /** How many attempts have reached their limit. */
+  /** The number of attempts that have become overdue. */
   timeouts = 0;
   readonly #call: Call<Req, Res>;
   readonly #open = new Map<Cancel, Connection>();
@@ -26,7 +26,7 @@ export class LateAttempts<Req, Res> {
     this.#call = call;
   }
 
-  /** Like the function `repeat`, but the success of a late attempt also ends it. */
+  /** Runs the retry loop of `repeat.ts`, but also returns as soon as an overdue attempt succeeds. */
   *repeat(attemptOn: (route: Route) => Attempt<Res>): Task<Res> {
     try {
       return yield* perform(race(this.#answers.next, operationOf(repeat(this.#call, attemptOn))));
@@ -39,14 +39,17 @@ export class LateAttempts<Req, Res> {
     return [...this.#open.values()].includes(connection);
   }
 
-  /** Runs an attempt. After `limitMs`, or if the client leaves the connection, it reports a failure but continues. */
+  /**
+   * Wraps an attempt so that it reports a failure after `limitMs`, or when the client stops using the connection. The
+   * retry loop then starts the next attempt, while this attempt keeps running in the background.
+   */
   limit(attempt: Attempt<Res>, { connection }: Route, limitMs: number): Attempt<Res> {
     const { deps, retries } = this.#call;
     const timeout = delay(deps.host, limitMs < retries.remainingMs ? limitMs : Number.POSITIVE_INFINITY);
     return (done) => {
       const stopWaiting = (): void => {
         cancelTimer();
-        stay();
+        offLeave();
       };
       const becomeLate = (status: Status): void => {
         stopWaiting();
@@ -54,7 +57,7 @@ export class LateAttempts<Req, Res> {
         if (this.#open.size > MAX_ATTEMPTS && this.#open.delete(oldest)) oldest();
         done({ value: failedWith(status) });
       };
-      const stay = connection.onLeave(becomeLate);
+      const offLeave = connection.onLeave(becomeLate);
       const cancelTimer = timeout(() => {
         this.timeouts++;
         becomeLate(OVERDUE);

@@ -1,7 +1,9 @@
 /**
- * Finds out whether the member on a connection has a leader. A member that is cut off from its peers still responds to
- * probes, so the check is a second probe that requires a leader. etcd refuses it if there is none. Quorate holds
- * it while an election may succeed, which shows when the ordinary probe, although it was sent later, is answered first.
+ * Finds out whether the member on a connection has a leader. A member that is cut off from its peers still answers
+ * ordinary probes, so the check is an extra request that requires a leader. It is sent just before a probe.
+ *
+ * Without a leader, etcd refuses the check. Quorate instead delays it while an election may still succeed. So the
+ * leader also counts as missing if the probe is answered before the check.
  */
 import { ClusterService } from "@quorate/proto";
 import { NO_LEADER } from "./failures.ts";
@@ -12,13 +14,13 @@ const HEADERS: CallHeaders = { token: undefined, requiresLeader: true };
 const REQUEST = { linearizable: false, history: { knownId: 0n } };
 
 export class LeaderCheck {
-  /** The result of the latest check that had one. */
+  /** The result of the latest conclusive check. */
   state: "unknown" | "present" | "missing" = "unknown";
   /** For how many ticks the leader has been missing. */
   missingTicks = 0;
   isPending = false;
 
-  /** Call it just before a probe is sent. */
+  /** Sends a check, unless one is pending. Call this just before sending a probe. */
   send(channel: Channel, timeoutMs: number): void {
     if (this.isPending || channel.isInBrowser) return;
     this.isPending = true;

@@ -1,13 +1,13 @@
 /**
- * The queue behind locks and elections, compatible with etcd's `concurrency` package and its Lock and Election
- * services. Each contender puts the key `NAME/LEASE` with a lease of its own. The oldest key holds the lock, and each
- * other one waits for the deletion of its predecessor. The create revision of the key is the fencing token.
+ * Implements locks and elections as a queue of keys, compatibly with etcd's `concurrency` package and its Lock and
+ * Election services. Each contender puts the key `NAME/LEASE` with its own lease. The oldest key holds the lock, and
+ * every other contender waits for the deletion of its predecessor. The key's create revision is the fencing token.
  *
- * A semaphore is the same queue with `limit` holders. A waiter's turn cannot come before one of its `limit` nearest
- * predecessors has left, so it waits for those.
+ * A semaphore is the same queue with `limit` holders. A waiter cannot become a holder before one of its `limit` nearest
+ * predecessors has left, so it watches only those keys.
  *
- * Revoking the lease leaves the queue. That also stops a delayed duplicate of the put, which would otherwise join the
- * queue again with nobody behind it: this is why contenders do not share a session.
+ * A contender leaves the queue by revoking its lease. That also makes a delayed duplicate of its put fail, which would
+ * otherwise create a key that nobody releases. This is why contenders do not share a session.
  */
 import { concatBytes, equalBytes, hasCode, prefixEnd } from "@quorate/base";
 import {
@@ -30,33 +30,33 @@ import { attempt, ignore, type Operation, operationOf, perform, race, type Task 
 
 export type LockRequest = {
   readonly name: Uint8Array;
-  /** The value of the contender's key: what an election proclaims. */
+  /** The value of the contender's key. In an election, it is the value that the leader proclaims. */
   readonly value: Uint8Array;
-  /** Seconds. */
+  /** The TTL of the contender's lease, in seconds. */
   readonly ttl: number;
-  /** How many may hold it at once. Default: 1. */
+  /** How many contenders may hold the lock at once. Default: 1. */
   readonly limit?: number;
 };
 
-/** A held lock. It is lost when its session ends, and released by closing that. */
+/** A lock that is held. Closing the session releases the lock, and losing the session loses it. */
 export type Hold = { readonly key: Uint8Array; readonly token: number; readonly session: LeaseSession };
 
 type Interval = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
 
 const SLASH = Uint8Array.of(0x2f);
 
-/** The keys of all contenders. */
+/** Returns the range that contains the keys of all contenders. */
 export function queueOf(name: Uint8Array): Interval {
   const key = concatBytes([name, SLASH]);
   return { key, rangeEnd: prefixEnd(key) };
 }
 
-/** Reads the keys of the holders. */
+/** Builds the request that reads the `limit` oldest keys, which are the holders of the lock. */
 export function holderRequest(name: Uint8Array, limit = 1): RangeRequest {
   return newRangeRequest({ ...queueOf(name), sortTarget: SortTarget.CREATE, sortOrder: SortOrder.ASCEND, limit });
 }
 
-/** Waits for the lock, through outages. A contender that loses its lease meanwhile joins the queue again. */
+/** Waits for the lock, and retries during outages. A contender that loses its lease meanwhile joins the queue again. */
 export function* acquireLock(rpc: Rpc, request: LockRequest): Task<Hold> {
   for (;;) {
     try {
@@ -73,10 +73,11 @@ export function tryLock(rpc: Rpc, request: LockRequest): Task<Hold | undefined> 
   return contend(rpc, request, false);
 }
 
-/** Takes over the lock that `lease` holds, such as that of an earlier process. Undefined if it holds none. */
+/** Takes over a lock that is held with `lease`, for example after a restart. Returns undefined if it is not held. */
 export function* resumeLock(rpc: Rpc, name: Uint8Array, lease: bigint, timeoutMs?: number): Task<Hold | undefined> {
   const key = keyOf(name, lease);
-  // Read first, so that a lease which holds nothing is not extended. An oldest key stays the oldest.
+  // Check the holder first, so that a lease which does not hold the lock is not renewed. The result stays valid,
+  // because the oldest key remains the oldest for as long as it exists.
   const [holder] = (yield* perform(readForWrite(rpc, holderRequest(name), timeoutMs))).kvs;
   if (holder === undefined || !equalBytes(holder.key, key)) return undefined;
   const session = yield* attempt(operationOf(resumeSession(rpc, lease, timeoutMs)));
@@ -100,7 +101,7 @@ function* contend(rpc: Rpc, request: LockRequest, waits: boolean): Task<Hold | u
     const turn = operationOf(queueUp(rpc, request, { key, lease: session.id, waits }));
     const token = yield* perform(race(turn, session.ended));
     if (token === undefined) {
-      // Awaited, or the caller's next attempt could find this key ahead of its own.
+      // Wait until the key is gone. Otherwise the caller's next attempt could find this key ahead of its new key.
       yield* session.close(notTaken());
       hasLeft = true;
       return undefined;
@@ -120,7 +121,10 @@ function notTaken(): ClientError {
   return new ClientError("Closed", "the lock was not taken");
 }
 
-/** Returns the token once it is the key's turn. Undefined if the key was deleted, or the contender does not wait. */
+/**
+ * Joins the queue, and returns the fencing token once the lock is acquired. Returns undefined if the key was deleted
+ * meanwhile, or if the lock is taken and `waits` is false.
+ */
 function* queueUp(
   rpc: Rpc,
   { name, value, limit = 1 }: LockRequest,
@@ -148,7 +152,7 @@ function includes(holders: readonly KeyValue[], token: number): boolean {
   return holders.some(({ createRevision }) => createRevision === token);
 }
 
-/** A key without a lease is not a contender's, and would block the queue forever. */
+/** Throws if a key has no lease. Such a key belongs to no contender, and would block the queue forever. */
 function leased(rows: readonly KeyValue[]): readonly KeyValue[] {
   const stray = rows.find(({ lease }) => lease === 0n);
   if (stray === undefined) return rows;
@@ -181,7 +185,7 @@ function watchOwnKey(rpc: Rpc, { name, limit }: Pick<LockRequest, "name" | "limi
   operationOf(run())(ignore);
 }
 
-/** Ends when one of these keys of the queue is deleted after `revision`, or may have been. */
+/** Waits until one of `keys` is deleted after `revision`, or until the watch may have missed such a deletion. */
 function nextDeletion(rpc: Rpc, name: Uint8Array, keys: readonly Uint8Array[], revision: number): Operation<undefined> {
   const range = keys.length === 1 ? { key: keys[0]! } : queueOf(name);
   return nextChange(rpc, { ...range, filters: [FilterType.NOPUT] }, revision, (events) =>

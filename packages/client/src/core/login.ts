@@ -4,12 +4,12 @@ import { LoginError } from "./errors.ts";
 import type { CallHeaders } from "./ports.ts";
 import { attempt, DONE, type Operation, operationOf, type Task, Waiters } from "./task.ts";
 
-/** A fixed password or token, or where to get the current one for each login. */
+/** A password or token. It is either a fixed string, or an operation that fetches the current value for each login. */
 export type Secret = string | Operation<string>;
 
 export type Credentials =
   | { readonly kind: "none" }
-  /** `token` is tried first, if the user has one already. */
+  /** If `token` is given, the client uses it until it is rejected, and only then logs in with the password. */
   | { readonly kind: "password"; readonly user: string; readonly password: Secret; readonly token?: string | undefined }
   /** A fixed token cannot be renewed. */
   | { readonly kind: "token"; readonly token: Secret };
@@ -17,7 +17,7 @@ export type Credentials =
 type HeaderPair = { readonly withLeader: CallHeaders; readonly local: CallHeaders };
 type Authenticate = (request: AuthenticateRequest) => Operation<AuthenticateResponse>;
 
-/** Ends with the raft index of the login. */
+/** Matches etcd's simple tokens, which end with the raft index of the login. */
 const SIMPLE_TOKEN = /^[^.]+\.\d+$/;
 
 export const NO_TOKEN: HeaderPair = headersOf(undefined);
@@ -26,7 +26,7 @@ export class Login {
   readonly #credentials: Credentials;
   readonly #authenticate: Authenticate;
   readonly #waiters = new Waiters();
-  /** Undefined while a login is needed. */
+  /** The headers that carry the current token. They are undefined while a login is needed. */
   #headers: HeaderPair | undefined;
   #isRenewing = false;
 
@@ -52,7 +52,7 @@ export class Login {
     return credentials.kind === "password" || (credentials.kind === "token" && typeof credentials.token !== "string");
   }
 
-  /** A member has rejected these headers. Returns whether new ones can be had. */
+  /** Discards the token in `headers` after a member has rejected it. Returns whether the client can get a new token. */
   reject(headers: CallHeaders): boolean {
     if (!this.canRenew) return false;
     if (headers === this.#headers?.withLeader || headers === this.#headers?.local) this.#headers = undefined;
@@ -60,15 +60,15 @@ export class Login {
   }
 
   /**
-   * The token may be from another history. A restored member would hold each request with a simple token for seconds,
-   * waiting for its log to reach the token's index.
+   * Discards a simple token, because the cluster may have been restored. A restored member would delay each request
+   * with the old token for seconds, waiting for its log to reach the raft index in that token.
    */
   doubt(): void {
     const headers = this.#headers?.local;
     if (headers !== undefined && SIMPLE_TOKEN.test(headers.token ?? "")) this.reject(headers);
   }
 
-  /** Logs in. */
+  /** Gets a new token. Concurrent callers share one login. */
   readonly renew: Operation<undefined> = (done) => {
     const cancel = this.#waiters.next(done);
     if (this.#isRenewing) return cancel;
@@ -82,7 +82,7 @@ export class Login {
     return cancel;
   };
 
-  /** Credentials for a cluster without auth are harmless. */
+  /** Returns undefined if no token is needed. It is not an error to have credentials while auth is disabled. */
   *#newToken(): Task<string | undefined> {
     const credentials = this.#credentials;
     if (credentials.kind === "none") return undefined;
@@ -92,7 +92,7 @@ export class Login {
     const { error } = result;
     if (error === undefined) return result.value.token;
     if (error.code === "AuthNotEnabled") return undefined;
-    // During a rotation the cluster and the source of the password differ for a moment.
+    // While a password is being rotated, the user's function may briefly return another password than the cluster has.
     const isRotating = error.code === "AuthFailed" && typeof credentials.password !== "string";
     throw isRotating || error.code === "Internal" ? new LoginError(error.code, error.message, { cause: error }) : error;
   }

@@ -1,6 +1,7 @@
 /**
- * A local copy of a range of keys: a list, and a watch from its revision on. If the watch falls behind a compaction, or
- * the cluster is restored, the range is listed again and the differences are reported as events.
+ * Keeps a local copy of a range of keys. It lists the range, and then watches it from the revision of that list. If the
+ * watch falls behind a compaction, or the cluster is restored, the range is listed again and the differences are
+ * reported as events.
  */
 import { type Cancel, equalBytes, latin1FromBytes } from "@quorate/base";
 import {
@@ -34,29 +35,32 @@ import {
 /** Receives changes after they were applied to the copy. */
 export type OnChanges = (events: readonly Event[], revision: number) => void;
 
-/** Besides an outage. The endpoints are of two clusters in the middle of a restore, and a password can be set again. */
+/**
+ * These errors are retried in addition to outages. Endpoints can belong to two clusters in the middle of a restore, and
+ * an operator can correct a password.
+ */
 const RETRIED: readonly string[] = ["ClusterMismatch", "AuthFailed", "Internal"];
-/** A list counts as current for this long without its watch. */
+/** After listing the range, the copy counts as current for this long while the watch is being established. */
 const CONNECT_MS = 1_000;
-/** How often to ask for progress before reading the range, which costs a member more. */
+/** `reach` sends this many rounds of progress requests before it also reads the range, which is more expensive. */
 const PROGRESS_ROUNDS = 3;
 
 export class Mirror {
   readonly #rpc: Rpc;
   readonly #range: Interval;
-  /** By the key as a latin1 string. */
+  /** The copy of the range, indexed by each key as a latin1 string. */
   #rows = new Map<string, KeyValue>();
   #revision = 0;
   #history: History | undefined;
   #isCurrent = true;
-  /** Another object each time that the watch is established. */
+  /** Set while the watch is established. Each reconnection creates a new object, so `===` detects an interruption. */
   #connection: { readonly requestProgress: () => void } | undefined;
   #onChanges: OnChanges = ignore;
   #onStatus: OnStatus = ignore;
   readonly #advanced = new Waiters();
-  /** How many wait in `reach`. */
-  #pursuers = 0;
-  #cancelPursuit: Cancel = ignore;
+  /** The number of callers that are waiting in `reach`. */
+  #reachCallers = 0;
+  #cancelPolling: Cancel = ignore;
 
   constructor(rpc: Rpc, range: Interval) {
     this.#rpc = rpc;
@@ -68,7 +72,7 @@ export class Mirror {
     return this.#revision;
   }
 
-  /** False from when the watch is interrupted until it has caught up again. */
+  /** This is false from the moment the watch is interrupted until it has caught up again. */
   get isCurrent(): boolean {
     return this.#isCurrent;
   }
@@ -81,7 +85,7 @@ export class Mirror {
     return this.#rows.get(latin1FromBytes(key));
   }
 
-  /** In the order of their keys. */
+  /** Returns all rows, sorted by key. */
   rows(): KeyValue[] {
     return [...this.#rows.keys()].sort().map((key) => this.#rows.get(key)!);
   }
@@ -113,18 +117,21 @@ export class Mirror {
     }
   }
 
-  /** Waits until the copy has all changes up to `revision`. It must be following. */
+  /** Waits until the copy has all changes up to `revision`. `follow` must be running. */
   *reach(revision: number): Task<void> {
     if (this.#revision >= revision) return;
-    if (this.#pursuers++ === 0) this.#cancelPursuit = operationOf(this.#pursue())(ignore);
+    if (this.#reachCallers++ === 0) this.#cancelPolling = operationOf(this.#pollProgress())(ignore);
     try {
       while (this.#revision < revision) yield* perform(this.#advanced.next);
     } finally {
-      if (--this.#pursuers === 0) this.#cancelPursuit();
+      if (--this.#reachCallers === 0) this.#cancelPolling();
     }
   }
 
-  /** No caller has set a deadline, and on a slow link a page may need longer than the client's default. */
+  /**
+   * Lists the range again. The timeout grows with each failure, because on a slow link a page may need longer than the
+   * client's default, and no caller has set a deadline here.
+   */
   *#reload(failures: number): Task<void> {
     const changes = yield* this.load(this.#rpc.timeoutMs * (failures + 1));
     this.#advance(changes, this.#revision);
@@ -166,7 +173,10 @@ export class Mirror {
     };
   }
 
-  /** A read may have taken the copy past some events, which then cancel each other out. */
+  /**
+   * Applies the events that are newer than the copy. Older events can arrive after `#confirmByRead` has advanced the
+   * revision. They are skipped, because that read has shown that together they change nothing.
+   */
   #receive(events: readonly Event[], revision: number): void {
     const reached = this.#revision;
     if (revision <= reached) return;
@@ -189,21 +199,24 @@ export class Mirror {
     this.#onStatus(interruption);
   }
 
-  /** No event comes if only other keys have changed. */
-  *#pursue(): Task<never> {
+  /** Polls for the current revision, because the watch gets no event if only keys outside the range have changed. */
+  *#pollProgress(): Task<never> {
     const { host } = this.#rpc;
     for (let rounds = 0; ; rounds++) {
       const before = this.#revision;
       yield* perform(delay(host, backoffMs(host, rounds)));
       if (this.#revision !== before) continue;
-      // Twice, because a watch believes a response only when the next one follows.
+      // Ask twice, because the watch trusts a progress response only after a second response has followed it.
       this.#connection?.requestProgress();
       this.#connection?.requestProgress();
       if (rounds >= PROGRESS_ROUNDS) yield* attempt(operationOf(this.#confirmByRead()));
     }
   }
 
-  /** For a transport that cannot ask for progress. Without a later put, the same number of keys means the same keys. */
+  /**
+   * Advances the revision by reading the range, because some transports cannot send progress requests. The copy is
+   * still correct if no key has a newer modification revision and the number of keys is unchanged.
+   */
   *#confirmByRead(): Task<void> {
     const rpc = this.#rpc;
     const [connection, revision, doubts] = [this.#connection, this.#revision, rpc.history.doubts];
@@ -230,7 +243,7 @@ export class Mirror {
     const events: Event[] = [];
     for (const [key, kv] of rows) {
       const prevKv = this.#rows.get(key);
-      // Revisions of another cluster, or from before a restore, say nothing.
+      // Compare the values too, because after a restore the same revision can have a different value.
       if (prevKv?.modRevision !== kv.modRevision || !equalBytes(prevKv.value, kv.value))
         events.push({ type: EventType.PUT, kv, prevKv });
     }

@@ -33,10 +33,13 @@ export type Translation<Req = unknown, Res = unknown> = {
   readonly response: (response: Res) => Res;
 };
 
-/** If `isAbsolute` is set, the keys of the request or comparison have all their prefixes. It must return no keys. */
+/**
+ * `isAbsolute` marks a request or comparison whose keys are already complete, so that namespaces add no prefix. The
+ * response to such a request must contain no keys.
+ */
 export type MaybeAbsolute<Request> = Request & { readonly isAbsolute?: true };
 
-/** The calls and watches of `rpc` within a namespace. */
+/** Wraps `rpc` so that its calls and watches work within the namespace `prefix`. */
 export function inNamespace(rpc: Rpc, prefix: Uint8Array): Rpc {
   if (prefix.length === 0) return rpc;
   const space = new Namespace(prefix);
@@ -61,7 +64,7 @@ export function inNamespace(rpc: Rpc, prefix: Uint8Array): Rpc {
   };
 }
 
-/** The translations by method path. Methods without keys have none. */
+/** Returns the translation for each method that carries keys, indexed by the method's path. */
 export function translationsInto(prefix: Uint8Array): ReadonlyMap<string, Translation> {
   const kv = KVService;
   const lock = byName<typeof LockService>("/v3lockpb.Lock/");
@@ -100,7 +103,10 @@ export function translationsInto(prefix: Uint8Array): ReadonlyMap<string, Transl
   ]);
 }
 
-/** For the proxy's services: only a method's path and types, so that a bundle of the client lacks their codecs. */
+/**
+ * Returns stubs of a service's methods that have only a path and types. Only the proxy uses the Lock and Election
+ * services, and importing them would add their codecs to every bundle of the client.
+ */
 function byName<Service>(prefix: string): <Name extends keyof Service & string>(name: Name) => Service[Name] {
   return (name) => ({ path: prefix + name.charAt(0).toUpperCase() + name.slice(1) }) as Service[typeof name];
 }

@@ -1,14 +1,15 @@
-/** Waits for a change of some keys, for a caller that then reads them again. */
+/** Waits until some keys may have changed. The caller is expected to read them again afterwards. */
 import { type Event, newWatchCreateRequest, type WatchCreateRequest } from "@quorate/proto";
 import type { Rpc } from "./rpc.ts";
 import { DONE, type Operation, race } from "./task.ts";
 
-/** Errors of a watch after which a read tells what has happened. */
+/** These watch errors count as a possible change, because the caller's next read will show what has happened. */
 const NEEDS_READ: readonly string[] = ["Compacted", "ClusterChanged", "ClusterMismatch", "AuthFailed"];
 
 /**
- * Ends when `keys` have a change after `revision` that `matters`, or may have had one. That includes every lost stream,
- * because a restored cluster without IDs may already have passed the revision again.
+ * Waits until `keys` have a change after `revision` for which `matters` returns true, or until such a change may have
+ * been missed. Every reconnection of the watch counts as that: a cluster without history IDs may have been restored and
+ * have passed `revision` again, which the watch cannot detect.
  */
 export function nextChange(
   rpc: Rpc,

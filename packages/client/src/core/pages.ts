@@ -1,4 +1,4 @@
-/** Reads a range of keys in pages, all at the revision and from the history of the first page. */
+/** Reads a range of keys in pages. All pages are read at the revision of the first, and a restore is detected. */
 import { concatBytes } from "@quorate/base";
 import {
   type KeyValue,
@@ -15,12 +15,15 @@ import type { Interval } from "./requests.ts";
 import { type Rpc, refreshHistory } from "./rpc.ts";
 import { attempt, perform, type Task } from "./task.ts";
 
-/** etcd counts the rest of the range for every page, so pages grow as far as the size of the values allows. */
+/**
+ * Pages start at this size and then grow, as far as the size of the values allows. Few large pages are cheaper, because
+ * etcd counts all remaining keys of the range for each page.
+ */
 const FIRST_PAGE_KEYS = 100;
 const MAX_PAGE_KEYS = 20_000;
 const MAX_GROWTH = 8;
 const PAGE_BYTES = 4 * 1024 * 1024;
-/** On a slow link, pages stop growing when they take this part of their timeout. */
+/** On a slow link, pages stop growing once reading a page takes this fraction of the timeout. */
 const MAX_TIME_SHARE = 1 / 3;
 const ZERO = new Uint8Array(1);
 
@@ -63,7 +66,11 @@ export class Pages {
     return this.#history;
   }
 
-  /** Throws `ClusterChanged` if the earlier pages are from another history. @param keys the size of this page. */
+  /**
+   * Reads the next page.
+   * @param keys the maximum number of keys in the page.
+   * @throws `ClusterChanged` if the cluster was restored or replaced since the earlier pages were read.
+   */
   *next(keys: number = this.#pageKeys): Task<readonly KeyValue[]> {
     const rest = this.#rest;
     if (rest === undefined) return [];
@@ -76,14 +83,14 @@ export class Pages {
     this.#revision ||= header?.revision ?? 0;
     const last = kvs.at(-1);
     if (isLast || !more || last === undefined) this.#rest = undefined;
-    // A later page needs a member that has reached the revision, which a serializable read does not ensure.
+    // Later pages are read linearizably, because a serializable read may go to a member that lacks the revision.
     else
       this.#rest = { ...rest, key: after(last.key), limit: rest.limit && rest.limit - kvs.length, serializable: false };
     this.#pageKeys = this.#options.pageSize ?? nextPageKeys(kvs, (host.now() - sentMs) / timeoutMs);
     return kvs;
   }
 
-  /** Reads again if the client has learned only afterwards that the history is a new one. */
+  /** Reads the first page. If a restore is discovered just afterwards, the page may predate it and is read again. */
   *#first(request: RangeRequest): Task<RangeResponse> {
     const rpc = this.#rpc;
     const { timeoutMs, isPartOfWrite } = this.#options;
@@ -102,7 +109,7 @@ export class Pages {
     const { timeoutMs, isPartOfWrite } = this.#options;
     const result = yield* attempt(rpc.call(KVService.range, request, { timeoutMs, isPartOfWrite }));
     const { error } = result;
-    // The read is linearizable, so no member is merely behind.
+    // The read is linearizable, so a missing revision means a restore and not just a lagging member.
     if (error?.code === "FutureRevision") throw clusterChanged(`it no longer has revision ${request.revision}`);
     if (error === undefined || error.code === "Compacted") yield* refreshHistory(rpc, timeoutMs);
     if (this.#history !== rpc.history.current) throw clusterChanged("the earlier pages are from another history");
@@ -132,7 +139,7 @@ export function needsNewList({ code }: ClientError): boolean {
   return code === "Compacted" || code === "ClusterChanged";
 }
 
-/** A decoded row is a view of its response, which it would keep in memory. */
+/** Copies a row. A decoded row points into the buffer of its response, and would keep that whole buffer in memory. */
 export function copyOf(row: KeyValue): KeyValue {
   return { ...row, key: new Uint8Array(row.key), value: new Uint8Array(row.value) };
 }
@@ -141,7 +148,10 @@ function after(key: Uint8Array): Uint8Array {
   return concatBytes([key, ZERO]);
 }
 
-/** @param timeShare the part of its timeout that the last page took. */
+/**
+ * Returns the number of keys to request for the next page.
+ * @param timeShare the fraction of the timeout that reading the last page took.
+ */
 function nextPageKeys(kvs: readonly KeyValue[], timeShare: number): number {
   const bytes = kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 1);
   const growth = Math.min(MAX_GROWTH, PAGE_BYTES / bytes, Math.max(1, MAX_TIME_SHARE / timeShare));

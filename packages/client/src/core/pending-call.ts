@@ -6,20 +6,23 @@ import type { Retries, RetryDeps } from "./retries.ts";
 import type { WatchBarrier } from "./watch-barrier.ts";
 
 export type RequestOptions = {
-  /** For all attempts together. Default: the client's. */
+  /** The timeout for all attempts together. Default: the client's timeout. */
   readonly timeoutMs?: number | undefined;
   /**
-   * Sends another attempt after this long, while the earlier ones continue. The time doubles with each, except for the
-   * renewal of a lease. Only for requests that may be repeated.
+   * If no response arrives within this time, another attempt is sent while the earlier attempts continue. The time
+   * doubles with each attempt, except for lease renewals. Set it only for requests that are safe to repeat.
    */
   readonly attemptMs?: number | undefined;
   /** Applying this write twice is the same as applying it once, so it may be repeated like a read. */
   readonly isIdempotent?: boolean | undefined;
-  /** The request depends on earlier reads, when `history.doubts` was this. Otherwise it fails with `ClusterChanged`. */
+  /**
+   * The value of `history.doubts` at the time of the reads that this request depends on. If the value has changed, the
+   * cluster may have been restored, and the request fails with `ClusterChanged` instead of being sent.
+   */
   readonly doubts?: number | undefined;
-  /** Called if an attempt of this write may have been applied, even if a later one succeeds. */
+  /** Called if a failed attempt of this write may have been applied, even if a later attempt succeeds. */
   readonly onUnknown?: (() => void) | undefined;
-  /** For a renewal with `attemptMs`: it is called with the time at which the successful attempt was sent. */
+  /** Receives the time at which the successful attempt was sent. Only lease renewals with `attemptMs` call it. */
   readonly onAnswered?: ((sentMs: number) => void) | undefined;
   /** A write depends on this read, so it goes to a voter even if the client prefers replicas. */
   readonly isPartOfWrite?: boolean | undefined;

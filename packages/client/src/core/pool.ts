@@ -1,4 +1,7 @@
-/** The client's endpoints. It gives requests to the ready ones in turn, and to none while they are of two clusters. */
+/**
+ * The pool of the client's endpoints. It spreads requests round-robin over the endpoints that are ready. While the
+ * endpoints disagree about their cluster, it uses none of them.
+ */
 import { assert, type Cancel } from "@quorate/base";
 import { type Connection, TICK_MS } from "./connection.ts";
 import { Endpoint, type EndpointDeps, type EndpointStatus, type PoolLink } from "./endpoint.ts";
@@ -23,7 +26,7 @@ const LEARNER = 5;
 export class EndpointPool<C extends Channel = Channel> {
   readonly history: HistoryTracker;
   readonly slow: SlowMembers;
-  /** Whether reads and watches want a replica. It is undefined if any member will do. */
+  /** True if reads and watches should go to a read replica, and undefined if any member will do. */
   readonly preferReplicas: true | undefined;
   readonly #deps: EndpointDeps<C>;
   readonly #link: PoolLink;
@@ -36,9 +39,9 @@ export class EndpointPool<C extends Channel = Channel> {
   #cancelTick: Cancel = ignore;
   #isClosed = false;
 
-  /** Ends when `pick` may have another result. */
+  /** Waits for a change after which `pick` is worth trying again. */
   readonly changed: Operation<undefined> = this.#changes.next;
-  /** Ends when an endpoint loses its connection, or fails to connect. */
+  /** Waits until an endpoint loses its connection, or fails to connect. */
   readonly lost: Operation<undefined> = this.#losses.next;
 
   constructor(urls: readonly string[], deps: EndpointDeps<C>) {
@@ -55,7 +58,8 @@ export class EndpointPool<C extends Channel = Channel> {
     );
     this.history = history;
     this.preferReplicas = deps.preferReplicas || undefined;
-    // A distant replica would lose every comparison, although the user has chosen it.
+    // Preferred replicas are exempt from the speed comparison. A distant replica would always be marked as slow,
+    // although the user has asked for it.
     this.slow = new SlowMembers(deps.host, () =>
       this.#endpoints.filter((one) => one.isReplica !== this.preferReplicas),
     );
@@ -79,12 +83,12 @@ export class EndpointPool<C extends Channel = Channel> {
     return this.#isClosed;
   }
 
-  /** Whether a member that is up has yet to say which cluster it belongs to. */
+  /** Whether any member has accepted a connection but has not yet reported which cluster it belongs to. */
   get isIdentifying(): boolean {
     return this.#endpoints.some(({ isAboutToRespond }) => isAboutToRespond);
   }
 
-  /** The shortest of the last round trips to the connected endpoints; 0 without one. */
+  /** The latest round-trip time of the fastest connected endpoint, or 0 if no endpoint is connected. */
   get roundTripMs(): number {
     const connected = this.#endpoints.filter(({ isConnected }) => isConnected);
     return connected.length === 0 ? 0 : Math.min(...connected.map((one) => one.lastRoundTripMs));
@@ -108,9 +112,11 @@ export class EndpointPool<C extends Channel = Channel> {
   }
 
   /**
-   * Returns the next ready member, which is a replica or a voter if `wantsReplica` says so. The last resorts are one of
-   * the other role, a slow one, one that recently failed a request, one without a leader, and then a learner if it is
-   * accepted. `accepts` can rule out connections.
+   * Returns the next ready endpoint in round-robin order. If no endpoint is ideal, it falls back on these, in order: a
+   * member of the other role, a slow member, a member that recently failed a request, a leaderless member, a learner.
+   * @param acceptsLearner whether a learner may be returned at all.
+   * @param accepts returns false for connections that must not be used.
+   * @param wantsReplica true prefers a read replica, false prefers a voter, and undefined has no preference.
    */
   pick(acceptsLearner: boolean, accepts?: (channel: C) => boolean, wantsReplica?: boolean): Picked<C> | undefined {
     if (this.history.isDisputed) return undefined;
@@ -140,8 +146,9 @@ export class EndpointPool<C extends Channel = Channel> {
   }
 
   /**
-   * Whether a watch should leave the endpoint: it is slow or not a preferred replica, and a better one is ready.
-   * @param isHeavy the watch receives so much that it may itself be the reason why its member seems slow.
+   * Whether a watch should move from `endpoint` to a better endpoint that is ready. It should if its member is slow, or
+   * if its member is a voter although the client prefers read replicas.
+   * @param isHeavy whether the watch receives so much data that it may itself make its member seem slow.
    */
   hasBetterThan(endpoint: Endpoint, isHeavy: boolean): boolean {
     const isSlow = this.slow.has(endpoint) && !isHeavy;
@@ -154,14 +161,16 @@ export class EndpointPool<C extends Channel = Channel> {
     });
   }
 
-  /** Why `pick` finds nothing, for an error message. */
+  /** Explains why no endpoint is available, for an error message. */
   describe(): string {
     if (this.history.isDisputed) return this.history.mismatch?.message ?? "the endpoints belong to different clusters";
     const problems = this.statuses.map(({ url, problem }) => `${url}: ${problem || "it is a learner"}`);
     return `no endpoint is available (${problems.join("; ")})`;
   }
 
-  /** Refuses new requests, and wakes those that wait. Connections stay open until `close`. */
+  /**
+   * Refuses new requests, and wakes the requests that are waiting for an endpoint. Connections stay open until `close`.
+   */
   refuseRequests(): void {
     this.#isClosed = true;
     this.#changes.wake(DONE);

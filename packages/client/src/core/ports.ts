@@ -25,7 +25,7 @@ export type UnaryOptions = {
 
 export type UnaryEnd<Res> =
   | { readonly kind: "ok"; readonly response: Res }
-  /** `isUnsent`: the member has not seen the request and never will. */
+  /** `isUnsent` is true if the member has not received the request and never will. */
   | { readonly kind: "failed"; readonly status: Status; readonly isUnsent: boolean };
 
 export type StreamListener<Res> = {
@@ -36,7 +36,7 @@ export type StreamListener<Res> = {
 export interface Stream<Req> {
   /** Changes whenever a part of a response arrives. A channel with `hasSocketPerCall` must provide it. */
   readonly progress?: number;
-  /** Sends a further request. A transport that cannot, such as `fetch`, drops it. */
+  /** Sends a further request on the stream. The `fetch` transport cannot do that, and drops the request. */
   write(request: Req): void;
   /** Delivers no messages until `resume`. The member stops sending when the buffers are full. */
   pause(): void;
@@ -45,22 +45,26 @@ export interface Stream<Req> {
 }
 
 /**
- * A connection to one endpoint. Calls wait until it is established. Listeners may still be called after a cancellation.
+ * A connection to one endpoint. Calls wait until the connection is established. The listener of a call may still be
+ * invoked after that call was cancelled.
  */
 export interface Channel {
   /** The member accepts no more calls on this connection. */
   readonly isClosing: boolean;
   /** The other end has completed the transport's handshake. Absent if the transport cannot tell. */
   readonly isEstablished?: boolean;
-  /** Changes whenever a part of a response arrives, or the member takes a part of a large request. */
+  /** A counter that changes whenever part of a response arrives, or the member accepts part of a large request. */
   readonly progress?: number;
-  /** Each call and stream may have its own socket, as with `fetch`, so a probe does not show that they are alive. */
+  /** Set if each call may use its own socket, as with `fetch`. A probe then proves nothing about the other calls. */
   readonly hasSocketPerCall?: boolean;
-  /** A browser has few sockets and cannot be made to close a live one, so the client does not check the leader. */
+  /**
+   * Set in a browser, where the client skips its leader checks. A browser has few sockets, and cannot be made to close
+   * a working socket in order to reach another member.
+   */
   readonly isInBrowser?: boolean;
-  /** Asks the other end for a sign of life, which changes `progress`. It also works when no call can be made. */
+  /** Sends a ping, whose reply changes `progress`. This works even when the connection accepts no more calls. */
   ping?(): void;
-  /** Gets rid of the idle sockets that a new channel to the same endpoint would otherwise use again. */
+  /** Closes the idle sockets that a new channel to the same endpoint would otherwise reuse. */
   discardIdleSockets?(): void;
   /**
    * Sends one request and expects one response, also for the streaming method LeaseKeepAlive. Ends with
@@ -84,7 +88,7 @@ export interface Channel {
   close(): void;
 }
 
-/** Opens a connection. `onClosed` is called once, and not synchronously, when it has failed or ended. */
+/** Opens a connection. `onClosed` is called once when the connection has failed or ended, and never synchronously. */
 export type Dial<C extends Channel = Channel> = (url: string, onClosed: (why: string) => void) => C;
 
 export type Host = {
@@ -92,6 +96,6 @@ export type Host = {
   readonly now: () => number;
   /** Calls `wake` once, after `ms`. */
   readonly after: (ms: number, wake: () => void) => Cancel;
-  /** Chooses lease ids, so two clients must not draw the same numbers. */
+  /** Lease IDs are generated from this source, so two clients must not get the same sequence of numbers. */
   readonly random: Random;
 };

@@ -1,8 +1,10 @@
 /**
- * A key that exists while this client runs: it is put with a session's lease, and put again when it is missing.
+ * Keeps a key in existence while this client runs. The key is put with a session's lease, and is put again whenever it
+ * goes missing.
  *
- * A new registration takes the key from any other, as a process does from its predecessor. An existing one leaves the
- * key alone while that has another lease, so two processes with the same key do not overwrite each other forever.
+ * A new registration overwrites the key whoever owns it, so that a restarted process replaces its predecessor. After
+ * that, it leaves the key alone while the key has another lease. Otherwise two processes with the same key would
+ * overwrite each other forever.
  */
 import { type Cancel, equalBytes, hasCode } from "@quorate/base";
 import { type KeyValue, KVService } from "@quorate/proto";
@@ -17,10 +19,10 @@ import { attempt, DONE, ignore, operationOf, pauseAfter, perform, race, type Tas
 /** `ttl` is in seconds. */
 export type RegisterRequest = { readonly key: Uint8Array; readonly value: Uint8Array; readonly ttl: number };
 
-/** The first value has the number 0, and each update has the next one. */
+/** A value for the key. `number` is 0 for the initial value, and increases by one with each update. */
 type Version = { readonly number: number; readonly value: Uint8Array };
 
-/** Resolves when the key is stored. Waits through outages. */
+/** Starts a registration, and returns when the key is stored. It keeps retrying during outages. */
 export function* register(rpc: Rpc, request: RegisterRequest, onStatus: OnStatus = ignore): Task<KeptKey> {
   const kept = new KeptKey(rpc, request, onStatus);
   let isStarted = false;
@@ -37,17 +39,20 @@ export class KeptKey {
   readonly #rpc: Rpc;
   readonly #request: RegisterRequest;
   readonly #onStatus: OnStatus;
-  /** These are woken when there is a new value to store. */
+  /** Wakes the background task when there is a new value to store. */
   readonly #updated = new Waiters();
-  /** These are woken when a new value was stored or refused. */
+  /** Wakes the callers of `update` when a new value was stored or refused. */
   readonly #settled = new Waiters();
   #wanted: Version;
   #stored: Version;
   #isClosed = false;
   #session: LeaseSession | undefined;
-  /** The history of the last check. Undefined if the key is to be taken, whatever lease it has. */
+  /**
+   * The cluster's history at the last check of the key. If it is undefined or out of date, the next write takes over
+   * the key even from another lease.
+   */
   #history: History | undefined;
-  /** The key was this registration's at this revision. 0 while it is another's. */
+  /** The last revision at which this registration was seen to own the key. It is 0 while another lease owns the key. */
   #ownRevision = 0;
   #isOwn = false;
   #cancel: Cancel = ignore;
@@ -60,12 +65,12 @@ export class KeptKey {
     this.#stored = this.#wanted;
   }
 
-  /** As far as this client knows, the key exists with its lease. */
+  /** Whether the key exists with this registration's lease, as far as the client knows. */
   get isCurrent(): boolean {
     return this.#isOwn && this.#session?.isAlive === true;
   }
 
-  /** The lease that the key was last put with. It changes when one is lost. */
+  /** The lease that the key was last put with. A lost lease is replaced, so the ID can change. */
   get lease(): bigint | undefined {
     return this.#session?.id;
   }
@@ -81,7 +86,7 @@ export class KeptKey {
     }
   }
 
-  /** Ends when this value or a later one is stored. Cancelling it leaves the value to be stored later. */
+  /** Waits until this value or a later value is stored. If the wait is cancelled, the value is still stored later. */
   *update(value: Uint8Array): Task<void> {
     if (this.#isClosed) throw closed();
     const number = this.#wanted.number + 1;
@@ -103,7 +108,10 @@ export class KeptKey {
     if (this.#session !== undefined) yield* this.#session.close(closed(), timeoutMs);
   }
 
-  /** No error but the client's end stops it: a permission can be granted again, and an alarm disarmed. */
+  /**
+   * Watches the key, and puts it again when necessary. Every error except `Closed` is retried, because an operator can
+   * grant a permission again or disarm an alarm.
+   */
   *#keep(firstRevision: number): Task<void> {
     for (let revision: number | undefined = firstRevision, failures = 0; ; ) {
       try {
@@ -123,14 +131,17 @@ export class KeptKey {
     }
   }
 
-  /** A value that the cluster refuses, such as one that is too large, must not keep the key from being put again. */
+  /**
+   * Falls back to the last stored value after the cluster has refused an update, for example as too large. Otherwise
+   * the refused value would prevent the key from ever being put again.
+   */
   #giveUpValue(error: ClientError): void {
     this.#stored = { ...this.#stored, number: this.#wanted.number };
     this.#wanted = this.#stored;
     this.#settled.wake({ error });
   }
 
-  /** Puts the key unless it has a lease already. Returns the revision. */
+  /** Stores the wanted value, unless another lease owns the key and may keep it. Returns the revision of the check. */
   *#store(): Task<number> {
     const session = yield* this.#liveSession();
     const [{ key }, wanted] = [this.#request, this.#wanted];
@@ -144,7 +155,8 @@ export class KeptKey {
     const revision = result.value.header?.revision ?? 0;
     const row = firstKey(result.value, 0);
     const isOwn = row === undefined || row.lease === session.id;
-    // Without a history ID, only its age shows that a restore has brought back the key of an earlier process.
+    // If another process's key is older than our own last write, a restore must have brought it back. Without history
+    // IDs there is no other sign of that.
     const isRestored = !isOwn && row.modRevision < this.#ownRevision;
     this.#history = isRestored ? undefined : history;
     if (isRestored) return yield* this.#store();
@@ -158,8 +170,10 @@ export class KeptKey {
   }
 
   /**
-   * Gives this registration's row the value of an update. Returns false if the row has changed, so a delayed duplicate
-   * cannot undo a later update. Before the first update, a value that somebody has put with `keepLease` is left alone.
+   * Writes an updated value to the key that this registration owns. Returns false if the key has changed since it was
+   * read. That condition keeps a delayed duplicate of the write from undoing a later update.
+   *
+   * Before the first update nothing is written, so a value that someone has put with `keepLease` is left alone.
    */
   *#replace({ key, lease, modRevision, value: old }: KeyValue, { number, value }: Version): Task<boolean> {
     if (number === 0 || equalBytes(old, value)) return true;
@@ -168,7 +182,10 @@ export class KeptKey {
     return (yield* perform(this.#rpc.call(KVService.txn, txn, IDEMPOTENT))).succeeded;
   }
 
-  /** A cluster extends its leases after an outage. Continuing with the old one spares watchers a deletion. */
+  /**
+   * Returns a live session, and resumes the old lease if possible. That lease may still exist, because a cluster
+   * extends its leases after an outage. Reusing it means that watchers do not see the key being deleted.
+   */
   *#liveSession(): Task<LeaseSession> {
     const old = this.#session;
     if (old?.isAlive === true) return old;

@@ -1,6 +1,6 @@
 /**
- * Renews a lease. The lease runs out while the client waits, so further attempts follow at a fixed interval, and the
- * first success counts. The lease then lasts from the time at which that attempt was sent.
+ * Renews a lease. The lease keeps running out while the client waits for a response, so further attempts are sent at a
+ * fixed interval, without backoff. The new TTL is counted from the send time of the attempt that succeeds first.
  */
 
 import { LateAttempts } from "./late-attempts.ts";
@@ -13,7 +13,7 @@ export function renew<Req, Res>(call: Call<Req, Res>, intervalMs: number): Task<
   const late = new LateAttempts(call);
   return late.repeat((route) => {
     const sentMs = call.deps.host.now();
-    // An earlier attempt on this connection may be waiting behind large values, and this one would too.
+    // An unanswered attempt on this connection may be stuck behind large values. If there is one, use another socket.
     const sending = send(call, route, { overtakes: late.isWaitingOn(route.connection) });
     const attempt: Attempt<Res> = (done) =>
       sending((result) => {

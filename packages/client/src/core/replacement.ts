@@ -1,8 +1,8 @@
 /**
- * Looks for a better connection to the same address, while the present one stays open.
+ * Looks for a better connection to the same address, while the current connection stays open.
  *
- *     defect      why another connection may help                        it is taken if
- *     silent      A NAT or a firewall has forgotten the connection.      it responds first
+ *     defect      why another connection may help                        the new connection is used if
+ *     silent      A NAT or a firewall has dropped the connection.        it responds first
  *     stale       A load balancer may choose another member.             that member is current
  *     disputed    DNS had an old address, which another cluster has.     it leads to another cluster
  *     leaderless  A load balancer may choose another member.             that member has a leader
@@ -16,29 +16,34 @@ export type Defect = "silent" | "stale" | "disputed" | "leaderless";
 /** A new connection, and the response to its first probe. */
 export type Candidate<C extends Channel> = { readonly connection: Connection<C>; readonly end: UnaryEnd<Identified> };
 
-/** The pause between two dials grows up to this, because all clients of a struggling member dial at once. */
+/** The pause between two dials grows up to this limit, because all clients of a struggling member dial at once. */
 const MAX_PAUSE_MS = 4_000;
 const PAUSE_FACTOR = 1.5;
-/** A second dial helps if the first has also been lost. More would only burden a member that is frozen. */
+/** The limit on concurrent dials. A second dial helps if the first was lost, but more would burden a frozen member. */
 const MAX_DIALS = 2;
 
 export class Replacement<C extends Channel> {
   readonly #host: Host;
   readonly #dial: () => Connection<C>;
   readonly #onProbed: () => void;
-  /** The new connections. The value is undefined until the member has responded. */
+  /** Maps each new connection to the result of its first probe, which is undefined until the member has responded. */
   readonly #candidates = new Map<Connection<C>, UnaryEnd<Identified> | undefined>();
   #pauseMs = TICK_MS;
   #dialFromMs = Number.NEGATIVE_INFINITY;
 
-  /** @param onProbed is called when `search` may have a result. */
+  /**
+   * @param onProbed is called when `search` may have a result.
+   */
   constructor(host: Host, dial: () => Connection<C>, onProbed: () => void) {
     this.#host = host;
     this.#dial = dial;
     this.#onProbed = onProbed;
   }
 
-  /** Call it regularly while the defect lasts. The caller owns the connection that it returns. */
+  /**
+   * Returns a better connection if one is ready, and otherwise dials again when that is due. Call it regularly while
+   * the defect lasts. The caller becomes the owner of the returned connection.
+   */
   search(present: Connection<C>, defect: Defect): Candidate<C> | undefined {
     const nowMs = this.#host.now();
     const isDue = nowMs >= this.#dialFromMs;
@@ -48,7 +53,7 @@ export class Replacement<C extends Channel> {
         this.#candidates.delete(connection);
         return { connection, end };
       }
-      // Another member may be about to end its election.
+      // Keep a connection to another member while its leader check is pending, because an election may be about to end.
       if (isDue && !(connection.leader.isPending && isOtherMember(connection, present))) this.#discard(connection);
     }
     if (!isDue || this.#candidates.size >= MAX_DIALS) return undefined;
@@ -69,7 +74,7 @@ export class Replacement<C extends Channel> {
     try {
       connection = this.#dial();
     } catch {
-      // The present connection may still work.
+      // A failed dial is ignored, because the current connection may still work.
       return;
     }
     this.#candidates.set(connection, undefined);
@@ -91,7 +96,7 @@ export class Replacement<C extends Channel> {
 function isBetter(candidate: Connection, present: Connection, defect: Defect): boolean {
   const next = candidate.identified?.response;
   const old = present.identified?.response ?? { header: undefined };
-  // After a restore, a member that does not know its history ID yet would pass for the earlier cluster.
+  // Reject a member that does not know its history ID yet. It may have been restored, which would go unnoticed.
   if (defect === "silent") return !next?.isHistoryPending || !old.historyId;
   if (next === undefined) return false;
   if (defect === "disputed") return differ(identityOf(old), identityOf(next));

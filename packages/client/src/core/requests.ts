@@ -1,4 +1,4 @@
-/** The parts of the transactions that locks, queues and the others send, and of their responses. */
+/** Helpers that build the operations and comparisons of transactions, and that pick results out of the responses. */
 import {
   type Compare,
   CompareResult,
@@ -15,7 +15,7 @@ import {
   type TxnResponse,
 } from "@quorate/proto";
 
-/** One key if there is no end. */
+/** A range of keys, or a single key if `rangeEnd` is undefined. */
 export type Interval = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array | undefined };
 
 export function rangeOp(request: Partial<RangeRequest>): RequestOp {
@@ -39,25 +39,25 @@ export function together(success: RequestOp[]): TxnRequest {
   return { compare: [], success, failure: [] };
 }
 
-/** True in a transaction while `key` is the one that was created at `token`, or does not exist if that is 0. */
+/** Builds the comparison that `key` has the create revision `token`. With 0, it checks that the key does not exist. */
 export function createdAt(key: Uint8Array, token: number): Compare {
   const targetUnion = { kind: "createRevision", value: token } as const;
   return newCompare({ key, target: CompareTarget.CREATE, result: CompareResult.EQUAL, targetUnion });
 }
 
-/** True in a transaction while the last change of `key` is that of `revision`. */
+/** Builds the comparison that `key` was last modified at `revision`. */
 export function modifiedAt(key: Uint8Array, revision: number): Compare {
   const targetUnion = { kind: "modRevision", value: revision } as const;
   return newCompare({ key, target: CompareTarget.MOD, result: CompareResult.EQUAL, targetUnion });
 }
 
-/** True in a transaction while `key` has this lease. A missing key has the lease 0. */
+/** Builds the comparison that `key` is attached to `lease`. A missing key counts as having the lease 0. */
 export function leasedTo(key: Uint8Array, lease: bigint): Compare {
   const targetUnion = { kind: "lease", value: lease } as const;
   return newCompare({ key, target: CompareTarget.LEASE, result: CompareResult.EQUAL, targetUnion });
 }
 
-/** True in a transaction while `key` exists and has this value. */
+/** Builds the comparison that `key` exists and has this value. */
 export function hasValue(key: Uint8Array, value: Uint8Array): Compare {
   const targetUnion = { kind: "value", value } as const;
   return newCompare({ key, target: CompareTarget.VALUE, result: CompareResult.EQUAL, targetUnion });

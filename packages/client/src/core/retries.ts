@@ -1,4 +1,4 @@
-/** The attempts of one request or stream: where each goes, and whether another follows a failure. */
+/** The retry policy for one request or stream. It picks the endpoint for each attempt, and decides whether to retry. */
 import { ClientError, clientClosed, isTransient, LoginError } from "./errors.ts";
 import type { Failure } from "./failures.ts";
 import { type Login, NO_TOKEN } from "./login.ts";
@@ -14,13 +14,15 @@ export type RetryDeps = {
 };
 
 export type Needs = {
-  /** The member answers alone, so it may be a learner or lack a leader. */
+  /** A member can serve the request without its peers, so a learner or a member without a leader will do. */
   readonly isLocal: boolean;
-  /** It reads or watches keys, which a replica does from its own store. Other requests prefer voters. */
+  /**
+   * The request reads or watches keys, which a read replica serves from its own store. Other requests prefer voters.
+   */
   readonly isRead?: boolean;
-  /** Sent without a token. */
+  /** The request is sent without a token. */
   readonly isAnonymous: boolean;
-  /** For all attempts together. May be infinite. */
+  /** The timeout for all attempts together. It may be infinite. */
   readonly timeoutMs: number;
 };
 
@@ -31,12 +33,12 @@ export class Retries {
   readonly #needs: Needs;
   readonly #deadlineMs: number;
   #failures = 0;
-  /** The endpoints that have failed this request, if it fails fast. */
+  /** The endpoints at which this request has failed. They are recorded only with `failsFast`. */
   #failedUrls: Set<string> | undefined;
   #hasWaited = false;
   #hasTriedFirstToken = false;
   #hasReplacedToken = false;
-  /** The latest reason for a retry: it explains a timeout better than the timeout itself. */
+  /** The error that caused the latest retry. It is thrown at the deadline, because it says more than "timeout". */
   #lastError: ClientError | undefined;
 
   constructor(deps: RetryDeps, needs: Needs) {
@@ -45,12 +47,15 @@ export class Retries {
     this.#deadlineMs = deps.host.now() + needs.timeoutMs;
   }
 
-  /** Exactly the timeout for an immediate first attempt, so that equal requests have equal headers. */
+  /**
+   * The time left until the deadline. An immediate first attempt gets exactly the configured timeout, so that equal
+   * requests have equal headers.
+   */
   get remainingMs(): number {
     return this.#hasWaited ? Math.max(0, this.#deadlineMs - this.#deps.host.now()) : this.#needs.timeoutMs;
   }
 
-  /** A request without a deadline, such as a watch, always waits. */
+  /** A request without a deadline, such as a watch, never fails fast. It always waits for an endpoint. */
   get #failsFast(): boolean {
     return this.#deps.failsFast === true && Number.isFinite(this.#needs.timeoutMs);
   }
@@ -98,21 +103,22 @@ export class Retries {
     return new (isRenewable ? LoginError : ClientError)(code, text, { cause });
   }
 
-  /** Applies what a failure says about the endpoint or the token. Returns whether another attempt may succeed. */
+  /** Reacts to a failure by avoiding the endpoint or discarding the token. Returns whether a retry may succeed. */
   learn({ endpoint, connection, headers }: Route, { code, remedy }: Failure): boolean {
-    // The token may expire once more during an outage.
+    // After any other failure, allow another login, because the new token may also expire during an outage.
     if (remedy !== "firstToken") this.#hasTriedFirstToken = false;
     if (remedy === "otherMember") connection.avoid();
     else if (remedy === "voter") {
       endpoint.markLearner();
-      // Not all local methods are served by learners, and a retry may find the same one.
+      // Learners refuse even some local methods, for which the retry could otherwise pick the same learner again.
       connection.avoid();
     } else if (remedy === "newToken") return this.#deps.login.reject(headers);
     else if (remedy === "firstToken") {
-      // Only once: the message also means that a request to add a user has no name.
+      // Retry only once, because "user name is empty" is also the error for adding a user without a name.
       const isFirst = !this.#hasTriedFirstToken;
       this.#hasTriedFirstToken = true;
-      // A client with a certificate gets this error if auth is enabled during its request, and needs no token.
+      // Retry even without a login. A client that authenticates by certificate needs no token, but gets this error if
+      // auth is enabled while its request is in flight.
       return (
         isFirst && (this.#deps.login.reject(headers) || (code === "Unauthenticated" && headers.token === undefined))
       );
@@ -120,9 +126,10 @@ export class Retries {
     return remedy !== "none" && (!this.#failsFast || this.#hasUntriedAfter(endpoint.url));
   }
 
-  /** Waits before the next attempt, except before the second. Throws if the time is up. */
+  /** Waits before the next attempt. The first retry is not delayed. Throws if the deadline has passed. */
   *backOff(cause: ClientError): Task<void> {
-    // Tokens expire, so only the rejection of a new one explains why a request has failed.
+    // It is normal for an old token to be rejected, so that is reported as a timeout if the deadline passes now. The
+    // auth error is reported only if the new token was rejected too.
     const isExpiry = cause instanceof LoginError && !this.#hasReplacedToken;
     const error = isExpiry ? this.timedOut() : cause;
     this.#hasReplacedToken = cause instanceof LoginError;
@@ -133,7 +140,7 @@ export class Retries {
     this.#failures++;
   }
 
-  /** A stream was established, so its next failure is a first one. */
+  /** Resets the backoff. Call it when a stream has been established. */
   reset(): void {
     this.#failures = 0;
     this.#hasTriedFirstToken = false;
@@ -146,7 +153,10 @@ export class Retries {
     return statuses.some(({ url, state, isLearner }) => state !== "down" && !isLearner && !failed.has(url));
   }
 
-  /** What to wait for while no endpoint can be picked. Throws if the request fails fast and none is worth the wait. */
+  /**
+   * Returns the operation that waits for an endpoint to become usable. With `failsFast`, it throws instead unless some
+   * endpoint is still connecting or may respond again.
+   */
   #endpointChange(): Operation<undefined> {
     const { pool } = this.#deps;
     if (!this.#failsFast || pool.history.isDisputed) return pool.changed;
@@ -168,7 +178,7 @@ export class Retries {
   }
 }
 
-/** Marks the end of a wait at its deadline. It is never thrown. */
+/** A sentinel by which `wait` recognizes that the deadline came first. It is never thrown. */
 const OVERDUE = new ClientError("Timeout", "");
 
 export function timedOut(timeoutMs: number): ClientError {

@@ -1,4 +1,7 @@
-/** What leases, locks, lists and views are built on: calls and watches, of a whole cluster or of a namespace. */
+/**
+ * The interface for calls and watches, on which leases, locks, lists and views are built. It stands either for the
+ * whole cluster or for a namespace.
+ */
 import {
   ClusterService,
   KVService,
@@ -18,7 +21,7 @@ import type { WatchControl, WatchListener } from "./watch.ts";
 export interface Rpc {
   readonly host: Host;
   readonly history: HistoryTracker;
-  /** The default for a call. */
+  /** The default timeout of a call. */
   readonly timeoutMs: number;
   /** Calls through `root` use this client's connections without the prefix of any namespace. */
   readonly root: Rpc;
@@ -27,48 +30,52 @@ export interface Rpc {
 }
 
 /**
- * Notifies of an interruption with its cause, and without one when all is up to date again. It must not call back into
- * the core.
+ * A listener that receives the cause of each interruption, and undefined once the interruption is over. It must not
+ * call back into the client's core.
  */
 export type OnStatus = (interruption: ClientError | undefined) => void;
 
-/** For writes that may be repeated, and their reads. etcd waits 7 s for a proposal that was lost with its leader. */
+/**
+ * The options for writes that are safe to repeat, and for the reads that they depend on. A second attempt is sent after
+ * 2 s, because etcd takes 7 s to report a proposal that was lost in a leader change.
+ */
 export const IDEMPOTENT: RequestOptions = { isIdempotent: true, isPartOfWrite: true, attemptMs: 2_000 };
 
-/** No cluster is stopped, restored and started again in less time. */
+/** Stopping, restoring and restarting a cluster takes at least this long, so shorter gaps need no check. */
 const MIN_RESTORE_MS = 250;
 
 /**
- * Brings `rpc.history` up to date: through a proxy or `fetch`, nothing else shows a restore between two requests.
- * @param sinceMs changes before this time are of no interest.
+ * Asks a member for its history ID, and updates `rpc.history`. Through a proxy or `fetch`, this is the only way to
+ * notice that the cluster was restored between two requests.
+ * @param sinceMs the caller cares only about restores after this time.
  */
 export function* refreshHistory(rpc: Rpc, timeoutMs?: number, sinceMs: number = Number.NEGATIVE_INFINITY): Task<void> {
   const { host, history } = rpc;
   const { historyId } = history.current;
   const sentMs = host.now();
   if (historyId === 0n || sentMs - Math.max(sinceMs, history.confirmedAtMs) < MIN_RESTORE_MS) return;
-  // Linearizable, so that a proxy asks a member.
+  // The request is linearizable so that a proxy forwards it to a member, and does not answer it itself.
   const request = { linearizable: true, history: { knownId: historyId } };
   const response = yield* perform(rpc.call(ClusterService.memberList, request, { timeoutMs }));
   history.learn(identityOf(response), sentMs);
 }
 
-/** Reads what a write depends on. A replica that is cut off must not delay the write, so it goes to a voter. */
+/** Reads keys that a write depends on. The read prefers a voter, so that a cut-off replica cannot delay the write. */
 export function readForWrite(rpc: Rpc, request: Partial<RangeRequest>, timeoutMs?: number): Operation<RangeResponse> {
   return rpc.call(KVService.range, newRangeRequest(request), { timeoutMs, isPartOfWrite: true });
 }
 
-/** Repeats a task while its errors may pass: by default, while the cluster is unavailable or a login may help. */
+/** Retries a task for as long as it fails with retryable errors. By default, those are outages and renewable logins. */
 export function* persist<T>(
   host: Host,
   task: () => Task<T>,
-  mayPass: (error: ClientError) => boolean = isRecoverable,
+  isRetryable: (error: ClientError) => boolean = isRecoverable,
 ): Task<T> {
   for (let failures = 0; ; failures++) {
     try {
       return yield* task();
     } catch (error) {
-      if (!(error instanceof ClientError && mayPass(error))) throw error;
+      if (!(error instanceof ClientError && isRetryable(error))) throw error;
       yield* perform(pauseAfter(host, error, failures));
     }
   }

@@ -7,7 +7,10 @@ import { ignore } from "./task.ts";
 
 export type SendOptions = {
   readonly overtakes?: boolean;
-  /** What happens if the client leaves the connection. Unless it is cancelled, the attempt continues there. */
+  /**
+   * What to do if the client stops using the connection. "cancel" aborts the attempt. A function is only notified, and
+   * the attempt continues.
+   */
   readonly onLeave?: "cancel" | (() => void);
 };
 
@@ -21,26 +24,26 @@ export function send<Req, Res>(
     const sentMs = slow.sending(method.path, kind === "write", headers);
     let isOver = false;
     let untrack = ignore;
-    let stay = ignore;
+    let offLeave = ignore;
     const finish = (end?: UnaryEnd<Res>): boolean => {
       if (isOver) return false;
       isOver = true;
       untrack();
-      stay();
+      offLeave();
       slow.ended(method.path, kind === "write", sentMs, end);
       return true;
     };
     const options = { headers, timeoutMs: retries.remainingMs, overtakes };
     const cancelCall = connection.channel.unary(method, request, options, (end) => {
       if (!finish(end)) return;
-      // A call that overtakes has used another socket, and says nothing about the main one.
+      // With `overtakes` the call used a separate socket, so its response does not prove that the main socket is alive.
       if (end.kind === "ok" && !overtakes) connection.responded();
       done({ value: end });
     });
     if (isOver) return ignore;
     const cancel = (): void => void (finish() && cancelCall());
     untrack = connection.trackCall();
-    stay = connection.onLeave((status) => {
+    offLeave = connection.onLeave((status) => {
       if (onLeave !== "cancel") return onLeave();
       cancel();
       done({ value: failedWith(status) });
@@ -49,7 +52,7 @@ export function send<Req, Res>(
   };
 }
 
-/** The end of an attempt that the client no longer waits for. */
+/** Builds the result of an attempt that the client has given up on. The member may have received the request. */
 export function failedWith(status: Status): UnaryEnd<never> {
   return { kind: "failed", status, isUnsent: false };
 }

@@ -1,6 +1,9 @@
 /**
- * Leases, and a session: a lease that is renewed until it is closed or lost. A session counts its TTL from when a
- * confirmed request was sent, and gives up a little early. So it is over here before the cluster lets the lease expire.
+ * Grants, renews and revokes leases, and implements sessions. A session is a lease that is renewed until it is closed
+ * or lost.
+ *
+ * The client must consider a session lost before the cluster lets its lease expire. So it counts the TTL from the time
+ * at which the last successful request was sent, and gives up slightly early.
  */
 import { type Cancel, hasCode } from "@quorate/base";
 import { LeaseService } from "@quorate/proto";
@@ -24,26 +27,31 @@ import {
 /** A lease that was granted or renewed by a request sent at `sentMs`. */
 export type LeaseTerm = { readonly id: bigint; readonly ttl: number; readonly sentMs: number };
 
-/** What the holder of a lock or a job needs of its session. */
+/** The part of a session that the holder of a lock or a job uses. */
 export type HeldSession = Pick<LeaseSession, "id" | "ttl" | "isAlive" | "ended" | "stop" | "close">;
 
-/** A lease that cannot be revoked by then is left to expire. */
+/** A lease that cannot be revoked within this time is left to expire. */
 export const REVOKE_TIMEOUT_MS = 5_000;
 
 const MS = 1_000;
-/** The part of the TTL that a session relies on. The rest allows for late timers and for clocks of different speed. */
+/** The fraction of the TTL that a session relies on. The rest is a margin for late timers and clock drift. */
 const TRUSTED_PART = 0.9;
 const RENEW_PART = 1 / 3;
-/** A member that lags keeps a connection for only 5 s after a grant, unless it sees that the lease is being renewed. */
+/**
+ * The first renewal is sent within this time, whatever the TTL. A lagging member keeps a client's connection open for
+ * only 5 s after a grant, unless it sees that the lease is being renewed.
+ */
 const FIRST_RENEWAL_MS = 4_000;
-/** After this part of the TTL, a renewal is also sent to another member, or on another connection. */
+/**
+ * A renewal that is unanswered after this fraction of the TTL is sent again, to another member or on another socket.
+ */
 const ATTEMPT_PART = 1 / 8;
-/** A lease that took longer than this part of its TTL to confirm is renewed before a session relies on it. */
+/** If granting or renewing took more than this fraction of the TTL, the lease is renewed before a session starts. */
 const FRESH_PART = 1 / 2;
-/** Besides an outage. The lease may still be there, so a session tries for as long as it has time. */
+/** Renewals are retried after these errors as well as after outages, because the lease may still exist. */
 const RETRIED: readonly string[] = ["Internal", "AuthFailed"];
 
-/** A positive number of 63 bits. */
+/** Returns a random positive number of up to 63 bits. */
 export function randomId({ random }: Host): bigint {
   return (BigInt(1 + random.below(2 ** 31 - 1)) << 32n) | BigInt(random.below(2 ** 32));
 }
@@ -60,7 +68,7 @@ export function* grantLease(
   if (result.error === undefined) return { id, ttl: result.value.TTL, sentMs };
   // An earlier attempt was applied.
   if (result.error.code === "OutcomeUnknown" && result.error.reason === "AlreadyExists") return { id, ttl, sentMs };
-  // A lease whose id nobody knows has no effect, and expires.
+  // The unknown outcome is harmless: if the lease was granted, nobody uses it and it expires.
   throw underlying(result.error);
 }
 
@@ -85,7 +93,7 @@ export function* renewLease(
   return { id, ttl: TTL, sentMs };
 }
 
-/** A session on a new lease. It has at least half of its TTL left, also after a stall. */
+/** Opens a session on a new lease. At least half of the TTL is left when it returns, even if the cluster stalled. */
 export function* openSession(rpc: Rpc, ttl: number, timeoutMs: number = rpc.timeoutMs): Task<LeaseSession> {
   const remainingMs = countdown(rpc.host, timeoutMs);
   for (let leftMs = timeoutMs; ; leftMs = remainingMs()) {
@@ -97,7 +105,7 @@ export function* openSession(rpc: Rpc, ttl: number, timeoutMs: number = rpc.time
   }
 }
 
-/** A session on an existing lease. Throws `LeaseNotFound` if that has ended. */
+/** Opens a session on an existing lease. Throws `LeaseNotFound` if the lease has expired or was revoked. */
 export function* resumeSession(rpc: Rpc, id: bigint, timeoutMs: number = rpc.timeoutMs): Task<LeaseSession> {
   const remainingMs = countdown(rpc.host, timeoutMs);
   return yield* freshSession(rpc, yield* renewLease(rpc, id, { timeoutMs }), remainingMs);
@@ -110,7 +118,7 @@ function* freshSession(rpc: Rpc, first: LeaseTerm, remainingMs: () => number): T
   return new LeaseSession(rpc, term);
 }
 
-/** Returns a function that tells the time left, and throws when there is none. */
+/** Returns a function that gives the remaining time, and that throws `Timeout` once the time is up. */
 function countdown(host: Host, timeoutMs: number): () => number {
   const deadlineMs = host.now() + timeoutMs;
   return () => {
@@ -140,13 +148,13 @@ export class LeaseSession {
     });
   }
 
-  /** Reads the clock, so it is right even after the event loop was blocked. */
+  /** Checks the clock directly, because the expiry timer may not have fired yet if the event loop was blocked. */
   get isAlive(): boolean {
     if (this.#end === undefined && this.#rpc.host.now() >= this.#trustedUntilMs) this.#expire();
     return this.#end === undefined;
   }
 
-  /** Fails with the reason when the session ends. */
+  /** Waits until the session ends, and then fails with the reason. */
   readonly ended: Operation<never> = (done) => {
     if (this.#end === undefined) return this.#waiters.next(done);
     done({ error: this.#end });
@@ -173,7 +181,7 @@ export class LeaseSession {
     const ttlMs = this.ttl * MS;
     let dueMs = firstSentMs + Math.min(ttlMs * RENEW_PART, FIRST_RENEWAL_MS);
     for (let failures = 0, doubts = history.doubts; ; ) {
-      // A restored cluster may lack the lease.
+      // Renew at once if the cluster may have been restored, to find out whether the lease still exists.
       if (doubts === history.doubts)
         yield* perform(race(delay(host, Math.max(0, dueMs - host.now())), history.doubted));
       doubts = history.doubts;

@@ -1,10 +1,13 @@
 /**
- * Finds the members that are much slower than the others. The time of a call cannot show that: it also depends on the
- * request and on the leader. So a slow call only starts a comparison, in which all voters get the same linearizable
- * read at the same moment. A slow leader delays all of these reads, and a starved member or a slow disk only its own.
+ * Finds the members that are much slower than the others.
  *
- * A comparison follows shortly after a call, because a slow disk delays a read only while there is a write to apply. So
- * an idle client sends nothing, and neither does one whose calls are quick. No call is ever cancelled or sent twice.
+ * The duration of a call cannot show that, because it also depends on the request and on the leader. So a slow call
+ * only triggers a comparison, in which all voters get the same linearizable read at the same moment. A slow leader
+ * delays all of these reads. A member that is short of CPU or has a slow disk delays only its own read.
+ *
+ * A comparison is sent shortly after one of the user's calls, because a slow disk delays a read only while there is a
+ * write to apply. So a client that is idle, or whose calls are all fast, sends no comparisons. The user's calls are
+ * never cancelled or duplicated.
  */
 import { type Cancel, StatusCode } from "@quorate/base";
 import {
@@ -18,24 +21,33 @@ import type { Endpoint } from "./endpoint.ts";
 import type { CallHeaders, Host, UnaryEnd } from "./ports.ts";
 import { ignore } from "./task.ts";
 
-/** A call is slow from this time on. A member loses a comparison if it takes this plus `FACTOR` times the median. */
+/**
+ * A call that takes at least this long triggers a comparison. A member loses the comparison if its response takes
+ * longer than `SLOW_MS + FACTOR * median`.
+ */
 const SLOW_MS = 50;
 const FACTOR = 3;
-/** A call that has covered more keys may be slow at any member. */
+/** A call that covers more keys than this may be slow at any member, so it triggers no comparison. */
 const MAX_ROUTINE_KEYS = 1_000;
-/** From a call to the comparison: time for the quick members to commit it. */
+/** A comparison starts this long after a call was sent, which gives the fast members time to commit that call. */
 const DELAY_MS = 20;
 const TIMEOUT_MS = 2_000;
-/** The pause between comparisons doubles while they change no standing. */
+/** The pause between comparisons doubles, within these limits, for as long as their results stay the same. */
 const MIN_PAUSE_MS = 250;
 const MAX_PAUSE_MS = 2_000;
-/** After a slow write, a comparison waits this long for another write to follow, before a read will do. */
+/** After a slow write, the comparison should follow another write. If none comes for this long, it follows a read. */
 const WRITE_WAIT_MS = 5_000;
-/** A starved member passes a comparison now and then, when that meets its time slice. */
+/**
+ * A slow member must pass this many comparisons in a row to recover. One is not enough, because a member that is short
+ * of CPU responds quickly whenever the read happens to arrive during its time slice.
+ */
 const PASSES_TO_RECOVER = 5;
 const READ = { linearizable: true };
 
-/** A member is slow when it has lost two comparisons in a row. `passesLeft` in a row clear it; at least 1. */
+/**
+ * The record of a member that has lost a comparison. The member is slow once it has lost two in a row. The record is
+ * deleted after it passes `passesLeft` comparisons in a row, which is always at least 1.
+ */
 type Standing = { readonly passesLeft: number; readonly isSlow: boolean };
 
 const SUSPECT: Standing = { passesLeft: 1, isSlow: false };
@@ -44,12 +56,12 @@ const SLOW: Standing = { passesLeft: PASSES_TO_RECOVER, isSlow: true };
 export class SlowMembers {
   readonly #host: Host;
   readonly #endpoints: () => readonly Endpoint[];
-  /** Only of endpoints that have lost a comparison. */
+  /** Only endpoints that have recently lost a comparison have an entry. */
   #standings = new Map<Endpoint, Standing>();
   /** There was a slow call since the last comparison began. */
   #hasSlowCall = false;
   #wasWriteSlow = false;
-  /** When the next comparison may begin. Infinite during one. */
+  /** The earliest time for the next comparison. It is infinite while a comparison is running. */
   #dueMs: number;
   #pauseMs = MIN_PAUSE_MS;
   #cancel: Cancel = ignore;
@@ -64,7 +76,10 @@ export class SlowMembers {
     return this.#standings.get(endpoint)?.isSlow === true;
   }
 
-  /** Call it before each attempt of a call, whose token a comparison uses. Returns the time, for `ended`. */
+  /**
+   * Call this before each attempt of a call. It schedules a comparison if one is due, using the call's auth token.
+   * @returns the current time, to be passed to `ended`.
+   */
   sending(path: string, isWrite: boolean, headers: CallHeaders): number {
     const nowMs = this.#host.now();
     if (!this.#hasSlowCall && this.#standings.size === 0) return nowMs;
@@ -75,7 +90,9 @@ export class SlowMembers {
     return nowMs;
   }
 
-  /** @param end is undefined if the attempt was cancelled. */
+  /**
+   * @param end is undefined if the attempt was cancelled.
+   */
   ended(path: string, isWrite: boolean, sentMs: number, end: UnaryEnd<unknown> | undefined): void {
     if (this.#host.now() - sentMs < SLOW_MS || this.#endpoints().length < 2 || !isRoutine(path)) return;
     if (end?.kind === "ok" && keysIn(end.response) > MAX_ROUTINE_KEYS) return;
@@ -107,14 +124,17 @@ export class SlowMembers {
     }
   }
 
-  /** Against the median, at most half of the members lose. So clients do not all gather at the quickest one. */
+  /**
+   * Compares each member's response time with the median. That way at most half of the members can lose, and clients do
+   * not all move to the fastest member.
+   */
   #score(times: ReadonlyMap<Endpoint, number>): void {
     const medianMs = [...times.values()].sort((a, b) => a - b)[(times.size - 1) >> 1] ?? 0;
     const standings = new Map<Endpoint, Standing>();
     let pauseMs = Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
     for (const endpoint of this.#endpoints()) {
       const before = this.#standings.get(endpoint);
-      // A badly starved member is unresponsive part of the time, and then is not asked.
+      // An unresponsive member got no read, but loses too: a member that is very short of CPU is often in that state.
       const hasLost =
         (times.get(endpoint) ?? 0) > SLOW_MS + FACTOR * medianMs || endpoint.status.state === "unresponsive";
       const after = nextStanding(before, hasLost);
@@ -123,7 +143,7 @@ export class SlowMembers {
     }
     this.#standings = standings;
     this.#pauseMs = pauseMs;
-    // The random part keeps comparisons out of step with a member that runs at fixed intervals.
+    // The jitter keeps comparisons from always hitting the time slice of a member that gets the CPU at fixed intervals.
     this.#dueMs = this.#host.now() + pauseMs + this.#host.random.below(MIN_PAUSE_MS);
   }
 }
@@ -137,7 +157,7 @@ function isRoutine(path: string): boolean {
   return traitsOf(path)?.isRoutine === true;
 }
 
-/** How many keys the ranges and deletions of a routine call have covered. */
+/** Counts the keys that the ranges and deletions in a response have covered. */
 function keysIn(response: unknown): number {
   const { count, deleted, responses = [] } = response as Partial<RangeResponse & DeleteRangeResponse & TxnResponse>;
   return count ?? deleted ?? responses.reduce((sum, op) => sum + keysIn(op.response?.value ?? {}), 0);

@@ -1,7 +1,9 @@
 /**
- * Notices that the socket of a stream has died, which the probes of `fetch` cannot show because they use other sockets.
- * Silence counts only while data is owed: once a snapshot has begun, or a member has agreed to send a watch heartbeats.
- * etcd and releases before 0.4.0 send none.
+ * Detects that the socket of a stream has died. With `fetch`, probes cannot detect that, because they use other
+ * sockets.
+ *
+ * Silence counts only while data is expected: after a snapshot has begun, or after a member has agreed to send
+ * heartbeats on a watch. etcd, and Quorate before 0.4.0, send no heartbeats.
  */
 import { type Cancel, StatusCode } from "@quorate/base";
 import type { Host, Status } from "./ports.ts";
@@ -27,17 +29,17 @@ export class StreamSilence {
     this.#source = source;
   }
 
-  /** Ends if the present stream falls silent. */
+  /** Waits until the current stream has been silent for too long. */
   readonly exceeded: Operation<Status> = (done) => {
     this.#onSilent = () => done({ value: SILENT });
     return () => this.#cancelTimer();
   };
 
-  /** From now on the member owes some data at this interval. */
+  /** Starts checking that the stream receives some data in every interval. */
   expect(intervalMs: number, silentIntervals = 0): void {
     const { progress } = this.#source;
     this.#cancelTimer = this.#host.after(intervalMs, () => {
-      // A consumer that has paused the stream does not read its heartbeats either.
+      // A paused stream is not read, so its silence means nothing.
       if (progress !== this.#source.progress || this.#source.isPaused) return this.expect(intervalMs);
       if (silentIntervals < this.#limit) return this.expect(intervalMs, silentIntervals + 1);
       this.#limit = Math.min(2 * this.#limit, MAX_LIMIT);

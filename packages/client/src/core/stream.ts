@@ -8,11 +8,11 @@ export type StreamAttempt<Req, Res> = {
   readonly request: Req;
   /** Returns a status to end the attempt with, or undefined to continue. */
   readonly onMessage: (response: Res) => Status | undefined;
-  /** Whether the attempt ends when the client leaves its connection for a better one. */
+  /** Whether the attempt is ended when the client switches to a better connection. */
   readonly isMovable: boolean;
 };
 
-/** The current stream of a series of attempts. It keeps the consumer's pause across them. */
+/** Holds the current stream of a call that is retried. If the consumer has paused it, the next stream starts paused. */
 export class StreamSlot<Req> {
   #stream: Stream<Req> | undefined;
   #isPaused = false;
@@ -42,11 +42,11 @@ export class StreamSlot<Req> {
   open<Res>({ connection, headers }: Route, attempt: StreamAttempt<Req, Res>): Operation<Status> {
     return (done) => {
       let isOver = false;
-      let stay = ignore;
+      let offLeave = ignore;
       const cancel = (): void => {
         if (isOver) return;
         isOver = true;
-        stay();
+        offLeave();
         const stream = this.#stream;
         this.#stream = undefined;
         stream?.cancel();
@@ -66,7 +66,7 @@ export class StreamSlot<Req> {
       if (isOver) return ignore;
       this.#stream = stream;
       if (this.#isPaused) stream.pause();
-      if (attempt.isMovable) stay = connection.onLeave(onEnd);
+      if (attempt.isMovable) offLeave = connection.onLeave(onEnd);
       return cancel;
     };
   }

@@ -10,8 +10,10 @@ import { clientUrlsOf, isSameAddress, parseEndpoint } from "./urls.ts";
 export type SyncOptions = {
   readonly intervalMs: number;
   /**
-   * `replace` uses the advertised URLs instead of the configured ones. `extend` adds them, and only if a configured one
-   * is among them: otherwise the client is behind a proxy or a port mapping, where they lead nowhere or elsewhere.
+   * `replace` uses the members' advertised URLs instead of the configured endpoints.
+   *
+   * `extend` adds the advertised URLs, but only if they include a configured endpoint. If they do not, the client is
+   * behind a proxy or a port mapping, and the advertised URLs may be unreachable or lead to another server.
    */
   readonly mode: "replace" | "extend";
   /** Called after each round, with the error if the member list could not be read. */
@@ -33,7 +35,7 @@ export function* syncEndpoints(
   const urlsOf = (members: readonly Member[]): string[] => {
     const voters = clientUrlsOf(members, false).filter(isAllowed);
     const replicas = clientUrlsOf(members, true).filter(isAllowed);
-    // A client that names replicas gets no others, because those may be distant.
+    // If the user has configured particular replicas, no other replicas are added, because they may be far away.
     const namesReplica = replicas.some(isSeed);
     const advertised = [...voters, ...(pool.preferReplicas && !namesReplica ? replicas : replicas.filter(isSeed))];
     isDirect ||= (pool.preferReplicas ? advertised : voters).some(isSeed);
@@ -43,8 +45,8 @@ export function* syncEndpoints(
   };
   for (;;) {
     const result = yield* attempt(rpc.call(ClusterService.memberList, { linearizable: true }));
-    // If the members of the last list are all gone, a configured endpoint may lead to their successors.
-    // If the two are of different clusters, the configured one counts.
+    // After an error, add the configured endpoints again: all known members may have been replaced. If the endpoints
+    // belong to different clusters, keep only the configured endpoints.
     const kept = result.error?.code === "ClusterMismatch" ? [] : pool.statuses.map(({ url }) => url);
     const urls = result.error === undefined ? urlsOf(result.value.members) : [...kept, ...configured];
     if (urls.length > 0) pool.use(urls);

@@ -13,7 +13,10 @@ import type { Host } from "./ports.ts";
 
 export type Result<T> = { readonly value: T; readonly error?: undefined } | { readonly error: ClientError };
 
-/** Starts work. It calls `done` once, possibly synchronously, and not after it was cancelled. */
+/**
+ * A function that starts asynchronous work, and returns a function that cancels it. `done` is called once, possibly
+ * synchronously, and never after the cancellation.
+ */
 export type Operation<T> = (done: (result: Result<T>) => void) => Cancel;
 
 export type Task<T> = Generator<Operation<unknown>, T, Result<unknown>>;
@@ -39,7 +42,7 @@ export function* perform<T>(operation: Operation<T>): Task<T> {
   return result.value;
 }
 
-/** The operation that runs `task`. It can be started once. */
+/** Wraps a task as an operation, which can be started only once. */
 export function operationOf<T>(task: Task<T>): Operation<T> {
   return (done) => {
     const run = new TaskRun(task, done, asClientError);
@@ -48,7 +51,7 @@ export function operationOf<T>(task: Task<T>): Operation<T> {
   };
 }
 
-/** Ends with the first of the operations, and cancels the others. */
+/** Runs the operations concurrently. The first to finish gives the result, and the others are cancelled. */
 export function race<T>(...operations: readonly Operation<T>[]): Operation<T> {
   return (done) => {
     const cancels: Cancel[] = [];
@@ -64,7 +67,7 @@ export function race<T>(...operations: readonly Operation<T>[]): Operation<T> {
         cancel();
         done(result);
       });
-      // Starting it may have ended an earlier one.
+      // Starting this operation may have finished the race synchronously, before `cancelOne` was stored.
       if (isOver) cancelOne();
       else cancels.push(cancelOne);
     }
@@ -90,23 +93,26 @@ export function allSettled<T>(tasks: readonly Task<T>[]): Task<Result<T>[]> {
   });
 }
 
-/** Never ends if `ms` is infinite. */
+/** Waits for `ms` milliseconds, or forever if `ms` is infinite. */
 export function delay(host: Host, ms: number): Operation<undefined> {
   return (done) => (Number.isFinite(ms) ? host.after(ms, () => done(DONE)) : ignore);
 }
 
-/** Cancels `operation` after `ms`, and then fails with the error of `late`. */
+/** Adds a timeout: after `ms`, the operation is cancelled and fails with the error that `late` returns. */
 export function within<T>(host: Host, ms: number, operation: Operation<T>, late: () => ClientError): Operation<T> {
   return race(operation, (done) => delay(host, ms)(() => done({ error: late() })));
 }
 
-/** The pause after some failures in a row. It doubles, and is random so that clients do not retry together. */
+/** Returns an exponential backoff for this number of failures, with jitter so that clients do not retry together. */
 export function backoffMs(host: Host, failures: number, maxMs: number = MAX_BACKOFF_MS): number {
   const ms = Math.min(maxMs, FIRST_BACKOFF_MS * 2 ** failures);
   return ms / 2 + host.random.below(ms / 2);
 }
 
-/** The pause before another attempt. It grows further after a refusal: each wrong password costs a member a hash. */
+/**
+ * Waits before a retry. The backoff has a higher limit if the error is not transient, because such retries can be
+ * expensive: a member computes a hash for each wrong password.
+ */
 export function pauseAfter(host: Host, error: ClientError, failures: number): Operation<undefined> {
   return delay(host, backoffMs(host, failures, isTransient(error) ? MAX_BACKOFF_MS : MAX_REFUSAL_BACKOFF_MS));
 }
@@ -126,7 +132,7 @@ export class Waiters<T = undefined> {
     return () => void waiting.delete(done);
   };
 
-  /** Ends those that wait now. One that waits again waits for the next event. */
+  /** Completes all operations that are waiting now. An operation that starts waiting meanwhile gets the next event. */
   wake(result: Result<T>): void {
     const waiting = this.#waiting;
     if (waiting.size === 0) return;

@@ -1,6 +1,9 @@
 /**
- * Lets one client's updates of a key run one after another, so that they do not conflict. It only saves attempts, and
- * nothing depends on it. So a long turn lets all waiters go: its function may be waiting for one of them.
+ * Makes one client's updates of the same key take turns, so that they do not conflict with each other. This only saves
+ * retries, and correctness does not depend on it.
+ *
+ * If a turn lasts too long, all waiting updates are released. That avoids a deadlock if the user's function is itself
+ * waiting for one of them.
  */
 import type { Cancel } from "@quorate/base";
 import { MAX_PENDING_CALLS, overloaded } from "./call-window.ts";
@@ -13,14 +16,14 @@ const MAX_TURN_MS = 1_000;
 
 export class Turns {
   readonly #host: Host;
-  /** Only names whose turn is taken. */
+  /** The updates that are waiting for each key. A key has an entry only while an update of it is running. */
   readonly #waiting = new Map<string, Set<Waiter>>();
 
   constructor(host: Host) {
     this.#host = host;
   }
 
-  /** Waits for the turn. Its result ends the turn. */
+  /** Waits for the caller's turn. The result is a function that the caller must run to end its turn. */
   take(name: string): Operation<Cancel> {
     return (done) => {
       const waiting = this.#waiting.get(name);

@@ -1,4 +1,4 @@
-/** Endpoints as users write them, and as members advertise them. The pool knows an endpoint by its complete URL. */
+/** Parses the endpoints that users configure and that members advertise into the complete URLs that the pool uses. */
 import { type MemberUrl, parseMemberUrl } from "@quorate/base";
 import type { Member } from "@quorate/proto";
 import { invalidArgument } from "./errors.ts";
@@ -7,7 +7,8 @@ const DEFAULT_PORT = 2379;
 const SCHEME = /^(https?:\/\/|unixs?:|[a-z][a-z\d+.-]*:\/\/)/i;
 
 /**
- * Completes `host`, `host:port` or a URL. Without a scheme the port defaults to etcd's, and with one to the scheme's.
+ * Turns `host`, `host:port` or a URL into a complete URL. The port defaults to 2379 if the text has no scheme, and
+ * otherwise to 80 or 443.
  */
 export function endpointUrl(text: string, isTls: boolean): string {
   const given = text.trim();
@@ -21,9 +22,9 @@ export function endpointUrl(text: string, isTls: boolean): string {
   return parsed.text + path.replace(/\/+$/, "");
 }
 
-/** The address of an endpoint. A path, which leads to a JSON gateway behind a reverse proxy, is left out. */
+/** Parses the address of an endpoint. It ignores any path, such as that of a JSON gateway behind a reverse proxy. */
 export function parseEndpoint(url: string): MemberUrl {
-  // Checked first, so that no message repeats a password.
+  // Check this first, because the parser's error message could include the password.
   if (/^https?:\/\/[^/]*@/i.test(url)) throw invalidArgument("an endpoint must not contain a user name or password");
   const parsed = parseMemberUrl(splitPath(url)[0]);
   if ("problem" in parsed) throw invalidArgument(`invalid endpoint: ${parsed.problem}`);
@@ -36,7 +37,7 @@ export function splitPath(url: string): [address: string, path: string] {
   return [address, path];
 }
 
-/** Returns the client URLs of the voters, or of the read replicas, that have started. */
+/** Returns the client URLs of all started voters, or with `ofReplicas` those of all started read replicas. */
 export function clientUrlsOf(members: readonly Member[], ofReplicas: boolean): MemberUrl[] {
   return members
     .filter(({ name, isLearner, isReplica }) => name !== "" && (ofReplicas ? isReplica : !isLearner))

@@ -6,7 +6,10 @@ import type { Cancel } from "@quorate/base";
 import { DONE, ignore, type Operation, type Result } from "./task.ts";
 
 export class WatchBarrier {
-  /** Both in the order of their numbers. A write has the number of the last watch before it. */
+  /**
+   * The sequence numbers of the watches that are not established yet. `#writes` maps each waiting write to the number
+   * of the last watch that was started before it. Both collections are in ascending order.
+   */
   readonly #watches = new Set<number>();
   readonly #writes = new Map<(result: Result<undefined>) => void, number>();
   #last = 0;
@@ -15,7 +18,7 @@ export class WatchBarrier {
     return this.#watches.size === 0;
   }
 
-  /** Registers a watch. Call the result when it is established or has ended. */
+  /** Registers a starting watch. Returns a function to call when the watch is established or has ended. */
   add(): Cancel {
     const watch = ++this.#last;
     this.#watches.add(watch);

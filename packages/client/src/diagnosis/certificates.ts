@@ -1,4 +1,4 @@
-/** Checks the validity of the certificates of the members, of their CAs and of the observer. */
+/** Checks the validity dates of the members' certificates, of their CAs, and of the user's client certificate. */
 import { certificateState } from "@quorate/base";
 import { timeOf } from "../connect-problems.ts";
 import { labelOf, type Observations, type ObservedCertificate } from "./observations.ts";
@@ -13,7 +13,7 @@ const RENEWALS: Readonly<Record<ObservedCertificate["use"], string>> = {
 };
 
 export function checkCertificates({ members, clientCertificate, nowMs }: Observations): Problem[] {
-  // By title, so that a CA is reported once.
+  // The map is keyed by title, so that a CA which several members use is reported only once.
   const all = new Map<string, ObservedCertificate>();
   for (const member of members) {
     for (const certificate of member.certificates) {

@@ -77,8 +77,9 @@ export function reportedStateOf({ version, isReplica, report }: ReportedMember):
 }
 
 /**
- * For etcd, older releases and members under repair, which respond but do not report. Their lag is what the leader
- * knows of their log. The rest is chosen so that it causes no advice, and must not be displayed.
+ * Makes up a state for a member that responds but sends no report: etcd, an older release, or a member under repair.
+ * Its applied index is taken from the leader's replication progress. The other values are placeholders that trigger no
+ * advice, and must not be displayed.
  */
 function assumedState({ ID, version, isRepairing }: ReportedMember, { members }: ClusterReport): MemberState {
   const rafts = members.flatMap(({ report }) => report?.raft ?? []);

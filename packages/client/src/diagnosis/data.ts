@@ -3,7 +3,7 @@ import { idToHex } from "@quorate/base";
 import { hasLeader, labelOf, type Observations } from "./observations.ts";
 import type { Problem, Step } from "./problem.ts";
 
-/** The fraction of its quota from which a database is nearly full. */
+/** A database counts as nearly full when it exceeds this fraction of its quota. */
 export const NEARLY_FULL = 0.8;
 const DISARM: Step = { text: "Allow writes again", command: ["alarm", "disarm"] };
 
@@ -18,7 +18,7 @@ export function checkCorruption(cluster: Observations): Problem[] {
   const damaged = members.find((member) => member.id === id);
   if (id === 0n || ids.length > 1 || (damaged !== undefined && members.length === 1))
     return problem("no majority agrees on the data", { text: "Restore every member from a snapshot" });
-  // The steps below need a leader, and until there is one, the vote of the named member may be needed.
+  // Advise no removal yet. It needs a leader, and electing one may need the vote of the corrupt member.
   if (!hasLeader(cluster)) {
     const text = "Keep all data directories. When the cluster has a leader again, run this check again";
     return problem(`it names ${damaged === undefined ? idToHex(id) : labelOf(damaged)}`, { text });

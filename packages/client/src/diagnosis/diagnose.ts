@@ -1,6 +1,6 @@
 /**
- * Turns what was observed of a cluster into problems, each with advice. It is pure and runs in a browser. Texts contain
- * names and errors from the cluster as they are, so whoever shows them must escape them.
+ * Turns the observations of a cluster into a list of problems, each with advice. It does no I/O, and also runs in a
+ * browser. The texts contain unescaped names and errors from the cluster, so the code that shows them must escape them.
  */
 import { checkCertificates } from "./certificates.ts";
 import { checkCorruption, checkRetention, checkSpace } from "./data.ts";
@@ -10,7 +10,7 @@ import { checkCommits, checkProgress, checkSteppedDown } from "./progress.ts";
 import { checkPeerPort, checkResponse, checkStrayEndpoints, failsOnCertificate } from "./reachability.ts";
 import { checkAuditLog, checkDisk, checkMemory, checkOpenFiles, checkRepair, checkSlowness } from "./resources.ts";
 
-/** Errors come first. Among them an invalid certificate leads, because it is usually the cause of the others. */
+/** Returns the problems, errors before warnings. Certificate errors come first, since they usually cause the others. */
 export function diagnose(cluster: Observations): Problem[] {
   const problems = [
     ...checkCertificates(cluster),
@@ -27,7 +27,7 @@ export function diagnose(cluster: Observations): Problem[] {
   return problems.sort((a, b) => Number(b.severity === "error") - Number(a.severity === "error"));
 }
 
-/** The cluster does not depend on a read replica, so the state of one causes only warnings. */
+/** Checks one member. The problems of a read replica are only warnings, because the cluster does not depend on it. */
 function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
   if (cluster.supersededEndpoints?.some((url) => url === member.endpoint)) return [];
   const problems = [

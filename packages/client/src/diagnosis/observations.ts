@@ -1,4 +1,7 @@
-/** What was observed of a cluster, which is the input of the diagnosis, and the facts that all its checks derive. */
+/**
+ * The input of the diagnosis, and the helpers that its checks share. The "observer" is the program that collected the
+ * input, such as `quorate status` or the dashboard.
+ */
 import { idToHex } from "@quorate/base";
 import type { HealthReport, PeerHealth } from "@quorate/proto";
 import type { Alarm } from "../maintenance.ts";
@@ -8,7 +11,7 @@ export type MemberState = {
   readonly version: string;
   readonly isLeader: boolean;
   readonly hasLeader: boolean;
-  /** The member that it takes for the leader, if it reports that. */
+  /** The ID of the leader according to this member, if the member reports it. */
   readonly leaderId?: bigint | undefined;
   readonly revision: number;
   readonly compactRevision: number | undefined;
@@ -16,34 +19,45 @@ export type MemberState = {
   readonly appliedIndex: number;
   readonly dbSize: number;
   readonly dbSizeInUse: number;
-  /** Undefined if it is unknown, or there is none. */
+  /** The space quota in bytes. It is undefined if it is unknown, or if the member has no quota. */
   readonly quota: number | undefined;
-  /** Only Quorate reports it. */
+  /** How close the member is to its memory limit. Only Quorate reports this. */
   readonly memory: "ok" | "high" | "exhausted" | undefined;
-  /** From Quorate only. */
+  /** Whether the member is low on disk space. Only Quorate reports this. */
   readonly isDiskLow?: boolean | undefined;
-  /** From Quorate only: the member serves no keys, because its data may be old. */
+  /** Whether the member refuses to serve keys because its data may be stale. Only Quorate reports this. */
   readonly isCatchingUp?: boolean | undefined;
-  /** From Quorate only: old revisions are filling the quota, and nobody compacts them. */
+  /** Whether old revisions are filling the quota while nothing compacts them. Only Quorate reports this. */
   readonly needsRetention?: boolean | undefined;
-  /** It is set while the audit log cannot be written. With --audit-strict the member is then refusing changes. */
+  /** Set while the audit log cannot be written. It is "refusing" if --audit-strict makes the member refuse changes. */
   readonly auditLog?: "blocked" | "refusing" | undefined;
-  /** From Quorate only. `recent` counts the last 24 hours. During a repair the other fields are empty. */
+  /**
+   * The member's repairs of its own data, which only Quorate reports. `recent` counts the repairs of the last 24 hours.
+   * During a repair, the other fields of this state are empty.
+   */
   readonly repair?: { readonly isInProgress: boolean; readonly recent: number } | undefined;
-  /** From Quorate only, while the member is much slower than its peers. Its metrics have only the cause. */
+  /**
+   * Set while a Quorate member is much slower than its peers. The times are absent if this was read from its metrics.
+   */
   readonly slowness?: { readonly cause: string; readonly ownMs?: number; readonly peersMs?: number } | undefined;
-  /** From Quorate only: the member has left its clients and peers until its disk has space. */
+  /** Whether the member has disconnected from clients and peers until its disk has space. Only Quorate reports this. */
   readonly isAway?: boolean | undefined;
-  /** From Quorate 0.4.0 on. */
+  /** The member's detailed health report. Quorate sends it since 0.4.0. */
   readonly health?: HealthReport | undefined;
-  /** The peers to which it has a connection. Undefined if it does not report them. */
+  /** The IDs of the peers that the member is connected to, or undefined if it does not report them. */
   readonly connected?: readonly bigint[] | undefined;
-  /** The observer's own test: "ok", or a linearizable "read" failed, or this leader's "commit" index stood still. */
+  /**
+   * The result of testing the member from outside. "read" means that a linearizable read failed. "commit" means that
+   * the member is the leader and its commit index did not advance.
+   */
   readonly tested?: "ok" | "read" | "commit" | undefined;
 };
 
 export type ObservedCertificate = {
-  /** It is for a client port, a peer port, the dialling of peers, the observer, or a CA that signed one of these. */
+  /**
+   * What the certificate is used for. "server" and "peer" are a member's client port and peer port, and "peer-client"
+   * is for its connections to peers. "client" is the user's own certificate, and "ca" has signed any of the others.
+   */
   readonly use: "server" | "peer" | "peer-client" | "client" | "ca";
   readonly subject: string;
   readonly validFromMs: number;
@@ -51,14 +65,14 @@ export type ObservedCertificate = {
 };
 
 export type ObservedMember = {
-  /** Undefined for an endpoint that does not respond, if the member list is unknown. */
+  /** The member's ID. It is undefined if the endpoint does not respond and the member list is unknown. */
   readonly id: bigint | undefined;
-  /** Empty if it is unknown. */
+  /** The member's name, or an empty string if it is unknown. */
   readonly name: string;
-  /** Its client URL. Undefined if it has never started, and so has none. */
+  /** The member's client URL. It is undefined if the member has never started. */
   readonly endpoint: string | undefined;
   readonly peerUrls: readonly string[];
-  /** Another member has asked it, at `peerUrls`. Otherwise the observer has, at `endpoint`. */
+  /** True if another member queried this member at `peerUrls`. Otherwise it was queried directly, at `endpoint`. */
   readonly isAskedByPeer?: boolean | undefined;
   readonly isLearner: boolean;
   /** A read replica is also a learner. */
@@ -66,7 +80,7 @@ export type ObservedMember = {
   /** Counts the committed entries that a read replica has not acknowledged, according to the leader. */
   readonly replicaLag?: number | undefined;
   readonly state: MemberState | undefined;
-  /** Why it has not responded. If there is a state too, another member has passed that on. */
+  /** Why the member could not be reached. If `state` is set as well, another member has relayed that state. */
   readonly error: string | undefined;
   readonly certificates: readonly ObservedCertificate[];
 };
@@ -74,25 +88,25 @@ export type ObservedMember = {
 export type Observations = {
   readonly nowMs: number;
   readonly members: readonly ObservedMember[];
-  /** If not, `members` has only the endpoints that the observer was given. */
+  /** Whether the member list could be read. If not, `members` covers only the endpoints that the user gave. */
   readonly hasMemberList: boolean;
-  /** Undefined if no member has reported them. */
+  /** The active alarms, or undefined if no member has reported them. */
   readonly alarms: readonly Alarm[] | undefined;
-  /** Why members refused the observer's login or calls. */
+  /** The error with which the members refused the user's login or calls, if they did. */
   readonly authError: string | undefined;
   readonly historyId?: bigint | undefined;
-  /** Given endpoints that belong to another cluster, or to another history of this one. */
+  /** The user's endpoints that belong to another cluster, or that have a different history ID. */
   readonly foreignEndpoints: readonly string[];
-  /** Endpoints of members without a leader, whose history this cluster has replaced. */
+  /** The endpoints of leaderless members that still have the data from before a restore or a forced start. */
   readonly supersededEndpoints?: readonly string[] | undefined;
-  /** Given endpoints that no member advertises, and at which none responds. */
+  /** The user's endpoints that do not respond, and that no member advertises. */
   readonly strayEndpoints?: readonly { readonly endpoint: string; readonly error: string }[] | undefined;
   readonly clientCertificate: ObservedCertificate | undefined;
 };
 
 /**
- * Counts the committed entries that a member has not applied yet. It is undefined unless the leader has responded, and
- * also the member if that is not a read replica.
+ * Counts the committed entries that a member has not applied yet. That needs the states of both the member and the
+ * leader. If either is missing, it returns `replicaLag`, which is undefined except for a read replica.
  */
 export function lagOf({ state, replicaLag }: ObservedMember, { members }: Observations): number | undefined {
   const commits = members.flatMap((member) => (member.state?.isLeader === true ? [member.state.commitIndex] : []));
@@ -100,19 +114,24 @@ export function lagOf({ state, replicaLag }: ObservedMember, { members }: Observ
   return Math.max(0, Math.max(...commits) - state.appliedIndex);
 }
 
-/** The best name that is known. */
+/** Returns the member's name for messages, and falls back on its ID or its endpoint. */
 export function labelOf({ name, id, endpoint }: ObservedMember): string {
   return name || (id === undefined ? (endpoint ?? "") : idToHex(id));
 }
 
-/** A member that is away or starved still names its last leader, who may say itself that it no longer leads. */
+/**
+ * Whether any member credibly reports a leader. A member that is disconnected or short of CPU may still name its last
+ * leader, so a report is ignored if the member `isAway`, or if the named member says that it is not the leader.
+ */
 export function hasLeader({ members }: Observations): boolean {
   const isDenied = ({ leaderId }: MemberState): boolean =>
     leaderId !== undefined && members.some(({ id, state }) => id === leaderId && state?.isLeader === false);
   return members.some(({ state }) => state?.hasLeader && !state.isAway && !isDenied(state));
 }
 
-/** A deposed leader may not know that yet, but its commit index is the lower one. */
+/**
+ * Returns the leader. A deposed leader may still claim that role, so the claimant with the highest commit index wins.
+ */
 export function leaderOf({ members }: Observations): ObservedMember | undefined {
   return members.filter(({ state }) => state?.isLeader).sort((a, b) => b.state!.commitIndex - a.state!.commitIndex)[0];
 }

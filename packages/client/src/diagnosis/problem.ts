@@ -1,6 +1,6 @@
-/** The result of the diagnosis. Scripts depend on the codes, so each keeps its meaning. */
+/** The result of the diagnosis. Scripts depend on the problem codes, so the meaning of a code must never change. */
 
-/** `command` has the arguments of `quorate`, without those for the connection. */
+/** One step of advice. `command` holds the arguments of a `quorate` command to run, without the connection flags. */
 export type Step = { readonly text: string; readonly command?: readonly string[] };
 
 export type Problem = {

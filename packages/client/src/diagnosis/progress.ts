@@ -1,6 +1,6 @@
 /**
- * Checks whether the members that respond get their work done. The evidence is each member's own report, the leader's
- * report on it, and the observer's tests, which are all that there is for etcd and earlier releases.
+ * Checks whether the reachable members make progress. It uses each member's own report, the leader's report on that
+ * member, and test requests. For etcd and earlier releases, only the test requests are available.
  */
 import {
   hasLeader,
@@ -18,16 +18,24 @@ import { memberCommand } from "./reachability.ts";
 
 type Finding = readonly [why: string, ...advice: string[]];
 
-/** In entries. With such a backlog of its own, a member refuses writes. */
+/**
+ * A member that is more entries behind than this gets a warning. With such an apply backlog, a member refuses writes.
+ */
 const MAX_LAG = 5_000;
-/** No bytes arrive while the leader prepares a snapshot, or while its receiver syncs it. */
+/**
+ * A snapshot transfer may pause for this long before it counts as stalled. No bytes arrive while the leader prepares
+ * the snapshot, or while the receiver syncs it.
+ */
 const SNAPSHOT_PAUSE_MS = 60_000;
 const CHECK_MTU =
   "Large packets are probably lost. Compare the MTU of the interfaces and tunnels on the path, " +
   "and test it with `ping -M do -s 1472 HOST`";
 const CHECK_PATH = "Check the network in both directions between it and the leader, and the load of both";
 
-/** The keys "silent" and "stuck" are the leader's words. The others are a member's own. */
+/**
+ * The explanation and advice for each kind of stall. The leader reports "silent" and "stuck" about a follower. A member
+ * reports the other kinds about itself.
+ */
 const STALLS: ReadonlyMap<string, Finding> = new Map<string, Finding>([
   [
     "disk",
@@ -87,8 +95,8 @@ function causeOfStalledCommits(leader: ObservedMember, { members, hasMemberList 
       "Wait. If this happens often, the link is too slow for the size of the writes",
     ];
   const healthy = followers.filter((voter) => viewOf(leader, voter)?.replication !== "silent");
-  const canGoOn = hasMemberList && 2 * healthy.length > voters.length;
-  const stop = canGoOn ? [`Until that is fixed, stop ${labelOf(leader)}. The others then elect a leader`] : [];
+  const othersHaveQuorum = hasMemberList && 2 * healthy.length > voters.length;
+  const stop = othersHaveQuorum ? [`Until that is fixed, stop ${labelOf(leader)}. The others then elect a leader`] : [];
   const stuck = followers.filter((voter) => voter.state?.health && viewOf(leader, voter)?.replication === "stuck");
   if (stuck.length > 0) return [`its heartbeats reach ${labelsOf(stuck)}, but its entries do not`, CHECK_MTU, ...stop];
   return [
@@ -102,7 +110,7 @@ function ownStallOf(state: MemberState | undefined): string | undefined {
   return state?.health?.stall || (state?.tested === "ok" ? undefined : state?.tested);
 }
 
-/** Returns a key of `STALLS`, or the word of a later release. */
+/** Returns why a member is stalled, if it is. The result is a key of `STALLS`, or a new kind from a later release. */
 export function stallOf(member: ObservedMember, cluster: Observations): string | undefined {
   const { state } = member;
   const own = ownStallOf(state);
@@ -111,7 +119,7 @@ export function stallOf(member: ObservedMember, cluster: Observations): string |
   const replication = viewOf(leader, member)?.replication;
   if (!state?.hasLeader || own === "commit") return undefined;
   if (replication === "silent" && state.tested !== "ok" && !state.health?.hasJustStarted) return "silent";
-  // All requests wait for such a leader, whose own problem says so.
+  // A stalled leader delays the requests at all members. That is reported once, as the leader's problem.
   const ofLeader = ownStallOf(leader?.state);
   if (ofLeader === "commit" || ofLeader === "disk") return undefined;
   if (state.health === undefined) return replication === "stuck" ? "stuck" : own;
@@ -120,7 +128,7 @@ export function stallOf(member: ObservedMember, cluster: Observations): string |
 
 export function checkProgress(member: ObservedMember, cluster: Observations): Problem[] {
   const { state } = member;
-  // A repair and a full disk have problems of their own.
+  // A repair and a full disk are reported by other checks.
   if (state === undefined || state.repair?.isInProgress || state.isAway || state.health?.disk === "full") return [];
   const label = labelOf(member);
   const stall = stallOf(member, cluster);

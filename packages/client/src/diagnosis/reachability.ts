@@ -1,6 +1,6 @@
 /**
- * Checks who can reach whom. A member that the observer cannot reach may be healthy, so the other members are the
- * witnesses: a removal is advised only if they have lost it too.
+ * Checks whether the members can be reached, from here and by each other. A member that cannot be reached from here may
+ * still be healthy, so its removal is advised only if the other members have lost contact with it too.
  */
 import { idToHex } from "@quorate/base";
 import { refusedCertificate } from "../connect-problems.ts";
@@ -15,7 +15,7 @@ import {
 } from "./observations.ts";
 import type { Problem, Step } from "./problem.ts";
 
-type DialFailure = { readonly why: string; readonly advice: string; readonly showsLife?: true };
+type DialFailure = { readonly why: string; readonly advice: string; readonly provesRunning?: true };
 
 const OTHER_FAILURE: DialFailure = {
   why: "the connection breaks",
@@ -35,7 +35,7 @@ const DIAL_FAILURES: ReadonlyMap<string, DialFailure> = new Map([
       why: "the connection opens, but no response comes",
       advice:
         "Its process may hang on its disk, swap, or be suspended. Otherwise check the MTU and any proxy on the path",
-      showsLife: true,
+      provesRunning: true,
     },
   ],
   [
@@ -44,7 +44,7 @@ const DIAL_FAILURES: ReadonlyMap<string, DialFailure> = new Map([
       why: "a peer certificate lacks a key usage",
       advice:
         "Issue the peer certificates again, with the extended key usages serverAuth and clientAuth; no restart is needed",
-      showsLife: true,
+      provesRunning: true,
     },
   ],
   ["timeout", { why: "there is no response", advice: "Check the firewalls and routes between them" }],
@@ -57,7 +57,7 @@ const DIAL_FAILURES: ReadonlyMap<string, DialFailure> = new Map([
     {
       why: "the certificate there is not accepted",
       advice: "Check the dates, host names and CA of its --peer-cert-file, and the callers' --peer-trusted-ca-file",
-      showsLife: true,
+      provesRunning: true,
     },
   ],
   [
@@ -65,7 +65,7 @@ const DIAL_FAILURES: ReadonlyMap<string, DialFailure> = new Map([
     {
       why: "it refuses the caller's peer certificate",
       advice: "Check the dates, host names and CA of the callers' --peer-cert-file, and its --peer-trusted-ca-file",
-      showsLife: true,
+      provesRunning: true,
     },
   ],
   [
@@ -73,7 +73,7 @@ const DIAL_FAILURES: ReadonlyMap<string, DialFailure> = new Map([
     {
       why: "the two ends do not agree on TLS",
       advice: "Check that this URL and its --listen-peer-urls have the same scheme, and compare the TLS flags",
-      showsLife: true,
+      provesRunning: true,
     },
   ],
   [
@@ -86,13 +86,15 @@ const DIAL_FAILURES: ReadonlyMap<string, DialFailure> = new Map([
   ],
 ]);
 
-/** Returns no step unless the membership can be changed, which needs a leader. */
+/**
+ * Returns the advice to run `quorate member VERB ID`. Returns nothing without a leader, because the command would fail.
+ */
 export function memberCommand({ id }: ObservedMember, cluster: Observations, verb: string, text: string): Step[] {
   if (id === undefined || !cluster.hasMemberList || !hasLeader(cluster)) return [];
   return [{ text, command: ["member", verb, idToHex(id)] }];
 }
 
-/** Whether the observer's connection failed because one end did not accept the other's certificate. */
+/** Whether the connection to the member failed because one side did not accept the other's certificate. */
 export function failsOnCertificate({ error = "" }: ObservedMember): boolean {
   return refusedCertificate(error) !== undefined;
 }
@@ -116,7 +118,9 @@ export function checkResponse(member: ObservedMember, cluster: Observations): Pr
   return [{ code: "MemberUnreachable", severity: "warning", summary, advice }];
 }
 
-/** The leader's word decides, if the leader has responded. */
+/**
+ * Whether the cluster is in contact with the member. If the leader reports its connections, only that report counts.
+ */
 function isInContact(member: ObservedMember, cluster: Observations): boolean {
   const leader = leaderOf(cluster);
   const replication = viewOf(leader, member)?.replication;
@@ -136,9 +140,10 @@ function placeOf({ isAskedByPeer, peerUrls, endpoint }: ObservedMember): string 
 function adviceForMissing(member: ObservedMember, cluster: Observations): Step[] {
   if (failsOnCertificate(member)) return [{ text: "It is running. Fix the certificate, and run this check again" }];
   const check = `read its log and check the path to ${placeOf(member)}`;
-  if (cluster.members.some((peer) => isConnected(peer, member) || dialFailureOf(peer, member)?.showsLife))
+  if (cluster.members.some((peer) => isConnected(peer, member) || dialFailureOf(peer, member)?.provesRunning))
     return [{ text: `Its process still runs, so ${check}, and to the other members. If it hangs, restart it` }];
-  // An observer that is cut off from the leader's side has no witness there.
+  // Advise a removal only if a member that has a leader reports its connections. Otherwise the missing member may be
+  // healthy on the other side of a network partition.
   const isWitnessed = cluster.members.some(({ state }) => state?.hasLeader && state.connected !== undefined);
   const remove = (text: string): Step[] => (isWitnessed ? memberCommand(member, cluster, "remove", text) : []);
   if (member.isReplica === true) {
@@ -175,7 +180,7 @@ function notStarted(member: ObservedMember, cluster: Observations): Problem {
   return { code, severity, summary: `${label} was added but has not started`, advice };
 }
 
-/** Says what a cluster that otherwise works cannot do without this member. */
+/** Returns a note on the operations that a working cluster cannot complete while this member is missing. */
 function waitingFor(member: ObservedMember, cluster: Observations): Step[] {
   if (!cluster.hasMemberList || !hasLeader(cluster)) return [];
   const alarm = member.endpoint === undefined ? "" : " or end a NOSPACE alarm";
@@ -195,7 +200,7 @@ export function checkPeerPort(member: ObservedMember, { members }: Observations)
   const peers = members.filter((peer) => !(isReplica && peer.isReplica));
   const place = peerUrls.length === 0 ? "" : ` at ${peerUrls.join(",")}`;
   return [...new Set(peers.flatMap((peer) => dialFailureOf(peer, member) ?? []))]
-    .filter(({ showsLife }) => state !== undefined || showsLife)
+    .filter(({ provesRunning }) => state !== undefined || provesRunning)
     .map((failure) => {
       const callers = labelsOf(peers.filter((peer) => dialFailureOf(peer, member) === failure));
       const summary = `${callers} cannot connect to ${labelOf(member)}${place}: ${failure.why}`;

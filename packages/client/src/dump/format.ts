@@ -9,14 +9,14 @@ type DumpedKey = { readonly key: Uint8Array; readonly value: Uint8Array; readonl
 
 export type DumpRow = DumpedKey & { readonly line: number };
 
-/** The last four are what `get --json` adds. They cannot be restored, and are ignored. */
+/** The fields that a line may have. The last four come from `get --json`. They cannot be restored, and are ignored. */
 const FIELDS = ["key", "value", "ttl", "createRevision", "modRevision", "version", "lease"];
 const EXAMPLE = '{"key": "a", "value": "b"}';
-/** etcd's limit. */
+/** The longest lease TTL that etcd allows, in seconds. */
 const MAX_TTL = 9_000_000_000;
 const encoder = new TextEncoder();
 
-/** The objects to write for entries, one for each line. `stripped` bytes are left out at the start of each key. */
+/** Converts entries to the objects of a dump, one for each line. The first `stripped` bytes of each key are omitted. */
 export async function dumpRecordsOf(db: Client, page: readonly Entry[], stripped: number): Promise<object[]> {
   const ttls = await ttlsOf(db, page);
   return page.map(({ keyBytes, value, lease }) => {
@@ -24,7 +24,10 @@ export async function dumpRecordsOf(db: Client, page: readonly Entry[], stripped
   });
 }
 
-/** The keys of a file, each with `prefix` in front. @throws InvalidArgument, which names the line. */
+/**
+ * Parses a dump, and prepends `prefix` to each key.
+ * @throws `InvalidArgument` with the line number if a line is invalid.
+ */
 export async function* dumpRowsOf(
   chunks: AsyncIterable<Uint8Array>,
   prefix: Uint8Array,
@@ -39,7 +42,7 @@ function fieldOf(bytes: Uint8Array): string | { readonly base64: string } {
   return utf8Of(bytes) ?? { base64: base64Encode(bytes).padEnd(Math.ceil(bytes.length / 3) * 4, "=") };
 }
 
-/** A lease that has ended since the dump's revision gets the shortest TTL. */
+/** Looks up the remaining TTLs of the entries' leases. A lease that has ended since the entries were read gets 1 s. */
 async function ttlsOf(db: Client, page: readonly Entry[]): Promise<Map<bigint | undefined, number>> {
   const leases = [...new Set(page.flatMap(({ lease }) => lease ?? []))];
   const infos = await Promise.all(leases.map((lease) => db.leases.get(lease)));
@@ -56,7 +59,7 @@ function rowOf({ number, text }: Line, prefix: Uint8Array): DumpRow {
   }
 }
 
-/** Errors do not repeat the line, which may hold a secret. */
+/** Parses one line. Error messages never quote the line, because it may contain a secret. */
 function parseDumpedKey(line: string): DumpedKey {
   if (line.startsWith("["))
     throw invalidArgument("expected one object per line, not an array; jq -c '.[]' converts one");

@@ -5,13 +5,13 @@ import { invalidArgument } from "../core/errors.ts";
 /** `text` has no white space or byte order mark at either end. */
 export type Line = { readonly number: number; readonly text: string };
 
-/** JSON needs up to six characters for a byte, and etcd recommends requests of at most 10 MiB. */
+/** This fits etcd's largest recommended request of 10 MiB, even if JSON needs six characters for each byte. */
 const MAX_LINE_BYTES = 64 * 1024 * 1024;
 const CR = 13;
 const LF = 10;
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** The chunks must not be changed afterwards. */
+/** Splits the input into lines. The chunks are not copied, so their producer must not reuse them. */
 export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Line, void> {
   let parts: Uint8Array[] = [];
   let size = 0;
@@ -42,7 +42,7 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
   if (size > 0) yield finish();
 }
 
-/** Undefined if the bytes are not UTF-8. */
+/** Decodes the bytes, or returns undefined if they are not valid UTF-8. */
 export function utf8Of(bytes: Uint8Array): string | undefined {
   try {
     return strict.decode(bytes);
@@ -64,7 +64,8 @@ async function* asUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
     if (convert !== undefined) yield convert(chunk);
     else {
       head = concatBytes([head, chunk]);
-      // One byte of UTF-16 is never a complete line, but an empty line that a person types is.
+      // Detecting the encoding needs two bytes. Do not wait after a lone line feed, which is an empty line typed by a
+      // user.
       if (head.length < 2 && head[0] !== LF) continue;
       convert = converterFor(head);
       yield convert(head);
@@ -73,7 +74,10 @@ async function* asUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
   yield convert === undefined ? head : convert();
 }
 
-/** The result is called without a chunk at the end. Without a BOM, the first character is taken to be ASCII. */
+/**
+ * Detects the encoding from the first two bytes. Without a BOM, the first character is assumed to be ASCII. Returns a
+ * function that converts each chunk to UTF-8, and that must be called without a chunk at the end of the input.
+ */
 function converterFor([first, second]: Uint8Array): (chunk?: Uint8Array) => Uint8Array {
   const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
   const isBig = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0);

@@ -1,4 +1,6 @@
-/** A TCP relay on loopback that loses data on request: the network between a client and a member, or between peers. */
+/**
+ * A TCP relay on loopback that tests can tell to drop data. It sits between a client and a member, or between peers.
+ */
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { urlOf } from "@quorate/harness";

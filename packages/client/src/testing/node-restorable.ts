@@ -1,4 +1,4 @@
-/** A cluster of one that a test restores under running clients, with the same flags and so with the same cluster ID. */
+/** A single-member cluster that a test can restore while clients are running. It keeps its flags and its cluster ID. */
 import assert from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { saveSnapshot } from "../node-save-snapshot.ts";
 import { PATIENT_MS, SINGLE_FLAGS, type Target } from "./node-suite.ts";
 
 export const PATIENT: ClientOptions = { timeoutMs: PATIENT_MS, connectTimeoutMs: PATIENT_MS };
-/** Ignored while auth is disabled. */
+/** The credentials of root, which are ignored while auth is disabled. */
 export const ROOT: ClientOptions = { user: "root", password: "secret" };
 
 export class Restorable {
@@ -47,7 +47,9 @@ export class Restorable {
     await this.asRoot((db) => saveSnapshot(this.#backup, db.maintenance.snapshot()));
   }
 
-  /** @param unseen writes to the restored cluster before its clients can reach it. */
+  /**
+   * @param unseen a function that writes to the restored cluster before the test's clients can reach it.
+   */
   async restore(unseen?: (db: Client) => Promise<unknown>): Promise<void> {
     await this.#erase();
     const tool = this.#program?.map((word) => word.replace(/etcd$/, "etcdutl"));

@@ -1,6 +1,7 @@
 /**
- * The frame of the client suite: each test body runs against Quorate over both transports, and against two versions of
- * etcd over one each. `CLIENT_SUITE=3.5,3.7` selects servers and runs each over both; `CLIENT_SUITE=quorate` only ours.
+ * Runs the client suite. By default each test runs against Quorate over both transports, and against two versions of
+ * etcd over one transport each. `CLIENT_SUITE` selects servers, such as `3.5,3.7` or `quorate`, and runs each selected
+ * server over both transports.
  */
 import assert from "node:assert/strict";
 import { before, describe, it, type TestContext } from "node:test";
@@ -42,12 +43,14 @@ const TRANSPORTS: readonly Transport[] = [
 const ETCD_TRANSPORTS: Readonly<Record<string, string>> = { "3.5": "fetch", "3.7": "gRPC" };
 
 export const PATIENT_MS = 60_000;
-/** The TTL of what must not expire during a test. */
+/** The options for leases and locks that must not expire during a test. */
 export const LONG = { ttl: 600 } as const;
-/** A single member needs no patience with peers. It then starts sooner, and grants leases of one second. */
+/** Short raft timeouts are safe without peers. They make the member start sooner, and allow leases of one second. */
 export const SINGLE_FLAGS: readonly string[] = ["--heartbeat-interval=20", "--election-timeout=200"];
 
-/** @param server "quorate", or a release line of etcd. */
+/**
+ * @param server "quorate", or a release line of etcd.
+ */
 export function isSelected(server: string): boolean {
   return process.env["CLIENT_SUITE"]?.split(",").includes(server) ?? true;
 }
@@ -105,7 +108,7 @@ export async function failsWith(code: ClientErrorCode, work: Promise<unknown> | 
   assert.fail(`expected ${code}, but it succeeded`);
 }
 
-/** The first `count` items. Leaving the loop closes the source. */
+/** Collects the first `count` items, and then closes the source. */
 export async function collect<T>(source: AsyncIterable<T>, count: number = Infinity): Promise<T[]> {
   const items: T[] = [];
   for await (const item of source) if (items.push(item) === count) break;

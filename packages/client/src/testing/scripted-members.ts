@@ -1,5 +1,6 @@
 /**
- * Members whose every response a test writes, on a clock that the test advances: for the core's timing and ordering.
+ * Fake members for testing the timing and ordering of the client's core. The test writes every response, and advances
+ * the clock.
  */
 import { Prng } from "@quorate/base";
 import { ClientCore, type CoreOptions } from "../core/client-core.ts";
@@ -7,20 +8,20 @@ import type { Identified } from "../core/identity.ts";
 import type { CallHeaders, Channel, Host, Status, StreamListener, UnaryEnd } from "../core/ports.ts";
 import type { Operation, Result } from "../core/task.ts";
 
-/** Its own `condition` overrides that of the member. */
+/** A fake connection. If `condition` is set, it overrides the condition of the member. */
 export type ScriptedConnection = { readonly url: string; condition?: Condition; isClosed: boolean; isClosing: boolean };
 
 /** A call or stream that has reached a member. */
 export type Received = {
   readonly url: string;
   readonly connection: ScriptedConnection;
-  /** "Put", "Watch". */
+  /** The name of the method, such as "Put" or "Watch". */
   readonly method: string;
   readonly requests: unknown[];
   readonly headers: CallHeaders;
   isOpen: boolean;
   isPaused: boolean;
-  /** A test sets it for a stream that has its own socket. */
+  /** A test sets this to simulate a stream that has its own socket. */
   progress?: number;
   respond(response: unknown): void;
   fail(code: number, message: string): void;
@@ -33,12 +34,12 @@ export class ScriptedMembers {
   readonly conditions: Map<string, Condition> = new Map();
   /** What each member responds to probes. */
   readonly identities: Map<string, Identified> = new Map();
-  /** Everything except probes, in order. */
+  /** All calls and streams except probes, in order of arrival. */
   readonly received: Received[] = [];
   readonly connections: ScriptedConnection[] = [];
   readonly core: ClientCore;
   nowMs = 0;
-  /** Called for each addition to `received`. It must not respond at once. */
+  /** Called for each addition to `received`. It must not respond synchronously. */
   onReceived: ((call: Received) => void) | undefined;
   readonly #timers = new Set<{ readonly atMs: number; readonly wake: () => void }>();
 
@@ -60,7 +61,7 @@ export class ScriptedMembers {
     return this.#timers.size;
   }
 
-  /** Starts an operation. The array gets its result. */
+  /** Starts an operation. Returns an array to which the result is appended when the operation ends. */
   start<T>(operation: Operation<T>): Result<T>[] {
     const results: Result<T>[] = [];
     operation((result) => results.push(result));

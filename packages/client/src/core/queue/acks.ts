@@ -1,6 +1,6 @@
 /**
- * Combines the acknowledgements of a consumer's workers, and with a shared lease also the claims of their next jobs.
- * There is no timer: only those that arrive while earlier ones are under way share a request.
+ * Batches the acknowledgements of a consumer's workers. With a shared lease, the same request also claims their next
+ * jobs. There is no batching timer: acknowledgements are combined only if they arrive while a request is in flight.
  */
 import { DONE, type Operation, operationOf, type Result, type Task } from "../task.ts";
 import type { Claim } from "./claim.ts";
@@ -10,7 +10,7 @@ import type { Front } from "./front.ts";
 type Finished = {
   readonly claim: Claim;
   readonly wantsNext: () => boolean;
-  /** It is undefined once the call is cancelled. */
+  /** The callback of `finish`. It is undefined once that call has been cancelled. */
   done: ((result: Result<Claim | undefined>) => void) | undefined;
   next?: Claim;
 };
@@ -19,13 +19,13 @@ export class Acks {
   readonly #claimer: Claimer;
   readonly #front: () => Front | undefined;
   readonly #onEnd: () => void;
-  /** It has at most one entry for each slot of a worker. */
+  /** The acknowledgements that have not been sent yet. Their number is bounded by the workers' concurrency. */
   readonly #waiting: Finished[] = [];
   #pendingRequests = 0;
 
   /**
-   * @param front returns undefined if no job may be claimed in the same request.
-   * @param onEnd called after each request, which may have given reserved jobs back.
+   * @param front returns the local copy of the queue, or undefined if acknowledgements must not claim further jobs.
+   * @param onEnd is called after each request, because jobs that were reserved for it may be available again.
    */
   constructor(claimer: Claimer, front: () => Front | undefined, onEnd: () => void) {
     this.#claimer = claimer;
@@ -33,7 +33,10 @@ export class Acks {
     this.#onEnd = onEnd;
   }
 
-  /** Tries once, and gives the next job if it has claimed one. Unless `claim.isAcked` afterwards, call `claim.ack`. */
+  /**
+   * Makes one attempt to acknowledge a job. The result is the next job, if the same request has claimed one. If
+   * `claim.isAcked` is still false afterwards, the caller must fall back on `claim.ack`.
+   */
   finish(claim: Claim, wantsNext: () => boolean): Operation<Claim | undefined> {
     return (done) => {
       const finished: Finished = { claim, wantsNext, done };
@@ -47,13 +50,13 @@ export class Acks {
 
   #sendIfDue(): void {
     const { maxOps } = this.#claimer;
-    // A further request is sent only if it is full.
+    // While a request is in flight, another is sent only if there is a full batch.
     if (this.#waiting.length < (this.#pendingRequests === 0 ? 1 : maxOps)) return;
     const batch = this.#waiting.splice(0, maxOps);
     this.#pendingRequests++;
     operationOf(this.#send(batch))(({ error }) => {
       this.#pendingRequests--;
-      // After a failure, the others have waited long enough.
+      // After a failure, do not delay the queued acknowledgements further. Their workers send them individually.
       if (error !== undefined) for (const { done } of this.#waiting.splice(0)) done?.(DONE);
       this.#sendIfDue();
       for (const { done, next } of batch) done?.(error === undefined ? { value: next } : { error });
@@ -65,7 +68,8 @@ export class Acks {
     const claimer = this.#claimer;
     const acks = batch.map(({ claim }) => claim);
     const front = this.#front();
-    // A job that was lost may be free, and one request cannot both delete and claim it.
+    // If we have lost one of these jobs, it may be free again. Claim nothing then, because one transaction cannot both
+    // delete and claim the same job.
     const mayClaim = front && !claimer.mustCheckOrder(front) && !acks.some(({ name }) => front.isFree(name));
     const requests = mayClaim ? claimer.plan(front, batch.filter(isWaiting).length) : [];
     if (requests.length + acks.length === 1) return yield* acks[0]!.ack();

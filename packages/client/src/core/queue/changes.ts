@@ -1,4 +1,7 @@
-/** Fills a `Front` from one watch and from pages, and reports the changes that concern the rest of a consumer. */
+/**
+ * Keeps a consumer's local copy of a queue (`Front`) up to date, using one watch and paged reads. It also notifies the
+ * consumer of the changes that it must react to.
+ */
 import { EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { type Event, EventType, type KeyValue, KVService } from "@quorate/proto";
 import { ClientError } from "../errors.ts";
@@ -12,17 +15,17 @@ import { DUE, type Layout, numberAtStart } from "./layout.ts";
 
 export type Listener = {
   readonly separatesSuspects: boolean;
-  /** Anything may have changed: the watch has just begun, or was interrupted. This front replaces the last one. */
+  /** Receives a new copy of the queue whenever the watch starts or restarts. Anything may have changed meanwhile. */
   readonly onReset: (front: Front) => void;
-  /** The front has changed, and the claims of these jobs have ended. */
+  /** Called after the copy has changed. `unclaimed` names the jobs whose claims were deleted. */
   readonly onAdvance: (unclaimed: readonly string[]) => void;
-  /** A job was delayed until `due`. The creation of the clock is reported with an infinite time. */
+  /** Called when a job was delayed until `due`. It is also called, with Infinity, when the queue's clock is created. */
   readonly onTimer: (due: number) => void;
   /** The watch or a read has failed, and both will start again. */
   readonly onError: (error: ClientError) => void;
 };
 
-/** etcd counts all further keys for each page, so a consumer that stays reads larger ones. */
+/** Later pages are larger than the first, because etcd counts all remaining keys of the range for each page. */
 const FIRST_PAGE_KEYS = 256;
 const PAGE_KEYS = 1_024;
 const FOLDERS = [...JOB_FOLDERS, "waiters"] as const;
@@ -42,13 +45,13 @@ export function* followChanges(queue: JobQueue, listener: Listener): Task<never>
   }
 }
 
-/** Returns when the watch may have missed something. */
+/** Builds a new copy of the queue and keeps it up to date. Returns when the watch may have missed a change. */
 function* followOneFront(queue: JobQueue, listener: Listener): Task<void> {
   const { rpc, layout } = queue;
   const sentMs = rpc.host.now();
   const first = yield* readPage(queue, "");
   const front = new Front(first, sentMs, listener.separatesSuspects);
-  /** The page that is being read, and the changes of its names that the watch has reported meanwhile. */
+  /** Set while a page is being read. `missed` collects the watch's updates for the jobs from `from` onwards. */
   let reading: { readonly from: string; readonly missed: Update[] } | undefined;
   const watch = nextChange(rpc, layout.range(), first.revision, (events) => {
     if (events.length === 0) return false;
@@ -65,7 +68,7 @@ function* followOneFront(queue: JobQueue, listener: Listener): Task<void> {
       yield* front.until(() => front.needsPage);
       reading = { from: front.bound!, missed: [] };
       const page = yield* readPage(queue, reading.from);
-      // Many jobs may have returned meanwhile, and lowered the bound.
+      // Discard the page if the copy has dropped its newest jobs meanwhile, because adding it would leave a gap.
       if (front.bound === reading.from) front.addPage(page, reading.missed);
       reading = undefined;
       listener.onAdvance([]);
@@ -93,7 +96,7 @@ function updatesOf(layout: Layout, events: readonly Event[], onTimer: Listener["
   return updates;
 }
 
-/** The first page also has the wait list. */
+/** Reads the keys of a page of jobs, starting at the name `from`. The first page also includes the wait list. */
 function* readPage({ rpc, layout }: JobQueue, from: string): Task<Page> {
   const limit = from === "" ? FIRST_PAGE_KEYS : PAGE_KEYS;
   const reads = JOB_FOLDERS.map((folder) =>
@@ -113,7 +116,7 @@ function* readPage({ rpc, layout }: JobQueue, from: string): Task<Page> {
   return { rows, end: ends.sort()[0], revision };
 }
 
-/** A decoded value is a view of its response, which it would keep in memory. */
+/** Copies the value if it is needed. A decoded value would keep the whole buffer of its response in memory. */
 function rowOf(folder: Update["folder"], { createRevision, modRevision, version, lease, value }: KeyValue): Row {
   const kept = folder === "tries" || folder === DUE ? new Uint8Array(value) : EMPTY_BYTES;
   return { createRevision, modRevision, version, hasLease: lease !== 0n, value: kept };

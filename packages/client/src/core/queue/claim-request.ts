@@ -1,4 +1,4 @@
-/** The requests that claim free jobs, and that undo a claim which nobody has received. */
+/** Builds the transactions that claim a free job, and that withdraw a claim whose job was never delivered. */
 import { bytesFromLatin1 } from "@quorate/base";
 import type { Compare, KeyValue, RequestOp, TxnRequest, TxnResponse } from "@quorate/proto";
 import { createdAt, firstKey, hasValue, modifiedAt, putOp, rangeOp, together, txnAt, txnOp } from "../requests.ts";
@@ -6,16 +6,19 @@ import type { LeaseSession } from "../session.ts";
 import type { FreeJob } from "./front.ts";
 import { DUE, type Layout, type Note } from "./layout.ts";
 
-/** It claims the first of its jobs that is still free, so that consumers who saw the same ones all get one. */
+/**
+ * A request to claim one job: the first of `jobs` that is still free. Listing several candidates lets competing
+ * consumers each get a job, even though they all saw the same free jobs.
+ */
 export type ClaimRequest = {
-  /** A suspect is always the only one. */
+  /** The candidates, oldest first. A job that is suspected of crashing its worker is always the only candidate. */
   readonly jobs: FreeJob[];
   readonly lease: LeaseSession;
-  /** The value of the claim. No other request has it. */
+  /** The value to store in the claim's key. It is unique to this request. */
   readonly mark: string;
 };
 
-/** The row with the job's value is missing if somebody has deleted that of a delayed job. */
+/** A successful claim. `row` holds the job's value, and is undefined if someone has deleted a delayed job's value. */
 export type Claimed = { readonly request: ClaimRequest; readonly free: FreeJob; readonly row: KeyValue | undefined };
 
 export function claimOp(layout: Layout, request: ClaimRequest, at = 0): RequestOp {
@@ -38,14 +41,15 @@ export function claimedIn(request: ClaimRequest, response: TxnResponse | undefin
   return response && claimedIn(request, txnAt(response, 0), at + 1);
 }
 
-/** Whether its value is under `delayed/`. */
+/** Whether the job's value is stored under `delayed/` and not under `jobs/`. */
 export function wasDelayed({ createRevision }: FreeJob): boolean {
   return createRevision === undefined;
 }
 
 /**
- * Frees the job that the request has claimed, if any, and takes back the attempt.
- * @param fences also rewrites the counts that the request compares, so that it fails if it has yet to arrive.
+ * Builds the transaction that undoes a claim request. If the request has claimed a job, the claim is deleted and the
+ * job's attempt count is restored.
+ * @param fences also rewrites the attempt counts that the request compares, so that it fails if it arrives late.
  */
 export function withdrawal(layout: Layout, { jobs, mark }: ClaimRequest, fences: boolean): TxnRequest {
   const undo = (job: FreeJob): RequestOp => {

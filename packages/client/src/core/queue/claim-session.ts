@@ -1,10 +1,11 @@
 /**
- * Owns the state of a claim from the delivery of its job, whether its lease is shared or not. States only move down:
+ * Tracks the state of a claim after its job has been delivered, whether or not its lease is shared. A claim only moves
+ * to states further down this list:
  *
  *     running    The job's signal has not fired.
- *     storing    The attempt has timed out. The claim is kept until the worker has stored that.
- *     abandoned  Nobody keeps the claim. Its own lease expires, or the consumer deletes it from a shared one.
- *     released   The claim is being deleted. If that fails, it ends like an abandoned one.
+ *     storing    The attempt has timed out. The claim is kept until the worker has stored the failure.
+ *     abandoned  The claim is left to expire with its lease. If the lease is shared, the consumer deletes the claim.
+ *     released   The claim is being deleted. If that fails, it is treated as abandoned.
  */
 import type { Cancel } from "@quorate/base";
 import type { ClientError } from "../errors.ts";
@@ -24,10 +25,13 @@ export class ClaimSession implements HeldSession {
   readonly #waiters = new Waiters<never>();
   readonly #released = new Flag();
   #state: State = "running";
-  /** Why it is no longer running. */
+  /** The reason why the claim has left the state "running". */
   #reason: ClientError | undefined;
 
-  /** @param lease must be alive. @param onGivenUp called once, when `isKept` becomes false. */
+  /**
+   * @param lease the claim's lease, which must still be alive.
+   * @param onGivenUp is called once, when `isKept` becomes false.
+   */
   constructor(lease: LeaseSession, deleteClaim: () => Task<unknown>, onGivenUp: (reason: ClientError) => void) {
     this.id = lease.id;
     this.ttl = lease.ttl;
@@ -59,7 +63,10 @@ export class ClaimSession implements HeldSession {
     if (this.isKept) this.#enter("abandoned", reason);
   }
 
-  /** Frees the job at once, and only once. The returned task only waits for that, and never fails. */
+  /**
+   * Starts deleting the claim at once, unless an earlier call has done so. The returned task only waits for the
+   * deletion, and never fails.
+   */
   close(reason: ClientError): Task<void> {
     if (this.#state !== "released") {
       this.#enter("released", reason);

@@ -1,4 +1,7 @@
-/** A job that a consumer has taken, and the writes that end that. Each of them applies only while the claim exists. */
+/**
+ * A consumer's claim on a job, with the writes that acknowledge, delay or fail the job. Each of these writes applies
+ * only while the claim still exists.
+ */
 import { bytesFromLatin1, EMPTY_BYTES, equalBytes } from "@quorate/base";
 import {
   type Compare,
@@ -22,10 +25,10 @@ import { DUE, type Folder, type Note } from "./layout.ts";
 
 type Taken = Pick<Claim, "job" | "token" | "isLeaseShared"> & Pick<Claimed, "request" | "free">;
 
-/** What becomes of a job that is not done. It fails for good unless there is a delay. */
+/** What to do with an unfinished job. It is retried after `delayMs`, or marked as failed if `delayMs` is absent. */
 export type Move = { readonly note: Note; readonly delayMs?: number };
 
-/** A move that the job's holder has asked for, with the cause that it gave for a failure. */
+/** A move that the user has requested with `job.postpone` or `job.fail`. `cause` is the error given to `job.fail`. */
 export type Decision = Move & { readonly cause?: unknown };
 
 /** Whether a write has ended the claim. */
@@ -45,23 +48,32 @@ export class Claim {
   readonly session: ClaimSession;
   readonly isSuspect: boolean;
   readonly isLeaseShared: boolean;
-  /** It compares the claim's value. A lease may be shared, and a restored cluster uses its revisions again. */
+  /**
+   * A comparison that holds only while this claim exists. It compares the claim's unique value, because the lease may
+   * be shared with other claims, and a restored cluster reuses revisions.
+   */
   readonly guard: Compare;
-  /** A worker carries this out instead of acknowledging the job, even if its handler has not waited for it. */
+  /**
+   * Set by `job.fail` and `job.postpone`. The worker then applies this decision instead of acknowledging the job, even
+   * if the handler has not awaited that call.
+   */
   decision: Decision | undefined;
-  /** The object that the handler gets. */
+  /** The `Job` object that is passed to the user's handler. */
   publicJob: object | undefined;
   readonly #mark: Uint8Array;
   readonly #wasDelayed: boolean;
-  /** When the value was put under `delayed/`, if it is there. A client of 0.2.1 moves it away even while it runs. */
+  /**
+   * The create revision of the job's key under `delayed/`, or undefined if there is no such key. A client of 0.2.1 may
+   * move the value to `jobs/` even while the job is running.
+   */
   #delayedAt: number | undefined;
-  /** Neither of these goes back, from "yes" to "maybe" or from "maybe" to "no". */
+  /** Whether an acknowledgement or a move has been applied. Each value only advances from "no" to "maybe" to "yes". */
   readonly #applied: Record<"ack" | "move", Applied> = { ack: "no", move: "no" };
   /** Counts this consumer's pending writes that may delete the claim. */
   #endings = 0;
-  /** The claim may have ended during those writes, which `verify` checks after them. */
+  /** Set if `verify` was postponed because our own writes were pending. It runs again when they have finished. */
   #mustVerify = false;
-  /** It is raised when the latest call of `move` has ended. */
+  /** This flag is raised when the latest call of `move` has ended. The next call waits for it. */
   #moving: Flag | undefined;
 
   constructor(queue: JobQueue, taken: Taken, onGivenUp: (reason: ClientError) => void) {
@@ -93,7 +105,10 @@ export class Claim {
     return this.isAcked || this.isMoved;
   }
 
-  /** These finish the job. They must be sent with `guard`, after `beginWrite` or through `ending`. */
+  /**
+   * Returns the operations that delete the finished job. The caller must make them conditional on `guard`, and must
+   * register the write with `beginWrite` or `ending`.
+   */
   ackOps(): RequestOp[] {
     return [...this.#leave("delayed", DUE), ...this.queue.layout.freeId(this.name)];
   }
@@ -108,18 +123,18 @@ export class Claim {
     };
   }
 
-  /** Finishes the job, and may be called again. Throws `LockLost` if this consumer has lost the job instead. */
+  /** Acknowledges the job, and is safe to call again. Throws `LockLost` if this consumer has lost the job. */
   *ack(timeoutMs?: number): Task<void> {
     if (!this.isAcked) yield* this.ending("ack", operationOf(this.#sendAck(timeoutMs)), () => true);
   }
 
-  /** Delays the job or makes it fail, and may be called again. Returns "no" if the claim had ended otherwise. */
+  /** Delays the job or marks it as failed, and is safe to call again. Returns "no" if the claim had already ended. */
   *move(move: Move, timeoutMs?: number): Task<Applied> {
     const [earlier, own] = [this.#moving, new Flag()];
     this.#moving = own;
     try {
       if (earlier !== undefined) yield* perform(earlier.raised);
-      // Another move came first, such as the worker's after a timeout.
+      // An earlier call has already moved the job, for example when the worker recorded a timeout.
       if (this.isMoved) return "no";
       for (let isHeld = true; isHeld && !this.#isOver; ) isHeld = yield* this.#sendMove(move, timeoutMs);
       return this.#applied.move;
@@ -128,7 +143,7 @@ export class Claim {
     }
   }
 
-  /** Ends the session if the claim's key is gone. It is called whenever that may have happened. */
+  /** Reads the claim's key, and ends the session if the key is gone. Call it whenever the key may have been deleted. */
   verify(): void {
     this.#mustVerify = this.#endings > 0;
     if (this.#mustVerify || this.#isOver) return;
@@ -177,8 +192,9 @@ export class Claim {
   }
 
   /**
-   * Bisects the history for the revision at which the claim ended, and tells whether the job was finished in it. Only
-   * the holder can have done that. It throws if the cluster no longer has this part of the history.
+   * Finds out whether an acknowledgement with an unknown outcome was applied. A binary search over past revisions finds
+   * the revision at which the claim was deleted. If the job was deleted in the same revision, we acknowledged it,
+   * because only the claim's holder can do that. Throws if the cluster no longer has these revisions.
    */
   *#endedWithJob(latest: number, timeoutMs: number | undefined): Task<boolean> {
     const readAt = (revision: number): Operation<TxnResponse> =>
@@ -196,7 +212,10 @@ export class Claim {
     return after.responses.every((_, i) => firstKey(after, i) === undefined);
   }
 
-  /** Returns whether the claim still exists. The clock or the value was then not where the write expected it. */
+  /**
+   * Sends the move once. Returns true if it must be sent again: the claim still exists, but the queue's clock or the
+   * location of the job's value has changed.
+   */
   *#sendMove(move: Move, timeoutMs: number | undefined): Task<boolean> {
     const txn = { ...(yield* this.#moveRequest(move, timeoutMs)), failure: this.#reads() };
     const options = { ...IDEMPOTENT, timeoutMs, onUnknown: () => this.#note("move", "maybe") };
@@ -224,12 +243,15 @@ export class Claim {
     return { compare: [...compare, time.exists], success: [...this.#leave(DUE), ...value, timer] };
   }
 
-  /** @param ifDelayed the further keys to delete if the job was claimed under `delayed/`. */
+  /**
+   * Returns the operations that delete the job's keys under `jobs/`, `claims/` and `tries/`.
+   * @param ifDelayed further folders to delete from if the job's value was under `delayed/` when it was claimed.
+   */
   #leave(...ifDelayed: readonly Folder[]): RequestOp[] {
     return this.queue.layout.deleteFrom(this.name, "jobs", "claims", "tries", ...(this.#wasDelayed ? ifDelayed : []));
   }
 
-  /** Reads the claim, and then the job in each state. */
+  /** Returns the reads of the claim's key and of the three keys that can hold the job's value, in that order. */
   #reads(revision = 0): RequestOp[] {
     return (["claims", "jobs", "delayed", "failed"] as const).map((folder) =>
       rangeOp({ key: this.queue.layout.key(folder, this.name), keysOnly: folder !== "claims", revision }),

@@ -1,6 +1,7 @@
 /**
- * Sends a consumer's transactions that acknowledge and claim jobs. It owns each claim until its job is delivered, and
- * withdraws one that nobody receives. Several transactions can be pending, because each reserves its jobs in the front.
+ * Sends the transactions with which a consumer acknowledges and claims jobs. It owns each claim until the job is
+ * delivered, and withdraws the claim if no caller wants the job any more. Several transactions can be in flight without
+ * competing, because each reserves its jobs in the local copy of the queue (`Front`).
  */
 import { KVService, newKeyValue, type TxnResponse } from "@quorate/proto";
 import { type ClientError, isRecoverable } from "../errors.ts";
@@ -19,41 +20,52 @@ export type ClaimerDeps = {
   readonly leases: SpareLeases;
   readonly keepsOrder: boolean;
   readonly noSuspect: Flag;
-  /** A withdrawal has ended, or no job is held any more. */
+  /** Called when a withdrawal has finished, and when the last held claim has ended. */
   readonly onChange: () => void;
-  /** A withdrawal has failed, and will be repeated. */
+  /** Called when the withdrawal of a claim has failed and will be retried. */
   readonly onError: (error: ClientError) => void;
 };
 
 export type ClaimBatch = {
-  /** It is undefined only if there are no requests. */
+  /** The local copy of the queue. It may be undefined only if `requests` is empty. */
   readonly front: Front | undefined;
   readonly requests: readonly ClaimRequest[];
   readonly acks: readonly Claim[];
-  /** The places to delete from the wait list. */
+  /** The names of the wait list entries to delete. */
   readonly places: readonly string[];
   /** Returns the function that receives the next job, or undefined if nobody wants one any more. */
   readonly nextReceiver: () => ((claim: Claim) => void) | undefined;
 };
 
 const MAX_OPS = 32;
-/** Requests have further jobs to fall back on for this many batches after one has found a job taken. */
+/** Once another consumer has taken a job first, the requests of this many batches list fallback jobs. */
 const CONTESTED_BATCHES = 16;
 const JOBS_PER_REQUEST = 8;
-/** A batch may fetch this many bytes of values, or what arrives in this part of a call's timeout and of the TTL. */
+/**
+ * Limits the size of the job values that one batch fetches. `bytes` is always allowed. More is allowed if it can arrive
+ * within the fraction `timePart` of both the call timeout and the lease's TTL.
+ */
 const BATCH_BUDGET = { bytes: 64 * 1024, timePart: 1 / 4 };
 
 export class Claimer {
-  /** The delivered claims that are still kept, by the name of their job. */
+  /** The claims of the jobs that were delivered and are still held, by job name. */
   readonly held: Map<string, Claim> = new Map();
-  /** The values of all claims that are requested, being withdrawn or held. */
+  /** The unique values (`ClaimRequest.mark`) of all claims that are being requested, withdrawn or held. */
   readonly marks: Set<string> = new Set();
-  /** The most claims, and the most acknowledgements, of a transaction. It falls if the member has a lower limit. */
+  /**
+   * The limit on the claims in one transaction, and separately on its acknowledgements. It is halved when a member
+   * refuses a transaction as too large.
+   */
   maxOps: number = MAX_OPS;
   readonly #deps: ClaimerDeps;
-  /** How many values fit into a batch, judging by the last one. Their sizes are unknown until they arrive. */
+  /**
+   * How many jobs fit into `BATCH_BUDGET`. It is estimated from the last batch, because sizes are unknown in advance.
+   */
   #maxValues = 1;
-  /** It starts again at 1 after a failure. Otherwise each small job ahead of large ones would cause another timeout. */
+  /**
+   * A further limit on the claims in a batch. It drops to 1 after a failure, and grows by 1 with each success. Without
+   * it, one small job would raise `#maxValues`, and the large jobs after it would cause another timeout.
+   */
   #ceiling = MAX_OPS;
   #nextMark = 0;
   #contestedBatches = CONTESTED_BATCHES;
@@ -64,7 +76,7 @@ export class Claimer {
     this.#deps = deps;
   }
 
-  /** Those jobs must be free again before this consumer takes later ones. */
+  /** Whether claims are being withdrawn. No new jobs are claimed meanwhile, because they would overtake those jobs. */
   get isWithdrawing(): boolean {
     return this.#withdrawals > 0;
   }
@@ -73,7 +85,10 @@ export class Claimer {
     return Math.min(this.maxOps, this.#maxValues, this.#ceiling);
   }
 
-  /** If the order is kept, later claims must not overtake a job that is free now, even if the front lacks it. */
+  /**
+   * Makes sure that later claims do not overtake any job that is free now, even if the local copy does not show that
+   * job yet. It has no effect without `keepsOrder`.
+   */
   requireOrder(): void {
     this.#orderMs = this.#deps.queue.rpc.host.now();
   }
@@ -82,7 +97,7 @@ export class Claimer {
     return this.#deps.keepsOrder && !front.isCurrentAt(this.#orderMs);
   }
 
-  /** Reserves the oldest free jobs for up to `count` claims. The requests must be sent. */
+  /** Builds up to `count` claim requests, and reserves the oldest free jobs for them. The caller must send them. */
   plan(front: Front, count: number): ClaimRequest[] {
     const { leases, noSuspect } = this.#deps;
     const wanted = this.isWithdrawing ? 0 : Math.min(count, this.maxClaims);
@@ -92,7 +107,8 @@ export class Claimer {
       const lease = leases.at(i);
       return lease === undefined ? [] : { lease, jobs: [job], mark: `${lease.id.toString(36)}-${this.#nextMark++}` };
     });
-    // The rest is dealt out in turn. If others take the oldest jobs first, the requests together get the next ones.
+    // Distribute the remaining jobs round-robin as fallbacks. If other consumers take the oldest jobs first, these
+    // requests together still get the next oldest jobs.
     const ordinary = requests.filter(({ jobs }) => !jobs[0]!.isSuspect);
     const rest = free.slice(requests.length).filter(({ isSuspect }) => !isSuspect);
     for (const [i, job] of rest.slice(0, ordinary.length * (depth - 1)).entries())
@@ -105,7 +121,10 @@ export class Claimer {
     return requests;
   }
 
-  /** Returns false if others have taken all its jobs. An acknowledgement that was applied shows in its claim. */
+  /**
+   * Sends a batch, and delivers the jobs that it claims. Returns false if other consumers had taken all of its jobs. To
+   * see whether an acknowledgement was applied, check `isAcked` of its claim.
+   */
   *send(batch: ClaimBatch): Task<boolean> {
     const { front, requests } = batch;
     const sentMs = this.#deps.queue.rpc.host.now();
@@ -135,7 +154,8 @@ export class Claimer {
       ...acks.map((claim) => txnOp({ compare: [claim.guard], success: claim.ackOps(), failure: [] })),
       ...places.map((name) => deleteOp(layout.key("waiters", name))),
     ];
-    // This put is never applied. A full member of version 3.5 refuses only puts of the outermost transaction.
+    // This put is never applied. It makes an etcd 3.5 member enforce its space quota, which that version checks only
+    // for the puts of the outermost transaction.
     const failure = requests.length > 0 ? [putOp({ key: layout.key("jobs", "") })] : [];
     const ends = acks.map((claim) => claim.beginWrite("ack"));
     const result = yield* attempt(rpc.call(KVService.txn, { compare: [], success, failure }));
@@ -162,11 +182,11 @@ export class Claimer {
     this.#ceiling++;
   }
 
-  /** Returns false if the claim is of no use any more. */
+  /** Hands a claimed job to a waiting caller. Returns false if no caller is waiting, or if the lease has been lost. */
   #deliver({ front, nextReceiver }: ClaimBatch, { request, free, row }: Claimed, token: number): boolean {
     const { queue, leases, onChange } = this.#deps;
     const { name } = free;
-    // Without a row, only the timer of a deleted job was left.
+    // If there is no row, someone has deleted the job's value. Acknowledge the job to remove its remaining keys.
     const discard = (claim: Claim): unknown =>
       operationOf(claim.ack())(() => {
         claim.session.close(jobLost());
@@ -189,7 +209,7 @@ export class Claimer {
     return true;
   }
 
-  /** Ends a request whose job no handler gets. */
+  /** Cleans up after a claim request that has delivered no job. */
   #forget({ mark, jobs }: ClaimRequest): void {
     this.marks.delete(mark);
     if (jobs[0]!.isSuspect) this.#deps.noSuspect.raise();
@@ -198,7 +218,8 @@ export class Claimer {
   #failed({ front, requests }: ClaimBatch, error: ClientError): true {
     this.#ceiling = 1;
     for (const { jobs } of requests) front?.setReserved(jobs, false);
-    // A request without a response may have claimed a job, or may still do so. A full member has given its response.
+    // If the outcome is unknown, the request may have claimed a job, so withdraw it. It may even arrive later, unless
+    // the member has already answered it with `NoSpace`.
     if (error.code === "OutcomeUnknown") this.#withdraw(requests, error.reason !== "NoSpace");
     else for (const request of requests) this.#forget(request);
     if (error.reason === "LeaseNotFound") for (const { lease } of requests) lease.stop(jobLost());
@@ -218,17 +239,20 @@ export class Claimer {
     });
   }
 
-  /** A late request fails once its own lease is revoked. One with a shared lease must be fenced. */
+  /**
+   * Withdraws one claim request, and makes sure that it fails if it arrives late. If the request has its own lease,
+   * revoking that lease is enough. With a shared lease, the withdrawal rewrites the keys that the request compares.
+   */
   *#undo(request: ClaimRequest, mayArriveLate: boolean, reports: boolean): Task<void> {
     const { queue, leases, onError } = this.#deps;
     const txn = withdrawal(queue.layout, request, leases.isShared && mayArriveLate);
     const write = (): Task<unknown> => perform(queue.rpc.call(KVService.txn, txn, IDEMPOTENT));
-    const mayPass = (error: ClientError): boolean => {
+    const isRetryable = (error: ClientError): boolean => {
       if (reports && isRecoverable(error)) onError(error);
       return isRecoverable(error);
     };
     leases.use(request.lease);
-    yield* attempt(operationOf(persist(queue.rpc.host, write, mayPass)));
+    yield* attempt(operationOf(persist(queue.rpc.host, write, isRetryable)));
     if (!leases.isShared) yield* leases.revoke([request.lease]);
   }
 }

@@ -2,8 +2,9 @@
  * Delayed jobs need a clock that all clients share. Their own clocks differ, and etcd has no call for the time. So we
  * grant a lease of 90 days, never renew it, and read its age in whole seconds.
  *
- * An election or a restore resets that age. So readers save the time now and then, and the first one that finds another
- * term or history starts a new lease from the saved time. A reader that knows a much later time makes up for the lag.
+ * An election or a restore resets that age. So clients save the time now and then, and the first client that sees a new
+ * term or history ID starts a new lease from the saved time. If another client knew a much later time, it corrects the
+ * timers of the delayed jobs (`lag.ts`).
  *
  * Invariant: this clock may run slow but never fast, so no job starts early.
  */
@@ -17,7 +18,7 @@ import { attempt, ignore, operationOf, perform, type Task } from "../task.ts";
 import { advanceTimers, type Lag } from "./lag.ts";
 import { type Delay, decodeRecord, encodeRecord, type Layout, noteIn, wholeOrZero } from "./layout.ts";
 
-/** The value of the key `clock`. The IDs are hexadecimal, and 0 stands for an unknown one. */
+/** The value of the queue's key `clock`. The IDs are hexadecimal, and "0" means unknown. */
 type Saved = {
   readonly lease: string;
   readonly history: string;
@@ -26,12 +27,12 @@ type Saved = {
   readonly start: number;
   /** The latest time that a reader has saved. */
   readonly time: number;
-  /** The lease that this one has replaced, and a revision at which the key still named that one. */
+  /** The ID of the clock's previous lease. `revision` is a revision at which that lease was still in use. */
   readonly previous: string;
   readonly revision: number;
 };
 
-/** The key `clock` and the cluster's state at one moment. */
+/** The result of reading the key `clock`, with the cluster's term and revision at that moment. */
 type Stored = {
   readonly row: KeyValue | undefined;
   readonly saved: Saved;
@@ -40,17 +41,20 @@ type Stored = {
   readonly doubts: number;
 };
 
-/** The time is between `now` and `now + 1`. It is undefined if the clock has stopped or is missing. */
+/** The queue's time is between `now` and `now + 1` seconds. `now` is undefined if the clock is stopped or missing. */
 export type Reading = Stored & { readonly now: number | undefined };
 
-/** A write that stores a due time must check `exists`, because a new clock starts at another time. */
+/**
+ * The queue's time. A write that stores a due time must include the comparison `exists`. It fails if the clock was
+ * deleted meanwhile, because a new clock would count from a different start.
+ */
 export type Time = { readonly now: number; readonly exists: Compare };
 
-/** The clock runs for this long without a reader. */
+/** The TTL of the clock's lease. The clock keeps running for this long even if no client reads it. */
 export const CLOCK_LEASE_SECONDS: number = 90 * 86_400;
 const SAVE_SECONDS = 10;
 const MAX_KNOWN_LEASES = 64;
-/** An election loses less time than this, which is not worth a write for each delayed job. */
+/** A smaller lag than this, such as an election causes, is not worth correcting with a write for each delayed job. */
 const MIN_LAG_SECONDS = 25;
 
 const sharedReadings = new WeakMap<Rpc, Batches<undefined, Time>>();
@@ -58,7 +62,10 @@ const sharedReadings = new WeakMap<Rpc, Batches<undefined, Time>>();
 export class QueueClock {
   readonly #rpc: Rpc;
   readonly #layout: Layout;
-  /** The latest time that this client has read, and the leases that led to it. A restore brings back one of those. */
+  /**
+   * The latest time that this client has read, and the clock's leases up to then. If a restore brings back one of these
+   * leases, the client knows that the clock had already reached `time`.
+   */
   #known: { readonly time: number; readonly leases: readonly string[] } = { time: 0, leases: [] };
   #lag: Lag | undefined;
 
@@ -75,7 +82,7 @@ export class QueueClock {
       const request = { ID: BigInt(`0x${lease}`), keys: false };
       const { TTL, grantedTTL } = yield* perform(this.#rpc.call(LeaseService.leaseTimeToLive, request));
       yield* refreshHistory(this.#rpc);
-      // Only a later read shows that the TTL is from the term in which the lease was granted.
+      // Read the key again, to check that no election or restore had reset the TTL that was just returned.
       const after = yield* this.#stored();
       if (after.saved.lease === lease && after.doubts === before.doubts) {
         // A member rounds the remaining time down.
@@ -89,8 +96,8 @@ export class QueueClock {
   }
 
   /**
-   * Reads the time, after starting the clock if necessary. Concurrent calls of one client share a reading that begins
-   * after all of them, so that only one of them starts the clock.
+   * Reads the time, and first starts the clock if necessary. Concurrent calls of one client are batched, so that they
+   * do not all try to start the clock. Each call gets a reading that began after the call was made.
    */
   time(timeoutMs: number = Number.POSITIVE_INFINITY): Task<Time> {
     const readings = sharedReadings.get(this.#rpc) ?? new Batches(this.#rpc.host);
@@ -110,26 +117,28 @@ export class QueueClock {
     }
   }
 
-  /** Saves the time of a running clock, or starts a stopped one. It does nothing if another client was faster. */
+  /**
+   * Saves the time if the clock is running, and otherwise starts it. Does nothing if another client has written first.
+   */
   *maintain(reading: Reading): Task<void> {
     if (reading.now === undefined) yield* this.#start(reading);
     else yield* this.#replace(reading, this.#put({ ...reading.saved, time: reading.now }));
   }
 
-  /** Tells whether another client has started the clock from a much earlier time than this one knew. */
+  /** Whether another client has restarted the clock from a much earlier time than this client had already read. */
   lags({ saved }: Reading): boolean {
     return this.#lag?.lease === saved.lease;
   }
 
-  /** Makes up for the lag of a running clock in the next few timers. */
-  *makeUp(reading: Reading): Task<void> {
+  /** Moves the next page of timers to earlier times, to compensate for the time that the clock has lost. */
+  *correctLag(reading: Reading): Task<void> {
     const [lag, { now, doubts }] = [this.#lag, reading];
     if (now === undefined || lag?.lease !== reading.saved.lease) return;
     const rest = yield* advanceTimers(this.#rpc, this.#layout, lag, now, doubts);
     if (this.#lag === lag) this.#lag = rest;
   }
 
-  /** Deletes the clock and its lease, unless a job is delayed. Returns whether it is gone. */
+  /** Deletes the clock and its lease, unless a job is still delayed. Returns whether the clock is gone. */
   *remove(): Task<boolean> {
     const stored = yield* this.#stored();
     const { lease } = stored.saved;
@@ -162,13 +171,16 @@ export class QueueClock {
     }
   }
 
-  /** There are timers without a clock only if the key was deleted, or was left out of a copy. */
+  /**
+   * Returns the start time for a new clock: the time at which the first timer was set, or 0 if there are no timers.
+   * Timers exist without a clock only if the key `clock` was deleted, or was left out when the queue was copied.
+   */
   *#timeOfFirstTimer(): Task<number> {
     const read = together([rangeOp({ ...this.#layout.timersFrom(), limit: 1 })]);
     return noteIn(firstKey(yield* perform(this.#rpc.call(KVService.txn, read, IDEMPOTENT)), 0)).since;
   }
 
-  /** Writes if the key is as it was read. Returns the lease that it names afterwards. */
+  /** Applies `write` if the key `clock` is unchanged since it was read. Returns the clock's lease ID afterwards. */
   *#replace({ row, doubts }: Stored, write: RequestOp, ...conditions: readonly Compare[]): Task<string | undefined> {
     const key = this.#layout.clock;
     const read = rangeOp({ key });
@@ -191,7 +203,10 @@ export class QueueClock {
     return this.#rpc.history.current.historyId.toString(16);
   }
 
-  /** etcd has no history ID, and a proxy may leave the term out. */
+  /**
+   * Whether there was no election or restore since the clock was started. A value of 0 matches anything, because etcd
+   * has no history ID and a proxy may omit the term.
+   */
   #hasSameLeader({ saved, term }: Stored): boolean {
     const agree = (a: string, b: string): boolean => a === b || a === "0" || b === "0";
     return agree(`${saved.term}`, `${term}`) && agree(saved.history, this.#history);
@@ -202,7 +217,8 @@ export class QueueClock {
   }
 
   #remember({ lease, previous, revision }: Saved, time: number): void {
-    // The current second may be nearly over. A known lease is behind only in a response that was overtaken.
+    // Subtract 1, because the current second may be nearly over. If the lease is already known, an earlier time is not
+    // a lag: it only means that responses have arrived out of order.
     const seconds = this.#timeKnownAfter(previous) - time - 1;
     if (seconds >= MIN_LAG_SECONDS && !this.#known.leases.includes(lease))
       this.#lag = { lease, revision, seconds, next: "" };
@@ -214,7 +230,9 @@ export class QueueClock {
     return putOp({ key: this.#layout.clock, value: encodeRecord(saved) });
   }
 
-  /** Revoking a lease that is still in use only stops the clock, and the next reader starts it again. */
+  /**
+   * Revokes a lease in the background. If the clock still uses it, the clock only stops until the next client reads it.
+   */
   #discard(lease: string): void {
     const rpc = this.#rpc;
     if (lease !== "0") operationOf(persist(rpc.host, () => revokeLease(rpc, BigInt(`0x${lease}`))))(ignore);
@@ -225,7 +243,7 @@ export function needsWrite({ now, saved }: Reading): boolean {
   return now === undefined || now - saved.time >= SAVE_SECONDS;
 }
 
-/** The current second may be nearly over, so it does not count. */
+/** Returns the start and end of a delay. One second is added, because the current second may be nearly over. */
 export function delayFrom({ now }: Time, ms: number): Delay {
   return { since: now, due: now + 1 + Math.ceil(ms / 1_000) };
 }

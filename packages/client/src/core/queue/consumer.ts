@@ -1,6 +1,7 @@
 /**
- * Serves the calls of one client that wait for a job of one queue, with one watch and one wait list entry. It claims
- * jobs for several of them in one request. It also tells the holders of jobs when their claims are gone.
+ * A consumer serves one client's calls that are waiting for a job from one queue. The calls share one watch and one
+ * entry in the wait list, and one request can claim jobs for several calls. The consumer also notifies the holder of a
+ * job when its claim is lost.
  */
 import type { Cancel } from "@quorate/base";
 import { KVService } from "@quorate/proto";
@@ -34,17 +35,20 @@ import { removeAbandoned, removeLeftover } from "./leftovers.ts";
 import { Timekeeper } from "./timekeeper.ts";
 import { WaitList } from "./wait-list.ts";
 
-/** A serial worker has a concurrency of 1. The order of the jobs is not checked for concurrent ones. */
+/** Serial workers have a concurrency of 1. For concurrent workers, the consumer does not enforce the order of jobs. */
 export type ConsumerPlan = LeasePlan & { readonly serves: "take" | "serial workers" | "concurrent workers" };
 
-/** A brief wait joins the wait list only after it has lost a race, so that polling an empty queue writes nothing. */
+/**
+ * A call that is waiting for a job. `isBrief` marks a call with a short timeout. For such calls the consumer joins the
+ * wait list only after losing a job to another consumer, so that polling an empty queue causes no writes.
+ */
 type Waiting = { readonly isBrief: boolean; readonly done: (result: Result<Claim>) => void };
 
-/** A loop that calls `take` again within this time keeps its watch and its place. */
+/** The consumer keeps its watch and its wait list entry for this long after the last call, in case another follows. */
 const LINGER_MS = 100;
 const MAX_CLEANUPS = 32;
 const SWEEPS_PER_TTL = 3;
-/** These end a worker. They need a change to the program or to its user, unlike a full cluster or a restore. */
+/** These errors stop a worker, because they last until the program or its credentials or permissions are changed. */
 const FATAL: readonly string[] = ["Closed", "PermissionDenied", "Unauthenticated", "AuthFailed", "InvalidArgument"];
 
 export class Consumer {
@@ -57,22 +61,26 @@ export class Consumer {
   readonly #leases: SpareLeases;
   readonly #waitList: WaitList;
   readonly #timekeeper: Timekeeper;
-  /** Oldest first. A worker has at most one for each slot. */
+  /** The calls that are waiting for a job, oldest first. A worker has at most `concurrency` of them. */
   readonly #calls = new Set<Waiting>();
-  /** This is raised if there may be something else to do. */
+  /** Raising this flag wakes the main loop, `#serve`. */
   readonly #changed = new Flag();
-  /** This is raised while no lease without a job exists or is being granted. */
+  /** This flag is raised while the consumer has no spare lease to revoke, and is not granting one. */
   readonly #clean = new Flag(true);
   #front: Front | undefined;
-  /** The `onError` of each worker. While there is one, the front and a shared lease are kept between jobs. */
+  /**
+   * The error listeners of the workers. While any worker exists, the watch and a shared lease are kept between jobs.
+   */
   readonly #workers = new Set<(error: ClientError) => void>();
   #hasLostRace = false;
-  /** It leaves the wait list without lingering. */
+  /** Raising this flag makes the consumer leave the wait list at once, without waiting for `LINGER_MS`. */
   readonly #leaving = new Flag();
   #isClosing = false;
   #cancel: Cancel | undefined;
 
-  /** @param onStop called when it has ended, after which it takes no calls. */
+  /**
+   * @param onStop is called when the consumer has stopped. It accepts no calls after that.
+   */
   constructor(queue: JobQueue, plan: ConsumerPlan, noSuspect: Flag, onStop: () => void) {
     this.#plan = plan;
     this.#noSuspect = noSuspect;
@@ -99,7 +107,7 @@ export class Consumer {
     );
   }
 
-  /** Waits for the oldest job that nobody has claimed, through outages. */
+  /** Waits for the oldest free job and claims it. It keeps retrying during outages. */
   take(isBrief: boolean): Operation<Claim> {
     return (done) => {
       if (this.#isClosing || (this.#plan.serves === "take" && this.#calls.size >= MAX_PENDING_CALLS)) {
@@ -127,7 +135,7 @@ export class Consumer {
     };
   }
 
-  /** Leaves the wait list now if no call is waiting. What cannot be removed in a few seconds is left to expire. */
+  /** Leaves the wait list now, unless a call is waiting. Leases that cannot be revoked in a few seconds will expire. */
   *tidy(): Task<void> {
     if (this.#calls.size > 0) return;
     if (this.#leases.place !== undefined) this.#clean.lower();
@@ -182,14 +190,20 @@ export class Consumer {
     this.#changed.raise();
   }
 
-  /** `take` waits only through outages. Workers outlast most errors, and learn of those that keep them waiting. */
+  /**
+   * Handles an error of a background task. Calls of `take` fail unless the error is recoverable. Workers stop only for
+   * a `FATAL` error, and are notified of other errors if they are waiting for a job.
+   */
   #report(error: ClientError): void {
     const cause = underlying(error) as ClientError;
     if (!isRecoverable(error) && (this.#plan.serves === "take" || FATAL.includes(cause.code))) this.#failCalls(cause);
     else if (this.#calls.size > 0) for (const onError of this.#workers) onError(cause);
   }
 
-  /** The oldest call gets the job. So the claim for a poll that has ended also serves its successor. */
+  /**
+   * Picks the oldest waiting call to receive a job. Claims are not tied to calls, so a job that was claimed for a call
+   * that has timed out goes to the next call.
+   */
   readonly #nextReceiver = (): ((claim: Claim) => void) | undefined => {
     const [call] = this.#calls;
     return call && this.#calls.delete(call) ? (value) => call.done({ value }) : undefined;
@@ -203,7 +217,8 @@ export class Consumer {
     for (;;) {
       yield* perform(delay(this.#queue.rpc.host, (this.#plan.ttl * 1_000) / SWEEPS_PER_TTL));
       const lease = this.#leases.at(0);
-      // The handlers of a lost lease have until its expiry to stop.
+      // Stop sweeping if the lease is lost. Its claims must then stay until it expires, so that handlers can stop
+      // first.
       if (lease) yield* attempt(race(lease.ended, operationOf(removeAbandoned(this.#queue, lease.id, this.claimer))));
     }
   }
@@ -212,7 +227,7 @@ export class Consumer {
     return this.claimer.held.size > 0 || (this.#workers.size > 0 && !this.#isClosing);
   }
 
-  /** Ends when nobody waits for a job or holds one. */
+  /** The consumer's main loop. It ends when no caller is waiting for a job or holding one. */
   *#serve(): Task<void> {
     for (let failures = 0; this.#calls.size > 0 || (yield* this.#rest()); ) {
       const { error } = yield* attempt(operationOf(this.#step()));
@@ -241,7 +256,7 @@ export class Consumer {
     return true;
   }
 
-  /** A place in the wait list ends with its lease, unless that is shared and still needed. */
+  /** Leaves the wait list by revoking the entry's lease. If that lease is shared and in use, deletes only the entry. */
   *#leave(): Task<void> {
     const { rpc, layout } = this.#queue;
     const { isShared, place = "" } = this.#leases;
@@ -283,7 +298,9 @@ export class Consumer {
     yield* attempt(race(this.#changed.raised, delay(this.#queue.rpc.host, ms), ...ends));
   }
 
-  /** Returns false if the cluster is full. The consumer then waits outside the wait list. */
+  /**
+   * Joins the wait list. Returns false if the cluster is out of space, and the consumer then waits without an entry.
+   */
   *#join(front: Front): Task<boolean> {
     const { rpc, layout } = this.#queue;
     const leases = this.#leases;

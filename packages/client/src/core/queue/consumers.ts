@@ -1,4 +1,4 @@
-/** The consumers of one client. There is one for each queue and plan, for as long as it is in use. */
+/** Keeps one client's consumers: one for each queue and set of options, for as long as it is in use. */
 import type { Cancel } from "@quorate/base";
 import type { Operation, Task } from "../task.ts";
 import type { Claim } from "./claim.ts";
@@ -11,8 +11,9 @@ type OnOpen = (close: () => Task<void>) => Cancel;
 
 export class Consumers {
   /**
-   * A job that kills its process also ends the attempts of the jobs beside it, and nobody knows which one is at fault.
-   * So a client's workers run one suspect at a time. This is lowered from the request for its claim to its result.
+   * A job that crashes its process also aborts the other running jobs, and nobody knows which job was at fault. Jobs
+   * with repeated aborted attempts are "suspects", and a client's workers run only one suspect at a time. This flag is
+   * lowered from the moment a suspect's claim is requested until its attempt has ended.
    */
   readonly noSuspect: Flag = new Flag(true);
   readonly #open = new Map<string, Consumer>();
@@ -27,7 +28,10 @@ export class Consumers {
     return (done) => this.of(queue, { ttl, serves: "take" }).take(isBrief)(done);
   }
 
-  /** The caller must take a job from it at once, because a consumer that has never started does not end. */
+  /**
+   * Returns the consumer for a queue and plan, and creates it if necessary. The caller must call `take` on it at once,
+   * because a consumer that was never started is never cleaned up.
+   */
   of(queue: JobQueue, plan: ConsumerPlan): Consumer {
     const name = `${plan.serves} ${plan.ttl} ${plan.sharedLease === true} ${queue.layout.prefix}`;
     return this.#open.get(name) ?? this.#create(queue, plan, name);

@@ -4,7 +4,7 @@ import { ClientError } from "../errors.ts";
 const MAX_ERROR_LENGTH = 2_000;
 const MAX_CAUSES = 8;
 
-/** A handler can throw anything, even an object that has no text. */
+/** Never throws, even though a handler can throw a value that cannot be converted to a string. */
 export function errorTextOf(cause: unknown): string {
   try {
     return withCauses(cause).map(lineOf).join("\ncaused by ").slice(0, MAX_ERROR_LENGTH);
@@ -13,7 +13,7 @@ export function errorTextOf(cause: unknown): string {
   }
 }
 
-/** The error of `fetch`, and an `AggregateError`, say what went wrong only in their causes. */
+/** Lists an error and its nested causes. Errors from `fetch` and an `AggregateError` have their details only there. */
 function withCauses(thrown: unknown): unknown[] {
   const all = new Set([thrown]);
   for (const error of all) {

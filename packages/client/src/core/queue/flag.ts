@@ -13,7 +13,7 @@ export class Flag {
     return this.#isRaised;
   }
 
-  /** Ends at once if the flag is raised. */
+  /** Waits until the flag is raised. It completes at once if the flag is already raised. */
   readonly raised: Operation<undefined> = (done) => {
     if (!this.#isRaised) return this.#waiters.next(done);
     done(DONE);

@@ -1,20 +1,21 @@
 /**
- * A consumer's copy of the front of a queue: the running jobs, the oldest free ones, and the wait list.
+ * A consumer's local copy of the front of a queue: the running jobs, the oldest free jobs, and the wait list.
  *
- * Reading these before each claim would cost a round trip, the keys of all running jobs, and on etcd a visit to every
- * deleted key. So each name is read only once, in pages from a lower bound. Below that bound, the events of a watch
- * keep the copy up to date, also for a job that returns or appears late.
+ * Reading these before each claim would cost a round trip, would transfer the keys of all running jobs, and would make
+ * etcd scan every deleted key. So jobs are read only once, page by page in the order of their names. The first name
+ * that has not been read is the "bound". For names below the bound, a watch keeps the copy up to date, even if a job
+ * returns to the queue or is pushed late.
  *
- * The copy may lag. That is safe, because every write compares what it relies on.
+ * The copy may lag. That is safe, because every write is a transaction that checks the keys that it relies on.
  */
 import { DONE, perform, type Task, Waiters } from "../task.ts";
 import { DUE, type Note, noteIn, triesIn } from "./layout.ts";
 
-/** The folders that tell whether a job is free. */
+/** The key prefixes within a queue that together determine whether a job is free. */
 export const JOB_FOLDERS: readonly JobFolder[] = ["jobs", DUE, "tries", "claims"];
 export type JobFolder = "jobs" | typeof DUE | "tries" | "claims";
 
-/** What the copy keeps of a key. Only counts and timers keep their values. */
+/** The fields that the copy stores for a key. `value` is empty except for attempt counts and timers. */
 export type Row = {
   readonly createRevision: number;
   readonly modRevision: number;
@@ -23,7 +24,7 @@ export type Row = {
   readonly value: Uint8Array;
 };
 
-/** A key as of `revision`. It has no row if it was deleted. */
+/** The state of one key at `revision`. `row` is undefined if the key was deleted. */
 export type Update = {
   readonly folder: JobFolder | "waiters";
   readonly name: string;
@@ -31,16 +32,16 @@ export type Update = {
   readonly revision: number;
 };
 
-/** All keys of the names from the bound up to `end`, or of all further names if that is undefined. */
+/** The keys of a page of jobs. `end` is the name at which the next page starts, or undefined for the last page. */
 export type Page = { readonly rows: readonly Update[]; readonly end: string | undefined; readonly revision: number };
 
 export type FreeJob = {
   readonly name: string;
-  /** The copy knew this state of the job at this revision. */
+  /** The revision at which the local copy of this job was last updated. */
   readonly revision: number;
-  /** The creation of its key under `jobs/`. It is undefined if its value is under `delayed/`. */
+  /** The create revision of the job's key under `jobs/`, or undefined if the job's value is under `delayed/`. */
   readonly createRevision: number | undefined;
-  /** The last change of the key that counts its attempts, or 0 if there is none. */
+  /** The modification revision of the key that counts the job's attempts, or 0 if there is no such key. */
   readonly countRevision: number;
   readonly note: Note & { readonly unfinished: number };
   readonly isSuspect: boolean;
@@ -52,34 +53,40 @@ export type Leftover = { readonly folder: Update["folder"]; readonly name: strin
 type Entry = Record<JobFolder, Row | undefined> & {
   /** The entry has all changes up to this revision. */
   revision: number;
-  /** An older job was free at the last change of this one. */
+  /** Whether an older job was free when this job last changed. If that change was a claim, it was out of order. */
   hasOvertaken: boolean;
 };
 
 /** The next page is read when fewer jobs than this are left. */
 const MIN_FREE = 128;
-/** With more than this, the newer half is forgotten, and read again later. */
+/** If the copy has more free jobs than this, it drops the newer half and reads them again later. */
 const MAX_FREE = 2_048;
-/** A job is suspect after this many attempts in a row without a result. One is usual after a deploy or an outage. */
+/**
+ * After this many consecutive attempts without a result, a job is a "suspect": it may be crashing its workers. A single
+ * such attempt is normal after a deployment or an outage.
+ */
 const SUSPECT_FROM = 2;
 
 export class Front {
   readonly #separatesSuspects: boolean;
-  /** It has every name below the bound that has a key. */
+  /** The keys of every job whose name is below `#bound`, by job name. */
   readonly #entries = new Map<string, Entry>();
-  /** The names of the free entries, in order, except reserved ones and suspects. */
+  /** The sorted names of the free jobs, without suspects and without jobs that are reserved for a pending request. */
   readonly #free: string[] = [];
-  /** The same for the suspects. Like the running jobs that they were, they never keep later jobs from being read. */
+  /**
+   * The sorted names of the free jobs that are suspected of crashing their workers. Like running jobs, they do not
+   * count towards `MIN_FREE`, so they never keep later jobs from being read.
+   */
   readonly #suspects: string[] = [];
-  /** Oldest first. */
+  /** The names of the consumers in the wait list, oldest first. */
   readonly #waiters = new Set<string>();
-  /** By the job's name, or by `/NAME` for a waiter. */
+  /** The stray keys that must be removed, indexed by job name, or by `/NAME` for an entry of the wait list. */
   readonly #leftovers = new Map<string, Leftover>();
   readonly #changes = new Waiters();
   #bound: string | undefined = "";
   /** The watch has reported all changes up to this revision. */
   #watchedTo: number;
-  /** It has all changes that were made before this time. */
+  /** The copy includes all changes that were made before this time. */
   #currentMs: number;
   #lastPageRevision = 0;
   #isClosed = false;
@@ -91,7 +98,7 @@ export class Front {
     this.addPage(first, []);
   }
 
-  /** The first name that has not been read. It is undefined if the copy covers the whole queue. */
+  /** The job name at which the next page starts, or undefined if the copy covers the whole queue. */
   get bound(): string | undefined {
     return this.#bound;
   }
@@ -100,17 +107,22 @@ export class Front {
     return this.#bound !== undefined && this.#free.length < MIN_FREE;
   }
 
-  /** Whether it tells what to do next. */
+  /** Whether the consumer can act on this copy: it either shows work to do, or covers the whole queue. */
   get isReady(): boolean {
     return !this.#isClosed && (this.#bound === undefined || this.work(false) !== undefined);
   }
 
-  /** Whether all its parts are of one revision, which is not older than this time. */
+  /**
+   * Whether the copy includes all changes made before the time `ms`, and the watch has caught up with the last page.
+   */
   isCurrentAt(ms: number): boolean {
     return this.#currentMs >= ms && this.#watchedTo >= this.#lastPageRevision;
   }
 
-  /** Returns a text that stays the same for as long as nobody does the next thing, or undefined if there is none. */
+  /**
+   * Returns an ID for the next piece of work, which is a leftover to remove or a job to claim. The ID stays the same
+   * until some consumer does that work. Returns undefined if there is nothing to do.
+   */
   work(withSuspect: boolean): string | undefined {
     const [leftover] = this.#leftovers.keys();
     const name = leftover ?? this.#free[0] ?? (withSuspect ? this.#suspects[0] : undefined);
@@ -121,36 +133,39 @@ export class Front {
     return [...this.#waiters];
   }
 
-  /** They must be removed before a job is claimed, because they may hide an older one. */
+  /** The stray keys. They must be removed before any job is claimed, because they may be hiding an older job. */
   get leftovers(): readonly Leftover[] {
     return [...this.#leftovers.values()];
   }
 
-  /** @param missed what the watch has reported for the names beyond the bound while the page was being read. */
+  /**
+   * Extends the copy by one page.
+   * @param missed the watch's updates for jobs beyond the bound that arrived while the page was being read.
+   */
   addPage({ rows, end, revision }: Page, missed: readonly Update[]): void {
     this.#bound = end;
     this.#lastPageRevision = revision;
     this.#apply([...rows, ...missed.filter((update) => update.revision > revision)]);
   }
 
-  /** Takes the watch's events, which reach up to `revision`. */
+  /** Applies the watch's updates, which include all changes up to `revision`. */
   advance(updates: readonly Update[], revision: number): void {
     this.#watchedTo = revision;
     this.#apply(updates);
   }
 
-  /** The watch has ended, so this copy is of no further use. */
+  /** Marks the copy as unusable, because its watch has ended. */
   close(): void {
     this.#isClosed = true;
     this.#changes.wake(DONE);
   }
 
-  /** Also returns when the copy is closed. */
+  /** Waits until `isReached` returns true, or until the copy is closed. */
   *until(isReached: () => boolean): Task<void> {
     while (!this.#isClosed && !isReached()) yield* perform(this.#changes.next);
   }
 
-  /** Waits until it has a write that has changed the queue at this revision. */
+  /** Waits until the watch has reported the write at `revision`. That write must have changed a key of this queue. */
   *reach(revision: number, sentMs: number = this.#currentMs): Task<void> {
     yield* this.until(() => this.#watchedTo >= revision);
     this.#currentMs = Math.max(this.#currentMs, sentMs);
@@ -160,7 +175,9 @@ export class Front {
     return [this.#free, this.#suspects].some((names) => names[placeOf(names, name)] === name);
   }
 
-  /** Returns the oldest free jobs, with at most one suspect among them. */
+  /**
+   * Returns the oldest free jobs. With `withSuspect`, they may include one job that is suspected of crashing workers.
+   */
   peek(count: number, withSuspect: boolean): FreeJob[] {
     if (this.#isClosed || this.#leftovers.size > 0) return [];
     const [names, suspect] = [this.#free.slice(0, count), this.#suspects[0]];
@@ -168,30 +185,36 @@ export class Front {
     return names.slice(0, count).map((name) => freeJobOf(name, this.#entries.get(name)!, name === suspect));
   }
 
-  /** A reserved job is hidden until its next change. A request that tries it makes a change, or has missed one. */
+  /**
+   * Hides jobs from `peek` while a request tries to claim them, or shows them again. A reservation also ends with the
+   * job's next update. After a claim attempt an update is certain: either the claim changed the job, or it failed
+   * because the job had already changed.
+   */
   setReserved(jobs: readonly FreeJob[], isReserved: boolean): void {
     for (const { name, revision, isSuspect } of jobs)
       if (this.#entries.get(name)?.revision === revision)
         setListed(isSuspect ? this.#suspects : this.#free, name, !isReserved);
   }
 
-  /** A write has removed them, which the watch may not have reported yet. */
+  /** Removes wait list entries that this consumer has deleted, without waiting for the watch to report that. */
   dropWaiters(names: readonly string[]): void {
     for (const name of names) this.#waiters.delete(name);
   }
 
-  /** Whether a claim that was made at `revision` may have ended without a further event. */
+  /** Whether the claim made at `revision` may already be gone, so that the watch will not report its deletion later. */
   mayHaveEnded(name: string, revision: number): boolean {
     if (this.#isClosed) return true;
     return this.#watchedTo >= revision && this.#entries.get(name)?.claims?.createRevision !== revision;
   }
 
-  /** Whether no older job was free when this one was claimed. The copy must have reached the claim. */
+  /** Whether this job was the oldest free job when it was claimed. The watch must already have reported the claim. */
   wasFirst(name: string): boolean {
     return !this.#isClosed && this.#entries.get(name)?.hasOvertaken === false;
   }
 
-  /** The keys of one revision change together, so a job is judged only after the last of them. */
+  /**
+   * Applies updates. A transaction changes several keys of a job, so jobs are classified only after a whole revision.
+   */
   #apply(updates: readonly Update[]): void {
     const touched = new Map<string, Entry>();
     for (const [i, update] of updates.entries()) {
@@ -199,7 +222,7 @@ export class Front {
       if (folder === "waiters") this.#applyWaiter(update);
       else if (this.#bound === undefined || name < this.#bound) {
         const entry = touched.get(name) ?? this.#entries.get(name) ?? newEntry();
-        // A page can be ahead of the watch.
+        // Skip updates that the entry already includes, because a page can be newer than the watch.
         if (revision > entry.revision) {
           entry[folder] = row;
           touched.set(name, entry);
@@ -254,7 +277,7 @@ function setListed(names: string[], name: string, isListed: boolean): void {
 }
 
 function placeOf(names: readonly string[], name: string): number {
-  // Most changes concern running jobs, which are older than all free ones.
+  // This is the common case: most changes concern running jobs, which sort before all free jobs.
   if (name <= (names[0] ?? name)) return 0;
   let low = 0;
   for (let high = names.length; low < high; ) {
@@ -283,7 +306,8 @@ function freeJobOf(name: string, entry: Entry, isSuspect: boolean): FreeJob {
 
 function noteOf({ jobs, tries, [DUE]: due }: Entry): FreeJob["note"] {
   if (jobs === undefined) return noteIn(due);
-  // A result would have taken the job out of `jobs/`. If a client of 0.2.1 has put it back, its count is a new key.
+  // An attempt with a result moves the job out of `jobs/`, so the attempts counted here are unfinished. But a client of
+  // 0.2.1 may have moved the job back and recreated its count, so the version of that key is an upper limit.
   const attempts = triesIn(tries);
   return { attempts, unfinished: Math.min(attempts, tries?.version ?? 0) };
 }
@@ -292,7 +316,7 @@ function isSuspectEntry(entry: Entry): boolean {
   try {
     return noteOf(entry).unfinished >= SUSPECT_FROM;
   } catch {
-    // The record has a newer format, which `peek` reports.
+    // The record has a newer format. `peek` will throw that error when it reaches the job.
     return false;
   }
 }

@@ -1,4 +1,7 @@
-/** What an operator does with a queue: counts, finds and cancels its jobs, and retries or removes the failed ones. */
+/**
+ * The administrative operations of a queue: counting, finding and cancelling jobs, and retrying or removing failed
+ * jobs.
+ */
 
 import { latin1FromBytes } from "@quorate/base";
 import { type KeyValue, KVService, newRangeRequest } from "@quorate/proto";
@@ -20,7 +23,7 @@ export function* countJobs({ rpc, layout }: JobQueue, timeoutMs?: number): Task<
   return { waiting: Math.max(0, jobs + due - running), running, delayed: timers - due, failed };
 }
 
-/** Returns undefined if no job has this ID, as when it is done. */
+/** Returns undefined if no job has this ID, for example because the job is done. */
 export function* getJob(queue: JobQueue, id: string, timeoutMs?: number): Task<ListedJob | undefined> {
   const { rpc, layout } = queue;
   const name = yield* nameOf(queue, id, timeoutMs);
@@ -39,7 +42,10 @@ export function* getJob(queue: JobQueue, id: string, timeoutMs?: number): Task<L
   return timer && delayedJob(layout, timer, delayed, yield* queue.clock.read());
 }
 
-/** Returns false if no failed job has this ID. A retried job has its old place, and all its attempts again. */
+/**
+ * Retries or removes a failed job, and returns false if no failed job has this ID. A retried job returns to its
+ * original position in the queue, and its attempt count is reset.
+ */
 export function* resolveFailed(
   queue: JobQueue,
   id: string,
@@ -81,7 +87,7 @@ export function* cancelJob(queue: JobQueue, id: string, timeoutMs?: number): Tas
   }
 }
 
-/** Timers are ordered by their time, so this may read the keys of all of them. */
+/** Finds the timer of a delayed job. Timers are sorted by due time and not by job, so this may scan all of them. */
 function* findTimer(
   { rpc, layout }: JobQueue,
   name: string,

@@ -1,7 +1,7 @@
 /**
- * Pushes and acknowledgements as operations of a user's transaction. They are placeholders until it is sent, because a
- * push first has to read its position and the queue's time. The transaction is then enclosed in one that checks the
- * claims, so nothing of it is applied for a consumer that has lost its job.
+ * Lets a user's transaction push and acknowledge jobs. These operations are placeholders until the transaction is sent,
+ * because a push must first read its position in the queue and the queue's time. The user's transaction is then nested
+ * in an outer transaction that checks the claims, so nothing is applied if the consumer has lost its job.
  */
 import { bytesFromLatin1 } from "@quorate/base";
 import { type Compare, newPutRequest, type RequestOp, type TxnRequest, type TxnResponse } from "@quorate/proto";
@@ -20,7 +20,7 @@ import { freeIdIfDone } from "./leftovers.ts";
 /** `id` is a latin1 string. */
 export type NewJob = { readonly value: Uint8Array; readonly id: string | undefined; readonly delayMs: number };
 
-/** The response to a push has the name of its job. Its transaction fails if the job is a duplicate. */
+/** The response to a push, with the name of the new job. `succeeded` is false if the job is a duplicate. */
 export type PushResponse = TxnResponse & { name?: string | undefined };
 
 type Push = NewJob & { readonly kind: "push"; readonly queue: JobQueue };
@@ -42,14 +42,17 @@ export function ackOp(claim: Claim): RequestOp {
   return placeholder({ kind: "ack", queue: claim.queue, claim });
 }
 
-/** A placeholder counts as a write, and a member would refuse it. */
+/**
+ * The placeholder deletes the empty key. So it counts as a write, and a member would refuse it if it were ever sent.
+ */
 function placeholder(step: Step): JobOp {
   return { ...deleteOp(new Uint8Array(0)), step };
 }
 
 /**
- * Sends a transaction that has such operations. Throws `LockLost` if it acknowledges a job that was lost. The caller
- * runs `closeAcked` afterwards: that fires the job's signal, which must no longer cancel the transaction.
+ * Sends a transaction that contains pushes or acknowledgements. The caller must run `closeAcked` afterwards. That is a
+ * separate step because it fires the job's abort signal, which could otherwise cancel this transaction.
+ * @throws `LockLost` if the transaction acknowledges a job that this consumer has lost.
  */
 export function* sendWithJobs(txn: TxnRequest, { rpc, timeoutMs, send }: Sender): Task<TxnResponse> {
   const steps = stepsIn(txn, []);
@@ -81,12 +84,12 @@ export function* sendWithJobs(txn: TxnRequest, { rpc, timeoutMs, send }: Sender)
       for (const { step, result } of applied(response)) result.name = prepared.pushes.get(step)?.name;
       return { ...inner, header: response.header };
     }
-    // If the claims hold, a clock was removed after it had been read.
+    // The failure branch checks only the claims. If they hold, a queue's clock was deleted meanwhile, so try again.
     if (!inner.succeeded) throw jobLost();
   }
 }
 
-/** Gives up the leases of the jobs that a transaction has finished. */
+/** Releases the claims and leases of the jobs that a transaction has acknowledged. */
 export function* closeAcked(txn: TxnRequest): Task<void> {
   const claims = stepsIn(txn, []).flatMap((step) => (step.kind === "ack" && step.claim.isAcked ? step.claim : []));
   for (const closed of claims.map((claim) => claim.session.close(jobAcked()))) yield* closed;
@@ -122,7 +125,8 @@ function pushRequest(
   name: string,
   time: Time | undefined,
 ): TxnRequest {
-  // These also make the request larger than the one that ends the delay, so a member that accepts one accepts both.
+  // These comparisons also make the push larger than the later request that ends the job's delay. So if the push fits a
+  // member's size limit, that request fits too.
   const compare = layout.areMissing(name);
   const success =
     time === undefined || delayMs === 0
@@ -164,8 +168,8 @@ function appliedSteps(txn: TxnRequest, response: TxnResponse): Applied[] {
 }
 
 /**
- * A member of version 3.5 applies its quota only to the puts of the outermost transaction, in either branch. So this
- * adds a put that is never applied.
+ * Sends a transaction so that the space quota applies to it. etcd 3.5 checks the quota only for puts in the outermost
+ * transaction, in either branch. So this wraps the transaction, and adds a put to the branch that never runs.
  */
 function* sendWithinQuota(txn: TxnRequest, { layout }: JobQueue, send: Sender["send"]): Task<TxnResponse> {
   const value = absolute(newPutRequest({ key: layout.key("jobs", "") }));

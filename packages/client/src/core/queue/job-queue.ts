@@ -1,8 +1,8 @@
 /**
- * One queue as a client sees it: its keys, its clock, the names of new jobs, and pushes without options.
+ * A client's handle for one queue. It holds the key layout and the clock, names new jobs, and batches plain pushes.
  *
- * A name starts with the revision that the cluster had just before the push. So the order of the keys is that of the
- * pushes, without a clock and without a counter for which producers would compete.
+ * A job's name starts with its position, which is the cluster's revision just before the push. So the keys sort in the
+ * order of the pushes, without a clock and without a counter for which producers would compete.
  */
 import { KVService, newRangeRequest, SortOrder, type TxnRequest } from "@quorate/proto";
 import type { Batch, BatchedCall, Step } from "../batches.ts";
@@ -14,12 +14,15 @@ import { Layout, numberAtStart, sortable } from "./layout.ts";
 
 type Push = BatchedCall<Uint8Array, string>;
 
-/** Half of a member's default limit of operations, and a sixth of its limit of bytes. */
+/** A batch of pushes uses at most half of the default `--max-txn-ops`, and a sixth of the default request size. */
 const MAX_PUSH_JOBS = 64;
 const MAX_PUSH_BYTES = 256 * 1024;
-/** A member sorts all jobs after a remembered position, so only a recent one saves work. */
+/**
+ * The search for the last job starts at the previous push's position only if that push was this recent. The member
+ * sorts all jobs after the starting position, so an old position would make the search expensive.
+ */
 const RECENT_MS = 1_000;
-/** This character follows the digits. */
+/** ":" sorts directly after the digits, so it ends the range of all job names. */
 const AFTER_POSITIONS = ":";
 
 export class JobQueue {
@@ -28,29 +31,37 @@ export class JobQueue {
   readonly clock: QueueClock;
   #last = { position: 0, atMs: Number.NEGATIVE_INFINITY };
   #maxPushJobs = MAX_PUSH_JOBS;
-  /** A producer of format 1 needed a permission only for `jobs/`. */
+  /**
+   * Set after a push was denied. Pushes then compare only keys under `jobs/`, because a producer of release 0.2.0
+   * needed no permission for the other keys.
+   */
   #readsOnlyJobs = false;
 
-  /** @param name includes its namespace, as a latin1 string. */
+  /**
+   * @param name the queue's name including the namespace prefix, as a latin1 string.
+   */
   constructor(rpc: Rpc, name: string) {
     this.rpc = rpc.root;
     this.layout = new Layout(name);
     this.clock = new QueueClock(this.rpc, this.layout);
   }
 
-  /** Each call gives a value, and gets the name of its job. */
+  /** Returns the step that pushes a batch of values. The result of each call is the name of its new job. */
   pushStep(): Step<Uint8Array, string> {
     return (batch) => this.#push(batch);
   }
 
-  /** Returns ascending names that follow those of all waiting jobs. */
+  /** Returns `count` new job names in ascending order, which sort after the names of all waiting jobs. */
   *newNames(count: number, timeoutMs?: number): Task<string[]> {
     const start = `${sortable(yield* this.#nextPosition(timeoutMs))}-${randomId(this.rpc.host).toString(36)}`;
     const digits = Math.max(2, String(count - 1).length);
     return Array.from({ length: count }, (_, i) => `${start}-${String(i).padStart(digits, "0")}`);
   }
 
-  /** Jobs that were copied from another cluster can have positions above this cluster's revision. */
+  /**
+   * Returns the position for new jobs, which is normally the current revision. It also checks the last job, because
+   * jobs that were copied from another cluster can have higher positions.
+   */
   *#nextPosition(timeoutMs: number | undefined): Task<number> {
     const { rpc, layout } = this;
     const rangeEnd = layout.key("jobs", AFTER_POSITIONS);
@@ -80,13 +91,13 @@ export class JobQueue {
     );
     if (error === undefined) for (const [i, call] of calls.entries()) call.end({ value: names[i]! });
     else if (error.code === "PermissionDenied" && !this.#readsOnlyJobs) this.#readsOnlyJobs = true;
-    // The member has lower limits.
+    // The member's limits are lower than the defaults, so retry with half as many jobs.
     else if (calls.length > 1 && ["InvalidArgument", "RequestTooLarge"].includes(error.code))
       this.#maxPushJobs = calls.length >> 1;
     else throw error;
   }
 
-  /** The request may be repeated. That stores the jobs again only if all of them were finished meanwhile. */
+  /** Builds a push that may be retried. A retry duplicates the jobs only if all of them were finished meanwhile. */
   #pushRequest(calls: readonly Push[], names: readonly string[]): TxnRequest {
     const areMissing = this.layout.areMissing(names[0]!, names.at(-1));
     return {
@@ -97,7 +108,7 @@ export class JobQueue {
   }
 }
 
-/** Returns the first calls that fit into one request, and at least one if there is any. */
+/** Returns as many of the oldest calls as fit into one request. The first call is included whatever its size. */
 function fitting(calls: readonly Push[], maxJobs: number): Push[] {
   const chosen: Push[] = [];
   let bytes = 0;

@@ -1,6 +1,8 @@
 /**
- * Gives delayed jobs back the time that a restore took from the queue's clock, if a client that did not know the time
- * has started the clock again. Setting the clock forward would end newer delays early, so the older timers are moved.
+ * Corrects the timers of delayed jobs after a restore has set the queue's clock back. This is needed if the clock was
+ * restarted by a client that did not know the time before the restore.
+ *
+ * Setting the clock forward would make newer delays end early. So the older timers are moved to earlier times instead.
  */
 import { type KeyValue, KVService, newRangeRequest } from "@quorate/proto";
 import { deleteOp, modifiedAt } from "../requests.ts";
@@ -8,7 +10,7 @@ import { IDEMPOTENT, type Rpc } from "../rpc.ts";
 import { allSettled, perform, type Task } from "../task.ts";
 import { type Layout, noteIn, numberAtStart, sortable } from "./layout.ts";
 
-/** While the clock runs with `lease`, the timers that were written up to `revision` are `seconds` too late. */
+/** The timers written up to `revision` end `seconds` too late. This holds only while the clock uses `lease`. */
 export type Lag = {
   readonly lease: string;
   readonly revision: number;
@@ -20,8 +22,8 @@ export type Lag = {
 const PAGE_SIZE = 32;
 
 /**
- * Moves one page of timers, and returns what is left to do. A moved timer has a later revision, so no client moves it
- * a second time.
+ * Moves one page of timers to earlier times. Returns the lag with its cursor advanced, or undefined after the last
+ * page. A moved timer has a revision above `lag.revision`, so no client moves it a second time.
  */
 export function* advanceTimers(rpc: Rpc, layout: Layout, lag: Lag, now: number, doubts: number): Task<Lag | undefined> {
   const call = { ...IDEMPOTENT, doubts };

@@ -8,7 +8,7 @@ import { type Compare, decodeUtf8, encodeUtf8, type KeyValue, type RequestOp } f
 import { ClientError } from "../errors.ts";
 import { createdAt, deleteOp, putOp } from "../requests.ts";
 
-/** The timers of the jobs that are due. Their time is 0, so they are in the order of the jobs. */
+/** The folder for the timers of jobs that are due. They all have the time 0, so they sort by job name. */
 export const DUE = "timers/0000000000000000";
 
 export type Folder =
@@ -23,17 +23,17 @@ export type Folder =
   | "ids"
   | "waiters";
 
-/** The record beside a job that is under `delayed/` or `failed/`. */
+/** The metadata that is stored with a delayed or failed job. */
 export type Note = {
   readonly attempts: number;
   readonly error?: string | undefined;
   /** The queue's time at which a delay began. */
   readonly since?: number;
-  /** How many of the last attempts have no result, including one that is running. */
+  /** The number of most recent attempts that have stored no result, including an attempt that is still running. */
   readonly unfinished?: number;
 };
 
-/** Both ends are seconds of the queue's time. */
+/** The start and the end of a delay, in seconds on the queue's clock. */
 export type Delay = { readonly since: number; readonly due: number };
 
 type Range = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
@@ -42,7 +42,7 @@ const FORMAT = 2;
 const DIGITS = 16;
 
 export class Layout {
-  /** The name of the queue with its namespace and a slash. */
+  /** The prefix of all keys of the queue: the namespace, the queue's name and a slash. */
   readonly prefix: string;
   readonly clock: Uint8Array;
 
@@ -55,7 +55,7 @@ export class Layout {
     return bytesFromLatin1(`${this.prefix}${folder}/${name}`);
   }
 
-  /** Without a folder, the range has all keys of the queue. */
+  /** Returns the range of the keys in `folder`, or of all keys of the queue if no folder is given. */
   range(folder?: Folder): Range {
     const key = folder === undefined ? bytesFromLatin1(this.prefix) : this.key(folder, "");
     return { key, rangeEnd: prefixEnd(key) };
@@ -75,7 +75,10 @@ export class Layout {
     return { due: numberAtStart(text), name: text.slice(DIGITS + 1) };
   }
 
-  /** These hold if no job has a name from `first` to `last`, in any state. The comparison of `jobs/` comes first. */
+  /**
+   * Builds comparisons that hold if no job, in any state, has a name from `first` to `last`. Callers rely on the
+   * comparison for `jobs/` being first.
+   */
   areMissing(first: string, last: string = first): Compare[] {
     return (["jobs", "delayed", "failed"] as const).map((folder) => ({
       ...createdAt(this.key(folder, first), 0),
@@ -87,7 +90,10 @@ export class Layout {
     return putOp({ key: this.key("tries", name), value: encodeUtf8(String(attempts)) });
   }
 
-  /** A job with an ID always has a count, by which its ID is found and freed if a consumer of format 1 finishes it. */
+  /**
+   * Builds the puts for a waiting job. A job with a user-given ID always gets a key under `tries/`. A consumer of
+   * release 0.2.0 finishes jobs without freeing their IDs, and that leftover key tells newer consumers to free the ID.
+   */
   putWaiting(name: string, value: Uint8Array, attempts: number): RequestOp[] {
     const job = putOp({ key: this.key("jobs", name), value });
     return attempts === 0 && givenIdOf(name) === undefined ? [job] : [job, this.putTries(name, attempts)];
@@ -122,12 +128,12 @@ export class Layout {
   }
 }
 
-/** Pads a whole number, so that the order of the texts is that of the numbers. */
+/** Pads a whole number with zeros, so that the strings sort in numeric order. */
 export function sortable(number: number): string {
   return String(number).padStart(DIGITS, "0");
 }
 
-/** Reverses `sortable`. Returns 0 for a name that another program has made up. */
+/** Parses the number that `sortable` wrote at the start of a name. Returns 0 if the name has another format. */
 export function numberAtStart(name: string): number {
   return wholeOrZero(Number(/^\d{16}\b/.exec(name)?.[0]));
 }
@@ -155,7 +161,10 @@ export function encodeRecord(fields: object): Uint8Array {
   return encodeUtf8(JSON.stringify({ format: FORMAT, ...fields }));
 }
 
-/** A missing or damaged record has no fields, so that it cannot stop the queue. A newer format is refused. */
+/**
+ * Parses a JSON record. A missing or damaged record gives an empty object, so that it cannot block the queue. Throws if
+ * the record has a newer format.
+ */
 export function decodeRecord(row: Pick<KeyValue, "value"> | undefined): Readonly<Record<string, unknown>> {
   let fields: Record<string, unknown>;
   try {

@@ -1,4 +1,4 @@
-/** The leases for a consumer's next claims: one for each, or one that they all share. */
+/** Holds the leases for a consumer's next claims. Either each claim gets its own lease, or all claims share one. */
 import { ClientError } from "../errors.ts";
 import { persist, type Rpc } from "../rpc.ts";
 import { type LeaseSession, openSession, revokeLease } from "../session.ts";
@@ -11,7 +11,7 @@ export class SpareLeases {
   readonly isShared: boolean;
   readonly #rpc: Rpc;
   readonly #ttl: number;
-  /** If they are shared, there is at most one. */
+  /** The leases that are ready for new claims. With `isShared` there is at most one. */
   #spares: LeaseSession[] = [];
 
   constructor(rpc: Rpc, { ttl, sharedLease = false }: LeasePlan) {
@@ -20,7 +20,7 @@ export class SpareLeases {
     this.#ttl = ttl;
   }
 
-  /** The first lease also holds the consumer's place in the wait list, under this name. */
+  /** The consumer's name in the wait list. It is the ID of the first lease, to which the entry is attached. */
   get place(): string | undefined {
     return this.#spares[0]?.id.toString(16);
   }
@@ -30,19 +30,23 @@ export class SpareLeases {
     return this.#spares[this.isShared ? 0 : index];
   }
 
-  /** Prepares for `count` claims. Fewer leases will do, as under a limit on leases, but not none. */
+  /**
+   * Grants the leases for `count` claims. Throws only if it ends up with no lease, since a cluster may limit leases.
+   */
   *grant(count: number): Task<void> {
     const length = Math.max(0, (this.isShared ? 1 : count) - this.#spares.length);
     const [first] = yield* allSettled(Array.from({ length }, () => this.#grantOne()));
     if (this.#spares.length === 0 && first?.error !== undefined) throw first.error;
   }
 
-  /** A job has been delivered with this lease. */
+  /** Removes a lease from the spares because a claim has used it. A shared lease stays. */
   use(lease: LeaseSession): void {
     if (!this.isShared) this.#spares = this.#spares.filter((spare) => spare !== lease);
   }
 
-  /** A shared lease is left to expire, so that its handlers have time to stop. */
+  /**
+   * Drops and revokes the lost leases. A shared lease is left to expire instead, so that handlers have time to stop.
+   */
   dropEnded(): void {
     const ended = this.#spares.filter(({ isAlive }) => !isAlive);
     if (ended.length === 0) return;
@@ -57,7 +61,7 @@ export class SpareLeases {
     yield* allSettled(leases.map(({ id }) => persist(rpc.host, () => revokeLease(rpc, id))));
   }
 
-  /** Leaves them to expire. */
+  /** Stops renewing the spare leases, and leaves them to expire. */
   stop(reason: ClientError): void {
     for (const lease of this.#spares.splice(0)) lease.stop(reason);
   }

@@ -1,6 +1,6 @@
 /**
- * Removes the keys that are left in a queue. A consumer of format 1 finishes a job without deleting its count and
- * its ID, and a tool that copies keys without their leases makes claims that would never end.
+ * Removes stray keys from a queue. A consumer of release 0.2.0 finishes a job without deleting its attempt count and
+ * its ID. A tool that copies keys without their leases creates claims that would never expire.
  */
 import { latin1FromBytes } from "@quorate/base";
 import { type Compare, type KeyValue, KVService, LeaseService } from "@quorate/proto";
@@ -34,8 +34,8 @@ export function* removeLeftover(queue: JobQueue, { folder, name, modRevision }: 
 }
 
 /**
- * Deletes the claims on a shared lease that its consumer does not keep, and that would last for as long as it runs.
- * Such a claim was abandoned, could not be released or withdrawn, or has come back with a restore.
+ * Deletes the claims on a shared lease that the consumer no longer holds. They would otherwise block their jobs for as
+ * long as the lease is renewed. Such a claim was abandoned, could not be deleted earlier, or came back in a restore.
  */
 export function* removeAbandoned(queue: JobQueue, lease: bigint, { held, marks }: Claimer): Task<void> {
   const { rpc, layout } = queue;

@@ -1,6 +1,6 @@
 /**
- * Reads the jobs of one state in pages, all at one revision. Jobs can be large, and a caller may want only a few, so
- * the first page is small and the others grow with the sizes seen.
+ * Lists the jobs of one state in pages, all at one revision. The first page is small, because jobs can be large and the
+ * caller may want only a few. Later pages grow as far as the sizes of the jobs allow.
  */
 import { type KeyValue, newRangeRequest } from "@quorate/proto";
 import { getMany } from "../get-many.ts";
@@ -18,7 +18,9 @@ export type ListedJob = Note & {
   readonly delayMs?: number;
 };
 
-/** The folders that have a key for each job of a state, in the order in which they are listed. */
+/**
+ * For each job state, the folders that are scanned to list its jobs. The jobs are listed in the order of these keys.
+ */
 export const INDEXES: { readonly [State in JobState]: readonly Folder[] } = {
   waiting: ["jobs", DUE],
   running: ["claims"],
@@ -30,7 +32,7 @@ const MAX_PAGE_JOBS = 128;
 const MAX_GROWTH = 4;
 const PAGE_BYTES = 1024 * 1024;
 
-/** `names` were read from the folder, but not listed yet. */
+/** A cursor over one folder. `names` holds the names that have been read but not returned yet. */
 type Index = { readonly folder: Folder; pages: Pages | undefined; names: string[] };
 
 export class JobPages {
@@ -60,7 +62,7 @@ export class JobPages {
     return jobs;
   }
 
-  /** Each index has a page of names, or all that are left. So the lowest ones among them are the next. */
+  /** Returns the names for the next page. It buffers a page of names from each folder, and takes the lowest overall. */
   *#nextNames(): Task<string[]> {
     const { rpc, layout } = this.#queue;
     for (const index of this.#indexes) {
@@ -73,7 +75,8 @@ export class JobPages {
         index.names.length < this.#pageJobs && !index.pages.isDone;
         keys = MAX_PAGE_JOBS
       ) {
-        // etcd loads the values even for a read of keys, so only a search past running jobs takes whole pages.
+        // etcd loads the values even for a keys-only read, so the first read is small. Larger reads follow only if
+        // running jobs had to be skipped.
         const rows = yield* index.pages.next(keys);
         this.#revision = index.pages.revision;
         index.names.push(...(yield* this.#inState(rows.map((row) => layout.nameIn(folder, row)))));
@@ -87,7 +90,7 @@ export class JobPages {
     return names;
   }
 
-  /** The indexes of the waiting jobs also have the running ones. */
+  /** Filters out claimed jobs when listing waiting jobs, because running jobs stay in the same folders. */
   *#inState(names: string[]): Task<string[]> {
     const claims = this.#state === "waiting" ? yield* this.#read("claims", names) : [];
     return names.filter((_, i) => claims[i] === undefined);

@@ -1,6 +1,9 @@
 /**
- * Gives delayed jobs their places back when they are due, keeps the queue's clock running meanwhile, and removes it
- * afterwards. Every consumer has a timekeeper, which leaves each write to those ahead in the wait list for a while.
+ * Returns delayed jobs to the queue when they are due. It keeps the queue's clock running while any job is delayed, and
+ * deletes the clock afterwards.
+ *
+ * Every consumer has a timekeeper. To avoid duplicate writes, each waits a while before a write, so that the consumers
+ * ahead of it in the wait list can make that write first.
  */
 import { type KeyValue, KVService } from "@quorate/proto";
 import type { ClientError } from "../errors.ts";
@@ -12,7 +15,9 @@ import { Flag } from "./flag.ts";
 import type { JobQueue } from "./job-queue.ts";
 import { noteIn } from "./layout.ts";
 
-/** `id` stays the same for as long as nobody has made the write. */
+/**
+ * A write that is due. Its `id` stays the same until some consumer makes the write, which shows how long it has waited.
+ */
 type Write = { readonly kind: "write"; readonly id: string; readonly task: Task<void>; readonly graceMs?: number };
 type Plan = Write | { readonly kind: "wait"; readonly ms: number };
 
@@ -20,22 +25,30 @@ const NEVER = Number.MAX_SAFE_INTEGER;
 const MAX_TIMERS = 32;
 const MIN_POLL_MS = 200;
 const MAX_POLL_MS = 5_000;
-/** A producer that has started the clock gets this long to store its job, and the time of its calls. */
+/**
+ * An unused clock is deleted only after this time plus `NEW_CLOCK_CALLS` round trips. A producer may just have started
+ * the clock, and needs time to store its delayed job.
+ */
 const NEW_CLOCK_MS = 2_000;
 const NEW_CLOCK_CALLS = 6;
 /** These errors keep delayed jobs from running until somebody acts, so they are reported. */
 const REFUSALS: readonly string[] = ["NoSpace", "Corrupt", "RequestTooLarge", "PermissionDenied", "FailedPrecondition"];
 
 export class Timekeeper {
-  /** This is lowered from a write until nothing more is to be written. Stopping then could leave the clock behind. */
+  /**
+   * This flag is lowered during a series of writes. The consumer should not stop then, because it could leave an unused
+   * clock behind.
+   */
   readonly resting: Flag = new Flag(true);
   readonly #queue: JobQueue;
   readonly #patienceMs: () => number;
   readonly #changed = new Flag();
   #nextDue: number | undefined;
-  /** No timer ends before this time, as far as the watch has reported. etcd would visit all the deleted ones. */
+  /**
+   * No known timer ends before this time. Reads of the timers start here, so that etcd need not scan deleted timers.
+   */
   #firstDue = 1;
-  /** The earliest time that `notice` has got since the last read of the timers began. */
+  /** The earliest due time that was passed to `notice` since the last read of the timers began. */
   #noticedDue = NEVER;
   #undone: { readonly id: string; readonly untilMs: number } | undefined;
 
@@ -66,7 +79,7 @@ export class Timekeeper {
     }
   }
 
-  /** Makes the writes that are this consumer's turn, and returns the time until it must look again. */
+  /** Makes the writes that this consumer should make now. Returns the milliseconds until the next check. */
   *#catchUp(): Task<number> {
     for (;;) {
       this.#changed.lower();
@@ -83,11 +96,12 @@ export class Timekeeper {
     if (!this.resting.isRaised) return 0;
     const nowMs = this.#queue.rpc.host.now();
     if (this.#undone?.id !== id) this.#undone = { id, untilMs: nowMs + this.#patienceMs() };
-    // The grace is measured again with each read, because one that has waited through an outage makes it far too long.
+    // `graceMs` is not stored in the deadline, but measured again with each read. A single read that was delayed by an
+    // outage would otherwise make the wait far too long.
     return Math.min(MAX_POLL_MS, Math.floor(this.#undone.untilMs + graceMs - nowMs));
   }
 
-  /** The timers are read before the clock, so none is compared with a time from before it was set. */
+  /** Decides what to do next. It reads the timers before the clock, so that the time is never older than a timer. */
   *#plan(): Task<Plan> {
     const { rpc, layout, clock } = this.#queue;
     this.#firstDue = Math.min(this.#firstDue, this.#noticedDue);
@@ -113,23 +127,27 @@ export class Timekeeper {
     if (now === undefined || needsWrite(reading))
       return { kind: "write", id: `save ${reading.row?.modRevision}`, task: this.#save(reading, due) };
     if (due.length > 0) return { kind: "write", id: layout.nameIn("timers", first), task: this.#endDelays(due) };
-    if (clock.lags(reading)) return { kind: "write", id: `lag ${reading.saved.lease}`, task: clock.makeUp(reading) };
+    if (clock.lags(reading))
+      return { kind: "write", id: `lag ${reading.saved.lease}`, task: clock.correctLag(reading) };
     this.#nextDue = layout.timerOf(first).due;
     return { kind: "wait", ms: Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, (this.#nextDue - now - 1) * 1_000)) };
   }
 
   *#removeClock(): Task<void> {
-    // If a timer prevents that, the next read must find it even before the watch does.
+    // If a new timer prevents the removal, read all timers next time, because the watch may not have reported it yet.
     if (!(yield* this.#queue.clock.remove())) this.#firstDue = 1;
   }
 
-  /** At a distance, every reading may find that the time must be saved again. Due jobs must not wait for that. */
+  /**
+   * Saves the clock's time, and also releases the due jobs. On a slow link, the time may need saving after every
+   * reading, so the jobs would starve if they had to wait for a round of their own.
+   */
   *#save(reading: Reading, due: readonly KeyValue[]): Task<void> {
     yield* this.#queue.clock.maintain(reading);
     if (due.length > 0) yield* this.#endDelays(due);
   }
 
-  /** The first job goes alone. If another consumer was faster with it, the rest is left to that one too. */
+  /** Releases the due jobs. If another consumer has already released the first job, the others are left to it too. */
   *#endDelays([first, ...others]: readonly KeyValue[]): Task<void> {
     if (!(yield* this.#endDelay(first!))) {
       this.resting.raise();

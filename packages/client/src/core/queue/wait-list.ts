@@ -1,12 +1,13 @@
 /**
- * One consumer's place in the list of those that wait for a job. Only the first waiter writes when there is something
- * to do, and the others step in if it stays undone. The list only saves writes: no guarantee depends on it.
+ * Tracks one consumer's position in the wait list, which holds the consumers that are waiting for a job. When there is
+ * work, only the first consumer acts at once. The others take over if the work is still undone after a delay. The list
+ * only avoids competing writes, and no guarantee depends on it.
  */
 import type { Host } from "../ports.ts";
 
-/** The second waiter waits this long for the first. */
+/** The second consumer in the list gives the first this long to act. */
 const SECOND_MS = 400;
-/** The others step in one after another during this interval, however many they are. */
+/** The delays of all further consumers are spread evenly over this interval, however many consumers there are. */
 const OTHERS = { fromMs: 700, spanMs: 800 };
 
 export class WaitList {
@@ -25,13 +26,13 @@ export class WaitList {
     return this.#own !== undefined;
   }
 
-  /** Tells how long to leave a write to those ahead. */
+  /** How long this consumer delays a write, so that the consumers ahead of it can make the write first. */
   get patienceMs(): number {
     const rank = this.#ahead.length;
     return rank <= 1 ? rank * SECOND_MS : OTHERS.fromMs + (OTHERS.spanMs * rank) / this.#length;
   }
 
-  /** Consumers that are busy have no rank, so they choose their patience at random. */
+  /** Returns a random delay for a busy consumer, which has no position in the wait list. */
   randomPatienceMs(): number {
     return OTHERS.fromMs + this.#host.random.below(OTHERS.spanMs);
   }
@@ -43,7 +44,10 @@ export class WaitList {
     this.#length = waitList.length;
   }
 
-  /** Returns the places to delete: its own, and those ahead, who have not acted in time. Live ones join again. */
+  /**
+   * Returns the wait list entries to delete: this consumer's entry, and the entries ahead of it, whose consumers have
+   * not acted in time. If those consumers are still alive, they join the list again.
+   */
   leave(): string[] {
     const places = this.#own === undefined ? [] : [this.#own, ...this.#ahead];
     this.update([], undefined);
@@ -51,7 +55,7 @@ export class WaitList {
     return places;
   }
 
-  /** Returns the time until this consumer should do the `work` of a front, which is infinite if there is none. */
+  /** Returns how long to wait before doing `work`, an ID from `Front.work`. Returns Infinity if there is no work. */
   waitMs(work: string | undefined): number {
     if (work === undefined) {
       this.#undone = undefined;

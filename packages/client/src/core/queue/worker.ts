@@ -29,10 +29,10 @@ export type WorkPlan = LeasePlan & {
   readonly attempts: number;
   /** Returns the delay after a failed attempt. */
   readonly backoffMs: (attempt: number) => number;
-  /** The limit for one attempt, which may be infinite. */
+  /** The timeout of one attempt, which may be infinite. */
   readonly timeoutMs: number;
   readonly handle: (claim: Claim) => Operation<Thrown | undefined>;
-  /** Gets the cause of each failed attempt with its claim, and each error that the worker outlasts. */
+  /** Receives the cause of each failed attempt, with its claim. Other non-fatal errors are passed without a claim. */
   readonly onError: (error: unknown, claim?: Claim) => void;
 };
 
@@ -45,7 +45,9 @@ export class QueueWorker {
   readonly #queue: JobQueue;
   readonly #consumers: Consumers;
   readonly #plan: WorkPlan;
-  /** The reason of every signal that fires after an attempt. A new error for each would cost more than the job. */
+  /**
+   * The abort reason for all finished attempts. It is shared, because creating an error costs more than a short job.
+   */
   readonly #over = new ClientError("Closed", "the attempt is over");
   readonly #stopping = new Flag();
 
@@ -55,7 +57,7 @@ export class QueueWorker {
     this.#plan = plan;
   }
 
-  /** Ends after `stop` or a fatal error, when the running jobs are finished. */
+  /** Processes jobs until `stop` is called or a fatal error occurs, and then waits for the running jobs. */
   *run(): Task<void> {
     if (this.#stopping.isRaised) return;
     const serves = this.#plan.concurrency === 1 ? "serial workers" : "concurrent workers";
@@ -77,7 +79,7 @@ export class QueueWorker {
 
   *#runSlot(consumer: Consumer): Task<void> {
     const take = race(this.#stopping.raised, consumer.take(false));
-    // The next job need not wait for the revocation of the last one's lease.
+    // The previous job's lease is revoked in the background, so that the next job need not wait for that.
     let lastClosed: Task<void> | undefined;
     try {
       for (let claim = yield* perform(take); claim !== undefined; ) {
@@ -92,7 +94,7 @@ export class QueueWorker {
     }
   }
 
-  /** Returns the next job, if the acknowledgement has claimed one. */
+  /** Runs one job and stores the result. Returns the next job if it was claimed together with the acknowledgement. */
   *#process(consumer: Consumer, claim: Claim): Task<Claim | undefined> {
     let next: Claim | undefined;
     try {
@@ -110,7 +112,8 @@ export class QueueWorker {
     } catch (cause) {
       const error = asClientError(cause);
       this.#plan.onError(error, claim);
-      // After other errors the claim is abandoned. If the job returned at once, it would block the others.
+      // After any other error, the claim is left to expire. If the job were released at once, it would be taken again
+      // and again, and would block the jobs after it.
       if (error.code === "LockLost") yield* claim.session.close(this.#over);
     } finally {
       claim.session.stop(this.#over);
@@ -120,7 +123,7 @@ export class QueueWorker {
     return next;
   }
 
-  /** Returns undefined if the job is done. */
+  /** Runs one attempt. Returns how to delay or fail the job, or undefined if the job is done. */
   *#attempt(claim: Claim): Task<Move | undefined> {
     const { attempts, onError, backoffMs } = this.#plan;
     if (claim.attempt > attempts) {
@@ -150,7 +153,7 @@ export class QueueWorker {
     return { cause: (yield* attempt(claim.session.ended)).error };
   }
 
-  /** Repeats a write through an outage, and through an alarm until the worker is stopped. */
+  /** Stores a job's result, and retries during an outage. During an alarm it retries until the worker is stopped. */
   *#store(claim: Claim, write: () => Task<unknown>): Task<void> {
     for (let failures = 0; ; failures++) {
       const { error } = yield* attempt(operationOf(write()));
@@ -163,7 +166,10 @@ export class QueueWorker {
     }
   }
 
-  /** The cluster extends the lease after an outage, so only a worker that is stopping gives up with the lease. */
+  /**
+   * Whether to keep trying to store a result. A lease that seems lost may still exist, because the cluster extends
+   * leases after an outage. So the worker gives up only if the claim seems lost and the worker is also stopping.
+   */
   #mayRetry({ session }: Claim): boolean {
     return session.isKept || !this.#stopping.isRaised;
   }
