@@ -1,17 +1,17 @@
-/** What subcommands such as `quorate export` share: --help, and usage errors worded as in etcd's tools. */
+/** Handles --help and usage errors for subcommands such as `quorate export`, with the wording of etcd's tools. */
 import type { Flag } from "./flag.ts";
 import { quote } from "./go-values.ts";
 import { formatHelp, type Help } from "./help.ts";
 import { type ParsedFlags, parseFlags } from "./parse.ts";
 
 export type Command = Help & {
-  /** In full: "quorate migrate check". */
+  /** The full name of the command, such as "quorate migrate check". */
   readonly name: string;
-  /** Flags that are accepted but not listed. */
+  /** Flags that are accepted, but not listed by --help. */
   readonly hidden?: readonly Flag[];
 };
 
-/** A command line that leaves nothing to run. */
+/** The result of a command line that only makes the program print its help or an error, and exit. */
 export type EarlyExit =
   | { readonly kind: "print"; readonly text: string }
   /** Without `exitCode`, the program exits with its usual code for a failure. */
@@ -24,7 +24,7 @@ export function readCommand(command: Command, argv: readonly string[]): ParsedFl
   return line.kind === "problem" ? usageError(command, line.problem) : line;
 }
 
-/** For a group of commands, such as `quorate migrate`, whose first argument is none of its commands. */
+/** Handles a command group, such as `quorate migrate`, that was run without a valid subcommand. */
 export function readGroup(group: Command, [first = "help"]: readonly string[]): EarlyExit {
   if (["--help", "-h", "help"].includes(first)) return printHelp(group);
   return usageError(group, first.startsWith("-") ? `unknown flag: ${first}` : unknownCommand(group, first));

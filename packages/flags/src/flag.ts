@@ -3,18 +3,18 @@ import { assert } from "@quorate/base";
 import { type Parsed, parseGoBool, parseGoDuration, parseGoInt } from "./go-values.ts";
 import type { MemberUrl } from "./urls.ts";
 
-/** A duration is a number of milliseconds. */
+/** The parsed value of a flag. A duration is a number of milliseconds. */
 export type FlagValue = string | boolean | number | readonly string[] | readonly MemberUrl[];
 
 export type FlagType = {
-  /** A switch needs no value. A list may be repeated, and its values accumulate; of other flags the last one wins. */
+  /** A "switch" needs no value. Repeating a "list" flag adds to its values. For other flags, the last value wins. */
   readonly form: "switch" | "text" | "number" | "list";
   readonly parse: (text: string) => Parsed<FlagValue>;
 };
 
 export type Flag = FlagType & {
   readonly name: string;
-  /** A single letter. */
+  /** The one-letter form of the flag. */
   readonly short?: string;
   /** A former name that is still accepted. */
   readonly oldName?: string | undefined;
@@ -49,7 +49,9 @@ export function environmentName(prefix: "ETCD" | "ETCDCTL" | "QUORATE_DEFAULT", 
   return `${prefix}_${name.toUpperCase().replaceAll("-", "_")}`;
 }
 
-/** The values of a set of flags, from any source. Reading an unknown flag, or one of another type, is a bug. */
+/**
+ * The values of a set of flags, from any source. Reading an unknown flag, or using the wrong type, fails an assertion.
+ */
 export class FlagValues {
   readonly #flags: ReadonlyMap<string, Flag>;
   readonly #given = new Map<string, FlagValue>();

@@ -6,7 +6,7 @@
 /** A value, or an error message. */
 export type Parsed<T> = { readonly value: T } | { readonly problem: string };
 
-/** Strips what env files and manifests leave around a value: spaces, a Windows carriage return, and quotes. */
+/** Strips the spaces, Windows carriage returns and quotes that env files and manifests leave around a value. */
 export function bareText(text: string): string {
   const trimmed = text.trim();
   const [, , inner] = /^(["'])(.*)\1$/s.exec(trimmed) ?? [];
@@ -33,7 +33,7 @@ export function parseGoInt(text: string, bounds: { readonly min: number; readonl
   if (digits === undefined) return { problem: PARSE_ERROR };
   const [, sign, prefix = ""] = match ?? [];
   if (sign !== "" && bounds.min === 0) return { problem: PARSE_ERROR };
-  // An underscore may follow a base, but not begin a number; a leading 0 is octal.
+  // A decimal number must not start with an underscore. Nor may it start with 0, which makes "09" an invalid octal.
   if (prefix === "" && /^_|^0\d/.test(digits)) return { problem: PARSE_ERROR };
   const plain = digits.replaceAll("_", "");
   const base = BASES.get(prefix.toLowerCase()) ?? 10;
@@ -96,12 +96,12 @@ export function formatGoDuration(ms: number): string {
   return hours === 0 ? `${minutes}m${seconds}s` : `${hours}h${minutes - hours * 60}m${seconds}s`;
 }
 
-/** At most nine decimal places, without trailing zeros. */
+/** Formats a number with at most nine decimal places, and without trailing zeros. */
 function trim(value: number): string {
   return `${Number(value.toFixed(9))}`;
 }
 
-/** `text` in double quotes as Go's %q prints it, for ordinary text. */
+/** Puts `text` in double quotes. For ordinary text, the result is the same as with Go's %q. */
 export function quote(text: string): string {
   return JSON.stringify(text);
 }

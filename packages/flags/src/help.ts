@@ -23,7 +23,7 @@ export function formatHelp({ about = [], usage, notes = [], sections = [] }: Hel
   ].join("\n");
 }
 
-/** A member lists its flags as etcd does, with the default after the name. */
+/** Formats the help for one flag. The "go" style, which a member uses, puts the default after the name as etcd does. */
 function formatFlag({ name, short, form, initial, help }: Flag, style: FlagStyle): string {
   if (style === "go") return `  --${name} '${initial}'\n${wrap(help, 4)}`;
   const names = short === undefined ? `--${name}` : `-${short}, --${name}`;

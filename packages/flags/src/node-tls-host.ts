@@ -16,7 +16,7 @@ export const nodeTlsHost: ProxyTlsHost = {
   },
 };
 
-/** Returns the first error. */
+/** Validates the certificates, keys, CAs and revocation list, and returns the first error. */
 export function findTlsFault({ cert, key, ca, clientCert, clientKey, crl }: TlsTexts): TlsFault | undefined {
   const own = pairFault(cert, key);
   if (own !== undefined) return own;
@@ -44,7 +44,7 @@ function pairFault(cert: string | undefined, key: string | undefined): TlsFault 
   try {
     createSecureContext(pair);
   } catch (error) {
-    // For example a key that is too short, or a weak digest.
+    // OpenSSL refuses, for example, a key that is too short or a weak digest.
     return { in: "cert", what: `cannot be used: ${tlsReason(error as Error)}` };
   }
   return undefined;

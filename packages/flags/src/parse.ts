@@ -30,7 +30,7 @@ type Syntax = {
   readonly pattern: RegExp;
   readonly helpNames: readonly string[];
   readonly matches: (flag: Flag, name: string) => boolean;
-  /** What error messages put before a captured name. */
+  /** The prefix that error messages put before the flag name that `pattern` has captured. */
   readonly dash: string;
   readonly unknown: string;
   readonly invalid: (flag: Flag, name: string, text: string) => string;

@@ -1,14 +1,14 @@
 /** Redacts passwords in flags, environment variables and URLs before they are logged, served or printed. */
 
-/** As Go's URL.Redacted writes it. */
+/** The replacement for a password, which is the same as in Go's URL.Redacted. */
 const REDACTED = "xxxxx";
 
 /** The password of scheme://user:password@host. */
 const URL_PASSWORD = /(:\/\/[^\s/:]*:)[^\s/]*@/g;
-/** A flag that an error message repeats. */
+/** Matches the password in `--password=...` or `--user=NAME:...`, which an error message may quote. */
 const FLAG_PASSWORD = /(-(?:password=|user=[^\s:=]*:))\S+/g;
 
-/** For free text, such as an error message. */
+/** Redacts the passwords in free text, such as an error message. */
 export function redactText(text: string): string {
   const withoutUrls = text.includes("@") ? text.replaceAll(URL_PASSWORD, `$1${REDACTED}@`) : text;
   return withoutUrls.replaceAll(FLAG_PASSWORD, `$1${REDACTED}`);
@@ -19,15 +19,18 @@ export function isCredentialFlag(name: string): boolean {
   return /(?:^|-)(?:password|user)$/.test(name);
 }
 
-/** The value of a flag as it may be shown. @param name without leading dashes. */
+/**
+ * Returns the value of a flag with any password redacted.
+ * @param name the name of the flag, without leading dashes.
+ */
 export function redactFlagValue(name: string, value: string): string {
   if (!isCredentialFlag(name) || value === "") return redactText(value);
   return name.endsWith("user") ? value.replace(/:.*/s, `:${REDACTED}`) : REDACTED;
 }
 
-/** A command line as it may be shown. */
+/** Returns the command line with all passwords redacted. */
 export function redactCommandLine(words: readonly string[]): string[] {
-  // The flag whose value is the next word.
+  // The name of the preceding credential flag if the next word is its value, and otherwise "".
   let open = "";
   return words.map((word) => {
     const flag = open;

@@ -2,23 +2,23 @@
 import { encodeUtf8 } from "@quorate/proto";
 import { redactText } from "./secrets.ts";
 
-/** Needs no quotes in a shell. */
+/** Matches a word that needs no quotes in a shell. */
 const PLAIN = /^[\w@%+=:,./-]+$/;
 const NOT_PLAIN_ASCII = /[^\x20-\x7e]/;
 /** Characters that a terminal interprets or hides: control characters, line breaks and direction marks. */
 const HIDDEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 
-/** One line, with hidden characters escaped as in JSON. So JSON text without line breaks keeps its meaning. */
+/** Escapes line breaks and other hidden characters. It uses JSON's escapes, so a line of JSON keeps its meaning. */
 export function printable(text: string): string {
   return NOT_PLAIN_ASCII.test(text) ? text.replaceAll(HIDDEN, escapeAsJson) : text;
 }
 
-/** `printable` for a message of several lines. */
+/** Works like `printable`, but keeps the line breaks. */
 export function printableLines(text: string): string {
   return text.split("\n").map(printable).join("\n");
 }
 
-/** What a command writes to standard error when it fails. */
+/** Formats the message that a failing command writes to standard error. */
 export function errorText(problem: string): string {
   return `Error: ${printableLines(redactText(problem))}\n`;
 }

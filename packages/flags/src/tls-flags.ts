@@ -9,7 +9,7 @@ export type ProxyTlsHost = TlsHost & {
   readonly commonNameIn: (cert: string) => string;
 };
 
-/** Maps a member's flag names to the proxy's. Other flags keep their defaults. */
+/** Maps each TLS flag of a member to the proxy's flag with the same purpose. Unlisted flags count as not set. */
 const TOWARDS_CLIENTS: Readonly<Record<string, string>> = {
   "cert-file": "cert-file",
   "key-file": "key-file",
@@ -25,7 +25,7 @@ const TOWARDS_MEMBERS: Readonly<Record<string, string>> = {
   "trusted-ca-file": "cacert",
 };
 
-/** The TLS settings for clients; undefined without TLS. */
+/** Loads the TLS settings with which the proxy serves its clients. The value is undefined if it does not use TLS. */
 export function clientTlsOf(flags: FlagValues, host: TlsHost, listenHost: string): Parsed<TlsConfig | undefined> {
   const values = translated(TOWARDS_CLIENTS, flags);
   const rules = tlsRules(values);
@@ -43,8 +43,8 @@ export function clientTlsOf(flags: FlagValues, host: TlsHost, listenHost: string
 }
 
 /**
- * The TLS settings for members; undefined if no flag is set. The certificate must have no common name: a member would
- * treat it as a user name, and every client of the proxy as that user.
+ * Loads the TLS settings with which the proxy connects to members. The value is undefined if no flag is set. The
+ * certificate must have no common name, because a member would treat every client of the proxy as that user.
  */
 export function memberTlsOf(flags: FlagValues, host: ProxyTlsHost): Parsed<TlsConfig | undefined> {
   const tls = dialTlsOf(flags, host);

@@ -1,23 +1,23 @@
 /**
- * Loads the TLS flags of one side, clients or peers: reads the PEM files, and converts Go's names of versions and
- * cipher suites to those of node:tls.
+ * Loads the TLS flags for either client or peer connections. It reads the PEM files, and converts Go's names for TLS
+ * versions and cipher suites to the names that node:tls uses.
  */
 import { messageOf } from "@quorate/base";
 import { type Parsed, quote } from "./go-values.ts";
 
 export type TlsVersion = "TLSv1.2" | "TLSv1.3";
 
-/** The contents of one side's files, in PEM. */
+/** The PEM contents of the TLS files for either client or peer connections. */
 export type TlsTexts = {
-  /** If both are undefined, peers are dialed without a certificate. */
+  /** If `cert` and `key` are undefined, peers are dialed without a certificate. */
   readonly cert: string | undefined;
   readonly key: string | undefined;
-  /** Undefined: the system's CAs. */
+  /** The trusted CAs. If this is undefined, the system's CAs are used. */
   readonly ca: string | undefined;
-  /** For outgoing connections. If both are undefined, `cert` and `key` are used. */
+  /** The certificate and key for outgoing connections. If both are undefined, `cert` and `key` are used. */
   readonly clientCert: string | undefined;
   readonly clientKey: string | undefined;
-  /** Revoked certificates. Undefined: none. */
+  /** The certificate revocation list, if there is one. */
   readonly crl: string | undefined;
 };
 
@@ -27,7 +27,7 @@ export const OWN_CERTIFICATES = "fixtures";
 /** A self-signed certificate, stored where etcd stores it. */
 export type OwnCertificate = {
   readonly folder: string;
-  /** Its host names and IP addresses. */
+  /** The host names and IP addresses that the certificate is valid for. */
   readonly names: readonly string[];
   readonly validYears: number;
 };
@@ -35,23 +35,28 @@ export type OwnCertificate = {
 export type TlsConfig = TlsTexts & {
   /** The paths of the files, for reloading; "" if not set. */
   readonly files: Readonly<Record<keyof TlsTexts, string>>;
-  /** Replaces the files. No certificate is verified then, because the other side could not verify this one. */
+  /**
+   * A self-signed certificate to use instead of the files. With it, the other side's certificate is not verified, just
+   * as the other side cannot verify a self-signed certificate.
+   */
   readonly own: OwnCertificate | undefined;
   /** Requires a certificate signed by the CA. As in etcd, setting a CA implies this. */
   readonly clientCertAuth: boolean;
-  /** A certificate must have one of these common names, or one of these hosts. If both are empty, any is allowed. */
+  /** The common names, or below the host names, that the other side's certificate may have. Empty lists allow any. */
   readonly allowedNames: readonly string[];
   readonly allowedHostnames: readonly string[];
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion | undefined;
-  /** OpenSSL's names, joined by ":", for `ciphers` of node:tls. Undefined: Node's own choice. */
+  /** The option `ciphers` of node:tls: OpenSSL's names, joined by ":". If it is undefined, Node's defaults apply. */
   readonly ciphers: string | undefined;
 };
 
-/** Reads a whole file as latin1, which also preserves binary formats such as DER, or throws. */
+/** Reads a whole file as latin1, which also preserves binary formats such as DER. Throws if the read fails. */
 export type ReadFile = (path: string) => string;
 
-/** An error in one of the files; `what` is worded to follow the file name. */
+/**
+ * An error in one of the TLS files. `what` is a phrase to print after the file name, such as "holds no certificate".
+ */
 export type TlsFault = { readonly in: keyof TlsTexts; readonly what: string };
 
 export type TlsHost = {
@@ -65,7 +70,10 @@ const VERSIONS: ReadonlyMap<string, TlsVersion> = new Map([
   ["TLS1.3", "TLSv1.3"],
 ]);
 
-/** Go's suite names. TLS 1.3 suites are always offered; insecure ones (RC4, 3DES, CBC with SHA-256) never. */
+/**
+ * Maps Go's names of cipher suites to OpenSSL's. The TLS 1.3 suites are always offered. Insecure suites (RC4, 3DES, and
+ * CBC with SHA-256) are not supported.
+ */
 const SUITES: ReadonlyMap<string, string> = new Map([
   ["TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256", "ECDHE-ECDSA-AES128-GCM-SHA256"],
   ["TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384", "ECDHE-ECDSA-AES256-GCM-SHA384"],
@@ -93,21 +101,21 @@ export type TlsFlags = {
   readonly text: (name: string) => string;
   readonly texts: (name: string) => readonly string[];
   readonly isOn: (name: string) => boolean;
-  /** The name of a flag in another program, for error messages. */
+  /** Translates a member's flag name to the name that the running program uses, for error messages. */
   readonly nameOf?: (name: string) => string;
 };
 
 /** The suites that RFC 9113 allows for HTTP/2: ephemeral key exchange and an AEAD cipher. */
 const HTTP2_SUITE = /^TLS_AES|^TLS_CHACHA20|^TLS_ECDHE_.*(?:GCM|CHACHA20)/;
 
-/** The configured suites that a client could negotiate, but HTTP/2 would then reject. */
+/** Returns the configured cipher suites that HTTP/2 forbids. A client that negotiated one would then be rejected. */
 export function suitesWithoutHttp2(values: TlsFlags): string[] {
   return values.texts("cipher-suites").filter((suite) => !HTTP2_SUITE.test(suite));
 }
 
 export type TlsRules = Pick<TlsConfig, "minVersion" | "maxVersion" | "ciphers">;
 
-/** Versions and cipher suites, which apply to both sides. */
+/** Parses the TLS versions and cipher suites, which apply to both client and peer connections. */
 export function tlsRules(values: TlsFlags): Parsed<TlsRules> {
   const minText = values.text("tls-min-version");
   const maxText = values.text("tls-max-version");
@@ -134,7 +142,7 @@ export function tlsRules(values: TlsFlags): Parsed<TlsRules> {
   return { value: { minVersion, maxVersion, ciphers: names.length === 0 ? undefined : names.join(":") } };
 }
 
-/** Loads a side that uses TLS. `prefix` is "" for clients and "peer-" for peers. */
+/** Reads and validates the TLS files. `prefix` is "" for client connections, and "peer-" for peer connections. */
 export function loadTls(
   values: TlsFlags,
   prefix: "" | "peer-",
@@ -181,7 +189,7 @@ export function loadTls(
   return { value: { ...found, ...allowed, files, own: undefined, clientCertAuth, minVersion, maxVersion, ciphers } };
 }
 
-/** The settings of a side with a self-signed certificate. */
+/** Returns the TLS settings for using a self-signed certificate. */
 export function ownTls(own: OwnCertificate, rules: TlsRules): TlsConfig {
   const { minVersion, maxVersion, ciphers } = rules;
   const files = { cert: "", key: "", ca: "", clientCert: "", clientKey: "", crl: "" };
@@ -189,7 +197,7 @@ export function ownTls(own: OwnCertificate, rules: TlsRules): TlsConfig {
   return { ...NO_TEXTS, ...verifying, files, own, minVersion, maxVersion, ciphers };
 }
 
-/** The flag of each file, without the side's prefix. */
+/** The flag that names each file, without the prefix "peer-". */
 const FLAGS: Readonly<Record<keyof TlsTexts, string>> = {
   cert: "cert-file",
   key: "key-file",
@@ -199,7 +207,7 @@ const FLAGS: Readonly<Record<keyof TlsTexts, string>> = {
   crl: "crl-file",
 };
 
-/** On the client side only the CRL flag has a "client-" prefix. */
+/** Returns the flag that names a file. The CRL for clients is irregular: its flag is --client-crl-file. */
 function flagOf(prefix: "" | "peer-", name: keyof TlsTexts): string {
   return name === "crl" && prefix === "" ? "client-crl-file" : `${prefix}${FLAGS[name]}`;
 }

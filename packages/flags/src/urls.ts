@@ -85,7 +85,7 @@ export function parseInitialCluster(text: string): Parsed<ReadonlyMap<string, re
   return { value: cluster };
 }
 
-/** Each item is a URL or host:port; `isSecure` chooses the scheme for the latter. */
+/** Parses endpoints, each of which is a URL or host:port. With `isSecure`, a host:port gets the scheme https. */
 export function parseEndpoints(texts: readonly string[], isSecure: boolean): Parsed<readonly MemberUrl[]> {
   const endpoints: MemberUrl[] = [];
   for (const text of texts.map((part) => part.trim())) {

@@ -1,2 +1,2 @@
-/** What the dashboard gets as `@quorate/flags`: quoting for the commands that it suggests. */
+/** The dashboard's version of `@quorate/flags`. It needs only shell quoting, for the commands that it suggests. */
 export { shellWord } from "../terminal-text.ts";
