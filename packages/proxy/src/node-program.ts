@@ -14,7 +14,7 @@ export type ProxyProgram<R> = {
   /** The `caller` field of log lines. */
   readonly caller: string;
   readonly start: (request: R, logger: StructuredLogger) => Promise<RunningProxy>;
-  /** Exits the process; only a main file may do that. */
+  /** Exits the process. It is passed in because only a program's main file may call `process.exit`. */
   readonly exit: (code: number) => never;
 };
 

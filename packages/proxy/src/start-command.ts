@@ -1,4 +1,4 @@
-/** What the command lines of the gateway and the gRPC proxy share: the command `start`, and DNS discovery. */
+/** Parses the subcommand `start` and the DNS discovery flags, which the gateway and the gRPC proxy share. */
 
 import {
   type Command,
@@ -16,7 +16,7 @@ import type { LogLevel } from "@quorate/telemetry";
 
 export type StartCommand<R> = EarlyExit | { readonly kind: "start"; readonly request: R; readonly logLevel?: LogLevel };
 
-/** Reads the arguments after the name of the group. Flags may come before or after `start`. */
+/** Reads the arguments after `gateway` or `grpc-proxy`. Flags may come before or after `start`. */
 export function readStart(group: Command, start: Command, argv: readonly string[]): ParsedFlags | EarlyExit {
   const line = readCommand(start, argv);
   if (line.kind !== "flags") return argv[0] === "start" ? line : readGroup(group, argv);
@@ -36,11 +36,11 @@ export type Discovery = {
   /** The suffix of the SRV service name; "" for none. */
   readonly serviceName: string;
   readonly isInsecure: boolean;
-  /** Undefined: certificates are not verified. */
+  /** The CA file for checking discovered members. If it is undefined, their certificates are not verified. */
   readonly trustedCaFile: string | undefined;
 };
 
-/** Undefined without --discovery-srv. `caFlag` is the flag that names the CA file. */
+/** Reads the discovery flags, or returns undefined without --discovery-srv. `caFlag` is the flag for the CA file. */
 export function readDiscovery(flags: FlagValues, caFlag: string): Discovery | undefined {
   const domain = flags.text("discovery-srv");
   if (domain === "") return undefined;

@@ -53,7 +53,7 @@ export function readGatewayCommand(argv: readonly string[]): StartCommand<Gatewa
   };
 }
 
-/** Each item is host:port, or a URL whose other parts are ignored. */
+/** Parses the endpoints. Each is host:port or a URL, of which only the host and the port are used. */
 function readEndpoints(texts: readonly string[]): Parsed<readonly Endpoint[]> {
   const endpoints: Endpoint[] = [];
   for (const text of texts) {

@@ -6,19 +6,19 @@
 export type Endpoint = {
   readonly host: string;
   readonly port: number;
-  /** From the SRV record: only the active endpoints with the lowest priority are used. */
+  /** The SRV priority. Only the active endpoints with the lowest value are used. */
   readonly priority: number;
-  /** From the SRV record: the share of connections within its priority. 0: round-robin. */
+  /** The SRV weight, which sets the share of connections within a priority. Endpoints with weight 0 take turns. */
   readonly weight: number;
 };
 
-/** The share of connections for endpoints without a weight when others have one, so that they are still used. */
+/** If other endpoints have weights, the endpoints with weight 0 together still get this share of the connections. */
 const WEIGHTLESS_SHARE = 0.01;
 
 export class EndpointList {
   readonly #endpoints: readonly Endpoint[];
   readonly #random: () => number;
-  /** In the order in which they failed. */
+  /** The unreachable endpoints, in the order in which they failed. */
   readonly #inactive = new Set<Endpoint>();
   #turns = 0;
 
@@ -28,7 +28,7 @@ export class EndpointList {
     this.#random = random;
   }
 
-  /** The next endpoint to try. `tried` are those that already failed for this connection. */
+  /** Returns the next endpoint to try. `tried` holds the endpoints that have already failed for this connection. */
   next(tried: ReadonlySet<Endpoint>): Endpoint | undefined {
     const active = this.#endpoints.filter((endpoint) => !this.#inactive.has(endpoint) && !tried.has(endpoint));
     return active.length > 0 ? this.#choose(active) : [...this.#inactive].find((endpoint) => !tried.has(endpoint));

@@ -3,12 +3,12 @@ import { connect, type ServerOpts, type Socket } from "node:net";
 import { lookup } from "@quorate/tls";
 import type { Endpoint } from "./endpoint-list.ts";
 
-/** A host that is down never responds; a live one needs a fraction of this. */
+/** The connect timeout. A host that is down never responds, and a live host needs only a fraction of this time. */
 const TIMEOUT_MS = 5_000;
-/** Detects a peer that disappeared without closing the connection. Go's default. */
+/** TCP keepalive detects a peer that has disappeared without closing the connection. The delay is Go's default. */
 const KEEP_ALIVE_MS = 15_000;
 
-/** For both sides of the gateway. A half-closed connection keeps forwarding in the other direction. */
+/** The options for sockets to both clients and members. A half-closed connection still forwards the other direction. */
 export const SOCKET_OPTIONS: ServerOpts = {
   allowHalfOpen: true,
   noDelay: true,
@@ -37,7 +37,7 @@ export function dial({ host, port }: Endpoint, done: (result: DialResult) => voi
   socket.once("connect", () => {
     if (settle()) done({ kind: "connected", socket });
   });
-  // This listener stays: the socket's new owner handles "close" only.
+  // This listener stays after the connection is made, because the socket's new owner listens only for "close".
   socket.on("error", (error: NodeJS.ErrnoException) => {
     const isLocalError = LOCAL_ERRORS.includes(error.code ?? "");
     if (settle()) done({ kind: "failed", error: firstOf(error), isLocalError });
@@ -48,7 +48,7 @@ export function dial({ host, port }: Endpoint, done: (result: DialResult) => voi
   };
 }
 
-/** A host with several addresses fails with an AggregateError, which has no message. */
+/** Unwraps the AggregateError that a host with several addresses causes, because that error has no message. */
 function firstOf(error: Error): Error {
   const first: unknown = error instanceof AggregateError ? error.errors[0] : undefined;
   return first instanceof Error ? first : error;

@@ -1,7 +1,7 @@
 /**
  * Discovers client endpoints through DNS SRV records. Unless insecure discovery is allowed, an endpoint must have a TLS
- * record and be reachable. If a CA is given, it must also present a certificate from that CA for the domain. Its own
- * host name proves nothing, because DNS is not authenticated.
+ * record and be reachable. If a CA is given, the endpoint must also present a certificate from that CA for the
+ * discovery domain. A certificate for its own host name would prove nothing, because DNS is not authenticated.
  */
 import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
@@ -21,7 +21,9 @@ type Handshake = (socket: Socket) => Promise<void>;
 
 const HANDSHAKE_MS = 5_000;
 
-/** @throws if both lookups fail, or the CA file cannot be read. */
+/**
+ * @throws if the SRV lookups for TLS and for plain text both fail, or if the CA file cannot be read.
+ */
 export async function discoverEndpoints(
   discovery: Discovery,
   { lookup, logger }: DiscoveryHost,

@@ -8,10 +8,12 @@ import type { Endpoint } from "./endpoint-list.ts";
 /** Matches a wildcard listen address. */
 const ANY = /^[0:.]*$/;
 
-/** A slow lookup of one endpoint must not keep clients from the others. */
+/** The timeout of a DNS lookup. One slow lookup must not delay the start, since the other endpoints may work. */
 const LOOKUP_MS = 2_000;
 
-/** @throws if DNS says that a host does not exist. */
+/**
+ * @throws if DNS says that a host does not exist.
+ */
 export async function findOwnAddress<E extends Pick<Endpoint, "host" | "port">>(
   endpoints: readonly E[],
   listen: MemberUrl,

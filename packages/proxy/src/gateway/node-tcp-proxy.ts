@@ -12,7 +12,7 @@ import { descriptorBudget } from "@quorate/tls";
 import { type Endpoint, EndpointList, formatEndpoint } from "./endpoint-list.ts";
 import { dial, SOCKET_OPTIONS } from "./node-dial.ts";
 
-/** Concurrent connections. Each takes two sockets and their buffers. */
+/** The limit on concurrent connections. Each connection takes two sockets and their buffers. */
 const MAX_CONNECTIONS = 10_000;
 /** The longest delay of a Node timer. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
@@ -33,7 +33,7 @@ export class TcpProxy {
   readonly #retryDelayMs: number;
   readonly #logger: StructuredLogger;
   readonly #server: Server;
-  /** Client sockets; each endpoint socket closes with its client. */
+  /** The open client sockets. Closing one also closes its socket to the endpoint. */
   readonly #clients = new Set<Socket>();
   readonly #retries = new Map<Endpoint, NodeJS.Timeout>();
   #isFull = false;
@@ -48,7 +48,10 @@ export class TcpProxy {
     this.#server.on("drop", () => this.#dropped(maxConnections));
   }
 
-  /** @returns the port. @throws StartError `ListenFailed`. */
+  /**
+   * @returns the port that the proxy listens on.
+   * @throws StartError `ListenFailed`.
+   */
   listen(url: MemberUrl): Promise<number> {
     return listenOn(this.#server, url);
   }
@@ -65,7 +68,7 @@ export class TcpProxy {
   #accept(client: Socket): void {
     this.#isFull = false;
     this.#clients.add(client);
-    // "close" follows every error, and is all that matters here.
+    // Errors can be ignored, because a "close" event follows every error.
     client.on("error", () => {});
     client.on("close", () => this.#clients.delete(client));
     this.#connect(client, new Set());
@@ -130,7 +133,7 @@ export class TcpProxy {
     this.#logger.info("activated", { address: formatEndpoint(endpoint) });
   }
 
-  /** Logs once until a connection is accepted again. */
+  /** Logs that a connection was dropped. Further drops are not logged until a connection has been accepted again. */
   #dropped(maxConnections: number): void {
     if (this.#isFull) return;
     this.#isFull = true;

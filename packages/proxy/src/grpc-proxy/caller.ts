@@ -1,4 +1,7 @@
-/** What the calls that the proxy makes for a client take from that client, and what they report back to it. */
+/**
+ * Helpers for the calls that the proxy makes on a client's behalf. They extract the client's credentials, and convert
+ * errors to the gRPC status that the client receives.
+ */
 import type { ClientError, Credentials } from "@quorate/client";
 import { type Metadata, type Status, StatusCode } from "@quorate/grpc";
 
@@ -10,7 +13,7 @@ export function credentialsOf(metadata: Metadata): Credentials {
   return token === undefined ? { kind: "none" } : { kind: "token", token };
 }
 
-/** The member's own status, if the error came from one. */
+/** Returns the member's gRPC status if the error came from a member, and otherwise `NOT_SENT`. */
 export function statusOf({ cause }: ClientError): Status {
   return typeof cause === "object" && cause !== null && !(cause instanceof Error) ? (cause as Status) : NOT_SENT;
 }

@@ -37,7 +37,7 @@ const CLIENT_FLAGS: readonly Flag[] = [
   flag("uint", "max-concurrent-streams", "4294967295", "maximum concurrent streams per connection"),
 ];
 
-/** Features of etcd's proxy that this one lacks. Starting without them would change what clients can rely on. */
+/** Flags for features that only etcd's proxy has. They are refused, because ignoring them would weaken guarantees. */
 const UNSUPPORTED: readonly Flag[] = [
   flag("string", "experimental-leasing-prefix", "", "not supported"),
   flag("bool", "experimental-serializable-ordering", "false", "not supported"),

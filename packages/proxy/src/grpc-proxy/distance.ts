@@ -1,9 +1,11 @@
-/** Fits the proxy's own time limits to its distance from the members. */
+/** Extends the proxy's own timeouts according to the round-trip time to the members. */
 
-/** A connection with its first probe takes this many, and a linearizable read at a distant follower no more. */
+/** Connecting and probing takes this many round trips. A linearizable read at a distant follower takes no more. */
 const ROUND_TRIPS = 4;
 
-/** @param nearbyMs the limit if the members are nearby. */
+/**
+ * @param nearbyMs the timeout that would be enough without any network delay.
+ */
 export function withRoundTrips(nearbyMs: number, { roundTripMs }: { readonly roundTripMs: number }): number {
   return nearbyMs + Math.round(ROUND_TRIPS * roundTripMs);
 }

@@ -1,6 +1,8 @@
 /**
- * /health and /proxy/health: whether requests through the proxy succeed. The proxy has no credentials, so with auth
- * enabled its checks are refused. That counts as healthy, because a member without a leader fails them before auth.
+ * Serves /health and /proxy/health, which check that requests through the proxy succeed.
+ *
+ * The proxy has no credentials, so its checks get an auth error if auth is enabled. That counts as healthy, because a
+ * member without a leader would have failed the request before checking auth.
  */
 
 import {
@@ -19,7 +21,7 @@ import { getOnly, type Handler } from "@quorate/http";
 import { KVService, newRangeRequest, newWatchCreateRequest } from "@quorate/proto";
 import { withRoundTrips } from "./distance.ts";
 
-/** One member that is frozen or cut off must leave time for another. */
+/** Attempts are short, so that there is time to try another member if the first is frozen or cut off. */
 const READ = { timeoutMs: 2_000, attemptMs: 600 };
 const WATCH_MS = 3_000;
 
@@ -43,7 +45,7 @@ function healthHandler(check: () => Task<string>): Handler {
   });
 }
 
-/** Returns the error, or "" if healthy. So does `watchError`. */
+/** Tries a read. Returns the error message, or "" if the cluster is healthy. */
 function* readError(client: ClientCore, key: Uint8Array): Task<string> {
   const options = { ...READ, timeoutMs: withRoundTrips(READ.timeoutMs, client.pool) };
   const { error } = yield* attempt(client.call(KVService.range, newRangeRequest({ key }), options));

@@ -1,7 +1,7 @@
 /**
- * The member list that clients of the proxy get: the registered proxies, or only this one. With the real list, a client
- * that syncs its endpoints would bypass the proxy. Each proxy is registered under a key, in the format of etcd's
- * `naming` package.
+ * Answers MemberList with the registered proxies, or with only this proxy. With the real member list, a client that
+ * syncs its endpoints would bypass the proxy. Each proxy is registered under a key, in the format of etcd's `naming`
+ * package.
  */
 
 import { prefixEnd } from "@quorate/base";
@@ -55,7 +55,10 @@ function identityQueryIn(bytes: Uint8Array): MemberListRequest | undefined {
   }
 }
 
-/** A probe must succeed also while the proxy has no member. */
+/**
+ * Answers a client's request for the cluster ID and history ID. A linearizable request is forwarded. Any other is a
+ * liveness probe, which is answered locally because it must succeed even while no member is reachable.
+ */
 function identify(deps: MemberListDeps, query: MemberListRequest, call: Parameters<LocalHandler>[1]): void {
   const { memberList } = ClusterService;
   if (!query.linearizable) return call.respond(memberList.encodeResponse(knownIdentity(deps)));
@@ -68,7 +71,7 @@ function identify(deps: MemberListDeps, query: MemberListRequest, call: Paramete
   });
 }
 
-/** The history that the proxy forwards to. Without a member it cannot say which one that will be. */
+/** Returns the IDs of the cluster behind the proxy. They are reported as pending while no member is usable. */
 function knownIdentity({ client: { history, pool } }: MemberListDeps): MemberListResponse {
   const isKnown = !history.isDisputed && pool.statuses.some(({ state }) => state === "ready");
   if (!isKnown) return newMemberListResponse({ isHistoryPending: true });
@@ -80,7 +83,7 @@ function knownIdentity({ client: { history, pool } }: MemberListDeps): MemberLis
   });
 }
 
-/** Empty if the read fails. Uses the caller's token, because the proxy has no credentials. */
+/** Reads the registered proxies with the caller's token, because the proxy has no credentials. A failure gives []. */
 async function registeredProxies({ prefix, client }: MemberListDeps, metadata: Metadata): Promise<RegisteredProxy[]> {
   if (prefix === undefined) return [];
   const key = registrationKey(prefix, "");
@@ -99,10 +102,9 @@ function memberOf({ name, address }: RegisteredProxy): Member {
   return newMember({ name, clientURLs: [address] });
 }
 
-/** A registered proxy. */
 export type RegisteredProxy = { readonly address: string; readonly name: string };
 
-/** The operation of an entry; a deleted entry has no key at all. */
+/** The value of `Op` in etcd's `naming` format. No other value is stored, because a removal deletes the key. */
 const ADDED = 0;
 
 export function registrationKey(prefix: string, address: string): Uint8Array {
@@ -113,7 +115,7 @@ export function encodeRegistration({ address, name }: RegisteredProxy): Uint8Arr
   return encodeUtf8(JSON.stringify({ Op: ADDED, Addr: address, Metadata: JSON.stringify({ name }) }));
 }
 
-/** Undefined if the value is not an entry. */
+/** Returns undefined if the value is not a valid registration. */
 function decodeRegistration(value: Uint8Array): RegisteredProxy | undefined {
   const entry = fieldsOf(decodeUtf8(value) ?? "");
   const { Addr: address, Metadata: metadata } = entry;

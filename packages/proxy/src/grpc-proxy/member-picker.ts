@@ -1,6 +1,6 @@
 /**
- * Picks the member for a forwarded call. If there is none, the call waits briefly, because a member that restarts or
- * transfers leadership is back soon.
+ * Picks the member for a forwarded call. If no member is available, the call waits briefly, because a member that
+ * restarts or transfers its leadership is soon back.
  */
 import type { Cancel } from "@quorate/base";
 import { type EndpointPool, type GrpcChannel, type Host, ignore, type Picked } from "@quorate/client";
@@ -8,9 +8,9 @@ import { type EndpointPool, type GrpcChannel, type Host, ignore, type Picked } f
 export type Member = Picked<GrpcChannel>;
 
 export type MemberNeeds = {
-  /** The connections that have failed this call. */
+  /** The connections on which this call has already failed. */
   readonly tried: readonly GrpcChannel[];
-  /** Asked only if no voter is available. */
+  /** Returns whether a learner can serve the call. It is called only if no voter is available. */
   readonly acceptsLearner: () => boolean;
 };
 
@@ -33,7 +33,7 @@ export class MemberPicker {
     return this.#pool.pick(false, accept) ?? (acceptsLearner() ? this.#pool.pick(true, accept) : undefined);
   }
 
-  /** Calls `receive` once, unless the wait is cancelled: with a member, or with undefined if none came in time. */
+  /** Waits for a member and passes it to `receive`, or passes undefined after a timeout. Returns a cancel function. */
   wait(needs: MemberNeeds, receive: (member: Member | undefined) => void): Cancel {
     if (this.#waiting >= MAX_WAITING) {
       receive(undefined);

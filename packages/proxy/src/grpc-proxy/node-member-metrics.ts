@@ -1,4 +1,4 @@
-/** /metrics of the proxy, which forwards the metrics of one member. */
+/** Serves the proxy's /metrics endpoint, which forwards the metrics of one member. */
 import { get as getPlain, type IncomingMessage } from "node:http";
 import { get as getSecure } from "node:https";
 import type { MemberUrl } from "@quorate/flags";
@@ -10,7 +10,7 @@ const TIMEOUT_MS = 5_000;
 const MAX_BYTES = 64 * 1024 * 1024;
 const CONTENT_TYPE = "text/plain; version=0.0.4";
 
-/** Uses the same member while it responds, because values from different members do not form a time series. */
+/** Always uses the first member that responds, because values from alternating members would not form a time series. */
 export function memberMetrics(endpoints: () => readonly MemberUrl[], credentials: MemberCredentials): Handler {
   // Concurrent requests share one fetch; otherwise each would take a file descriptor.
   let fetching: Promise<Uint8Array | undefined> | undefined;

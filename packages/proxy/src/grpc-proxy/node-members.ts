@@ -1,4 +1,4 @@
-/** The proxy's client of the cluster, made from its flags. It has no credentials of its own. */
+/** Creates the client through which the proxy reaches the members. That client does not log in as any user. */
 import type { ConnectionOptions } from "node:tls";
 import {
   ClientCore,
@@ -52,7 +52,7 @@ export function connectMembers(
   return core;
 }
 
-/** Callers only learn that no member is available. */
+/** Logs when the endpoints belong to different clusters. The proxy's clients only see that no member is available. */
 function logMismatches(core: ClientCore<GrpcChannel>, logger: StructuredLogger): void {
   core.history.doubted(() => {
     logMismatches(core, logger);

@@ -18,7 +18,7 @@ import type { ClientSide } from "./request.ts";
 
 export type ProxyPortsDeps = {
   readonly router: Router;
-  /** The HTTP endpoints of the client listener, and those of the metrics listener. */
+  /** `handler` serves HTTP on the client listener, and `metricsHandler` serves the metrics listener. */
   readonly handler: Handler;
   readonly metricsHandler: Handler;
   readonly turn: Turn;
@@ -54,7 +54,10 @@ export class ProxyPorts {
     }
   }
 
-  /** Returns the client address. @throws StartError `ListenFailed` */
+  /**
+   * @returns the address on which the proxy listens for clients.
+   * @throws StartError `ListenFailed`.
+   */
   async listen(): Promise<string> {
     const { listen, metricsUrl } = this.#side;
     const address = addressOfUrl(listen, await this.#listenClients());

@@ -25,7 +25,9 @@ import { proxyRouter } from "./router.ts";
 /** How long open calls may take to finish on shutdown. Watches never finish; clients resume them elsewhere. */
 const GRACE_MS = 500;
 
-/** @throws if the proxy cannot start. The members need not be reachable yet. */
+/**
+ * @throws if the proxy cannot start. The members need not be reachable yet.
+ */
 export async function startProxy(request: ProxyRequest, logger: StructuredLogger): Promise<RunningProxy> {
   const { namespace, advertiseUrl } = request;
   const endpoints = await endpointsFor(request, logger);

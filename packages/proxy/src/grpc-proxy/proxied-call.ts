@@ -1,6 +1,7 @@
 /**
- * Forwards a call with one request between a client and a member as bytes, with backpressure. It is sent to another
- * member only if that is safe: it had no effect, or is a read. Otherwise it ends with the member's status.
+ * Forwards a call that has a single request from a client to a member, as raw bytes and with backpressure. A failed
+ * call is retried on another member only if it is a read or certainly had no effect. Otherwise the client gets the
+ * member's status.
  */
 import type { Cancel } from "@quorate/base";
 import { classify, type GrpcChannel, ignore } from "@quorate/client";
@@ -21,16 +22,16 @@ export type ProxiedCallDeps = { readonly members: MemberPicker; readonly now: ()
 
 export type ForwardedMethod = {
   readonly upstream: MethodDescriptor<Uint8Array, Uint8Array>;
-  /** Used only after a failure. */
+  /** Decodes the request to classify it. That is needed only for a failover, or if no voter is available. */
   readonly decodeRequest: (bytes: Uint8Array) => unknown;
 };
 
 type BytesCall = ServerCall<Uint8Array, Uint8Array>;
 
 const MAX_ATTEMPTS = 5;
-/** What a learner serves: of the ranges only serializable ones. */
+/** The methods that a learner serves. It serves a Range only if the request is serializable. */
 const ON_LEARNER = /\/(Range|Status|Snapshot)$/;
-/** Streams without an end, which would never notice that their member is frozen. */
+/** These streams never end by themselves, so they are cancelled if their member stops responding. */
 const ENDLESS = /\/(Observe|Watch)$/;
 const LEFT: Status = { code: StatusCode.Unavailable, message: "the member does not respond, or is no longer used" };
 
@@ -40,7 +41,7 @@ export class ProxiedCall implements MemberNeeds {
   readonly #call: BytesCall;
   readonly #request: Uint8Array;
   readonly #deps: ProxiedCallDeps;
-  /** Set if the member sends a single message. */
+  /** The response of a unary call, which is held until the member's status arrives. */
   #response: Uint8Array | undefined;
   #upstream: ClientCall<Uint8Array, Uint8Array> | undefined;
   #hasResponded = false;
@@ -80,7 +81,7 @@ export class ProxiedCall implements MemberNeeds {
     const timeoutMs = Math.max(1, deadlineMs - this.#deps.now());
     const options = Number.isFinite(deadlineMs) ? { metadata, timeoutMs } : { metadata };
     const untrack = this.#method.upstream.isServerStreaming ? ignore : connection.trackCall();
-    const stay = connection.onLeave(() => this.#leave());
+    const offLeave = connection.onLeave(() => this.#leave());
     this.#hasLeft = false;
     this.#upstream = connection.channel.client.stream(this.#method.upstream, options, {
       onHead: (head) => {
@@ -94,7 +95,7 @@ export class ProxiedCall implements MemberNeeds {
       },
       onStatus: (status, trailers) => {
         untrack();
-        stay();
+        offLeave();
         if (this.#hasLeft) this.#onUnavailable(member, LEFT, NO_METADATA);
         else if (status.code === StatusCode.Unavailable) this.#onUnavailable(member, status, trailers);
         else this.#end(status, trailers);
@@ -103,7 +104,10 @@ export class ProxiedCall implements MemberNeeds {
     this.#upstream.send(this.#request);
   }
 
-  /** The member has left the rotation. Writes and downloads stay, because they may still complete. */
+  /**
+   * Cancels the upstream call when the pool stops using its connection. Writes and downloads that have begun are left
+   * running, because they may still complete.
+   */
   #leave(): void {
     if (!ENDLESS.test(this.#method.upstream.path) && (this.#hasResponded || this.#kind() === "write")) return;
     this.#hasLeft = true;
@@ -125,7 +129,7 @@ export class ProxiedCall implements MemberNeeds {
     try {
       return kindOf(this.#method.upstream.path, this.#method.decodeRequest(this.#request));
     } catch {
-      // A malformed request is for the member to reject.
+      // Treat a malformed request as a write, which is the safe choice. The member will reject it.
       return "write";
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Serves a client's LeaseKeepAlive stream. Each renewal is a call of its own that fails over between members, so the
- * stream does not depend on any of them. Responses keep the order of the requests.
+ * Serves a client's LeaseKeepAlive stream. Each renewal is forwarded as a separate call with failover, so the stream
+ * survives the loss of a member. Responses are sent in the order of the requests.
  */
 import type { Cancel } from "@quorate/base";
 import { type Caller, ignore, type Result } from "@quorate/client";
@@ -10,7 +10,7 @@ import { statusOf } from "./caller.ts";
 
 type Renewal = { result: Result<LeaseKeepAliveResponse> | undefined; cancel: Cancel };
 
-/** With so many pending renewals, no further requests are read. */
+/** The proxy stops reading a stream's requests while this many of its renewals are pending. */
 const MAX_PENDING = 128;
 const OPTIONS = { attemptMs: 1_000 };
 
@@ -28,7 +28,7 @@ export function proxyKeepAlive(call: ServerCall<LeaseKeepAliveRequest, LeaseKeep
         cancelAll();
         return call.fail(code, message);
       }
-      // The call itself stops reading requests from a client that does not read its responses.
+      // No backpressure is needed here: `ServerCall` stops reading requests if the client does not read its responses.
       call.write(result.value);
     }
     if (hasEnded && pending.length === 0) call.end();

@@ -1,7 +1,7 @@
 /**
- * Serves a client's Watch stream. Each of its watches is a resuming watch of the client library, so it continues on
- * another member without a gap or a duplicate. This file does what a member does for the stream as a whole: watch ids,
- * the order of `created` responses, cancellation, progress requests and backpressure.
+ * Serves a client's Watch stream. Each watch on the stream is backed by a watch of the client library, which resumes on
+ * another member without losing or repeating an event. This file handles the stream as a whole, as a member would:
+ * watch IDs, the order of `created` responses, cancellation, progress requests and backpressure.
  */
 
 import { type Cancel, unreachable } from "@quorate/base";
@@ -22,25 +22,31 @@ type WatchCall = ServerCall<WatchRequest, WatchResponse>;
 
 type Watch = {
   readonly request: WatchCreateRequest;
-  /** Unset only while it starts. */
+  /** Controls the upstream watch. It is undefined only while that watch is being started. */
   control: WatchControl | undefined;
-  /** Set when `created` is sent. */
+  /** The watch ID that the client sees. It is assigned when the `created` response is sent. */
   id: number | undefined;
-  /** The client has all events up to this revision; 0 if that is not known of any. */
+  /** The client has been sent all events up to this revision. It is 0 until such a revision is known. */
   revision: number;
-  /** The parts of one response, for a client that does not accept fragments. */
+  /** Collects the fragments of a response, to be joined for a client that does not accept fragments. */
   fragments: WatchResponse[];
-  /** While it has no member and the stream requires a leader: why, and the timer that ends the stream. */
+  /**
+   * Set while the watch has no member, if the stream requires a leader. A timer will then end the stream with `status`,
+   * unless `cancel` is called first.
+   */
   outage: { status: Status; readonly cancel: Cancel } | undefined;
 };
 
-/** In place of a watch id: refusals, and progress of the whole stream. */
+/** The watch ID in a response that refuses a watch, or that reports the progress of the whole stream. */
 const NO_WATCH_ID = -1;
 const DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
 const NO_LEADER: Status = { code: StatusCode.Unavailable, message: "etcdserver: no leader" };
-/** How long a watch of a stream with `hasleader` looks for a member that has a leader. */
+/** A stream with `hasleader` fails if one of its watches finds no member with a leader for this long. */
 const LEADER_WAIT_MS = 5_000;
-/** A member drops a progress request if the watch is catching up, or was resumed and nothing was written since. */
+/**
+ * How long to wait for the members' progress responses. A member ignores a progress request if the watch is catching
+ * up, or if nothing was written since the watch was resumed.
+ */
 const PROGRESS_WAIT_MS = 1_000;
 
 export class ProxiedWatches {
@@ -49,7 +55,7 @@ export class ProxiedWatches {
   readonly #host: Host;
   readonly #pool: ClientCore["pool"];
   readonly #watches = new Map<number, Watch>();
-  /** The watches that wait for the client to read. */
+  /** The watches that are paused until the client has read the buffered responses. */
   readonly #paused = new Set<Watch>();
   /** No request is read while a watch is being created, because clients match `created` responses by their order. */
   #creating: Watch | undefined;
@@ -109,7 +115,8 @@ export class ProxiedWatches {
     // Typically the token has expired. Only the client can renew it, which it does when it opens a new stream.
     if (code !== "ClusterChanged" || watch.id === undefined)
       return this.#fail({ code: StatusCode.Unavailable, message: `cannot resume a watch: ${message}` });
-    // After a failed stream, etcd's clients would resume the watch in the new history.
+    // Cancel only this watch. If the whole stream failed, etcd's clients would resume the watch on the restored
+    // cluster.
     this.#sendOwn({ watchId: watch.id, canceled: true, cancelReason: message });
     this.#header = newResponseHeader();
     this.#remove(watch);
@@ -128,7 +135,7 @@ export class ProxiedWatches {
     if (created) this.#onCreated(watch, response);
     else if (events.length > 0) this.#onEvents(watch, response);
     else if (!canceled) this.#onProgress(watch, response);
-    // After a cancellation without a cause the watch is resumed.
+    // A cancellation without a reason is not forwarded, because the client library resumes the watch.
     else if (compactRevision > 0 || cancelReason !== "") {
       this.#forward(watch, response);
       this.#remove(watch);
@@ -158,7 +165,7 @@ export class ProxiedWatches {
       this.#forward(watch, { ...response, events: watch.fragments.splice(0).flatMap(({ events }) => events) });
   }
 
-  /** Responses to the client library's own progress requests, and unwanted notifications, end here. */
+  /** Records the revision of a progress response. It forwards only periodic notifications that the client asked for. */
   #onProgress(watch: Watch, response: WatchResponse): void {
     const revision = response.header?.revision ?? 0;
     if (revision < watch.revision) return;
@@ -181,8 +188,8 @@ export class ProxiedWatches {
   }
 
   /**
-   * Clients resume all their watches after the revision of a response for the whole stream. If the watches are at
-   * different revisions, no single one is right for all, so each gets its own response.
+   * Answers the client's progress request. A client applies a stream-wide response to all its watches, and would resume
+   * them all from that revision. So if the watches are at different revisions, each watch gets its own response.
    */
   #answerProgress(): void {
     const progress = this.#progress;
@@ -196,7 +203,9 @@ export class ProxiedWatches {
     if (progress?.isAskedAgain === true) this.#requestProgress();
   }
 
-  /** Without `hasleader` a watch waits for a member however long that takes. */
+  /**
+   * Starts the timer that fails a stream with `hasleader`. On other streams, a watch waits for a member indefinitely.
+   */
   #onOutage(watch: Watch, error: ClientError | undefined): void {
     if (this.#call.metadata.get("hasleader") !== "true") return;
     const expire = (): void => this.#fail(watch.outage?.status ?? NOT_SENT);
@@ -224,7 +233,7 @@ export class ProxiedWatches {
     if (!this.#call.write(response)) this.#isBlocked = true;
   }
 
-  /** A watch that blocks the stream again goes to the end of the queue. */
+  /** Resumes the paused watches in order. A watch that fills the stream's buffer again goes to the end of the queue. */
   #onDrain(): void {
     this.#isBlocked = false;
     for (const watch of this.#paused) {

@@ -36,7 +36,7 @@ export type ClientSide = {
   readonly metricsUrl: MemberUrl | undefined;
 };
 
-/** Where and for how long the proxy registers itself. */
+/** The key prefix under which the proxy registers itself, and the TTL of the registration's lease. */
 export type Registration = { readonly prefix: string; readonly ttlSeconds: number };
 
 export type ProxyRequest = {
@@ -47,12 +47,14 @@ export type ProxyRequest = {
   readonly members: MemberSide;
   readonly clients: ClientSide;
   readonly namespace: string;
-  /** The URL that clients get as the only member. "": they get the cluster's member list. */
+  /**
+   * The proxy's URL in the member list that clients get. If it is empty, clients get the cluster's real member list.
+   */
   readonly advertiseUrl: string;
   readonly registration: Registration | undefined;
 };
 
-/** etcd's values for a limit of 0 or less. */
+/** As in etcd, these limits apply if --max-send-bytes or --max-recv-bytes is 0 or less. */
 const DEFAULT_SEND_BYTES = 2 * 1024 * 1024;
 const DEFAULT_RECEIVE_BYTES = 2 ** 31 - 1;
 

@@ -1,4 +1,6 @@
-/** Routes all of a member's methods: each is forwarded as bytes, unless the proxy handles it itself. */
+/**
+ * Routes every gRPC method of a member. A call is forwarded as raw bytes, unless the proxy has its own handler for it.
+ */
 import type { Caller, ClientCore, Translation } from "@quorate/client";
 import { bytesMethod, type MethodObserver, Router, type ServerCall } from "@quorate/grpc";
 import {
@@ -39,7 +41,9 @@ export function proxyRouter(deps: RouterDeps): Router {
   return router;
 }
 
-/** The proxy responds itself: it serves fewer services than a member, and etcd members have no reflection. */
+/**
+ * The proxy answers gRPC reflection itself, because it has fewer services than a member, and etcd has no reflection.
+ */
 function addReflection(router: Router, methods: readonly AnyMethod[], metrics: GrpcMetrics): void {
   for (const method of REFLECTION_METHODS) {
     router.handleStream(
@@ -54,7 +58,10 @@ function addReflection(router: Router, methods: readonly AnyMethod[], metrics: G
   }
 }
 
-/** The two methods of etcd whose clients stream. Their streams end in the proxy, so that they outlive a member. */
+/**
+ * Adds Watch and LeaseKeepAlive, the two methods with client streams. The proxy serves these streams itself, so that
+ * they survive the loss of a member.
+ */
 function addStreams(router: Router, { client, metrics, translations }: RouterDeps): void {
   const callerOf = ({ metadata }: Pick<ServerCall, "metadata">): Caller => client.actAs(credentialsOf(metadata));
   const { watch } = WatchService;
@@ -81,7 +88,7 @@ function addForwarded(router: Router, method: AnyMethod, deps: RouterDeps): void
   const { path } = method;
   const plain = bytesMethod(path, method);
   const translation = deps.translations.get(path);
-  // Translate in the decoders, where a malformed message fails only its own call.
+  // The namespace is applied in the decoders, because an exception there fails only the call with the bad message.
   const { decodeRequest, decodeResponse } = translation === undefined ? plain : decodersOf(method, translation);
   const forwarded = { upstream: { ...plain, decodeResponse }, decodeRequest: method.decodeRequest };
   const forward: LocalHandler = (request, call) => new ProxiedCall(forwarded, call, request, deps).begin();
