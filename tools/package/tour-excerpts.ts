@@ -54,7 +54,7 @@ const MARKERS: readonly Markers[] = [
   [PEER, "  #recvLoop(): void", "this.#deps.process(m)"],
   [REPLICATION, "const lastNew = ", "MsgAppResp", "rejectAppend("],
   [API, 'if (consistent === "linearizable")', "service.lookup(", "status: 200"],
-  [NODE, "/** Requests a read index", "this.#raw.readIndex(", "}"],
+  [NODE, "  readIndex(requestCtx: Uint8Array)", "this.#raw.readIndex(", "}"],
   [READ_INDEX, "r.readOnly.add(", "bcastHeartbeat(r)"],
   [READ_INDEX, "function handleReadIndexAck(", "maybeAdvance(", "}"],
   ["replicate/src/linearizable-reads.ts", "  #finishRound(): void", "this.#applied < round.index", "}"],

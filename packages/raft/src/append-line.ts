@@ -1,7 +1,8 @@
 /**
  * Orders the log writes of a raft node with asynchronous storage writes. Appends go to the log at once and in order,
  * and each is reported only after it and all earlier ones are durable. The server, the simulator and
- * `quorate/replicate` all write through this class. It owns the order; the log owns durability.
+ * `quorate/replicate` all write through this class. This class is responsible for the order of the writes, and the log
+ * for making them durable.
  */
 import { assert, RingQueue } from "@quorate/base";
 import type { Entry, HardState, Message, Snapshot } from "@quorate/proto";
@@ -13,7 +14,7 @@ const MAX_APPENDS = 16_384;
 export type Append = {
   readonly hardState: HardState | undefined;
   readonly entries: readonly Entry[];
-  /** To be saved before the entries, if present. */
+  /** A snapshot from the leader, if there is one. It must be saved before the entries. */
   readonly snapshot: Snapshot | undefined;
   readonly mustSync: boolean;
   /** Messages to deliver once the write is durable. */
@@ -22,8 +23,8 @@ export type Append = {
 
 /**
  * A member's persistent log. It performs writes in the order of the calls, and calls `done` when a write is complete:
- * synced if `mustSync` is set, otherwise just written. After a failed write it calls `done` for neither that write nor
- * any later one, and its owner must stop the member.
+ * synced if `mustSync` is set, otherwise just written. If a write fails, `done` is not called for that write or for any
+ * later write, and the log's owner must stop the member.
  */
 export type DurableLog = {
   readonly save: (
@@ -32,22 +33,27 @@ export type DurableLog = {
     mustSync: boolean,
     done: () => void,
   ) => void;
-  /** Always syncs. A snapshot that this member created itself may complete after later writes. */
+  /**
+   * Saves a snapshot and syncs it. If this member created the snapshot itself, later writes may complete before this
+   * write does.
+   */
   readonly saveSnapshot: (snapshot: Snapshot, done: () => void) => void;
 };
 
-/** A queued callback. It runs once it and all earlier slots are done. */
+/** A queued callback. `then` runs once this slot and all earlier slots are done. */
 type Slot = { isDone: boolean; readonly then: () => void };
 
 export class AppendLine {
   readonly #log: DurableLog;
   readonly #onAppended: (append: Append) => void;
   readonly #slots = new RingQueue<Slot>(MAX_APPENDS);
-  /** Appends that arrived while a received snapshot was being saved. They wait, because they may depend on it. */
+  /** Appends that wait until a snapshot from the leader is saved, because they may depend on that snapshot. */
   readonly #held = new RingQueue<Append>(MAX_APPENDS);
   #isSavingSnapshot = false;
 
-  /** @param onAppended Called for each append once it is durable, unless it only carries a commit index. */
+  /**
+   * @param onAppended Called for each append once it is durable, unless it only carries a commit index.
+   */
   constructor(log: DurableLog, onAppended: (append: Append) => void) {
     this.#log = log;
     this.#onAppended = onAppended;
@@ -71,7 +77,8 @@ export class AppendLine {
       const slot = this.#enqueue(() => this.#onAppended(append));
       return this.#log.save(hardState, entries, mustSync, () => this.#finish(slot));
     }
-    // A commit index needs no sync, but the responses that come with it depend on all earlier writes.
+    // This append has at most a new commit index, which needs no sync. Its responses must still wait until all earlier
+    // writes are durable, because they may acknowledge those writes.
     if (hardState !== undefined) this.#log.save(hardState, [], false, () => {});
     if (responses.length > 0) this.whenDurable(() => this.#onAppended(append));
   }
@@ -85,8 +92,8 @@ export class AppendLine {
       if (entries.length === 0) finish();
       else this.#log.save(undefined, entries, true, finish);
     };
-    // Commit index before entries: a restart ignores a snapshot that the commit index does not cover, so entries saved
-    // first could be left after a gap.
+    // Save the commit index before the entries. A restart ignores a snapshot that is ahead of the saved commit index,
+    // so with the opposite order a crash could leave a gap in the log before the new entries.
     const saveState = (): void => this.#log.save(hardState, [], true, saveEntries);
     const start = this.#enqueue(() => this.#log.saveSnapshot(snapshot, saveState));
     const slot = this.#enqueue(() => {

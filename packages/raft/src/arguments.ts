@@ -42,7 +42,7 @@ export function messageFieldProblem(m: Message): string | undefined {
   if (typeof m.from !== "bigint") return `from must be a bigint, not ${describeGiven(m.from)}`;
   if (typeof m.to !== "bigint") return `to must be a bigint, not ${describeGiven(m.to)}`;
   const { term, index, logTerm, commit, rejectHint } = m;
-  // NaN or undefined makes the sum NaN, and a string makes it a string.
+  // One sum checks all five fields: it is NaN if a field is NaN or undefined, and a string if a field is a string.
   const sum = term + index + logTerm + commit + rejectHint;
   if (typeof sum !== "number" || Number.isNaN(sum))
     return "term, index, logTerm, commit and rejectHint must be numbers";
@@ -54,7 +54,7 @@ export function messageFieldProblem(m: Message): string | undefined {
   return undefined;
 }
 
-/** Formats a value for an error message: its type, and enough of it to find it in the caller's code. */
+/** Formats a value for an error message, with its type and enough of its content for the caller to recognize it. */
 export function describeGiven(value: unknown): string {
   if (value === undefined || value === null) return String(value);
   if (typeof value === "string") return `the string ${JSON.stringify(value.slice(0, 40))}`;

@@ -9,8 +9,9 @@ import { describeConfig } from "./tracker/tracker.ts";
 import type { Index } from "./types.ts";
 
 /**
- * Returns the entry to append at `index` for a proposed one. Normal entries and valid configuration changes are
- * returned as they are. A rejected change is replaced by an empty normal entry, which has no effect.
+ * Checks a proposed entry, and returns the entry that the leader should append at `index`. Normal entries and valid
+ * configuration changes are returned as they are. A rejected change is replaced by an empty normal entry, which has no
+ * effect.
  */
 export function admitConfChange(r: Raft, entry: Entry, index: Index): Entry {
   const change = confChangeOfEntry(entry);
@@ -29,8 +30,8 @@ export function admitConfChange(r: Raft, entry: Entry, index: Index): Entry {
 }
 
 /**
- * On a leader, throws if the change would be rejected. A follower cannot know that, so a change that it forwards may
- * become an empty entry.
+ * Throws if this member is the leader and would reject the change. A follower cannot check the change, and forwards it.
+ * If the leader then rejects the change, the leader appends an empty entry instead.
  * @throws RaftError `ProposalDropped` while another change is pending, `InvalidConfChange` for an invalid change.
  */
 export function checkProposedConfChange(r: Raft, change: ConfChangeAny): void {

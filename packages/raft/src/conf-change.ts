@@ -24,7 +24,7 @@ import {
 import { RaftError } from "./errors.ts";
 import { quoteBytes } from "./quote.ts";
 
-/** A change in either form. etcd's ConfChangeI. */
+/** A configuration change in V1 or V2 form. It corresponds to etcd's ConfChangeI. */
 export type ConfChangeAny =
   | { readonly kind: "v1"; readonly change: ConfChange }
   | { readonly kind: "v2"; readonly change: ConfChangeV2 };
@@ -54,7 +54,10 @@ export function encodeConfChange(any: ConfChangeAny): { readonly type: EntryType
     : { type: EntryType.EntryConfChangeV2, data: encodeV2(any.change) };
 }
 
-/** Decodes the change in an entry; undefined for a normal entry. @throws ProtoError for a malformed payload. */
+/**
+ * Decodes the change in an entry; undefined for a normal entry.
+ * @throws ProtoError for a malformed payload.
+ */
 export function confChangeOfEntry(entry: Entry): ConfChangeAny | undefined {
   const data = entry.data ?? EMPTY_BYTES;
   if (entry.type === EntryType.EntryConfChange) return { kind: "v1", change: decodeConfChange(data) };
@@ -83,7 +86,8 @@ const KIND_BY_LETTER: Readonly<Record<string, ConfChangeType>> = {
 const MAX_ID = 2n ** 64n - 1n;
 
 /**
- * Parses `v1 l2 r3 u4`: voter, learner, remove, update. etcd's ConfChangesFromString.
+ * Parses changes such as `v1 l2 r3 u4`, like etcd's ConfChangesFromString. The number is a node id, and the letter
+ * means add a voter (v), add a learner (l), remove (r) or update (u).
  * @throws RaftError `InvalidConfChange` naming the token.
  */
 export function confChangesFromString(text: string): ConfChangeSingle[] {

@@ -21,7 +21,7 @@ import {
   type ReadOnlyOption,
 } from "./types.ts";
 
-/** The names are those of etcd's Config. Sizes are in bytes, and Infinity means no limit. */
+/** The options of a raft node, named as in etcd's Config. Sizes are in bytes, and Infinity means no limit. */
 export type Config = {
   /** This member's id. 0 and the two largest 64-bit values are reserved. */
   readonly id: NodeId;
@@ -42,8 +42,8 @@ export type Config = {
   readonly asyncStorageWrites?: boolean;
   /**
    * With async storage writes, sends vote requests before the candidate's own vote is durable, as etcd-io/raft does.
-   * After a crash, members may then apply different entries. It exists to replay etcd's transcripts and to show that
-   * tests detect the bug. Never set it.
+   * After a crash, members may then apply different entries. The option exists to replay etcd's transcripts and to show
+   * that tests detect the bug. Never set it.
    */
   readonly unsafeEarlyVoteRequests?: boolean;
   /** Limit on the encoded size of the entries in one MsgApp. Default: 1 MiB. 0 means one entry per message. */
@@ -75,24 +75,29 @@ export type Config = {
   /** Randomizes election timeouts. Default: a generator seeded with the id. */
   readonly random?: Random;
   /**
-   * Adds the commit index to vote requests; etcd ignores it there. Without it, a learner that missed its promotion and
-   * has a longer log than the candidates neither votes for them nor campaigns, so a cluster that needs its vote never
-   * elects a leader.
+   * Adds the commit index to vote requests, so that a learner can find out that it was promoted. etcd ignores that
+   * field in a vote request.
+   *
+   * Suppose that a learner does not know that its promotion is committed, and has a longer log than the candidates. It
+   * rejects their vote requests, and does not campaign itself. Without this option, a cluster that needs this member's
+   * vote never elects a leader.
    */
   readonly commitInVoteRequests?: boolean;
   /**
-   * Makes it safe to remove one of two voters. A leader drops the proposal of its own removal and transfers the
-   * leadership, so propose it again. The removal is applied, and its commit is sent, only once that commit is synced.
+   * Makes it safe to remove one of two voters. If the leader is the voter to be removed, it drops the proposal and
+   * transfers the leadership, so the application must propose the removal again. The leader syncs the commit index that
+   * covers the removal before it applies the removal or sends that index to its peers.
    */
   readonly protectsLastVoter?: boolean;
   /**
-   * Limits the entries in an append to a peer whose position is unknown. Such a probe is repeated after each heartbeat,
-   * so large ones would pile up on a slow link. Default: only `maxSizePerMsg` applies, as in etcd.
+   * Limit on the bytes of entries in a probe, which is an append to a peer whose log position is unknown. A probe is
+   * repeated after each heartbeat, so large probes would pile up on a slow link. Default: only `maxSizePerMsg` applies,
+   * as in etcd.
    */
   readonly maxProbeBytes?: number;
   /** Followers drop proposals instead of forwarding them. */
   readonly disableProposalForwarding?: boolean;
-  /** The leader appends configuration changes without validating them. For applications that do so themselves. */
+  /** The leader appends configuration changes without validating them. Set this if the application validates them. */
   readonly disableConfChangeValidation?: boolean;
   /** A leader steps down when its own removal or demotion is applied. */
   readonly stepDownOnRemoval?: boolean;
@@ -107,7 +112,10 @@ const DEFAULT_SIZE_PER_MESSAGE = 1 << 20;
 /** A validated configuration with all defaults filled in. */
 export type ResolvedConfig = Required<Omit<Config, "traceLogger">> & { readonly traceLogger: TraceLogger | undefined };
 
-/** Validates `config` and fills in defaults. @throws RaftError `InvalidConfig`, with etcd's text if it has one. */
+/**
+ * Validates `config` and fills in defaults.
+ * @throws RaftError `InvalidConfig`, with etcd's text if it has one.
+ */
 export function resolveConfig(config: Config): ResolvedConfig {
   const wrong = typeProblemOf(config);
   if (wrong !== undefined) throw new RaftError("InvalidConfig", wrong);
@@ -159,7 +167,10 @@ const OPTIONAL_NUMBERS = [
 ] as const;
 const STORAGE_METHODS = ["initialState", "entries", "term", "lastIndex", "firstIndex", "snapshot"] as const;
 
-/** Type checks for JavaScript callers. A missing number would pass the range checks: every comparison is false. */
+/**
+ * Checks the types of the options, for JavaScript callers. The range checks would not catch a missing number, because
+ * `<` and `<=` are always false for undefined.
+ */
 function typeProblemOf(config: Config): string | undefined {
   if (typeof config.id !== "bigint") return `id must be a bigint, not ${describeGiven(config.id)}`;
   const given = OPTIONAL_NUMBERS.filter((name) => (config[name] ?? undefined) !== undefined);

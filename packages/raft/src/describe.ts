@@ -1,4 +1,6 @@
-/** Formats entries, messages and Readys as etcd does. Transcripts compare these formats byte for byte. */
+/**
+ * Formats entries, messages and Readys as etcd does. Tests compare the output with etcd's transcripts, byte for byte.
+ */
 import { EMPTY_BYTES, messageOf } from "@quorate/base";
 import { type Entry, EntryType, entryTypeName, type Message, messageTypeName } from "@quorate/proto";
 import { confChangeAsV2, confChangeOfEntry, confChangesToString } from "./conf-change.ts";
@@ -13,7 +15,7 @@ import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD, NONE, type NodeId } from "./ty
 /** How an application prints the payload of its normal entries. Default: Go's quoted string. */
 export type EntryFormatter = (data: Uint8Array) => string;
 
-/** `1/2 EntryNormal "payload"` */
+/** Formats an entry as in `1/2 EntryNormal "payload"`, where 1 is the term and 2 is the index. */
 export function describeEntry(entry: Entry, formatter: EntryFormatter = quoteBytes): string {
   const payload = describePayload(entry, formatter);
   return `${entry.term}/${entry.index} ${entryTypeName(entry.type)}${payload === "" ? "" : ` ${payload}`}`;
@@ -24,7 +26,7 @@ export function describeEntries(entries: readonly Entry[], formatter: EntryForma
   return entries.map((entry) => `${describeEntry(entry, formatter)}\n`).join("");
 }
 
-/** `1->2 MsgApp Term:1 Log:1/2 Commit:2 Entries:[...]`; unset fields are omitted. */
+/** Formats a message as in `1->2 MsgApp Term:1 Log:1/2 Commit:2 Entries:[...]`. Unset fields are omitted. */
 export function describeMessage(m: Message, formatter: EntryFormatter = quoteBytes): string {
   return describeMessageIndented("", m, formatter);
 }
@@ -48,7 +50,7 @@ export function describeReady(ready: Ready, formatter: EntryFormatter = quoteByt
   return text === "" ? "<empty Ready>" : `Ready MustSync=${ready.mustSync}:\n${text}`;
 }
 
-/** `StateReplicate match=1 next=2`, followed by flags such as `paused`. */
+/** Formats a peer's progress as in `StateReplicate match=1 next=2`, followed by flags such as `paused`. */
 export function describeProgress(progress: Progress): string {
   return progress.toString();
 }
@@ -102,7 +104,7 @@ function describePayload(entry: Entry, formatter: EntryFormatter): string {
   }
 }
 
-/** As Go prints a slice of structs: `[{index [bytes]} ...]`. */
+/** Formats the read states as Go prints a slice of structs: `[{index [bytes]} ...]`. */
 function describeReadStates({ readStates }: Ready): string {
   return `[${readStates.map(({ index, requestCtx }) => `{${index} [${requestCtx.join(" ")}]}`).join(" ")}]`;
 }

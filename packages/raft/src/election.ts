@@ -75,7 +75,8 @@ export function handleVoteRequest(r: Raft, m: Message): void {
   const logLine = describeVoteRequest(r, m, last);
   if (canVote && r.log.isUpToDate({ term: m.logTerm, index: m.index }) && !isLeavingCandidate(r, m)) {
     r.logger.info(logLine("cast", "for"));
-    // Respond with the request's term. For a pre-vote ours may be lower, and the candidate would ignore that.
+    // Respond with the request's term. In a pre-vote our own term may be lower than the candidate's, and the candidate
+    // would ignore a response with that term as stale.
     send(r, newMessage({ type: responseTo(m.type), to: m.from, term: m.term }));
     if (m.type === MessageType.MsgVote) {
       r.electionElapsed = 0;
@@ -88,15 +89,16 @@ export function handleVoteRequest(r: Raft, m: Message): void {
 }
 
 /**
- * Lets an unpromotable follower take the commit index from a vote request; the committed entries may include its
- * promotion. This is safe because two logs are identical up to any entry that they share.
+ * Advances the commit index from a vote request, on a follower that may not campaign. That lets a learner find out that
+ * its promotion is committed. This is safe if our log has the candidate's last entry, because the two logs are then
+ * identical up to that entry.
  */
 function learnCommit(r: Raft, { index, logTerm, commit }: Message): void {
   if (r.state !== StateType.Follower || promotable(r)) return;
   if (r.log.matchTerm({ index, term: logTerm })) r.log.commitTo(Math.min(commit, index));
 }
 
-/** Rejects with this member's own term, so that a stale candidate learns the current one. */
+/** Rejects a vote request. The response carries this member's term, so that a stale candidate learns that term. */
 export function rejectVote(r: Raft, m: Message): void {
   const last = r.log.lastEntryId();
   r.logger.info(describeVoteRequest(r, m, last)("rejected", "from"));

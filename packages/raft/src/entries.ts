@@ -20,13 +20,16 @@ export function entriesSize(entries: readonly Entry[]): number {
   return size;
 }
 
-/** The longest prefix whose encoded size is within `maxSize`, but at least one entry. Does not copy if all fit. */
+/**
+ * Returns the longest prefix whose encoded size is within `maxSize`, but at least one entry. If all entries fit, it
+ * returns the same array instead of a copy.
+ */
 export function limitSize(entries: Entry[], maxSize: number): Entry[] {
   const end = limitedEnd(entries, { from: 0, to: entries.length, maxSize });
   return end === entries.length ? entries : entries.slice(0, end);
 }
 
-/** Copies the entries in [from, to), limited as by `limitSize`. */
+/** Copies as many of the entries in [from, to) as fit in `maxSize` encoded bytes, but at least one. */
 export function sliceLimited(entries: readonly Entry[], from: number, to: number, maxSize: number): Entry[] {
   return entries.slice(from, limitedEnd(entries, { from, to, maxSize }));
 }

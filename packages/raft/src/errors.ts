@@ -22,7 +22,7 @@ export type RaftErrorCode =
   | "TooManyReads"
   | "QueueFull";
 
-/** An expected failure of the library. Compare `code`. */
+/** An expected failure of the library. Use `code` to tell the failures apart. */
 export class RaftError extends CodedError<{ readonly code: RaftErrorCode }> {
   override readonly name = "RaftError";
 
@@ -46,7 +46,7 @@ export function unavailable(): RaftError {
   return new RaftError("Unavailable", "requested entry at index is unavailable");
 }
 
-/** For a message that no correct peer sends. The whole message is rejected. */
+/** Creates the error for a message that no correct peer would send. The whole message is rejected. */
 export function invalidMessage(problem: string): RaftError {
   return new RaftError("InvalidMessage", `raft: invalid message: ${problem}`);
 }

@@ -1,21 +1,26 @@
 /**
  * Makes it safe to remove one of two voters (`Config.protectsLastVoter`).
  *
- * A change takes effect when it is applied, so the remaining voter needs the other's vote until it knows that the
- * removal is committed. The other exits as soon as it knows that. If it learns it first, or if the remaining voter
- * forgets it in a power loss, there is never a leader again. Three rules prevent that:
- *
- *  1. A leader does not append its own removal. It transfers the leadership instead.
- *  2. While the removal is pending, the leader syncs each Ready before it sends the messages, and it applies the
- *     removal only once the commit index is synced. So the leaving voter never knows more than the leader's disk.
- *  3. The remaining voter does not vote for the leaving one, unless only that one can win.
+ * A configuration change takes effect when it is applied. So until the remaining voter knows that the removal is
+ * committed, it needs the leaving voter's vote to win an election. But the leaving voter exits as soon as it learns of
+ * the commit. The cluster can be left without a leader forever if the leaving voter learns of the commit first, or if
+ * the remaining voter loses its commit index in a power loss. Three rules prevent that:
+ * 1. A leader does not append its own removal. It transfers the leadership instead.
+ * 2. While the removal is pending, the leader syncs each Ready before it sends the messages, and it applies the removal
+ *    only once the commit index is synced. So the leaving voter never receives a commit index that is not on the
+ *    leader's disk.
+ * 3. The remaining voter does not vote for the leaving voter, unless the leaving voter's log is more up to date, so
+ *    that no other member can win.
  */
 import { ConfChangeType, type Entry, EntryType, type Message, MessageType, newMessage } from "@quorate/proto";
 import { confChangeAsV2, confChangeOfEntry } from "./conf-change.ts";
 import type { Raft } from "./raft.ts";
 import { LOCAL_APPEND_THREAD, NONE, type NodeId } from "./types.ts";
 
-/** Returns the other one of exactly two voters. It is NONE in any other cluster, and without the option. */
+/**
+ * If this member is one of exactly two voters and `protectsLastVoter` is set, returns the id of the other voter.
+ * Otherwise returns NONE.
+ */
 function otherVoter({ id, config, tracker }: Raft): NodeId {
   const { voters } = tracker.config;
   if (!config.protectsLastVoter || voters.incoming.size !== 2 || voters.isJoint()) return NONE;
@@ -43,13 +48,19 @@ function pendingRemoval(r: Raft): Entry | undefined {
   return last !== undefined && removes(last, other) ? last : undefined;
 }
 
-/** Rule 1. Returns the voter that must lead before these entries are appended, or NONE. */
+/**
+ * A leader must not append its own removal (rule 1). If `entries` remove this member, returns the other voter, which
+ * must become leader first. Otherwise returns NONE.
+ */
 export function requiredLeader(r: Raft, entries: readonly Entry[]): NodeId {
   const other = otherVoter(r);
   return other !== NONE && entries.some((entry) => removes(entry, r.id)) ? other : NONE;
 }
 
-/** Rule 2. A leader calls it when it is elected, and when it has appended a configuration change. */
+/**
+ * Keeps an uncommitted removal of the other voter from being applied until its commit is synced (rule 2). A leader
+ * calls this when it is elected, and after it appends a configuration change.
+ */
 export function guardPendingRemoval(r: Raft): void {
   const removal = pendingRemoval(r);
   if (removal !== undefined && removal.index > r.log.committed) r.log.applyLimit = removal.index - 1;
@@ -59,7 +70,10 @@ export function isGuardingRemoval(r: Raft): boolean {
   return r.log.applyLimit !== Number.POSITIVE_INFINITY;
 }
 
-/** Builds the response that reports the current commit index as synced. It has no term, since it is valid in any. */
+/**
+ * Builds the response that reports the current commit index as synced. The response carries no term, because it stays
+ * valid when the term changes.
+ */
 export function commitSyncedResponse({ id, log }: Raft): Message {
   return newMessage({
     type: MessageType.MsgStorageAppendResp,
@@ -73,7 +87,10 @@ export function commitSynced({ log }: Raft, { commit }: Message): void {
   if (commit > log.applyLimit) log.applyLimit = Number.POSITIVE_INFINITY;
 }
 
-/** Rule 3, for a candidate whose log is up to date. With equal logs this member can win the election itself. */
+/**
+ * Returns true if the candidate is being removed and has the same last entry as this member. This member then withholds
+ * its vote (rule 3), because it can win the election itself.
+ */
 export function isLeavingCandidate(r: Raft, { from, index, logTerm }: Message): boolean {
   const last = r.log.lastEntryId();
   return from === otherVoter(r) && index === last.index && logTerm === last.term && pendingRemoval(r) !== undefined;

@@ -6,7 +6,10 @@ import type { Append } from "./append-line.ts";
 
 /** Above this many appends in flight, it is faster to wait and write fewer, larger ones. */
 const MAX_APPENDS = 64;
-/** Election timeouts until a disk counts as stuck. The others can commit without it; an election would stall them. */
+/**
+ * The disk counts as stuck after this many election timeouts without progress. A shorter delay is tolerated, because
+ * the followers can commit without the leader's disk, whereas an election would stall all writes.
+ */
 const STUCK_AFTER_TIMEOUTS = 3;
 
 export class LogBacklog {
@@ -18,7 +21,7 @@ export class LogBacklog {
     this.#maxIdleTicks = STUCK_AFTER_TIMEOUTS * electionTicks;
   }
 
-  /** Call this for each append that goes to the log. Appends whose completion is not reported are not counted. */
+  /** Call this for each append that goes to the log. It is counted only if `AppendLine` will report its completion. */
   add(append: Append): void {
     if (isReported(append)) this.#appends++;
   }
@@ -48,7 +51,7 @@ export class LogBacklog {
   }
 }
 
-/** Whether `AppendLine` reports the append. It does not if there is only a commit index. */
+/** True if `AppendLine` reports when this append completes. An append with only a commit index is not reported. */
 function isReported({ entries, mustSync, responses }: Append): boolean {
   return mustSync || entries.length > 0 || responses.length > 0;
 }

@@ -69,8 +69,8 @@ export class Unstable {
   }
 
   /**
-   * Drops the entries up to `id`, which are now durable. Does nothing if that entry was overwritten during the write by
-   * one with the same index and another term (the ABA problem).
+   * Drops the entries up to `id`, which are now durable. Does nothing if the entry at that index now has another term,
+   * which means that it was replaced while it was being written (the ABA problem).
    */
   stableTo(id: EntryId): void {
     const term = this.maybeTerm(id.index);
@@ -129,7 +129,7 @@ export class Unstable {
     }
   }
 
-  /** Entries in [lo, hi), which must be within the unstable part, limited as by `limitSize`. */
+  /** Returns the entries in [lo, hi) that fit in `maxSize`, but at least one. The whole range must be unstable. */
   slice(lo: Index, hi: Index, maxSize: number = Number.POSITIVE_INFINITY): Entry[] {
     assert(lo <= hi, "invalid unstable.slice");
     assert(lo >= this.offset, "unstable.slice below offset");

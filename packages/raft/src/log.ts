@@ -21,13 +21,13 @@ export class RaftLog {
   applying: Index;
   /** Highest index that the application applied. */
   applied: Index;
-  /** Later entries are not applied yet, even if they are committed (last-voter.ts). */
+  /** Entries after this index must not be applied yet, even if they are committed. See last-voter.ts. */
   applyLimit: Index = Number.POSITIVE_INFINITY;
   readonly #logger: Logger;
   /** Limit on the encoded size of the entries that are being applied. */
   readonly #maxApplyingEntriesSize: number;
   #applyingEntriesSize = 0;
-  /** No more committed entries are returned until some are applied. */
+  /** While this is true, the application gets no more committed entries. It must first apply those that it has. */
   applyingEntriesPaused = false;
 
   constructor(storage: Storage, logger: Logger, maxApplyingEntriesSize: number = Number.POSITIVE_INFINITY) {
@@ -65,8 +65,8 @@ export class RaftLog {
   }
 
   /**
-   * The term at `index`, for [firstIndex - 1, lastIndex].
-   * @throws RaftError `Compacted` below, `Unavailable` above.
+   * Returns the term of the entry at `index`, which must be in [firstIndex - 1, lastIndex].
+   * @throws RaftError `Compacted` for an index below that range, and `Unavailable` for an index above it.
    */
   term(index: Index): Term {
     const unstable = this.unstable.maybeTerm(index);
@@ -149,8 +149,9 @@ export class RaftLog {
   }
 
   /**
-   * Finds the last entry up to `index` whose term is at most `term`: the last point where this log can match one that
-   * has `term` at `index`. The returned term is 0 if it is unknown (compacted, or past the end).
+   * Finds the last entry up to `index` whose term is at most `term`. If another log has `term` at `index`, the two logs
+   * cannot match after the entry found. The returned term is 0 if it is unknown, because the index is compacted or past
+   * the end of the log.
    */
   findConflictByTerm(index: Index, term: Term): EntryId {
     for (let i = index; i > 0; i--) {
@@ -171,7 +172,10 @@ export class RaftLog {
     return true;
   }
 
-  /** Advances the commit index; a lower index is ignored. @throws RaftError `CommitOutOfRange` past the end. */
+  /**
+   * Advances the commit index; a lower index is ignored.
+   * @throws RaftError `CommitOutOfRange` if `index` is past the end of the log.
+   */
   commitTo(index: Index): void {
     if (index <= this.committed) return;
     const last = this.lastIndex();
@@ -184,13 +188,19 @@ export class RaftLog {
     this.committed = index;
   }
 
-  /** Entries from `lo` on, at most `maxSize` encoded bytes. @throws RaftError `Compacted`. */
+  /**
+   * Entries from `lo` on, at most `maxSize` encoded bytes.
+   * @throws RaftError `Compacted`.
+   */
   entries(lo: Index, maxSize: number): Entry[] {
     const last = this.lastIndex();
     return lo > last ? [] : this.slice(lo, last + 1, maxSize);
   }
 
-  /** Entries in [lo, hi), limited as by `limitSize`. @throws RaftError `Compacted`. */
+  /**
+   * Returns the entries in [lo, hi) that fit in `maxSize` encoded bytes, but at least one.
+   * @throws RaftError `Compacted`.
+   */
   slice(lo: Index, hi: Index, maxSize: number): Entry[] {
     this.#checkOutOfBounds(lo, hi);
     if (lo === hi) return [];
@@ -202,7 +212,8 @@ export class RaftLog {
     const size = maxSize === Number.POSITIVE_INFINITY ? 0 : entriesSize(stable);
     if (size >= maxSize) return stable;
     const rest = this.unstable.slice(offset, hi, maxSize - size);
-    // `slice` returns at least one entry, even an oversized one. After the stable entries it has to fit.
+    // `unstable.slice` returns at least one entry, even if it exceeds the limit. The result already has stable entries,
+    // so leave such an entry out.
     if (rest.length === 1 && size + entriesSize(rest) > maxSize) return stable;
     return stable.concat(rest);
   }
@@ -274,8 +285,9 @@ export class RaftLog {
   }
 
   /**
-   * Records that the entries up to `index`, of `size` encoded bytes, are being applied. Pauses if the size limit is
-   * reached, or if the next entry did not fit, in which case `index` is below the last appliable index.
+   * Records that the entries up to `index`, of `size` encoded bytes, are being applied. The delivery of committed
+   * entries pauses if the size limit is reached. It also pauses if `index` is below the last appliable index, because
+   * then the next entry did not fit within the limit.
    */
   acceptApplying(index: Index, size: number, allowUnstable: boolean): void {
     if (this.committed < index) {

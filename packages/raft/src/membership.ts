@@ -12,10 +12,11 @@ import { describeConfig } from "./tracker/tracker.ts";
 import { NONE } from "./types.ts";
 
 /**
- * Applies a committed change. It takes effect when its entry is applied, so at the same index on every member.
+ * Applies a committed change. A change takes effect when its entry is applied, so every member switches at the same
+ * index.
  *
- * Divergence: every member ignores an invalid change and logs a warning. etcd panics, and does so again after each
- * restart, because the change is still in the log. A leader appends such a change only if validation is disabled.
+ * Divergence from etcd: every member ignores an invalid change and logs a warning. etcd panics, and does so again after
+ * each restart, because the change is still in the log. A leader appends such a change only if validation is disabled.
  */
 export function applyConfChange(r: Raft, change: ConfChangeV2): ConfState {
   const { replaced } = r;
@@ -25,9 +26,10 @@ export function applyConfChange(r: Raft, change: ConfChangeV2): ConfState {
     return (replaced ?? r.tracker).confState();
   }
   if (replaced === undefined) return switchToConfig(r, next);
-  // Divergence: this entry was already being applied when a snapshot arrived that covers it and possibly later changes.
-  // So it is applied to the configuration from before the snapshot. etcd applies it to the snapshot's configuration,
-  // which can give a result that no other member has.
+  // A snapshot arrived while this entry was being applied. The snapshot already includes this change, and possibly
+  // later changes, so apply the change to the configuration from before the snapshot.
+  // Divergence: etcd applies the change to the snapshot's configuration, and can end up with a configuration that no
+  // other member has.
   replaced.install(next.config, next.progress);
   return replaced.confState();
 }
@@ -61,7 +63,10 @@ function computeChange(changer: Changer, change: ConfChangeV2): Change {
   }
 }
 
-/** Switches to the configuration in a ConfState, and resets all progress. @throws RaftError `InvalidConfChange`. */
+/**
+ * Switches to the configuration in a ConfState, and resets all progress.
+ * @throws RaftError `InvalidConfChange`.
+ */
 export function switchToConfState(r: Raft, confState: ConfState): void {
   const change = restoreConfState(r.tracker, r.log.lastIndex(), confState);
   const installed = switchToConfig(r, change);
@@ -77,7 +82,8 @@ export function switchToConfig(r: Raft, change: Change): ConfState {
   const self = r.tracker.progress.get(r.id);
   r.isLearner = self?.isLearner ?? false;
   if ((self === undefined || r.isLearner) && isLeader(r)) {
-    // Unless configured to step down, a removed leader keeps leading, so that all members learn of the commit.
+    // Unless configured to step down, a removed leader keeps leading, so that all members learn that its removal is
+    // committed.
     if (r.config.stepDownOnRemoval) becomeFollower(r, r.term, NONE);
     return confState;
   }

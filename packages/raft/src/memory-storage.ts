@@ -32,7 +32,10 @@ export class MemoryStorage implements Storage {
     this.#hardState = hardState;
   }
 
-  /** Stores a Ready or an append that is durable. @throws RaftError `SnapOutOfDate`, as `applySnapshot` does. */
+  /**
+   * Stores the HardState, snapshot and entries of a Ready or an append. Call this once they are durable.
+   * @throws RaftError `SnapOutOfDate`, as `applySnapshot` does.
+   */
   save({ hardState, snapshot, entries }: Pick<Ready, "hardState" | "snapshot" | "entries">): void {
     if (hardState !== undefined) this.setHardState(hardState);
     if (snapshot !== undefined) this.applySnapshot(snapshot);
@@ -83,7 +86,7 @@ export class MemoryStorage implements Storage {
 
   /**
    * Creates the snapshot that `snapshot()` returns from now on. The entries stay until `compact` is called.
-   * @param confState The configuration at `index`; undefined keeps that of the previous snapshot.
+   * @param confState The configuration at `index`. Pass undefined to keep the previous snapshot's configuration.
    */
   createSnapshot(index: Index, confState: ConfState | undefined, data: Uint8Array): Snapshot {
     if (index <= this.#snapshot.metadata.index) throw snapOutOfDate();

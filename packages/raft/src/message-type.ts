@@ -27,7 +27,7 @@ const RESPONSES: ReadonlySet<MessageType> = new Set<MessageType>([
   MessageType.MsgStorageApplyResp,
 ]);
 
-/** These must carry a term: with term 0 they would bypass the check for stale terms. */
+/** These message types must carry a term: with term 0 they would bypass the check for stale terms. */
 const NEED_TERM: ReadonlySet<MessageType> = new Set<MessageType>([
   MessageType.MsgApp,
   MessageType.MsgHeartbeat,
@@ -59,7 +59,7 @@ export function isLocalMessageTarget(id: NodeId): boolean {
  */
 export function checkMessage(m: Message, self: NodeId): void {
   const name = messageTypeName(m.type);
-  // The response would be addressed to the storage thread, and mistaken for storage work.
+  // A peer must not use a storage thread's id. Our response would go to that thread, and be mistaken for storage work.
   if (isLocalMessageTarget(m.from) && !isLocalMessage(m.type)) throw invalidMessage(`${name} from a storage thread`);
   if (m.term > MAX_TERM_OR_INDEX) throw invalidMessage(`${name} of term ${m.term} is out of range`);
   if (Math.max(m.index, m.commit, m.rejectHint) > MAX_TERM_OR_INDEX)

@@ -13,7 +13,9 @@ import { traceState } from "./state-trace.ts";
 import { ProgressTracker } from "./tracker/tracker.ts";
 import { type Index, NONE, StateType } from "./types.ts";
 
-/** @throws RaftError `InvalidConfig`. */
+/**
+ * @throws RaftError `InvalidConfig`.
+ */
 export function newRaft(options: Config): Raft {
   const config = resolveConfig(options);
   const { hardState, confState } = config.storage.initialState();
@@ -64,7 +66,10 @@ function loadState(r: Raft, { term, vote, commit }: HardState): void {
   r.vote = vote;
 }
 
-/** Restores the applied index. The storage must cover it, and must have the configuration at that index. */
+/**
+ * Restores the applied index. In the storage, that index must be between the snapshot and the commit index, and the
+ * ConfState must be the configuration at that index.
+ */
 function loadApplied(r: Raft, applied: Index): void {
   const { committed, applied: first } = r.log;
   if (applied < first || applied > committed) {

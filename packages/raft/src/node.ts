@@ -30,27 +30,30 @@ import type { Ready } from "./ready.ts";
 import type { Status } from "./status.ts";
 import { NONE, type NodeId, type SnapshotStatus } from "./types.ts";
 
-/** Ticks that may queue up while a turn is late; more are dropped with a warning. */
+/** Limit on the ticks that wait for the next `Node.run`. Further ticks are dropped with a warning. */
 export const MAX_QUEUED_TICKS = 128;
-/** Proposals that may wait for a leader or a turn. */
+/** Limit on the proposals that wait for a leader or for the next `Node.run`. */
 export const MAX_QUEUED_PROPOSALS = 16_384;
-/** Messages that may wait for a turn. */
+/** Limit on the received messages that wait for the next `Node.run`. */
 export const MAX_QUEUED_MESSAGES = 16_384;
 /** The most proposals that are combined into one MsgProp. */
 const MAX_BATCHED_PROPOSALS = 1_024;
 
-/** Called with undefined once a proposal is appended or forwarded to the leader; it may still be lost after that. */
+/**
+ * Called with undefined once a proposal is appended or forwarded to the leader, or with an error if it is rejected. An
+ * appended or forwarded proposal may still be lost.
+ */
 export type ProposalDone = (error: RaftError | undefined) => void;
 
-/** What the host provides. */
+/** The callbacks that the application provides to a Node. */
 export type NodeDeps = {
   /** Calls `turn` once, soon, and never from within this call. */
   readonly schedule: (turn: () => void) => void;
   /** Receives each Ready, like etcd's Ready channel. `advance` may be called from within it or later. */
   readonly onReady: (ready: Ready) => void;
   /**
-   * Backpressure for async storage writes: return false to postpone the next Ready. It is called again in the next
-   * turn, at the latest after the next tick.
+   * Backpressure for async storage writes: return false to postpone the next Ready. The node asks again the next time
+   * it runs, which is at the latest after the next tick.
    */
   readonly takesReady?: () => boolean;
   /** Called for a rejected message. On `CommitOutOfRange` stop the member: it has lost acknowledged entries. */
@@ -61,9 +64,9 @@ export type NodeDeps = {
 export type Proposal = {
   readonly message: Message;
   readonly done: ProposalDone | undefined;
-  /** Set for a configuration change. It is never batched, so that its rejection affects no other proposal. */
+  /** Set if this proposes a configuration change. A change is never batched, so it cannot make other proposals fail. */
   readonly change?: ConfChangeAny;
-  /** Set if only the leader of this term may append it. */
+  /** If set, the proposal is dropped unless this member is the leader of this term. */
   readonly term?: number;
   cancelled: boolean;
 };
@@ -126,7 +129,7 @@ export class Node {
     return this.#enqueueProposal({ message, done, change, cancelled: false });
   }
 
-  /** Cancels a proposal that is still queued. One that was already stepped may still commit. */
+  /** Cancels a proposal that is still queued. A proposal that has already left the queue may still commit. */
   cancel(proposal: Proposal): void {
     proposal.cancelled = true;
   }
@@ -158,7 +161,10 @@ export class Node {
     this.#control(() => this.#raw.forgetLeader());
   }
 
-  /** Requests a read index; see `RawNode.readIndex`. @throws RaftError `TooManyReads`. */
+  /**
+   * Requests a read index; see `RawNode.readIndex`.
+   * @throws RaftError `TooManyReads`.
+   */
   readIndex(requestCtx: Uint8Array): void {
     this.#control(() => this.#raw.readIndex(requestCtx));
   }
@@ -178,7 +184,7 @@ export class Node {
     return confState;
   }
 
-  /** Reports that the last Ready is saved, sent and applied, which allows the next one. */
+  /** Reports that the last Ready is saved, sent and applied, so that the node can deliver the next Ready. */
   advance(): void {
     if (this.#stopped) return;
     if (this.#config.trace?.active) this.#config.trace.emit("Node.advance", this.#config.id, {});
@@ -187,7 +193,7 @@ export class Node {
     this.#wake();
   }
 
-  /** Undefined once stopped. */
+  /** Returns the member's status, or undefined once the node has stopped. */
   status(): Status | undefined {
     return this.#stopped ? undefined : this.#raw.status();
   }
@@ -202,7 +208,7 @@ export class Node {
 
   /**
    * Runs one turn: steps all queued input, then passes a Ready to the application (steps 7 and 16 of the write path).
-   * The methods above schedule it, so hosts need not call it.
+   * Every method that queues input schedules a turn, so the application need not call this.
    */
   run(): void {
     if (this.#stopped) return;
@@ -216,7 +222,7 @@ export class Node {
     this.#advancePending = !this.#config.asyncStorageWrites;
     if (this.#config.trace?.active) this.#traceReady(ready);
     this.#deps.onReady(ready);
-    // Input queued during `onReady` has scheduled a turn. Work left in raft, such as more entries to apply, has not.
+    // Raft may have work left, such as more entries to apply. Only new input schedules a turn, so schedule one here.
     if (!this.#advancePending && this.#raw.hasReady()) this.#wake();
   }
 
@@ -344,7 +350,10 @@ export class Node {
   }
 }
 
-/** Starts a member of a new cluster, with one configuration entry per peer. @throws RaftError `Bootstrap`. */
+/**
+ * Starts a member of a new cluster, with one configuration entry per peer.
+ * @throws RaftError `Bootstrap`.
+ */
 export function startNode(config: Config, peers: readonly Peer[], deps: NodeDeps): Node {
   if (peers.length === 0) throw new RaftError("Bootstrap", "no peers given; use RestartNode instead");
   const raw = new RawNode(config);

@@ -48,9 +48,10 @@ function carriesOwnTerm(type: MessageType): boolean {
  * True for messages that must wait until this member's state is durable. An acknowledgement or a vote that a crash
  * could undo would break safety. Rejections need not wait, but do, so that responses to a peer stay in order.
  *
- * Divergence: a vote request waits too, because it depends on the candidate's own vote and on its log. etcd sends it
- * while both are being written; if a crash loses them, the candidate can become leader twice in one term. With
- * synchronous writes every message is sent after its Ready is saved, so etcd's order is kept there.
+ * Divergence: with async storage writes a vote request waits too, because it depends on the candidate's own vote and
+ * log. etcd sends the request while they are still being written, and if a crash loses them, the candidate can become
+ * leader twice in one term. Synchronous writes need no such rule, because every message is sent after its Ready is
+ * saved.
  */
 function leavesAfterAppend({ config }: Raft, type: MessageType): boolean {
   switch (type) {

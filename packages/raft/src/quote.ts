@@ -1,6 +1,6 @@
 /**
- * Quotes bytes like Go's `%q`, which etcd uses for payloads: printable UTF-8 is kept and the rest is escaped.
- * Transcripts compare the output, so it must match strconv.Quote exactly.
+ * Quotes bytes like Go's `%q`, which etcd uses for payloads: printable UTF-8 is kept and the rest is escaped. Tests
+ * compare the output with etcd's transcripts, so it must match strconv.Quote exactly.
  */
 
 const SHORT_ESCAPES: Readonly<Record<number, string>> = {

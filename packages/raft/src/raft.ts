@@ -24,8 +24,9 @@ export type Raft = {
   readonly log: RaftLog;
   readonly tracker: ProgressTracker;
   /**
-   * The configuration from before a received snapshot, kept until that snapshot is saved and applied. Configuration
-   * changes that were already being applied go to this one.
+   * The configuration from before a received snapshot, kept until that snapshot is saved and applied. If the
+   * application is still applying configuration changes from before the snapshot, they modify this tracker instead of
+   * `tracker`.
    */
   replaced: ProgressTracker | undefined;
 
@@ -47,7 +48,10 @@ export type Raft = {
   /** Chosen anew from [electionTick, 2 * electionTick) at every reset, which makes split votes unlikely. */
   randomizedElectionTimeout: number;
 
-  /** No new configuration change is accepted until this index is applied. An upper bound on the last one's index. */
+  /**
+   * An upper bound on the index of the last configuration change in the log. The leader accepts no new change until
+   * this index is applied.
+   */
   pendingConfIndex: Index;
   /** An estimate of the payload bytes that this leader appended and has not applied. It limits the log's growth. */
   uncommittedSize: number;

@@ -57,14 +57,19 @@ export class RawNode {
   /** The storage responses that `advance` will step. Unused with async storage writes. */
   #stepsOnAdvance: Message[] = [];
 
-  /** @throws RaftError `InvalidConfig`. */
+  /**
+   * @throws RaftError `InvalidConfig`.
+   */
   constructor(config: Config) {
     this.#raft = newRaft(config);
     this.#asyncStorageWrites = this.#raft.config.asyncStorageWrites;
     this.#prev = { softState: softState(this.#raft), hardState: hardState(this.#raft) };
   }
 
-  /** Starts the log of a new cluster with one configuration change per peer. @throws RaftError `Bootstrap`. */
+  /**
+   * Starts the log of a new cluster with one configuration change per peer.
+   * @throws RaftError `Bootstrap`.
+   */
   bootstrap(peers: readonly Peer[]): void {
     if (peers.length === 0) throw new RaftError("Bootstrap", "must provide at least one peer to Bootstrap");
     for (const { id } of peers) checkId("id of a peer", id);
@@ -80,8 +85,9 @@ export class RawNode {
       newEntry({ ...encodeConfChange({ kind: "v1", change }), term: 1, index: i + 1 }),
     );
     r.log.append(entries);
-    // The entries count as committed, because every initial member writes the same ones. They are applied now, so that
-    // this member can campaign at once, and again through a Ready, which is harmless.
+    // The entries count as committed, because every initial member writes the same ones. The changes are applied now,
+    // so that this member can campaign at once. The application applies them again when it gets them in a Ready, which
+    // is harmless.
     r.log.committed = entries.length;
     for (const change of changes) applyConfChange(r, confChangeAsV2({ kind: "v1", change }));
   }
@@ -91,7 +97,10 @@ export class RawNode {
     tick(this.#raft);
   }
 
-  /** Advances the election timer without checking it, for an idle group. Deprecated in etcd; kept for compatibility. */
+  /**
+   * Advances the election timer of an idle raft group, but never starts an election. etcd has deprecated this method,
+   * and it is kept for compatibility.
+   */
   tickQuiesced(): void {
     this.#raft.electionElapsed++;
   }
@@ -101,15 +110,18 @@ export class RawNode {
     step(this.#raft, newMessage({ type: MessageType.MsgHup }));
   }
 
-  /** Proposes a payload. The log takes ownership of `data`. @throws RaftError `ProposalDropped`, with the reason. */
+  /**
+   * Proposes a payload. The log takes ownership of `data`.
+   * @throws RaftError `ProposalDropped`, with the reason.
+   */
   propose(data: Uint8Array): void {
     checkBytes("data", data);
     this.#propose(newEntry({ data }));
   }
 
   /**
-   * Proposes a configuration change. A leader throws if it rejects the change. A follower forwards it, and if the
-   * leader rejects it, it is committed as an empty entry.
+   * Proposes a configuration change. A leader throws if it rejects the change. A follower forwards the change, and if
+   * the leader then rejects it, an empty entry is committed in its place.
    * @throws RaftError `ProposalDropped`, `InvalidConfChange`.
    */
   proposeConfChange(change: ConfChangeAny): void {
@@ -194,7 +206,10 @@ export class RawNode {
     step(this.#raft, newMessage({ type: MessageType.MsgUnreachable, from: id }));
   }
 
-  /** Reports that entries for which the storage threw `LogTemporarilyUnavailable` are loaded. A leader sends them. */
+  /**
+   * Call this when the storage has loaded the entries for which it threw `LogTemporarilyUnavailable`. A leader then
+   * sends them to the peers that need them.
+   */
   entriesAvailable(): void {
     if (isLeader(this.#raft)) bcastMissingEntries(this.#raft);
   }
@@ -235,7 +250,7 @@ export class RawNode {
     step(this.#raft, newMessage({ type: MessageType.MsgReadIndex, entries: [newEntry({ data: requestCtx })] }));
   }
 
-  /** For `setRandomizedElectionTimeout` only. */
+  /** Implements `setRandomizedElectionTimeout`. Call that function instead. */
   overrideElectionTimeout(ticks: number): void {
     this.#raft.randomizedElectionTimeout = ticks;
   }
@@ -262,7 +277,11 @@ export class RawNode {
     traceState(r, "Ready");
   }
 
-  /** Prepares the responses that the storage threads would send, in their order: own votes and acks, append, apply. */
+  /**
+   * With synchronous writes, `advance` steps the responses that the storage threads would otherwise send. This prepares
+   * them in the same order: this member's votes and acknowledgements to itself, then the append response, then the
+   * apply response.
+   */
   #planAdvance(ready: Ready): void {
     if (this.#stepsOnAdvance.length !== 0) fail("two accepted Ready structs without call to Advance");
     const r = this.#raft;
@@ -283,14 +302,15 @@ export class RawNode {
     }
   }
 
-  /** Rejects a storage response that reports entries as durable or applied which no Ready has contained. */
+  /** Rejects a storage response that reports an entry as durable or applied before any Ready has contained it. */
   #checkStorageResponse(m: Message): void {
     const { applied, applying, committed, unstable } = this.#raft.log;
     const last = m.entries[m.entries.length - 1];
     if (m.type === MessageType.MsgStorageApplyResp && last !== undefined && last.index > Math.max(applied, applying)) {
       throw new RaftError("InvalidMessage", `raft: invalid message: applied index ${last.index} was not handed out`);
     }
-    // A response from an older term is ignored later. Its entry may have been appended again, so skip this check.
+    // Skip the check for a response from an older term, which `step` ignores anyway. Its entry may have been replaced
+    // and then appended again, and would look as if no Ready had contained it.
     const isCurrent = m.term === 0 || m.term >= this.#raft.term;
     const isUnwritten = m.index >= unstable.offsetInProgress && unstable.maybeTerm(m.index) === m.logTerm;
     if (m.type === MessageType.MsgStorageAppendResp && isCurrent && isUnwritten) {

@@ -10,11 +10,14 @@ import { MAX_PENDING_READS, tooManyReads } from "./read-only.ts";
 import { bcastHeartbeat } from "./replication.ts";
 import { type Index, NONE } from "./types.ts";
 
-/** Leader: handles a local or forwarded read request. @throws RaftError `TooManyReads`. */
+/**
+ * Leader: handles a local or forwarded read request.
+ * @throws RaftError `TooManyReads`.
+ */
 export function handleReadIndex(r: Raft, m: Message): void {
-  // Until it commits an entry of its own term, a leader does not know how far earlier leaders committed. Divergence:
-  // etcd lets a single voter respond at once. After a crash that lost the commit index (it is not synced), or after
-  // another member's term, that index can be below an acknowledged write.
+  // Until it commits an entry of its own term, a leader does not know how far earlier leaders committed.
+  // Divergence: etcd skips this wait if there is only one voter. But that voter's commit index can also be below an
+  // acknowledged write. A crash can lose the index, which is not synced, or another member may have been the leader.
   if (!committedEntryInCurrentTerm(r)) {
     if (r.pendingReadIndexMessages.length >= MAX_PENDING_READS) throw tooManyReads();
     r.pendingReadIndexMessages.push(m);
@@ -65,8 +68,9 @@ function confirm(r: Raft, m: Message): void {
 }
 
 /**
- * True if no other member can be leader. Divergence: etcd does not check that the single voter is this member. A
- * removed or demoted leader keeps leading, and cannot know whether the remaining voter has elected itself.
+ * True if no other member can be leader. Divergence: etcd does not check that the single voter is this member. The
+ * check is needed because a removed or demoted leader keeps leading, and cannot know whether the remaining voter has
+ * elected itself.
  */
 function isOnlyVoter(r: Raft): boolean {
   return r.tracker.isSingleton() && r.tracker.config.voters.has(r.id);

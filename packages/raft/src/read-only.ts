@@ -17,12 +17,15 @@ const CONTEXT_BYTES = 8;
 export type ReadRequest = { readonly request: Message; readonly index: Index };
 
 export class ReadOnly {
-  /** Reads confirmed so far; the number of unconfirmed[0] is confirmed + 1. */
+  /** The number of reads confirmed so far. The oldest unconfirmed read has the number `#confirmed + 1`. */
   #confirmed = 0;
   #unconfirmed: ReadRequest[] = [];
   readonly #acks = new Map<NodeId, number>();
 
-  /** Adds a read. @throws RaftError `TooManyReads`. */
+  /**
+   * Adds a read.
+   * @throws RaftError `TooManyReads`.
+   */
   add(request: Message, commit: Index): void {
     if (this.#unconfirmed.length >= MAX_PENDING_READS) throw tooManyReads();
     this.#unconfirmed.push({ request, index: commit });

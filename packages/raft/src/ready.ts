@@ -118,8 +118,8 @@ export function storedHardState({ term, vote, commit }: Message): HardState | un
 }
 
 /**
- * Builds the message for the append thread, which saves its contents and then delivers its responses: the
- * acknowledgements, votes and vote requests that depend on them.
+ * Builds the message for the append thread. The thread saves the entries, snapshot and HardState, and then delivers
+ * `responses`, which holds the acknowledgements, votes and vote requests that had to wait for that write.
  */
 function storageAppend(r: Raft, work: AppendWork): Message {
   const m = newMessage({
@@ -140,7 +140,11 @@ function storageAppend(r: Raft, work: AppendWork): Message {
   return m;
 }
 
-/** Makes the messages for peers wait for the disk too (last-voter.ts). A snapshot has only what is applied. */
+/**
+ * Builds a Ready's messages while one of two voters is being removed (rule 2 in last-voter.ts). Messages to peers
+ * become responses of the append, so that they are sent only once it is durable. A MsgSnap need not wait, because a
+ * snapshot covers only entries that are already applied.
+ */
 function sentAfterAppend(r: Raft, work: AppendWork): Message[] {
   const append = storageAppend(r, work);
   const snapshots: Message[] = [];
@@ -153,9 +157,9 @@ function sentAfterAppend(r: Raft, work: AppendWork): Message[] {
  * Builds the response that tells raft that its log is durable up to the current last entry. Returns undefined if there
  * is nothing to acknowledge.
  *
- * The response names the last entry of the log, not of one Ready, and carries the current term. That prevents an ABA
- * problem: if an entry is overwritten and then appended again in a later term, the first write must not acknowledge the
- * second. Within one term the log only grows, so acknowledging the last entry covers all earlier ones.
+ * The response names the last entry of the whole log, and carries the current term. The term prevents an ABA problem:
+ * if an entry is overwritten and then appended again in a later term, the response to the first write must not mark the
+ * second write as durable. Within one term the log only grows, so acknowledging the last entry covers all earlier ones.
  */
 export function storageAppendResponse(r: Raft, snapshot: Snapshot | undefined): Message | undefined {
   const hasEntries = r.log.hasNextOrInProgressUnstableEntries();

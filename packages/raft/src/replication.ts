@@ -36,7 +36,10 @@ export function appendEntry(r: Raft, entries: readonly Entry[]): boolean {
   return true;
 }
 
-/** Always admits empty entries. Admits any size if nothing is uncommitted, so that a large entry can be proposed. */
+/**
+ * Adds the entries to the uncommitted size, or returns false if they would exceed its limit. Empty entries always fit.
+ * If nothing is uncommitted, any size fits, because otherwise an entry above the limit could never be proposed.
+ */
 function increaseUncommittedSize(r: Raft, entries: readonly Entry[]): boolean {
   const size = payloadsSize(entries);
   const sum = r.uncommittedSize + size;
@@ -45,7 +48,10 @@ function increaseUncommittedSize(r: Raft, entries: readonly Entry[]): boolean {
   return true;
 }
 
-/** Called when entries are applied. Clamped at 0, because entries of earlier leaders were never added. */
+/**
+ * Subtracts applied entries from the uncommitted size. The result is clamped at 0, because the entries of earlier
+ * leaders are applied too, but were never counted.
+ */
 export function reduceUncommittedSize(r: Raft, size: number): void {
   r.uncommittedSize = Math.max(0, r.uncommittedSize - size);
 }
@@ -69,8 +75,8 @@ export function sendAppend(r: Raft, peer: Progress): void {
 }
 
 /**
- * Sends one append to `peer` unless it is paused, or a snapshot if the entries that it needs are compacted. An append
- * without entries is sent only if `sendIfEmpty` is set. Returns whether a message was sent.
+ * Sends one append to `peer`, unless the peer is paused. If the entries that the peer needs are compacted, sends a
+ * snapshot instead. An append without entries is sent only if `sendIfEmpty` is set. Returns whether a message was sent.
  */
 export function maybeSendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean): boolean {
   if (peer.isPaused()) return false;
@@ -104,7 +110,10 @@ export function maybeSendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean): 
   return true;
 }
 
-/** The next entries for `peer`, or why they cannot be sent. None if its window is full: an empty append probes. */
+/**
+ * Returns the next entries for `peer`, or the reason why they cannot be sent. If the peer's in-flight window is full,
+ * returns no entries. The caller can then send an empty append, whose response shows what the peer has received.
+ */
 function entriesFor(r: Raft, peer: Progress): Entry[] | "Compacted" | "LogTemporarilyUnavailable" | "TooLargeToProbe" {
   if (peer.state === ProgressState.Replicate && peer.inflights.full()) return [];
   const { maxSizePerMsg, maxProbeBytes } = r.config;
@@ -154,7 +163,10 @@ export function bcastHeartbeat(r: Raft): void {
   for (const peer of r.tracker.peers) if (peer.id !== r.id) sendHeartbeat(r, peer, context);
 }
 
-/** The commit index is capped at `match`: after that index, the peer's log may be missing or conflicting. */
+/**
+ * Sends a heartbeat. Its commit index is capped at `peer.match`, because after that index the peer's entries may be
+ * missing or may conflict with the leader's.
+ */
 function sendHeartbeat(r: Raft, peer: Progress, context: Uint8Array | undefined): void {
   const commit = Math.min(peer.match, r.log.committed);
   send(r, newMessage({ type: MessageType.MsgHeartbeat, to: peer.id, commit, context }));
@@ -192,8 +204,9 @@ export function handleAppendEntries(r: Raft, m: Message): void {
 }
 
 /**
- * Rejects an append with a hint: the last index at which this log can match a leader whose entry at m.index has term
- * m.logTerm. The leader then need not back up one entry at a time (paper 5.3, and etcd's findConflictByTerm).
+ * Rejects an append. The response has a hint, so that the leader need not back up one entry at a time. The hint is the
+ * last index at which the two logs can match, given that the leader has term `m.logTerm` at `m.index` (section 5.3 of
+ * the Raft paper, and etcd's findConflictByTerm).
  */
 function rejectAppend(r: Raft, m: Message): void {
   r.logger.debug(

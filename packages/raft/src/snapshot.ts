@@ -9,7 +9,10 @@ import { type Raft, x } from "./raft.ts";
 import { becomeFollower } from "./roles.ts";
 import { MAX_TERM_OR_INDEX, NONE, type NodeId, StateType } from "./types.ts";
 
-/** Restores or ignores a snapshot, and acknowledges. @throws RaftError `InvalidMessage` for an invalid one. */
+/**
+ * Restores or ignores the leader's snapshot, and acknowledges the message in both cases.
+ * @throws RaftError `InvalidMessage` if the snapshot is invalid.
+ */
 export function handleSnapshot(r: Raft, m: Message): void {
   const snapshot = m.snapshot;
   if (snapshot === undefined) throw invalidMessage("MsgSnap without a snapshot");
@@ -23,12 +26,14 @@ export function handleSnapshot(r: Raft, m: Message): void {
   send(r, newMessage({ type: MessageType.MsgAppResp, to: m.from, index: ack }));
 }
 
-/** Replaces the log and the configuration with the snapshot's. Returns false if it is not needed or not usable. */
+/**
+ * Replaces the log and the configuration from a snapshot. Returns false if the snapshot is not needed or not usable.
+ */
 export function restore(r: Raft, snapshot: Snapshot): boolean {
   const { index, term, confState } = snapshot.metadata;
   if (index <= r.log.committed) return false;
   if (r.state !== StateType.Follower) {
-    // Unreachable, since only followers get here. The check ensures that a leader can never lose its log.
+    // This should never happen, because only followers handle snapshots. The check protects a leader's log from a bug.
     r.logger.warn(`${x(r.id)} attempted to restore snapshot as leader; should never happen`);
     becomeFollower(r, r.term + 1, NONE);
     return false;

@@ -7,13 +7,16 @@ import type { Append } from "./append-line.ts";
 import type { Ready } from "./ready.ts";
 import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD } from "./types.ts";
 
-/** All parts can start at once: a message that must wait for a part is in that part's `responses`. */
+/**
+ * The work of one Ready. All three parts can start at once, because any message that must wait for the append or the
+ * apply is in the `responses` of that part.
+ */
 export type ReadyParts = {
-  /** For the log: pass it to `AppendLine.add`. */
+  /** The write to the log. Pass it to `AppendLine.add`. */
   readonly append: Append | undefined;
-  /** For the state machine, in order; the responses are delivered when all are applied. */
+  /** Entries to apply to the state machine, in order. Deliver the responses once all of the entries are applied. */
   readonly apply: { readonly entries: readonly Entry[]; readonly responses: readonly Message[] } | undefined;
-  /** For the peers. */
+  /** Messages to send to the peers. */
   readonly messages: readonly Message[];
 };
 
@@ -34,8 +37,9 @@ function appendOf({ hardState, snapshot, mustSync }: Ready, { entries, responses
 }
 
 /**
- * Raft adds a MsgStorageAppendResp to every append while any entries are unstable. Without new entries, term or vote,
- * an earlier append already carries the same one. Dropping it lets a write of only the commit index go unreported.
+ * Filters the responses of an append that has no new entries, term or vote. Raft adds a MsgStorageAppendResp to every
+ * append while any entries are unstable, but here an earlier append already carries the same response. Without the
+ * duplicate, a write of only the commit index has no responses, so its completion need not be reported.
  */
 function isNeeded(response: Message): boolean {
   return response.type !== MessageType.MsgStorageAppendResp;

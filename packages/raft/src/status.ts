@@ -13,7 +13,7 @@ export type BasicStatus = {
   readonly raftState: StateType;
   readonly applied: Index;
   readonly leadTransferee: NodeId;
-  /** etcd has this only in Status, because it must copy it. Here a configuration is immutable. */
+  /** The current configuration. etcd omits it from BasicStatus to avoid a copy, but here it is immutable and shared. */
   readonly config: TrackerConfig;
 };
 
@@ -34,7 +34,7 @@ export type Inspection = {
   readonly entries: readonly Entry[];
   /** Messages for the next Ready that may be sent at once. */
   readonly messages: readonly Message[];
-  /** Messages for the next Ready that wait for its append. */
+  /** Messages for the next Ready that may be sent only once that Ready's state is durable. */
   readonly messagesAfterAppend: readonly Message[];
 };
 
@@ -68,7 +68,7 @@ export function inspect(r: Raft): Inspection {
   };
 }
 
-/** etcd's JSON form: hex ids, progress by id. */
+/** Formats a status as JSON, as etcd does. Ids are in hex, and `progress` is keyed by id. */
 export function statusToJson(s: Status): string {
   const hex = (id: NodeId): string => id.toString(16);
   const progress: Record<string, object> = {};

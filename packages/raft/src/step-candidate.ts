@@ -9,7 +9,9 @@ import { becomeFollower, becomeLeader } from "./roles.ts";
 import { stepFollowerFromLeader } from "./step-follower.ts";
 import { NONE, StateType, stateTypeName } from "./types.ts";
 
-/** @throws RaftError `ProposalDropped`. */
+/**
+ * @throws RaftError `ProposalDropped`.
+ */
 export function stepCandidate(r: Raft, m: Message): void {
   switch (m.type) {
     case MessageType.MsgProp:

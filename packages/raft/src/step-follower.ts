@@ -1,4 +1,7 @@
-/** Handles messages on a follower: accepts the leader's, and forwards requests to it. Step 28 of the write path. */
+/**
+ * Handles messages on a follower, which accepts the leader's messages and forwards requests to the leader. Step 28 of
+ * the write path.
+ */
 import { type Message, MessageType } from "@quorate/proto";
 import { hup } from "./election.ts";
 import { proposalDropped } from "./errors.ts";
@@ -9,7 +12,9 @@ import { handleAppendEntries, handleHeartbeat } from "./replication.ts";
 import { handleSnapshot } from "./snapshot.ts";
 import { NONE } from "./types.ts";
 
-/** @throws RaftError `ProposalDropped`, `InvalidMessage`, `CommitOutOfRange`. */
+/**
+ * @throws RaftError `ProposalDropped`, `InvalidMessage`, `CommitOutOfRange`.
+ */
 export function stepFollower(r: Raft, m: Message): void {
   switch (m.type) {
     case MessageType.MsgProp:

@@ -12,7 +12,9 @@ import { becomeFollower } from "./roles.ts";
 import { type Progress, ProgressState } from "./tracker/progress.ts";
 import { type Index, NONE } from "./types.ts";
 
-/** @throws RaftError `ProposalDropped`, `TooManyReads`. */
+/**
+ * @throws RaftError `ProposalDropped`, `TooManyReads`.
+ */
 export function stepLeader(r: Raft, m: Message): void {
   switch (m.type) {
     case MessageType.MsgBeat:
@@ -34,7 +36,7 @@ export function stepLeader(r: Raft, m: Message): void {
   }
 }
 
-/** Handles the messages that concern one peer. They are ignored if it is not in the configuration. */
+/** Handles the messages that concern one peer. They are ignored if the peer is not in the configuration. */
 function stepLeaderFromPeer(r: Raft, m: Message): void {
   const peer = r.tracker.progress.get(m.from);
   if (peer === undefined) {
@@ -93,7 +95,7 @@ function handlePropose(r: Raft, m: Message): void {
   const { pendingConfIndex } = r;
   const entries = m.entries.map((entry, i) => admitConfChange(r, entry, r.log.lastIndex() + i + 1));
   if (!appendEntry(r, entries)) {
-    // A dropped change must not block the next one, which may be its own retry.
+    // Restore the index, so that a dropped configuration change does not block the next change or its own retry.
     r.pendingConfIndex = pendingConfIndex;
     throw proposalDropped("too much is waiting to be applied (maxUncommittedEntriesSize)");
   }
@@ -102,9 +104,10 @@ function handlePropose(r: Raft, m: Message): void {
 }
 
 /**
- * Chooses the next index to probe. The follower's hint is its last entry whose term is at most that of the rejected
- * one. The leader skips its own entries of higher terms than the hint's, so a whole conflicting term costs one round
- * trip (an extension of paper 5.3).
+ * Chooses the next index to probe after a follower rejected an append. The rejection has a hint: the index and term of
+ * the follower's last entry that could still match. None of the leader's entries with a higher term can match, so the
+ * leader skips them all. A conflict then costs one round trip per term instead of one per entry (an extension of
+ * section 5.3 of the Raft paper).
  */
 function handleAppendRejected(r: Raft, peer: Progress, m: Message): void {
   r.logger.debug(
@@ -126,7 +129,7 @@ function handleAppendAccepted(r: Raft, peer: Progress, m: Message): void {
   if (!isProgress) return;
   updateProgressState(r, peer, m.index);
   if (maybeCommit(r)) {
-    // An entry of this term is now committed, so the reads that waited for that can continue.
+    // An entry of this term is now committed, so the reads that waited for the term's first commit can continue.
     releasePendingReadIndexMessages(r);
     bcastAppend(r);
   } else if (peer.id !== r.id && peer.canBumpCommit(r.log.committed)) {
@@ -147,7 +150,8 @@ function updateProgressState(r: Raft, peer: Progress, index: Index): void {
   } else if (peer.state === ProgressState.Replicate) {
     peer.inflights.freeLE(index);
   } else if (peer.match + 1 >= r.log.firstIndex()) {
-    // The peer has caught up to the start of our log, by whichever snapshot, so appends can resume.
+    // The peer's log now reaches the start of ours, so appends can resume. It does not matter whether the peer restored
+    // the pending snapshot or a different snapshot.
     r.logger.debug(
       `${x(r.id)} recovered from needing snapshot, resumed sending replication messages to ${x(peer.id)} [${peer}]`,
     );
@@ -163,7 +167,10 @@ function handleHeartbeatResp(r: Raft, peer: Progress, m: Message): void {
   if (r.config.readOnlyOption === "safe") handleReadIndexAck(r, m);
 }
 
-/** After success or failure the peer is probed, but only once it acknowledges or responds to a heartbeat. */
+/**
+ * Handles the outcome of sending a snapshot. Whether it succeeded or failed, the peer goes back to the Probe state.
+ * Appends stay paused until the peer acknowledges the snapshot or responds to a heartbeat.
+ */
 function handleSnapStatus(r: Raft, peer: Progress, m: Message): void {
   if (peer.state !== ProgressState.Snapshot) return;
   if (m.reject) peer.pendingSnapshot = 0;

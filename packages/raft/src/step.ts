@@ -84,12 +84,15 @@ function checkTerm(r: Raft, m: Message): boolean {
   return true;
 }
 
-/** Pre-vote requests and grants carry a future term, which must not raise ours. A rejection carries a real term. */
+/**
+ * True if the message's higher term must not raise ours. A pre-vote request and a granted pre-vote carry the term of an
+ * election that has not started. A rejected pre-vote carries the sender's actual term, so it does raise ours.
+ */
 function keepsTerm(m: Message): boolean {
   return m.type === MessageType.MsgPreVote || (m.type === MessageType.MsgPreVoteResp && !m.reject);
 }
 
-/** Only the leader of a term sends these. */
+/** True for the message types that only a leader sends. */
 function isFromLeader(m: Message): boolean {
   return m.type === MessageType.MsgApp || m.type === MessageType.MsgHeartbeat || m.type === MessageType.MsgSnap;
 }
@@ -97,8 +100,9 @@ function isFromLeader(m: Message): boolean {
 function handleLowerTerm(r: Raft, m: Message): void {
   const { checkQuorum, preVote } = r.config;
   if ((checkQuorum || preVote) && (m.type === MessageType.MsgApp || m.type === MessageType.MsgHeartbeat)) {
-    // The leader lease or pre-vote keeps our campaigns from deposing this leader, and our higher term keeps us from
-    // following it. Our response carries that term and makes it step down, so that we can rejoin (thesis 4.2.3).
+    // The sender is a leader with a lower term, so this member cannot follow it. Nor can this member depose it by
+    // campaigning, because the leader lease or pre-vote prevents that. Respond with our higher term, which makes the
+    // leader step down, so that this member can rejoin after the next election (thesis 4.2.3).
     send(r, newMessage({ type: MessageType.MsgAppResp, to: m.from }));
   } else if (m.type === MessageType.MsgPreVote) {
     rejectVote(r, m);

@@ -14,7 +14,8 @@ export interface Storage {
    * Entries in [lo, hi), limited to `maxSize` encoded bytes, but at least one entry.
    * @throws RaftError `Compacted` if lo is compacted, `Unavailable` if hi - 1 is past the end.
    * @throws RaftError `LogTemporarilyUnavailable` while applied entries are being loaded from disk. Only a leader reads
-   * those, to send them. It retries after the follower's next heartbeat response, or on `RawNode.entriesAvailable`.
+   * applied entries, to send them to a follower. The leader retries after the follower's next heartbeat response, or on
+   * `RawNode.entriesAvailable`.
    */
   entries(lo: Index, hi: Index, maxSize: number): Entry[];
 
@@ -24,7 +25,7 @@ export interface Storage {
    */
   term(index: Index): Term;
 
-  /** Index of the last entry, or of the snapshot when there is none. */
+  /** Index of the last entry. If there are no entries, it is the index of the snapshot. */
   lastIndex(): Index;
 
   /** Index of the first entry that may still be read. */

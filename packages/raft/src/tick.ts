@@ -5,7 +5,7 @@ import { abortLeaderTransfer, isLeader, promotable, type Raft, x } from "./raft.
 import { step } from "./step.ts";
 import { NONE } from "./types.ts";
 
-/** Election timeouts without a leader after which a member that knows no voters logs a warning. */
+/** A member that knows no voters logs a warning after this many election timeouts without a leader. */
 const WARN_AFTER_TIMEOUTS = 3;
 
 export function tick(r: Raft): void {
@@ -22,7 +22,10 @@ function tickElection(r: Raft): void {
   stepLocal(r, newMessage({ type: MessageType.MsgHup, from: r.id }), "election");
 }
 
-/** A joining member is eventually contacted by a leader, but one set up without voters by mistake waits forever. */
+/**
+ * Warns once if this member knows no voters. That is normal for a joining member until the leader contacts it, but a
+ * member that was set up without voters by mistake would wait forever.
+ */
 function warnIfNoVoters(r: Raft): void {
   if (r.tracker.voterNodes().length > 0 || r.warned.has("noVoters")) return;
   r.warned.add("noVoters");

@@ -34,16 +34,22 @@ export type CampaignType = "preElection" | "election" | "transfer";
 
 /**
  * How reads are confirmed. `safe` asks a quorum, and is linearizable. With `leaseBased`, a member responds alone for as
- * long as it considers itself the leader. As in etcd's raft, such a read can be stale even with perfect clocks: the
- * target of a leadership transfer is elected without waiting for the lease, and a partitioned leader can take two
- * election timeouts to step down, while the others can elect a new one after one. Clock drift and pauses add to that.
+ * long as it considers itself the leader. As in etcd's raft, such a read can be stale even with perfect clocks:
+ * - The target of a leadership transfer is elected without waiting for the lease to expire.
+ * - A partitioned leader can take two election timeouts to step down, but the other members can elect a new leader
+ *   after only one timeout.
+ *
+ * Clock drift and process pauses add to the risk.
  */
 export type ReadOnlyOption = "safe" | "leaseBased";
 
 /** The outcome of sending a snapshot. */
 export type SnapshotStatus = "finish" | "failure";
 
-/** Identifies an entry. Two logs with the same (term, index) are identical up to it (log matching, thesis 3.5). */
+/**
+ * Identifies an entry. If two logs have an entry with the same term and index, they are identical up to that entry (log
+ * matching, thesis 3.5).
+ */
 export type EntryId = { readonly term: Term; readonly index: Index };
 
 /**

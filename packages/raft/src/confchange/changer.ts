@@ -28,7 +28,9 @@ export class Changer {
   readonly #tracker: ProgressTracker;
   readonly #lastIndex: Index;
 
-  /** @param lastIndex The last index of the log, where probing of a new peer starts. */
+  /**
+   * @param lastIndex The last index of the log, where probing of a new peer starts.
+   */
   constructor(tracker: ProgressTracker, lastIndex: Index) {
     this.#tracker = tracker;
     this.#lastIndex = lastIndex;
@@ -109,7 +111,10 @@ export class Changer {
     draft.incoming.add(id);
   }
 
-  /** Voters and learners are disjoint, so an outgoing voter waits in `learnersNext` until the joint config ends. */
+  /**
+   * Adds a learner, or demotes a voter. No member may be both a voter and a learner, so an outgoing voter is kept in
+   * `learnersNext` until the joint configuration ends.
+   */
   #makeLearner(draft: Draft, id: NodeId): void {
     const progress = draft.progress.get(id);
     if (progress === undefined) {

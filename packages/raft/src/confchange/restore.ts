@@ -1,6 +1,6 @@
 /**
  * Rebuilds a configuration from the ConfState of a snapshot or of the storage, by replaying changes that produce it.
- * For a joint configuration these add the outgoing voters one by one, and then enter joint consensus in one step.
+ * For a joint configuration the changes add the outgoing voters one by one, and then enter joint consensus in one step.
  */
 import { type ConfChangeSingle, ConfChangeType, type ConfState, newConfChangeSingle } from "@quorate/proto";
 import { RaftError } from "../errors.ts";
@@ -32,9 +32,12 @@ export function restoreConfState(limits: Limits, lastIndex: Index, confState: Co
 }
 
 /**
+ * Returns the changes that build the outgoing and the incoming half of a configuration.
+ *
  * Example: voters=(1 2 3) learners=(5) outgoing=(1 2 4 6) learnersNext=(4).
- * Outgoing: add 1, 2, 4, 6. Incoming: remove 1, 2, 4, 6; add voters 1, 2, 3; add learners 5 and 4. The removals leave 4
- * and 6 in the outgoing half only. Since 4 is still a voter there, it goes into `learnersNext`.
+ * Outgoing: add 1, 2, 4, 6.
+ * Incoming: remove 1, 2, 4, 6; add voters 1, 2, 3; add learners 5 and 4. The removals leave 4 and 6 in the outgoing
+ * half only. Since 4 is still a voter there, it goes into `learnersNext`.
  */
 function toChanges(confState: ConfState): { outgoing: ConfChangeSingle[]; incoming: ConfChangeSingle[] } {
   const { ConfChangeAddNode, ConfChangeRemoveNode, ConfChangeAddLearnerNode } = ConfChangeType;

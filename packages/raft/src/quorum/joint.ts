@@ -48,7 +48,7 @@ export class JointConfig {
     return VoteResult.VotePending;
   }
 
-  /** `(1 2 3)`, or `(1 2)&&(1)` while joint. */
+  /** Formats the voters as `(1 2 3)`, or during joint consensus as `(1 2)&&(1)`, with the incoming half first. */
   toString(): string {
     return this.isJoint() ? `${this.incoming}&&${this.outgoing}` : `${this.incoming}`;
   }

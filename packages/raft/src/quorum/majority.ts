@@ -11,7 +11,7 @@ import { VoteResult } from "./vote-result.ts";
 /** Returns the highest index that a voter has acknowledged, or undefined if it is unknown. etcd's AckedIndexer. */
 export type AckedIndexer = (id: NodeId) => Index | undefined;
 
-/** Voters up to this count are evaluated without an allocation. */
+/** With up to this many voters, `committedIndex` sorts in a shared array instead of allocating a new one. */
 const SMALL_CONFIG = 16;
 const scratch = new Float64Array(SMALL_CONFIG);
 
@@ -19,7 +19,9 @@ export class MajorityConfig {
   readonly #ids: readonly NodeId[];
   readonly #members: ReadonlySet<NodeId>;
 
-  /** @param ids The voters, in any order. Duplicates are ignored. */
+  /**
+   * @param ids The voters, in any order. Duplicates are ignored.
+   */
   constructor(ids: Iterable<NodeId> = []) {
     this.#members = new Set(ids);
     this.#ids = [...this.#members].sort(compareIds);
@@ -60,7 +62,10 @@ export class MajorityConfig {
     return sorted[n - this.quorum()]!;
   }
 
-  /** The outcome so far. `votes` returns undefined for a voter that has not responded. An empty set always wins. */
+  /**
+   * Returns the outcome of a vote so far. `votes` returns undefined for a voter that has not responded. If there are no
+   * voters, the vote counts as won.
+   */
   voteResult(votes: (id: NodeId) => boolean | undefined): VoteResult {
     if (this.#ids.length === 0) return VoteResult.VoteWon;
     let yes = 0;
@@ -74,7 +79,7 @@ export class MajorityConfig {
     return yes + missing >= this.quorum() ? VoteResult.VotePending : VoteResult.VoteLost;
   }
 
-  /** `(1 2 3)`, ids in hex. */
+  /** Formats the voters as `(1 2 3)`, with the ids in hex. */
   toString(): string {
     return `(${this.#ids.map((id) => id.toString(16)).join(" ")})`;
   }

@@ -1,6 +1,9 @@
 /** The outcome of a vote. */
 
-/** VoteWon: a quorum granted it. VoteLost: that is no longer possible. VotePending: undecided. etcd's numbers. */
+/**
+ * A vote is won once a quorum has granted it, lost once no quorum can grant it, and pending until then. The numeric
+ * values are the same as in etcd.
+ */
 export const VoteResult = { VotePending: 1, VoteLost: 2, VoteWon: 3 } as const;
 export type VoteResult = (typeof VoteResult)[keyof typeof VoteResult];
 

@@ -18,7 +18,10 @@ export class Inflights {
   #indexes: Index[] = [];
   #sizes: number[] = [];
 
-  /** @param maxMessages Limit on messages. @param maxBytes Limit on payload bytes, or 0 for none. */
+  /**
+   * @param maxMessages Limit on messages.
+   * @param maxBytes Limit on payload bytes, or 0 for none.
+   */
   constructor(maxMessages: number, maxBytes: number) {
     this.#maxMessages = maxMessages;
     this.#maxBytes = maxBytes;

@@ -51,7 +51,10 @@ export class Progress {
   msgAppFlowPaused = false;
   readonly inflights: Inflights;
   isLearner: boolean;
-  /** Highest commit index sent to the peer; lowered when `next` goes back. It avoids redundant empty appends. */
+  /**
+   * The highest commit index sent to the peer, tracked to avoid empty appends that tell the peer nothing new. It is
+   * lowered when `next` goes back.
+   */
   sentCommit: Index = 0;
 
   constructor(init: ProgressInit, inflights: Inflights = new Inflights(init.maxInflight, init.maxInflightBytes)) {
@@ -73,7 +76,10 @@ export class Progress {
     return copy;
   }
 
-  /** After a snapshot, probing starts at the index after it, even if the peer has not acknowledged it yet. */
+  /**
+   * Enters the Probe state. If a snapshot was just sent, probing starts after the snapshot's index, even if the peer
+   * has not acknowledged the snapshot yet.
+   */
   becomeProbe(): void {
     const afterSnapshot = this.state === ProgressState.Snapshot ? this.pendingSnapshot + 1 : 0;
     this.#enter(ProgressState.Probe);
@@ -152,7 +158,7 @@ export class Progress {
     }
   }
 
-  /** etcd's text form. */
+  /** Formats the progress as etcd does. */
   toString(): string {
     let text = `${progressStateName(this.state)} match=${this.match} next=${this.next}`;
     if (this.isLearner) text += " learner";

@@ -52,7 +52,7 @@ export class ProgressTracker {
   #progress: ProgressMap = new Map();
   #sorted: readonly Progress[] = [];
   readonly #votes = new Map<NodeId, boolean>();
-  /** Bound once: the committed index is computed for every acknowledgement. */
+  /** This closure is created only once, because `committed` needs it for every acknowledgement. */
   readonly #matchOf = (id: NodeId): Index | undefined => this.#progress.get(id)?.match;
 
   constructor(limits: { readonly maxInflight: number; readonly maxInflightBytes: number }) {
@@ -135,7 +135,7 @@ export class ProgressTracker {
     if (!this.#votes.has(id)) this.#votes.set(id, granted);
   }
 
-  /** Counts the votes of tracked non-learners. */
+  /** Counts the votes. Votes from learners and from ids outside the configuration are ignored. */
   tallyVotes(): Tally {
     let granted = 0;
     let rejected = 0;
