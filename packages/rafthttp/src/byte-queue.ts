@@ -1,7 +1,9 @@
 /**
- * Bytes that arrive in chunks and leave in frames. A frame within one chunk is returned as a view; others are copied. A
- * chunk is only as long as one read from the socket, and what is decoded from it is released in order, so a view
- * retains only its neighbours in the log.
+ * A queue that receives bytes in chunks and returns them as frames. A frame within one chunk is returned as a view of
+ * that chunk, and a frame that spans chunks is copied.
+ *
+ * A view keeps its whole chunk in memory, but that wastes little. A chunk is only one read from the socket, and the
+ * entries decoded from it are neighbours in the log, which releases them in order.
  */
 import { assert, EMPTY_BYTES } from "@quorate/base";
 import { Reader } from "@quorate/proto";
@@ -10,13 +12,19 @@ const UINT64_BYTES = 8;
 
 export class ByteQueue {
   #chunks: Uint8Array[] = [];
-  /** The position of the first chunk. `shift` would take quadratic time for a frame in very many pieces. */
+  /**
+   * The index of the first chunk that has unread bytes. Removing each chunk with `shift` instead would take quadratic
+   * time for a frame that arrives in many chunks.
+   */
   #head = 0;
-  /** Bytes of the first chunk that were taken. */
+  /** The number of bytes already read from the chunk at `#head`. */
   #start = 0;
   #length = 0;
   #reader = new Reader(EMPTY_BYTES);
-  /** While recording: the chunks that were consumed, and where the recording starts in the first of `#chunks`. */
+  /**
+   * The chunks consumed since `startRecording`, or undefined if no recording is running. `#recordedFrom` is the offset
+   * in the current chunk at which the recorded bytes start.
+   */
   #recorded: Uint8Array[] | undefined;
   #recordedFrom = 0;
 
@@ -24,7 +32,10 @@ export class ByteQueue {
     return this.#length;
   }
 
-  /** Adds a chunk, which must not change afterwards. Converts a Buffer, whose `slice` would not copy. */
+  /**
+   * Adds a chunk, which must not change afterwards. A Node Buffer is wrapped in a plain Uint8Array, because a Buffer's
+   * `slice` returns a view where callers expect a copy.
+   */
   push(chunk: Uint8Array): void {
     if (chunk.length === 0) return;
     const isPlain = chunk.constructor === Uint8Array;
@@ -32,7 +43,7 @@ export class ByteQueue {
     this.#length += chunk.length;
   }
 
-  /** The next `count` bytes, which must have arrived. They may share memory with what was pushed. */
+  /** Takes the next `count` bytes, which must have arrived. The result may share memory with a pushed chunk. */
   take(count: number): Uint8Array {
     assert(count <= this.#length, "a frame is taken once it is complete");
     const first = this.#chunks[this.#head];
@@ -44,7 +55,10 @@ export class ByteQueue {
     return taken;
   }
 
-  /** `take` for callers that decode at once: the frames of one chunk share a reader, and need no view. */
+  /**
+   * Like `take`, but returns a Reader for the bytes. The caller must decode them at once, because all frames of a chunk
+   * share one Reader to avoid an allocation per frame.
+   */
   takeReader(count: number): Reader {
     const first = this.#chunks[this.#head];
     if (first === undefined || this.#start + count > first.length) return new Reader(this.take(count));
@@ -63,7 +77,7 @@ export class ByteQueue {
     return byte;
   }
 
-  /** The next big-endian u64 as a number; Infinity if it is not a safe integer, which no valid length is. */
+  /** Takes a big-endian u64. Returns Infinity if the value is not a safe integer, so that it fails any length check. */
   takeUint64(): number {
     const first = this.#chunks[this.#head];
     const start = this.#start;
@@ -89,7 +103,7 @@ export class ByteQueue {
     return pieces;
   }
 
-  /** A frame that spans several chunks. */
+  /** Copies a frame that spans several chunks into a new array. */
   #gather(count: number): Uint8Array {
     const out = new Uint8Array(count);
     for (let done = 0; done < count; ) {

@@ -2,11 +2,11 @@
 import { CodedError } from "@quorate/base";
 
 export type RafthttpErrorCode =
-  /** A length beyond the limit: refused before anything is allocated. */
+  /** A frame's length exceeds the limit. The frame is rejected before any memory is allocated for it. */
   | "FrameTooLarge"
   | "BadFrameType"
   | "Malformed"
-  /** A peer's response ended the attempt. */
+  /** A request or a message was refused, by the peer or by this member. */
   | "Refused"
   | "Unreachable"
   /** This member is not part of the cluster any more: it must stop. */

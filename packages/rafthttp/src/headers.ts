@@ -1,4 +1,4 @@
-/** The headers that identify peers, and the checks of every request, in etcd's order. Pure. */
+/** Defines the headers that identify a peer, and checks them on each request in the same order as etcd. */
 import { idFromHex, idToHex } from "@quorate/base";
 
 /** Header names as etcd writes them; compared without regard to case. */
@@ -12,8 +12,8 @@ export const Header = {
 } as const;
 
 /**
- * Our extension: a stream dialled with it gets an unchunked body that ends with the connection. Both ends then use the
- * socket directly, and messages bypass Node's HTTP. etcd neither sends nor reads it.
+ * A header that only Quorate sends and reads. A stream dialled with this header gets a body without chunked encoding,
+ * which ends when the connection closes. Both ends can then use the socket directly, bypassing Node's HTTP layer.
  */
 export const BARE_STREAM = "X-Quorate-Bare-Stream";
 
@@ -37,7 +37,10 @@ export type RequestHeaders = Readonly<Record<string, string | string[] | undefin
 /** The status and body of a refusal. */
 export type Refusal = { readonly status: number; readonly body: string };
 
-/** Headers of every request to a peer. @param to set for streams only. */
+/**
+ * Returns the headers for a request to a peer.
+ * @param to The recipient's id. Only requests for a stream set it.
+ */
 export function requestHeaders(identity: Identity, to?: bigint): Record<string, string> {
   const headers: Record<string, string> = {
     [Header.ServerFrom]: idToHex(identity.id),
@@ -50,7 +53,7 @@ export function requestHeaders(identity: Identity, to?: bigint): Record<string, 
   return headers;
 }
 
-/** The first check that a request fails: versions, then cluster. */
+/** Checks a request's versions and then its cluster ID. Returns the first refusal, or undefined if both are valid. */
 export function checkRequest(identity: Identity, headers: RequestHeaders): Refusal | undefined {
   const version = one(headers, Header.ServerVersion) ?? UNKNOWN_VERSION;
   const minCluster = one(headers, Header.MinClusterVersion) ?? UNKNOWN_VERSION;
@@ -71,7 +74,7 @@ export function isCompatible(local: string, version: string, minCluster: string)
   return peer >= ownMin && peerMin <= own;
 }
 
-/** The sender and its URLs, if both are given: enough to respond to a member that is not known yet. */
+/** Returns the sender's id and URLs, if the headers have both. They let us respond to a member we do not know yet. */
 export function remoteOf(
   headers: RequestHeaders,
 ): { readonly id: bigint; readonly urls: readonly string[] } | undefined {
@@ -80,7 +83,7 @@ export function remoteOf(
   return id === undefined || id === 0n || urls.length === 0 ? undefined : { id, urls };
 }
 
-/** One header's value. */
+/** Returns the value of a header, or its first value if it has several. */
 export function one(headers: RequestHeaders, name: string): string | undefined {
   const value = headers[name.toLowerCase()];
   return Array.isArray(value) ? value[0] : value;

@@ -1,4 +1,7 @@
-/** Public surface of rafthttp: the peer transport on etcd's wire. Start at node-transport.ts; the codecs are pure. */
+/**
+ * The public API of rafthttp, the peer transport that speaks etcd's wire protocol. Start reading at node-transport.ts.
+ * The codecs do no I/O.
+ */
 export { bindAddress, systemResolver } from "@quorate/tls";
 export { RafthttpError, type RafthttpErrorCode } from "./errors.ts";
 export {

@@ -1,28 +1,41 @@
 /**
  * Decides when a long request to a peer, such as a snapshot, has been lost with its connection.
  *
- * Silence alone does not show that. The kernel's buffers hide the progress of a thin link, and the receiver may be
- * saving or computing. Only the receiver knows whether it is waiting for bytes, and it drops a request whose bytes have
- * stopped. So a sender that sees no progress asks the receiver, on a new connection, whether it still has the request.
- * Interim responses on the same connection would be simpler, but some reverse proxies fail on them.
+ * A lack of progress does not prove that the request is lost. The kernel's buffers hide the progress of a slow link,
+ * and the receiver may be saving or computing. Only the receiver knows whether it is waiting for bytes, and it drops a
+ * request whose bytes have stopped. So a sender that sees no progress asks the receiver, on a new connection, whether
+ * it still has the request. We call that question an inquiry. Interim responses on the same connection would be
+ * simpler, but some reverse proxies fail on them.
  */
 import type { Cancel } from "@quorate/base";
 
-/** A receiver drops a request after this many read timeouts without a byte. Under heavy loss, TCP pauses for one. */
+/**
+ * A receiver drops a request after this many read timeouts without a byte. A single timeout is not enough, because TCP
+ * can pause for that long under heavy packet loss.
+ */
 export const STALLED_READ_TIMEOUTS = 3;
-/** The inquiries that must find the request gone. During the first, it or its response may have been under way. */
+/**
+ * The sender gives up once this many inquiries have reported that the receiver does not have the request. One report is
+ * not enough, because the request or its response may still have been in transit.
+ */
 const GONE_INQUIRIES = 2;
-/** If the receiver cannot tell, the sender gives up after its socket has accepted nothing for this many inquiries. */
+/**
+ * If the receiver does not support inquiries, the sender gives up once its socket has accepted no bytes for this many
+ * inquiry intervals.
+ */
 const BLOCKED_INQUIRIES = 12;
-const MAX_PATIENCE = 16;
+const MAX_BACKOFF_FACTOR = 16;
 
-/** etcd and releases before 0.4.0 do not support the inquiry. */
+/**
+ * The outcome of asking a receiver whether it still has a request. It is "unsupported" if the receiver is etcd, or
+ * Quorate before 0.4.0.
+ */
 export type InquiryResult = "open" | "gone" | "unsupported" | "unreachable";
 
 export type LongRequest = {
-  /** Changes whenever bytes are sent. */
+  /** Returns a counter that changes whenever bytes are sent. */
   readonly progress: () => number;
-  /** A part of the body has yet to be sent. */
+  /** Returns true while part of the body has yet to be sent. */
   readonly isSending: () => boolean;
   readonly inquire: (done: (result: InquiryResult) => void) => void;
   readonly giveUp: () => void;
@@ -31,15 +44,18 @@ export type LongRequest = {
 export class RequestWatchdog {
   readonly #after: (ms: number, wake: () => void) => Cancel;
   readonly #intervalMs: number;
-  /** It doubles with each loss in a row, because a proxy that buffers a request hides it from the receiver. */
-  #patience = 1;
+  /**
+   * Multiplies the number of inquiries before the sender gives up. It doubles with each consecutive lost request,
+   * because the request may not really be lost: the receiver cannot see a request that a proxy is still buffering.
+   */
+  #backoffFactor = 1;
 
   constructor(intervalMs: number, after: (ms: number, wake: () => void) => Cancel) {
     this.#intervalMs = intervalMs;
     this.#after = after;
   }
 
-  /** Call the result when the request has ended. */
+  /** Starts watching a request. Call the returned function when the request has ended. */
   watch(request: LongRequest): Cancel {
     let isOver = false;
     let cancelTimer: Cancel;
@@ -48,11 +64,12 @@ export class RequestWatchdog {
       const decide = (result: InquiryResult): void => {
         if (isOver) return;
         if (result === "open" || progress !== request.progress()) return wait(0);
-        // On a congested link an inquiry can time out while the request advances.
+        // These results do not show that the request is lost. On a congested link an inquiry can time out while the
+        // request still advances, and once the whole body is sent, the receiver may just be busy.
         if (result === "unreachable" || (result === "unsupported" && !request.isSending())) return wait(misses);
-        const limit = this.#patience * (result === "gone" ? GONE_INQUIRIES : BLOCKED_INQUIRIES);
+        const limit = this.#backoffFactor * (result === "gone" ? GONE_INQUIRIES : BLOCKED_INQUIRIES);
         if (misses + 1 < limit) return wait(misses + 1);
-        this.#patience = Math.min(2 * this.#patience, MAX_PATIENCE);
+        this.#backoffFactor = Math.min(2 * this.#backoffFactor, MAX_BACKOFF_FACTOR);
         request.giveUp();
       };
       cancelTimer = this.#after(this.#intervalMs, () =>
@@ -66,8 +83,8 @@ export class RequestWatchdog {
     };
   }
 
-  /** A long request has had its response. */
+  /** Call this when a long request gets its response. It resets the backoff. */
   responded(): void {
-    this.#patience = 1;
+    this.#backoffFactor = 1;
   }
 }

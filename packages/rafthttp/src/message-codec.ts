@@ -1,5 +1,5 @@
 /**
- * The message stream: every message whole. etcd's messageEncoder and messageDecoder.
+ * The codec of the message stream, which sends every message in full, like etcd's messageEncoder and messageDecoder.
  *
  *   | length u64 | raftpb.Message | length u64 | raftpb.Message | ...
  */
@@ -22,16 +22,24 @@ export const MAX_MESSAGE_BYTES: number = 512 * 1024 * 1024;
 
 const MIN_PART_BYTES = 64;
 
-/** Encodes messages for one connection. `encode(undefined)` is the link heartbeat. */
+/** Encodes messages for one connection. Passing undefined as the message encodes a link heartbeat. */
 export type StreamEncoder = { readonly encode: (out: OutputBuffer, m: Message | undefined) => void };
 
-/** Decodes one connection; chunks may be split anywhere. @throws RafthttpError, after which it is unusable. */
+/**
+ * Decodes the bytes of one connection, which may be split into chunks at any position.
+ * @throws RafthttpError for invalid input. The decoder must not be used after that.
+ */
 export type StreamDecoder = { readonly push: (chunk: Uint8Array) => Message[] };
 
-/** Two bytes, as etcd 3.7 sends it; every release reads it. */
+/**
+ * The message that keeps an idle connection alive. It encodes to two bytes as in etcd 3.7, and all releases read it.
+ */
 const LINK_HEARTBEAT: Message = newMessage({ type: MessageType.MsgHeartbeat, explicitZeros: 0 });
 
-/** The bytes of a chunk that are part of an unfinished message. A short chunk may hold only link heartbeats. */
+/**
+ * Returns how many bytes of a chunk count as progress on an unfinished message. The whole chunk counts if it completed
+ * no message. A short chunk never counts, because it may hold only link heartbeats.
+ */
 export function partialBytesOf(chunk: Uint8Array, completed: readonly Message[]): number {
   return completed.length === 0 && chunk.length >= MIN_PART_BYTES ? chunk.length : 0;
 }
@@ -45,7 +53,7 @@ export function createMessageEncoder(): StreamEncoder {
   return { encode: (out, m) => appendMessage(out, m ?? LINK_HEARTBEAT) };
 }
 
-/** Appends length and message. */
+/** Appends the message's encoded length, followed by the message. */
 export function appendMessage(out: OutputBuffer, m: Message): void {
   const size = sizeMessage(m);
   out.uint64(size);
@@ -74,19 +82,23 @@ export function createMessageDecoder(limit: number = MAX_MESSAGE_BYTES): StreamD
   };
 }
 
-/** @throws RafthttpError `FrameTooLarge`. */
+/**
+ * @throws RafthttpError `FrameTooLarge`.
+ */
 export function checkLength(length: number, limit: number): number {
   if (length > limit)
     throw new RafthttpError("FrameTooLarge", `a message of ${length} bytes exceeds the limit of ${limit}`);
   return length;
 }
 
-/** @throws RafthttpError `Malformed`. */
+/**
+ * @throws RafthttpError `Malformed`.
+ */
 export function parseMessage(bytes: Uint8Array): Message {
   return parse(() => decodeMessage(bytes));
 }
 
-/** Converts the codec's errors into this package's. */
+/** Runs `decode`, and converts a ProtoError into a RafthttpError with the code `Malformed`. */
 export function parse<T>(decode: () => T): T {
   try {
     return decode();

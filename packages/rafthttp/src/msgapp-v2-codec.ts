@@ -1,13 +1,13 @@
 /**
- * The msgapp stream: appends, shortened to their entries while each continues the one before. etcd's msgAppV2Encoder
- * and -Decoder.
+ * The codec of the msgapp stream, which carries only appends, like etcd's msgAppV2Encoder and msgAppV2Decoder. An
+ * append that directly continues the previous append has a short form, with only its entries and the commit index.
  *
  *   | 0 |                                                              link heartbeat
  *   | 1 | count u64 | (length u64 | raftpb.Entry)* | commit u64 |      append that continues the last one
  *   | 2 | length u64 | raftpb.Message |                                any append
  *
- * Both ends keep the term and index that the next append would continue. Example: after an append of entries 4 and 5 at
- * term 2, one that follows index 5 at term 2 needs neither field.
+ * Both ends remember the term and last index of the previous append. For example, after an append of entries 4 and 5 in
+ * term 2, an append that starts with entry 6 in the same term needs to send neither its term nor its index.
  */
 import {
   type Entry,
@@ -33,13 +33,16 @@ import { isShared, type OutputBuffer } from "./output-buffer.ts";
 
 const FrameType = { LinkHeartbeat: 0, AppEntries: 1, App: 2 } as const;
 
-/** Entries in one frame; far above what a size-limited append holds. */
+/** Limit on the entries in one frame. It is far above the number that fit in a size-limited append. */
 const MAX_ENTRIES = 1_000_000;
 
-/** What the next append would continue; (0, 0) at the start of a connection. */
+/** The term and last index of the previous append on the connection. Both are 0 on a new connection. */
 type Position = { term: number; index: number };
 
-/** @param shares long values become separate pieces without a copy; the caller must use the buffer's `pieces`. */
+/**
+ * @param shares If true, long values are added to the output buffer by reference instead of being copied. The caller
+ * must then read the output with `OutputBuffer.pieces`.
+ */
 export function createMsgAppV2Encoder(shares = false): StreamEncoder {
   const position: Position = { term: 0, index: 0 };
   return {
@@ -78,7 +81,7 @@ function follow(position: Position, m: Message): void {
 }
 
 export type MsgAppV2DecoderOptions = {
-  /** The receiver and the sender of the messages, which shortened appends omit. */
+  /** The ids of the receiver (`local`) and the sender (`remote`). The short form of an append does not carry them. */
   readonly local: bigint;
   readonly remote: bigint;
   readonly limit?: number;
@@ -89,7 +92,7 @@ export function createMsgAppV2Decoder(options: MsgAppV2DecoderOptions): StreamDe
   return { push: (chunk) => parse(() => decoder.push(chunk)) };
 }
 
-/** What is expected next. */
+/** The part of a frame that the decoder expects next. */
 type Stage = "type" | "appLength" | "app" | "count" | "entryLength" | "entry" | "commit";
 
 class MsgAppV2Decoder {
@@ -101,7 +104,7 @@ class MsgAppV2Decoder {
   #length = 0;
   #missing = 0;
   #entries: Entry[] = [];
-  /** Bytes of the frame so far. */
+  /** The total size of the current frame's entries so far, which is checked against the limit. */
   #frameBytes = 0;
 
   constructor(options: MsgAppV2DecoderOptions) {
@@ -121,11 +124,11 @@ class MsgAppV2Decoder {
 
   #needed(): number {
     if (this.#stage === "type") return 1;
-    // An empty body is complete at once.
+    // A message or an entry needs its announced length, which may be 0. Every other stage reads a u64.
     return this.#stage === "app" || this.#stage === "entry" ? this.#length : 8;
   }
 
-  /** Consumes what the stage asks for; the message, if that completed one. */
+  /** Consumes the bytes of the current stage. Returns a message if those bytes complete it. */
   #advance(): Message | undefined {
     const queue = this.#queue;
     switch (this.#stage) {

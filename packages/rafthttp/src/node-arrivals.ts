@@ -1,6 +1,7 @@
 /**
- * Reads a request's body in batches of all chunks that arrived since the last read. Reading a long body chunk by chunk
- * costs the event loop more than its bytes do. It also drops a request whose sender has fallen silent.
+ * Reads a request's body in batches, each with all chunks that arrived since the previous batch. For a long body, the
+ * overhead of awaiting every chunk would exceed the cost of processing the bytes. A request is dropped if its sender
+ * stops sending.
  */
 import type { IncomingMessage } from "node:http";
 import { STALLED_READ_TIMEOUTS } from "./lost-requests.ts";
@@ -9,8 +10,9 @@ import { STALLED_READ_TIMEOUTS } from "./lost-requests.ts";
 const MAX_WAITING_BYTES = 2 * 1024 * 1024;
 
 /**
- * It may be abandoned without closing the connection, so a response is still possible.
- * @throws if the body ends early, or its bytes stop. The time that the reader takes for a batch is no silence.
+ * Yields the body in batches. If the caller stops iterating, the connection stays open, so it can still respond.
+ * @throws if the body ends early, or if no bytes arrive for too long. The time that the caller spends on a batch does
+ * not count towards that timeout.
  */
 export async function* arrivals(
   request: IncomingMessage,
@@ -25,9 +27,9 @@ export async function* arrivals(
     if (bytes >= MAX_WAITING_BYTES) request.pause();
     wake();
   };
-  // Called later: what ends the body also ends the wait.
+  // `wake` is reassigned for each wait, so this listener must look it up when the body ends.
   const end = (): void => wake();
-  // Timeouts are counted, so that a pause of this process is only one.
+  // Count timeouts instead of elapsed time, so that even a long pause of this process counts as only one timeout.
   let timeouts = 0;
   const timer = setInterval(() => {
     timeouts++;

@@ -2,14 +2,14 @@
 import type { ClientRequest } from "node:http";
 import { LogDeduplicator, tlsReason } from "@quorate/tls";
 
-/** @param url a peer URL. */
+/** Called with a peer's URL and the reason why the peer does not respond. */
 export type OnUnreachable = (url: string, why: string) => void;
 
-/** The error if the peer closes the connection without a reason, or before its reason is read. */
+/** Error codes that reveal no cause: the peer closed the connection without a reason, or before we read its reason. */
 const UNCLEAR: ReadonlySet<string> = new Set(["ECONNRESET", "EPIPE"]);
-/** Reported after this many in a row; every restart of a peer causes a few. */
+/** Failures without a cause are reported only after this many in a row, because each restart of a peer causes a few. */
 const MAX_UNCLEAR = 10;
-/** The error of a request that we aborted. */
+/** The error codes that a request can get when this member aborts it. */
 const OURS: ReadonlySet<string> = new Set(["ECONNRESET", "ABORT_ERR"]);
 
 export class DialCauses {
@@ -22,7 +22,9 @@ export class DialCauses {
     this.#onUnreachable = onUnreachable;
   }
 
-  /** @param peer the URL that the request goes to. */
+  /**
+   * @param peer the URL that the request goes to.
+   */
   watch(request: ClientRequest, peer: string): void {
     let isAnswered = false;
     request.once("response", () => {
@@ -31,7 +33,7 @@ export class DialCauses {
       this.#unclear.delete(peer);
     });
     request.once("error", (error: NodeJS.ErrnoException) => {
-      // Later listeners get the readable message too.
+      // Change the error in place, so that later listeners get the readable message too.
       error.message = tlsReason(error);
       const isOurs = request.destroyed && OURS.has(error.code ?? "");
       if (!isAnswered && !isOurs) this.#failed(peer, error);

@@ -1,6 +1,6 @@
 /**
- * The peer paths of the HTTP server: who may open a stream or post a message or snapshot, and the status with which
- * others are refused. The checks are in etcd's order.
+ * Handles HTTP requests from peers. It decides whether a peer may open a stream or post a message or a snapshot, and
+ * which status a refusal gets. The checks run in the same order as in etcd.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { idFromHex, idToHex, type Logger, messageOf } from "@quorate/base";
@@ -53,12 +53,15 @@ export function handlePeerRequest(deps: HandlerDeps, request: IncomingMessage, r
   return true;
 }
 
-/** etcd's probes name no addressee. */
+/** True if a probe is addressed to a different member. etcd's probes name no recipient, so they are always accepted. */
 function isForOther({ identity }: HandlerDeps, { headers }: IncomingMessage): boolean {
   return (idFromHex(one(headers, Header.RaftTo) ?? "") ?? identity.id) !== identity.id;
 }
 
-/** A GET asks whether the format is accepted, a POST sends a snapshot in it. An unknown format is an unknown path. */
+/**
+ * Handles /raft/snapshot/<format>. A GET asks whether this member accepts the format, and a POST sends a snapshot in
+ * that format. Returns false for an unknown format, as for any unknown path.
+ */
 function handleSnapshotFormat(
   deps: HandlerDeps,
   format: string,
@@ -74,10 +77,10 @@ function handleSnapshotFormat(
   return true;
 }
 
-/** The checks that all raft paths share. */
+/** Runs the checks that all raft paths share. If a check fails, sends the refusal and returns false. */
 function admit(deps: HandlerDeps, method: string, request: IncomingMessage, response: ServerResponse): boolean {
   response.setHeader(Header.ClusterId, idToHex(deps.identity.clusterId));
-  // A stream's dialer treats a response without a version as one from an ancient release.
+  // Without this header, the peer that dials a stream would assume that this member runs etcd 2.0.
   if (method === "GET") response.setHeader(Header.ServerVersion, deps.identity.version);
   if (request.method !== method) {
     response.setHeader("Allow", method);
@@ -102,7 +105,7 @@ function handleStream(deps: HandlerDeps, path: string, request: IncomingMessage,
   if (deps.raft.isIdRemoved(from)) return refuse(response, 410, "removed member\n");
   const peer = deps.findPeer(from);
   if (peer === undefined) {
-    // It may be a new member that this one does not know yet: remember how to reach it.
+    // The sender may be a new member that we do not know yet, so remember how to reach it.
     const remote = remoteOf(request.headers);
     if (remote?.id === from) deps.addRemote(from, remote.urls);
     return refuse(response, 404, "error sender not found\n");
@@ -147,8 +150,8 @@ function countPart({ findPeer }: HandlerDeps, request: IncomingMessage, part: Ui
 }
 
 /**
- * Passes a message to raft. On refusal etcd intends a 403, but actually sends a 500 and closes the connection. A peer
- * must handle both, and gets the latter.
+ * Passes a message to raft. If the message is refused, responds with a 500, closes the connection and returns false.
+ * That is what etcd actually does, although its code intends a 403. A sender must handle both statuses.
  */
 function process(deps: HandlerDeps, m: Message, response: ServerResponse): boolean {
   try {
@@ -165,7 +168,7 @@ function process(deps: HandlerDeps, m: Message, response: ServerResponse): boole
 async function receiveSnapshot(deps: HandlerDeps, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { observer, findPeer } = deps;
   const from = idFromHex(one(request.headers, Header.ServerFrom) ?? "");
-  // Unknown senders are not counted: they could create any number of series.
+  // Keep unknown senders out of the metrics, because each new id would create another time series.
   if (from === undefined || findPeer(from) === undefined) {
     await handleSnapshot(deps, request, response);
     return;
@@ -180,7 +183,10 @@ async function receiveSnapshot(deps: HandlerDeps, request: IncomingMessage, resp
   }
 }
 
-/** Reads the message, streams the rest into the snapshot store, then steps the message. True on success. */
+/**
+ * Reads the MsgSnap at the start of the body, streams the rest of the body into the snapshot store, and then passes the
+ * message to raft. Returns true on success.
+ */
 async function handleSnapshot(deps: HandlerDeps, request: IncomingMessage, response: ServerResponse): Promise<boolean> {
   const body = new SnapshotBody(deps.limits.maxSnapshotMessageBytes);
   let sink: SnapshotSink | undefined;
@@ -190,7 +196,7 @@ async function handleSnapshot(deps: HandlerDeps, request: IncomingMessage, respo
         if (bytes.length === 0) continue;
         if (deps.snapshots === undefined)
           throw new RafthttpError("Refused", "this member takes no backend with a snapshot");
-        // Raft would refuse it too, but only after the whole backend has been stored.
+        // Check the recipient now. Otherwise the message would be refused only after the whole backend was stored.
         if (body.message?.to !== deps.identity.id) throw new RafthttpError("Refused", "it is for another member");
         sink ??= await deps.snapshots.openSink(body.message?.snapshot?.metadata.index ?? 0);
         countPart(deps, request, bytes);
@@ -218,7 +224,7 @@ async function handleSnapshot(deps: HandlerDeps, request: IncomingMessage, respo
   return true;
 }
 
-/** Splits a snapshot body into its message and the rest. */
+/** Splits the body of a snapshot request into the MsgSnap and the backend bytes that follow it. */
 class SnapshotBody {
   message: Message | undefined;
   readonly #limit: number;
@@ -229,7 +235,10 @@ class SnapshotBody {
     this.#limit = limit;
   }
 
-  /** Returns the backend's bytes so far. @throws RafthttpError if the message is invalid or not a MsgSnap. */
+  /**
+   * Takes the next chunk of the body, and returns the part of it that belongs to the backend.
+   * @throws RafthttpError if the message is invalid or not a MsgSnap.
+   */
   push(chunk: Uint8Array): readonly Uint8Array[] {
     if (this.message !== undefined) return [chunk];
     this.#queue.push(chunk);

@@ -1,6 +1,7 @@
 /**
- * Both ends of the inquiry of `lost-requests.ts`. A long request carries a random ID in a header. A GET of
- * /quorate/requests/<ID> gets 204 while the receiver has that request, and 410 otherwise.
+ * Lets a sender ask whether the receiver still has a long request, and lets the receiver respond. `lost-requests.ts`
+ * explains the need for this inquiry. A long request carries a random ID in a header. A GET of /quorate/requests/<ID>
+ * gets 204 while the receiver has that request, and 410 otherwise.
  */
 import { randomUUID } from "node:crypto";
 import type { ClientRequest, RequestListener } from "node:http";
@@ -11,9 +12,9 @@ const ID_HEADER = "x-quorate-request";
 const INQUIRY_PATH = "/quorate/requests/";
 const INQUIRY_TIMEOUT_MS = 10_000;
 
-/** Adds the responses to inquiries to a server's listener. */
+/** Wraps a server's request listener, so that the server also responds to inquiries about long requests. */
 export function withInquiries(listener: RequestListener): RequestListener {
-  /** The server's connections bound it. */
+  /** The IDs of the long requests in progress. Each connection has at most one, so the set is bounded. */
   const open = new Set<string>();
   return (request, response) => {
     const { url = "", method, headers, socket } = request;
@@ -22,7 +23,8 @@ export function withInquiries(listener: RequestListener): RequestListener {
       return void response.writeHead(status, { "Cache-Control": "no-store" }).end();
     }
     const id = headers[ID_HEADER];
-    // A pipelined request has no socket for its response yet, which then may never report its end.
+    // Do not track a request that is pipelined after another on its connection. Its response has no socket yet and may
+    // never emit "close", so its ID would stay in the set forever.
     if (typeof id === "string" && response.socket === socket) {
       open.add(id);
       response.once("close", () => open.delete(id));
@@ -31,12 +33,14 @@ export function withInquiries(listener: RequestListener): RequestListener {
   };
 }
 
-/** Ends the long requests that were lost with their connections. */
+/** Aborts long requests whose connections have died silently. */
 export class LongRequests {
   readonly #dialer: Dialer;
   readonly #lost: RequestWatchdog;
 
-  /** @param intervalMs a request without progress is inquired about at this interval. */
+  /**
+   * @param intervalMs How often to ask the receiver about a request that makes no progress.
+   */
   constructor(dialer: Dialer, intervalMs: number) {
     this.#dialer = dialer;
     this.#lost = new RequestWatchdog(intervalMs, (ms, wake) => {
@@ -45,7 +49,7 @@ export class LongRequests {
     });
   }
 
-  /** Call it before anything is written to the request. */
+  /** Starts watching a request. This sets a header, so call it before anything is written to the request. */
   watch(outgoing: ClientRequest, url: string): void {
     const id = randomUUID();
     let inquiry: ClientRequest | undefined;

@@ -9,7 +9,7 @@ const SYSTEM: NameLookup = {
   hostsOf: (address) => systemResolver.namesOf(address),
 };
 
-/** Why a client with a valid certificate is refused; undefined if it is accepted. */
+/** Returns the reason for refusing a client whose address does not match its certificate, or undefined to accept it. */
 export async function checkPeerNames(socket: TLSSocket): Promise<string | undefined> {
   // A Unix socket: the client is on this machine.
   if (socket.remoteAddress === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** The server on a peer URL: HTTP/1.1, with or without TLS, every timeout and bound set on purpose. */
+/** Creates the HTTP/1.1 server for a peer URL, with or without TLS. Its timeouts and limits are all set explicitly. */
 import * as http from "node:http";
 import type { Socket } from "node:net";
 import { type AcceptorOptions, guardHttp, type HandshakeOptions, handshakeOf } from "@quorate/tls";
@@ -10,16 +10,19 @@ import type { TlsOptions } from "./tls-options.ts";
 const MAX_CONNECTIONS = 1_024;
 const HEADERS_TIMEOUT_MS = 10_000;
 const KEEP_ALIVE_MS = 60_000;
-/** One less than the server accepts, so that the next connection always fits. */
+/** These connection limits are one below the server's own limit, so that Node always accepts the next connection. */
 const BOUNDS = { maxConnections: MAX_CONNECTIONS - 1, maxNewcomers: MAX_CONNECTIONS - 1, handshakeTimeoutMs: 10_000 };
 
 /** Called with the reason and the origin of a refused connection. */
 export type OnRefusedPeer = (remoteAddress: string, why: string) => void;
 
-/** What tests lower. */
+/** The limits that tests can lower. */
 export type PeerServerBounds = Partial<Pick<AcceptorOptions, "maxConnections" | "maxNewcomers" | "handshakeTimeoutMs">>;
 
-/** A server for the peer paths, not listening yet. Requests have no overall timeout: streams and snapshots last. */
+/**
+ * Creates a server for the peer paths, which is not listening yet. Requests have no overall timeout, because streams
+ * and snapshots can run for a long time.
+ */
 export function createPeerServer(
   tls: TlsOptions | undefined,
   listener: http.RequestListener,

@@ -1,7 +1,7 @@
 /**
- * One peer: both stream writers and readers, the pipeline, the snapshot sender, and the loop that hands received
- * messages to raft (steps 24 and 27 of the path of a write). A remote is a peer without streams: enough to respond to a
- * member that is not known yet.
+ * Manages the connections to one peer: the writers and readers of both streams, the pipeline, the snapshot sender, and
+ * the loop that hands received messages to raft (steps 24 and 27 of the path of a write). A "remote" is a Peer without
+ * streams, which is used to respond to a sender that is not yet known as a member.
  */
 import type { ServerResponse } from "node:http";
 import { type Logger, messageOf, RingQueue, type Timers, type TracePoints } from "@quorate/base";
@@ -53,7 +53,7 @@ export class Peer {
   readonly #readers: readonly StreamReader[];
   readonly #pipeline: Pipeline;
   readonly #prober: Prober | undefined;
-  /** Received but not processed. Proposals have their own queue, so that they never delay other messages. */
+  /** Received messages that wait for raft. Proposals have their own queue, so that they never delay other messages. */
   readonly #recvc: RingQueue<Message>;
   readonly #propc: RingQueue<Message>;
   #recvScheduled = false;
@@ -121,15 +121,15 @@ export class Peer {
     );
   }
 
-  /** A stream that this peer dialled. */
+  /** Starts writing to a stream that the peer has dialled. */
   attachStream(kind: StreamKind, response: ServerResponse): void {
     this.#writers[kind].attach(response);
   }
 
-  /** Takes the messages that a chunk of a stream has completed. There may be none. */
+  /** Queues the messages decoded from one chunk of a stream. The list is empty if the chunk completed no message. */
   receive(messages: readonly Message[]): void {
     if (this.#paused || this.#closed) return;
-    // A POST may have failed, but a peer that sends is active.
+    // Bytes from the peer show that it is active, even if a failed POST has marked it as inactive.
     if (this.#status.activeSince === undefined) this.#activate();
     for (const m of messages) {
       this.stats.receivedMessages++;
@@ -145,7 +145,10 @@ export class Peer {
     });
   }
 
-  /** Processes a message that did not come on a stream, synchronously. @throws raft's error. */
+  /**
+   * Processes a message that did not come on a stream, synchronously.
+   * @throws if the message is refused.
+   */
   process(m: Message): void {
     if (this.#paused || this.#closed) return;
     this.stats.receivedMessages++;
@@ -162,7 +165,7 @@ export class Peer {
     return this.#status.activeSince;
   }
 
-  /** Disconnects the peer in both directions, or reconnects it: a partition for tests. */
+  /** While paused, all messages to and from the peer are dropped. Tests use this to simulate a partition. */
   setPaused(paused: boolean): void {
     this.#paused = paused;
   }

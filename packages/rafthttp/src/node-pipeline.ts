@@ -1,6 +1,6 @@
 /**
- * Single messages by POST /raft, for when no stream is up, and for snapshots without a body of their own. A bounded
- * queue and a few requests at a time. etcd's pipeline.
+ * Sends single messages by POST /raft, like etcd's pipeline. It is used while no stream is connected, and for snapshots
+ * whose data is all in the message. Messages wait in a bounded queue, and a few requests run at a time.
  */
 import { RingQueue } from "@quorate/base";
 import { encodeMessage, type Message } from "@quorate/proto";
@@ -11,9 +11,12 @@ import type { UrlPicker } from "./peer-state.ts";
 
 export const PIPELINE_PATH = "/raft";
 
-/** A socket accepts a larger body long before a slow link has carried it, and then looks silent. */
+/**
+ * A body above this size may need a longer timeout. The socket accepts it long before a slow link has delivered it, so
+ * the connection looks idle during the transfer.
+ */
 const LARGE_BYTES = 64 * 1024;
-const MAX_PATIENCE = 64;
+const MAX_BACKOFF_FACTOR = 64;
 
 export type PipelineDeps = {
   readonly identity: Identity;
@@ -30,8 +33,11 @@ export class Pipeline {
   readonly #queue: RingQueue<Message>;
   #active = 0;
   #closed = false;
-  /** The limit for a large body, in read timeouts. It doubles when it is reached, until a transfer is quick again. */
-  #patience = 1;
+  /**
+   * The timeout for a large body, as a multiple of the read timeout. It doubles after a slow transfer fails, and
+   * returns to 1 after a quick transfer succeeds.
+   */
+  #backoffFactor = 1;
 
   constructor(deps: PipelineDeps) {
     this.#deps = deps;
@@ -75,7 +81,7 @@ export class Pipeline {
     const headers = { ...requestHeaders(identity), "Content-Type": "application/protobuf" };
     const body = encodeMessage(m);
     const isLarge = body.length > LARGE_BYTES;
-    const patience = isLarge ? this.#patience : 1;
+    const backoffFactor = isLarge ? this.#backoffFactor : 1;
     const slowFromMs = performance.now() + limits.readTimeoutMs / 2;
     try {
       const answer = await exchange(dialer, {
@@ -84,12 +90,13 @@ export class Pipeline {
         path: PIPELINE_PATH,
         headers,
         body,
-        deadlineMs: patience * limits.readTimeoutMs,
+        deadlineMs: backoffFactor * limits.readTimeoutMs,
       });
       checkPostAnswer(answer, url);
-      if (isLarge && performance.now() < slowFromMs) this.#patience = 1;
+      if (isLarge && performance.now() < slowFromMs) this.#backoffFactor = 1;
     } catch (error) {
-      if (isLarge && performance.now() > slowFromMs) this.#patience = Math.min(2 * patience, MAX_PATIENCE);
+      if (isLarge && performance.now() > slowFromMs)
+        this.#backoffFactor = Math.min(2 * backoffFactor, MAX_BACKOFF_FACTOR);
       stats.failures++;
       stats.sendFailures++;
       picker.unreachable(url);

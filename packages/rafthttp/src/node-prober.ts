@@ -1,4 +1,4 @@
-/** Asks a peer for its time every few seconds, which shows the round trip and the drift of its clock. */
+/** Asks a peer for its time every few seconds, to measure the round-trip time and the drift of the peer's clock. */
 import { type Cancel, type Logger, messageOf, type Timers } from "@quorate/base";
 import { Header } from "./headers.ts";
 import { type Dialer, exchange } from "./node-request.ts";
@@ -7,10 +7,10 @@ import type { UrlPicker } from "./peer-state.ts";
 
 export const PROBING_PATH = "/raft/probing";
 
-/** A larger clock drift causes a warning. */
+/** A clock drift above this limit is logged as a warning. */
 const MAX_DRIFT_MS = 1_000;
 /** How often an unresponsive peer is logged (etcd: statusMonitoringInterval). */
-const TELL_MS = 30_000;
+const LOG_INTERVAL_MS = 30_000;
 const MS = 1_000;
 
 export type ProberDeps = {
@@ -28,7 +28,7 @@ export type ProberDeps = {
 export class Prober {
   readonly #deps: ProberDeps;
   readonly #cancel: Cancel;
-  #toldMs = Number.NEGATIVE_INFINITY;
+  #lastLoggedMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: ProberDeps) {
     this.#deps = deps;
@@ -60,8 +60,8 @@ export class Prober {
   #failed(error: unknown): void {
     const { logger, peerName } = this.#deps;
     const nowMs = performance.now();
-    if (nowMs - this.#toldMs < TELL_MS) return;
-    this.#toldMs = nowMs;
+    if (nowMs - this.#lastLoggedMs < LOG_INTERVAL_MS) return;
+    this.#lastLoggedMs = nowMs;
     logger.warn(`prober detected unhealthy status of peer ${peerName}: ${messageOf(error)}`);
   }
 
@@ -75,12 +75,12 @@ export class Prober {
   }
 }
 
-/** The body of a probe's response. etcd prints nanoseconds; ours ends in zeros. */
+/** Returns the body of the response to a probe. The time has millisecond precision, whereas etcd sends nanoseconds. */
 export function probingBody(now: Date): string {
   return `${JSON.stringify({ OK: true, Now: now.toISOString() })}\n`;
 }
 
-/** The time a probe's body names; NaN, which compares as no drift, for anything else. */
+/** Parses the time in a probe's response. Returns NaN if there is no valid time, so that no drift is reported. */
 function timeOf(body: string): number {
   const match = /"Now":"([^"]+)"/.exec(body);
   return match === null ? Number.NaN : Date.parse(match[1] ?? "");

@@ -9,9 +9,12 @@ import { RafthttpError } from "./errors.ts";
 import { DialCauses, type OnUnreachable } from "./node-dial-causes.ts";
 import type { TlsOptions } from "./tls-options.ts";
 
-/** Bytes of an error body that are worth reading. */
+/** Once this many bytes of an error body are collected, the rest is discarded. */
 const MAX_ERROR_BODY_BYTES = 1024;
-/** A host that has accepted the connection is up. Its TLS handshake takes further round trips, so it gets longer. */
+/**
+ * The time allowed for a TLS handshake, in dial timeouts. It is longer than the time allowed for connecting, because
+ * the host is known to be up by then, and a handshake takes several round trips.
+ */
 const HANDSHAKE_DIAL_TIMEOUTS = 3;
 
 /** When each pooled connection last had a response. */
@@ -19,7 +22,11 @@ const respondedAtMs = new WeakMap<object, number>();
 
 /** Opens requests to peers, over HTTP/1.1 only, on connections that are reused for short requests. */
 export type Dialer = {
-  /** The agent for short requests, or a new connection for a stream. @param url the peer's; options hold the path. */
+  /**
+   * Opens a request to a peer.
+   * @param url The peer's URL. The request's path is in `options`.
+   * @param own True for a dedicated new connection, as a stream needs. False to use the connection pool.
+   */
   readonly open: (url: string, options: http.RequestOptions, own: boolean) => http.ClientRequest;
   readonly close: () => void;
 };
@@ -38,7 +45,7 @@ export function secureContextOf(tls: Partial<TlsOptions>): ConnectionOptions & {
 }
 
 /**
- * @param dialTimeoutMs a TCP connection that is not established by then is aborted.
+ * @param dialTimeoutMs a TCP connection that is not established within this time is aborted.
  * @param onUnreachable called once for each reason why a peer does not respond.
  */
 export function createDialer(
@@ -72,8 +79,8 @@ export function createDialer(
 }
 
 /**
- * After a 412 or a 503, the host may have been another than the intended one, because DNS had an old address. The next
- * request must resolve the name again, which it would never do while retries keep this connection in use.
+ * Closes the connection after a 412 or a 503, so that the next request resolves the peer's name again. These statuses
+ * can mean that a stale DNS record led to the wrong host, and retries would otherwise reuse that connection forever.
  */
 function closeIfRefused(request: http.ClientRequest): void {
   request.prependListener("response", ({ statusCode }) => {
@@ -82,8 +89,9 @@ function closeIfRefused(request: http.ClientRequest): void {
 }
 
 /**
- * A firewall that has forgotten one idle connection has probably forgotten all, and each would cost another request its
- * timeout. So if a reused connection gives no response in time, those that have been idle ever since are closed.
+ * If a request gets no response in time, closes the idle connections to that peer that have had no response since the
+ * request was sent. A firewall that has dropped one idle connection has probably dropped them all, and each dead
+ * connection would make another request time out.
  */
 function discardIdleIfSilent(request: http.ClientRequest, agent: http.Agent, ms: number): void {
   request.once("socket", (socket) => {
@@ -107,14 +115,15 @@ function discardIdleIfSilent(request: http.ClientRequest, agent: http.Agent, ms:
 /** A peer's address: the path of a Unix socket, or a host. */
 function placeOf(url: string): http.RequestOptions {
   const parsed = parseMemberUrl(url);
-  // MemberUpdate stores any text, and programs on this transport may leave out the port.
+  // Fall back to a lenient parser. MemberUpdate stores URLs without validating them, and other programs that use this
+  // transport may omit the port.
   if ("problem" in parsed) return { ...urlToHttpOptions(new URL(url)), lookup };
   const { socket: socketPath, host, port } = parsed.value;
   if (socketPath !== undefined) return { socketPath, host: "localhost" };
   return { hostname: domainToASCII(host) || host || "localhost", port, lookup };
 }
 
-/** TLS connections. Each uses the certificates that were current when it was opened, for as long as it works. */
+/** Opens TLS connections to peers. After certificates are renewed, existing connections keep the old certificates. */
 class SecureDials {
   readonly #tls: Partial<TlsOptions>;
   readonly agent: HttpsAgent;
@@ -126,14 +135,15 @@ class SecureDials {
     this.#tls = tls;
     this.#credentials = tls.renewed?.dialling();
     this.#options = dialOptionsOf({ ...tls, ...this.#credentials }, this.#renewals);
-    // A resumed session would not verify the server's certificate again.
+    // Disable the session cache, because a resumed TLS session would not verify the server's certificate again.
     this.agent = new HttpsAgent({ keepAlive: true, noDelay: true, maxCachedSessions: 0, ...this.#options });
   }
 
   open(url: string, options: http.RequestOptions, own: boolean): http.ClientRequest {
     this.#renew();
     const request = httpsRequest({
-      // Recent versions of Node do not reuse the connection of a request that has its own `checkServerIdentity`.
+      // A pooled request gets its TLS options from the agent instead. Recent versions of Node do not reuse the
+      // connection of a request that has its own `checkServerIdentity`.
       ...(own && this.#options),
       ...placeOf(url),
       ...options,
@@ -163,16 +173,17 @@ class SecureDials {
 }
 
 /**
- * An agent names its pools after a request's key and certificates, and builds and hashes that name several times for
- * each request. The secure context already holds them, so they are left out. `sessionIdContext`, which only servers
- * use, is part of the name too, and gives renewed certificates a pool of their own.
+ * Returns the TLS options for dialling, without the key and certificates, which the secure context already holds.
+ * Node's agent would include them in the name of its connection pool, which it builds and hashes several times per
+ * request. Renewed certificates still need a new pool, so the renewal count goes into `sessionIdContext`. That option
+ * is part of the pool's name too, and has no other effect on a client.
  */
 function dialOptionsOf(tls: Partial<TlsOptions>, renewals: number): ConnectionOptions {
   const { cert: _cert, key: _key, ca: _ca, ...options } = secureContextOf(tls);
   return { ...options, sessionIdContext: String(renewals) };
 }
 
-/** Node's own timeout starts once a connection is up: this one covers a host that never responds. */
+/** Limits the time for connecting and for the TLS handshake. Node's own timeout starts only after connecting. */
 function limitDial(request: http.ClientRequest, isSecure: boolean, dialTimeoutMs: number): void {
   request.on("socket", (socket) => {
     if (!socket.connecting) return;
@@ -190,7 +201,10 @@ function limitDial(request: http.ClientRequest, isSecure: boolean, dialTimeoutMs
 
 export type Answer = { readonly status: number; readonly body: string };
 
-/** One request and its whole response. It fails after `deadlineMs` of silence. @throws RafthttpError `Unreachable`. */
+/**
+ * Sends one request and reads its whole response. It fails after `deadlineMs` of silence.
+ * @throws RafthttpError `Unreachable`.
+ */
 export function exchange(
   dialer: Dialer,
   request: {
@@ -216,13 +230,13 @@ export function exchange(
     request.onOpened?.(outgoing);
     outgoing.setTimeout(deadlineMs, () => outgoing.destroy(new Error("no answer in time")));
     outgoing.on("error", failed);
-    // The fallback if no other event fires, as after an unrequested protocol upgrade.
+    // Sometimes "close" is the only event, for example after a protocol upgrade that we did not request.
     outgoing.on("close", () => failed(new Error("the connection ended without an answer")));
     outgoing.on("response", (incoming) => {
       incoming.on("error", failed);
       collectText(incoming, (text) => {
         resolve({ status: incoming.statusCode ?? 0, body: text });
-        // An early response is a refusal: the rest of the body is not needed.
+        // If the peer responds before the whole body is sent, it has refused the request, so stop sending.
         if (!outgoing.writableEnded) outgoing.destroy();
       });
     });
@@ -259,7 +273,7 @@ function drained(outgoing: http.ClientRequest): Promise<void> {
   });
 }
 
-/** Reads a body up to what is worth keeping. */
+/** Reads a response body to its end, and passes its text to `done`. A long body is truncated. */
 export function collectText(incoming: http.IncomingMessage, done: (text: string) => void): void {
   let text = "";
   incoming.on("data", (chunk: Buffer) => {
@@ -268,7 +282,10 @@ export function collectText(incoming: http.IncomingMessage, done: (text: string)
   incoming.on("end", () => done(text));
 }
 
-/** Checks a POST's response. @throws RafthttpError `MemberRemoved`, `Refused`. */
+/**
+ * Checks a POST's response.
+ * @throws RafthttpError `MemberRemoved`, `Refused`.
+ */
 export function checkPostAnswer({ status, body }: Answer, url: string): void {
   if (status === 204) return;
   if (status === 403)

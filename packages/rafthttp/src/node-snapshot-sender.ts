@@ -1,12 +1,12 @@
 /**
- * A snapshot by POST /raft/snapshot: the message, then the bytes of the backend that belongs to it. etcd's
- * snapshotSender.
+ * Sends a snapshot by POST /raft/snapshot, like etcd's snapshotSender. The body has the message, followed by the bytes
+ * of the backend.
  *
  *   | length u64 | raftpb.Message (MsgSnap) | backend bytes ... to the end of the body |
  *
- * Another format than etcd's goes to /raft/snapshot/<format>, if a GET of that path answers 204. A program that does
- * not know the format does not know the path either, so it refuses the POST even if it has replaced the peer since the
- * GET.
+ * To use a format other than etcd's, the sender checks that a GET of /raft/snapshot/<format> returns 204, and then
+ * posts to that path. This is safe even if the peer is replaced between the two requests by a program that does not
+ * know the format, because that program does not know the path either and refuses the POST.
  */
 import type { ClientRequest } from "node:http";
 import type { Message } from "@quorate/proto";
@@ -20,23 +20,23 @@ import type { UrlPicker } from "./peer-state.ts";
 
 export const SNAPSHOT_PATH = "/raft/snapshot";
 
-/** A receiver saves and applies before it responds. etcd waits without a limit; we wait this long. */
+/** How long to wait for the response, which comes only after the receiver has saved the snapshot. etcd has no limit. */
 const ANSWER_WITHIN_MS = 5 * 60_000;
 const OFFER_WITHIN_MS = 10_000;
 
-/** A backend that can be sent in a format of its own. */
+/** A backend that can be sent in other formats as well as in etcd's format. */
 type SnapshotOffer = {
-  /** Undefined offers only etcd's. */
+  /** The format to offer to the peer as an alternative to etcd's format, or undefined for none. */
   readonly format: string | undefined;
-  /** The bytes in that format if the peer accepts it, otherwise in etcd's. */
+  /** Returns the backend's bytes, in `format` if `isAccepted` is true, and otherwise in etcd's format. */
   readonly open: (isAccepted: boolean) => Promise<AsyncIterable<Uint8Array>>;
-  /** This format is offered first. If the peer accepts it, its `open` is called instead. */
+  /** A format that is offered before `format`. If the peer accepts it, `preferred.open` is called instead of `open`. */
   readonly preferred?: { readonly format: string; readonly open: () => Promise<AsyncIterable<Uint8Array>> } | undefined;
   /** Called with each chunk that has been sent, whose memory may then be freed. */
   readonly release?: (chunk: Uint8Array) => void;
   /** Aborts the transfer, which is then reported as failed. */
   readonly signal?: AbortSignal;
-  /** Called once when the attempt is over, also if it was never opened. */
+  /** Called once when the attempt to send is over, even if `open` was never called. */
   readonly close: () => void;
 };
 
@@ -54,7 +54,10 @@ export type SnapshotSenderDeps = {
   readonly longRequests: LongRequests;
 };
 
-/** Sends one snapshot; resolves once the peer has accepted it. @throws RafthttpError. */
+/**
+ * Sends one snapshot; resolves once the peer has accepted it.
+ * @throws RafthttpError.
+ */
 export async function sendSnapshot(deps: SnapshotSenderDeps, m: Message, backend: SnapshotBackend): Promise<void> {
   const { identity, picker, dialer, stats } = deps;
   const url = picker.pick();

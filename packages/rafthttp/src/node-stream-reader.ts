@@ -1,6 +1,6 @@
 /**
- * The reading end of one stream from one peer (step 26 of the path of a write): dials the peer, decodes what it writes,
- * dials again when the connection ends or stays silent. Each dial starts a new decoder.
+ * The reading end of one stream from one peer (step 26 of the path of a write). The reader dials the peer and decodes
+ * the messages that the peer writes. It dials again, with a new decoder, when the connection ends or stays silent.
  */
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { hasCode, messageOf, readDirectly } from "@quorate/base";
@@ -33,7 +33,7 @@ export type StreamReaderDeps = {
   readonly deliver: (messages: readonly Message[]) => void;
   readonly onConnected: () => void;
   readonly onFailed: (error: unknown) => void;
-  /** A URL refused the connection. */
+  /** Called when a connection to `url` is refused. */
   readonly onRefused: (url: string) => void;
   readonly onRemoved: (error: RafthttpError) => void;
 };
@@ -89,19 +89,21 @@ export class StreamReader {
       this.#ended(url, error);
     };
     this.#drop = end;
-    // This covers the TLS handshake and the request. A read replica may be further away than the limit assumes.
+    // This timeout covers the TLS handshake and the request. Three round trips are added, because a read replica may be
+    // further away than the dial timeout allows for.
     request.setTimeout(limits.dialTimeoutMs + 3 * stats.roundTripMs);
     request.on("timeout", () => {
       const socket = this.#connection?.socket;
       if (socket === undefined) return end(new Error("no answer in time"));
-      // After this process was paused every peer looks silent, so first read what has arrived meanwhile.
+      // If this process was paused, the timeout can fire while unread bytes are waiting. Let the event loop read them
+      // before deciding that the peer is silent.
       const before = socket.bytesRead;
       setImmediate(() => {
         if (socket.bytesRead === before) end(new Error("nothing was received for too long"));
       });
     });
     request.on("error", end);
-    // The fallback if no other event fires, as after an unrequested protocol upgrade.
+    // Sometimes "close" is the only event, for example after a protocol upgrade that we did not request.
     request.on("close", () => {
       const isConnected = this.#connection !== undefined;
       end(new Error(isConnected ? "the peer closed the stream" : "the connection ended without an answer"));
@@ -117,14 +119,14 @@ export class StreamReader {
     request.end();
   }
 
-  /** Handles a response other than 200. */
+  /** Returns the error for a response whose status is not 200. */
   #refusal(status: number, body: string): RafthttpError {
     if (status !== 410)
       return new RafthttpError("Refused", `the peer refused the stream with ${status}: ${body.trim()}`);
     return new RafthttpError("MemberRemoved", "the member has been permanently removed from the cluster");
   }
 
-  /** decodeLoop: from here on every chunk goes through the decoder. */
+  /** Starts decoding a stream that the peer has accepted. It corresponds to etcd's decodeLoop. */
   #attach(response: IncomingMessage, end: (error: unknown) => void): void {
     const { identity, limits, stats, createDecoder, deliver, onConnected } = this.#deps;
     const version = one(response.headers, Header.ServerVersion) ?? "2.0.0";
@@ -150,7 +152,7 @@ export class StreamReader {
     onConnected();
   }
 
-  /** Dials again, no sooner than `redialMs` after the last time. */
+  /** Handles the end of a dial or a connection, and dials again at least `redialMs` after the previous dial. */
   #ended(url: string, error: unknown): void {
     if (this.#connection === undefined) this.#deps.stats.dialError = messageOf(error);
     this.#connection = undefined;
@@ -171,7 +173,10 @@ export class StreamReader {
   }
 }
 
-/** An unchunked body needs no parsing: once the HTTP parser holds none of it, the socket is read directly. */
+/**
+ * Passes each chunk of the body to `take`. A body without chunked encoding or a length needs no HTTP parsing, so once
+ * the response's buffer is empty, the rest is read directly from the socket.
+ */
 function readBody(response: IncomingMessage, take: (chunk: Uint8Array) => void): void {
   const { headers, socket } = response;
   const isBare = headers["transfer-encoding"] === undefined && headers["content-length"] === undefined;

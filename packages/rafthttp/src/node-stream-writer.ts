@@ -1,7 +1,7 @@
 /**
  * The writing end of one stream to one peer (step 25 of the path of a write): a bounded queue, and a run loop that
- * encodes what is queued into one buffer and writes it once. The connection is one that the peer dialled; a newer one
- * replaces it, and the codec starts over.
+ * encodes what is queued into one buffer and writes it once. It writes to a connection that the peer dialled. If the
+ * peer dials again, the new connection replaces the old connection and gets a new encoder.
  */
 import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
@@ -19,13 +19,13 @@ export type StreamWriterDeps = {
   readonly trace: TracePoints;
   readonly createEncoder: () => StreamEncoder;
   readonly onAttached: () => void;
-  /** Queued messages were dropped. */
+  /** Called when a connection is closed with messages that were not sent yet. */
   readonly onLost: () => void;
-  /** The connection closed, and was not replaced. */
+  /** Called when the connection closes and no new connection has replaced it. */
   readonly onDetached: () => void;
 };
 
-/** Beyond this length of the queue, an append without entries is dropped if it follows another. */
+/** Once a blocked stream has more queued messages than this, an empty append right after an empty append is dropped. */
 const MAX_QUEUED_REPEATS = 256;
 
 export class StreamWriter {
@@ -36,9 +36,12 @@ export class StreamWriter {
   #encoder: StreamEncoder;
   #cancelHeartbeats: Cancel | undefined;
   #scheduled = false;
-  /** Since when the socket is blocked and the peer silent; undefined while the socket accepts data. */
+  /**
+   * When the socket became blocked, or undefined while it accepts data. The time is moved forward whenever the peer
+   * shows that it is alive, which restarts the write timeout.
+   */
   #blockedAt: number | undefined;
-  /** The bytes that had come from the peer by the last heartbeat. */
+  /** The total bytes received from the peer, as of the last link heartbeat. */
   #receivedBytes = 0;
   #endsInEmptyAppend = false;
 
@@ -53,7 +56,7 @@ export class StreamWriter {
     return this.#response !== undefined;
   }
 
-  /** Takes over a connection whose headers were sent; an older one is closed. */
+  /** Starts writing to a response whose headers are already sent. Any previous connection is closed. */
   attach(response: ServerResponse): void {
     this.#drop();
     this.#response = response;
@@ -70,7 +73,7 @@ export class StreamWriter {
 
   /** Queues a message; false if there is no connection or the queue is full. */
   send(m: Message): boolean {
-    // Raft sends a lagging peer one of these after each heartbeat. They would fill the queue of a slow link.
+    // Raft sends a lagging peer an empty append after each heartbeat. On a slow link they would fill the queue.
     const isEmptyAppend = m.type === MessageType.MsgApp && m.entries.length === 0;
     const isBacklogged = this.#blockedAt !== undefined && this.#queue.length > MAX_QUEUED_REPEATS;
     if (isEmptyAppend && this.#endsInEmptyAppend && isBacklogged) return true;
@@ -94,7 +97,7 @@ export class StreamWriter {
     });
   }
 
-  /** Encodes until the queue is empty or enough is buffered, and flushes. A blocked socket lets the queue fill up. */
+  /** Encodes and writes the queued messages in batches. If the socket blocks, the remaining messages stay queued. */
   #run(): void {
     const { flushMessages, flushBytes } = this.#deps.limits;
     while (this.#response !== undefined && this.#blockedAt === undefined && this.#queue.length > 0) {
@@ -110,7 +113,10 @@ export class StreamWriter {
     }
   }
 
-  /** Reuses the buffer if all earlier writes are complete. Under TLS that is never so right after a write. */
+  /**
+   * Reuses the output buffer's memory if all earlier writes are complete. This is checked just before the next write,
+   * because a TLS write never completes synchronously.
+   */
   #reclaim(): void {
     if (this.#response !== undefined && bodyOf(this.#response).writableLength === 0) this.#out.reclaim();
   }
@@ -121,7 +127,8 @@ export class StreamWriter {
     if (this.#response === undefined) return;
     const body = bodyOf(this.#response);
     let hasRoom = true;
-    // Not the response: on Node 24 its `uncork` can emit "drain" at once, before the stream counts as blocked.
+    // Cork the socket rather than the response. On Node 24 the response's `uncork` can emit "drain" synchronously,
+    // before `#blockedAt` is set below, and the stream would then stay blocked.
     const corked = pieces.length > 1 ? this.#response.socket : null;
     corked?.cork();
     for (const piece of pieces) hasRoom = body.write(piece) && hasRoom;
@@ -136,8 +143,10 @@ export class StreamWriter {
   }
 
   /**
-   * Sends a heartbeat, or closes a connection that has been blocked for too long. A socket does not show slow progress,
-   * so any bytes from the peer count. If only this connection is dead, the peer notices its silence and replaces it.
+   * Sends a link heartbeat, or closes a connection that has been blocked for too long.
+   *
+   * A blocked socket does not reveal whether it is slow or dead, so any bytes received from the peer restart the write
+   * timeout. If the peer is alive but this connection is dead, the peer's reader times out and dials again.
    */
   #beat(): void {
     const { receivedBytes } = this.#deps.stats;
@@ -159,7 +168,7 @@ export class StreamWriter {
     this.#deps.onDetached();
   }
 
-  /** Closes the connection, if any. Its queued messages, and what its socket has not sent, are lost. */
+  /** Closes the connection, if there is one. Queued messages and the socket's unsent bytes are lost. */
   #drop(): void {
     const response = this.#response;
     if (response === undefined) return;
@@ -180,7 +189,7 @@ export class StreamWriter {
   }
 }
 
-/** An unchunked body is written directly to the socket. */
+/** Returns the stream to which the body is written. Without chunked encoding, that is the socket itself. */
 function bodyOf(response: ServerResponse): Writable {
   return !response.chunkedEncoding && response.socket?.writable ? response.socket : response;
 }

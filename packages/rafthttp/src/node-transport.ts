@@ -1,6 +1,6 @@
 /**
- * The transport: all peers by id. Step 23 of the path of a write. It owns the set of peers; each Peer owns its
- * connections.
+ * The transport routes each raft message to the Peer for its recipient. Step 23 of the path of a write. The transport
+ * owns the set of peers; each Peer owns its connections.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { idToHex, silentTrace, UINT64_MAX } from "@quorate/base";
@@ -58,7 +58,9 @@ export class Transport {
     return handlePeerRequest(this.#handlerDeps, request, response);
   }
 
-  /** Sends each message to its recipient. Messages to unknown members are dropped: raft repeats what matters. */
+  /**
+   * Sends each message to its recipient. A message to an unknown member is dropped, since raft tolerates message loss.
+   */
   send(messages: readonly Message[]): void {
     const { trace, logger } = this.#deps;
     for (const m of messages) {
@@ -84,7 +86,7 @@ export class Transport {
     this.#deps.raft.reportSnapshot(m.to, "failure");
   }
 
-  /** Makes a member known; streams are dialled at once. */
+  /** Adds a member as a peer, and dials its streams at once. */
   addPeer(id: bigint, urls: readonly string[]): void {
     if (this.#stopped || this.#peers.has(id) || id === this.#options.identity.id) return;
     this.#peers.set(id, this.#create(id, urls, true));
@@ -92,7 +94,7 @@ export class Transport {
     this.#remotes.delete(id);
   }
 
-  /** Makes a sender reachable that is not known as a member. */
+  /** Records the URLs of a sender that is not yet known as a member, so that responses can reach it. */
   addRemote(id: bigint, urls: readonly string[]): void {
     if (this.#stopped || this.#peers.has(id) || this.#remotes.has(id) || id === this.#options.identity.id) return;
     if (this.#remotes.size >= MAX_REMOTES || this.#deps.raft.isIdRemoved(id)) return;
@@ -112,7 +114,7 @@ export class Transport {
     this.#peers.get(id)?.update(urls);
   }
 
-  /** When the peer was last found active, on the clock of `performance.now`; undefined while it is not. */
+  /** When the peer became active, on the clock of `performance.now`. It is undefined while the peer is inactive. */
   activeSince(id: bigint): number | undefined {
     return this.#peers.get(id)?.activeSince;
   }
@@ -152,14 +154,16 @@ export class Transport {
     if (this.#deps.dialer === undefined) this.#dialer.close();
   }
 
-  /** A posted message is not queued with those from streams: its sender learns whether raft accepted it. */
+  /**
+   * Processes a message that came by POST. It is not queued, because the response must say whether raft accepted it.
+   */
   #received(m: Message): void {
     const peer = this.#peers.get(m.from);
     if (peer === undefined) this.#process(m);
     else peer.process(m);
   }
 
-  /** Hands a message to raft if it comes from a member and is meant for this one. Throws to refuse it. */
+  /** Hands a message to raft, after checking its sender and its recipient. Throws to refuse the message. */
   #process(m: Message): void {
     const { raft } = this.#deps;
     if (this.#stopped) throw new RafthttpError("Stopped", "the transport is stopped");
@@ -199,8 +203,11 @@ const ownTimers: PeerDeps["timers"] = {
   },
 };
 
-/** Higher ids address a member's local threads, whose messages raft trusts as reports of completed work. */
+/**
+ * Ids from this value up belong to raft's local storage threads. A peer must not send with such an id, because raft
+ * trusts those messages as reports of completed storage work.
+ */
 const FIRST_LOCAL_ADDRESS = UINT64_MAX - 1n;
 
-/** The limit of remembered senders that are not members: a cluster has few at any time. */
+/** Limit on the remembered senders that are not known as members. A cluster has only a few of them at any time. */
 const MAX_REMOTES = 64;

@@ -1,4 +1,4 @@
-/** The transport's options with their defaults, and its ports to raft, snapshots and time. */
+/** The transport's options with their defaults, and its interfaces to raft, the snapshot store and the timers. */
 import type { Logger, Timers, TracePoints } from "@quorate/base";
 import type { Message } from "@quorate/proto";
 import type { RafthttpError } from "./errors.ts";
@@ -12,12 +12,12 @@ export type Raft = {
   readonly process: (message: Message) => void;
   readonly isIdRemoved: (id: bigint) => boolean;
   readonly reportUnreachable: (id: bigint) => void;
-  /** A peer refuses connections. Reported once, until it accepts one again. */
+  /** Called when all of a peer's URLs refuse connections. It is not called again until the peer has been reached. */
   readonly reportDown?: (id: bigint) => void;
   readonly reportSnapshot: (id: bigint, status: "finish" | "failure") => void;
 };
 
-/** Stores the bytes after a snapshot message. */
+/** Stores the backend bytes that follow the MsgSnap in a snapshot request. */
 export type SnapshotSink = {
   readonly write: (chunk: Uint8Array) => Promise<void>;
   /** Makes the file durable under its name. */
@@ -40,20 +40,20 @@ export type Limits = {
   readonly receiveQueue: number;
   readonly pipelineQueue: number;
   readonly pipelineWorkers: number;
-  /** Messages encoded before a stream is flushed, and bytes. */
+  /** A stream is flushed once `flushMessages` messages or `flushBytes` bytes have been encoded. */
   readonly flushMessages: number;
   readonly flushBytes: number;
   /** A connection that is silent for this long is closed. */
   readonly readTimeoutMs: number;
   readonly writeTimeoutMs: number;
   readonly linkHeartbeatMs: number;
-  /** Least time between two dials of one stream. */
+  /** The minimum time between two dials of one stream. */
   readonly redialMs: number;
   readonly dialTimeoutMs: number;
   readonly probeMs: number;
   /** Largest message on a stream or in the pipeline. */
   readonly maxMessageBytes: number;
-  /** Largest raft message in front of a snapshot's bytes. etcd 3.6's limit. */
+  /** Limit on the size of the MsgSnap at the start of a snapshot request. The default is the same as in etcd 3.6. */
   readonly maxSnapshotMessageBytes: number;
 };
 
@@ -80,10 +80,12 @@ export type TransportOptions = {
   readonly limits?: Partial<Limits>;
 };
 
-/** Receives what PeerStats cannot hold: durations in seconds, for metrics. It must not throw or affect behaviour. */
+/**
+ * Receives timings for metrics, in seconds. Counters are in PeerStats. An observer must not throw or affect behaviour.
+ */
 export interface PeerObserver {
   roundTrip(peer: bigint, seconds: number): void;
-  /** Each start has its end. */
+  /** Each call is followed by one call of `snapshotEnded`. */
   snapshotStarted(peer: bigint, direction: "send" | "receive"): void;
   snapshotEnded(peer: bigint, direction: "send" | "receive", isWhole: boolean, seconds: number): void;
 }
@@ -91,17 +93,17 @@ export interface PeerObserver {
 export const silentObserver: PeerObserver = { roundTrip() {}, snapshotStarted() {}, snapshotEnded() {} };
 
 export type TransportDeps = {
-  /** Dials peers; its creator closes it. By default the transport creates one from its certificates. */
+  /** Dials peers. If you pass a dialer, you must close it. By default the transport creates and closes its own. */
   readonly dialer?: Dialer;
   readonly raft: Raft;
-  /** Without one, bytes after a snapshot message are refused. */
+  /** Stores received backends. Without a store, a snapshot that comes with a backend is refused. */
   readonly snapshots?: SnapshotStore;
   readonly logger: Logger;
   readonly trace?: TracePoints;
   readonly observer?: PeerObserver;
   /** Runs the probes and the heartbeats of the streams. By default each has a timer of its own. */
   readonly timers?: Pick<Timers, "every">;
-  /** This member was removed from the cluster: the process decides how to stop. */
+  /** Called when a peer reports that this member was removed from the cluster. The application decides how to stop. */
   readonly onRemoved: (error: RafthttpError) => void;
 };
 
@@ -111,12 +113,12 @@ export type PeerStats = {
   sentBytes: number;
   receivedMessages: number;
   receivedBytes: number;
-  /** Received bytes of snapshots, and of messages that were not yet complete. They show progress on a thin link. */
+  /** Received bytes of snapshots, and of messages that were not yet complete. They show progress on a slow link. */
   partialBytes: number;
   /** Why the last dial of a stream has failed. It is undefined if that dial succeeded. */
   dialError?: string | undefined;
   dropped: number;
-  /** Dials, streams and posts that failed, together; and those of either direction. */
+  /** The number of failed dials, streams and POSTs. It is the sum of `sendFailures` and `receiveFailures`. */
   failures: number;
   sendFailures: number;
   receiveFailures: number;

@@ -1,17 +1,17 @@
 /**
- * A growing buffer that stream encoders append frames to, and that goes to a socket as one write. Long values need not
- * be copied into it: they become separate pieces.
+ * A growing buffer that stream encoders append frames to, and that goes to a socket as one write. Long values can be
+ * added by reference instead of being copied. The output is then a list of arrays, called pieces.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 
 const INITIAL_BYTES = 16 * 1024;
-/** Shorter values are copied: a piece costs a socket more than these bytes do. */
+/** Values below this size are copied, because copying them is cheaper than writing them to the socket separately. */
 const SHARED_BYTES = 8 * 1024;
-/** A larger buffer is not reused. */
+/** A buffer above this size is not kept for reuse. */
 const MAX_KEPT_BYTES = 1024 * 1024;
 const TWO_32 = 2 ** 32;
 
-/** True for a value that `share` does not copy where it has a choice. */
+/** True if a value is long enough that it should be added with `share` rather than `copy`. */
 export function isShared(value: Uint8Array): boolean {
   return value.length >= SHARED_BYTES;
 }
@@ -19,14 +19,16 @@ export function isShared(value: Uint8Array): boolean {
 export class OutputBuffer {
   readonly #leastBytes: number;
   #bytes: Uint8Array;
-  /** The buffer of which `#bytes` is the unused end. */
+  /** The whole allocation, kept so that `reclaim` can reuse it. `#bytes` is the part that was not handed out yet. */
   #whole: Uint8Array;
   #length = 0;
-  /** What left `#bytes` already, and shared values, in order. */
+  /** The output that precedes the contents of `#bytes`, in order: finished parts of the buffer, and shared values. */
   #pieces: Uint8Array[] = [];
   #piecesBytes = 0;
 
-  /** @param leastBytes the initial size of each new buffer. */
+  /**
+   * @param leastBytes the initial size of each new buffer.
+   */
   constructor(leastBytes: number = INITIAL_BYTES) {
     this.#leastBytes = leastBytes;
     this.#bytes = new Uint8Array(leastBytes);
@@ -38,7 +40,7 @@ export class OutputBuffer {
     return this.#piecesBytes + this.#length;
   }
 
-  /** The array in which `reserve` allocates; valid until its next call. */
+  /** The array into which the offset from `reserve` points. The next call of `reserve` may replace the array. */
   get bytes(): Uint8Array {
     return this.#bytes;
   }
@@ -62,7 +64,7 @@ export class OutputBuffer {
     this.#bytes[at] = value;
   }
 
-  /** A safe integer as big-endian u64. */
+  /** Appends a safe integer as a big-endian u64. */
   uint64(value: number): void {
     const at = this.reserve(8);
     writeUint64(this.#bytes, at, value);
@@ -80,7 +82,7 @@ export class OutputBuffer {
     this.#piecesBytes += value.length;
   }
 
-  /** Like `take`, but returns one or more pieces. */
+  /** Removes and returns all output, including shared values, as a list of arrays. */
   pieces(): readonly Uint8Array[] {
     this.#cut();
     const pieces = this.#pieces;
@@ -89,7 +91,7 @@ export class OutputBuffer {
     return pieces;
   }
 
-  /** Reuses the memory of all earlier pieces. Call it between `pieces` and the next append, once they are sent. */
+  /** Reuses the memory of earlier output. Call this only after that output is sent, and before appending again. */
   reclaim(): void {
     this.#bytes = this.#whole;
   }
@@ -101,23 +103,26 @@ export class OutputBuffer {
     this.#piecesBytes += bytes.length;
   }
 
-  /** Call it if the appended bytes were copied elsewhere: the next append overwrites them. */
+  /** Discards the appended bytes, so that the next append overwrites them. Call this after copying them elsewhere. */
   clear(): void {
     this.#length = 0;
   }
 
-  /** Hands over the appended bytes. The next append goes after them: a new buffer costs more than a short message. */
+  /**
+   * Removes and returns the appended bytes, as a view. Later appends use the rest of the same buffer, because
+   * allocating a new buffer costs more than encoding a short message.
+   */
   take(): Uint8Array {
     const length = this.#length;
     const taken = this.#bytes.subarray(0, length);
-    // The rest of a long one would keep all of it alive.
+    // After a long output, drop the buffer. A view of its unused end would keep the whole buffer in memory.
     this.#bytes = length < this.#leastBytes ? this.#bytes.subarray(length) : EMPTY_BYTES;
     this.#length = 0;
     return taken;
   }
 }
 
-/** A safe integer as big-endian u64 at `at`. */
+/** Writes a safe integer as a big-endian u64 at offset `at`. */
 export function writeUint64(bytes: Uint8Array, at: number, value: number): void {
   const hi = Math.floor(value / TWO_32);
   const lo = value >>> 0;

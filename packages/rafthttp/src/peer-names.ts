@@ -1,17 +1,18 @@
 /**
- * Checks a peer's address against its certificate, as etcd's `checkCertSAN` does. A certificate that names addresses or
- * hosts is valid only from those, so a stolen one is useless elsewhere. One that names neither is valid anywhere.
+ * Checks a peer's address against its certificate, as etcd's `checkCertSAN` does. If a certificate lists IP addresses
+ * or host names, the peer must connect from one of them, so a stolen certificate is useless elsewhere. A certificate
+ * that lists neither is accepted from any address.
  */
 import { type CertificateNames, canonicalAddress } from "@quorate/tls";
 
-/** The resolver of the system. A failed lookup rejects. */
+/** The DNS lookups that the check needs. If a lookup fails, its promise is rejected. */
 export type NameLookup = {
   readonly addressesOf: (host: string) => Promise<readonly string[]>;
-  /** The names of an address. */
+  /** Returns the host names of an address, by reverse lookup. */
   readonly hostsOf: (address: string) => Promise<readonly string[]>;
 };
 
-/** Why a peer is refused from `remoteAddress`; undefined if it is accepted. */
+/** Returns the reason for refusing a peer that connects from `remoteAddress`, or undefined to accept the peer. */
 export async function refusePeerAddress(
   { addresses, hosts }: CertificateNames,
   remoteAddress: string,
@@ -24,7 +25,10 @@ export async function refusePeerAddress(
   return `tls: "${remote}" does not match any of the addresses [${addresses.join(", ")}] and names [${hosts.join(", ")}] of its certificate`;
 }
 
-/** Runs all lookups at once and takes the first match: a certificate may also have a name that gets no response. */
+/**
+ * True if the address `remote` belongs to one of `hosts`. All lookups run in parallel and the first match wins, so that
+ * a name whose lookup hangs does not delay the result.
+ */
 function isAmong(remote: string, hosts: readonly string[], lookup: NameLookup): Promise<boolean> {
   const forward = hosts
     .filter((host) => !host.startsWith("*."))

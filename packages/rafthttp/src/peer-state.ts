@@ -1,12 +1,17 @@
-/** The pure parts of a peer's state: which URL to try, since when it is active, and which channel a message takes. */
+/**
+ * The parts of a peer's state that need no I/O: which URL to try, whether the peer is active, and which channel carries
+ * a message.
+ */
 import { type Message, MessageType } from "@quorate/proto";
 
-/** Round robin over a peer's URLs; the one that works is kept. etcd's urlPicker. */
+/** Picks one of a peer's URLs, and moves on to the next URL only after a failure. etcd's urlPicker. */
 export class UrlPicker {
   #urls: readonly string[];
   #picked = 0;
 
-  /** @param urls at least one. */
+  /**
+   * @param urls The peer's URLs. The list must not be empty.
+   */
   constructor(urls: readonly string[]) {
     this.#urls = urls;
   }
@@ -24,7 +29,7 @@ export class UrlPicker {
     return this.#urls[this.#picked] ?? "";
   }
 
-  /** `url` failed: the next pick is another, unless another caller has advanced already. */
+  /** Reports that `url` failed. The picker moves on to the next URL, unless it has already moved away from `url`. */
   unreachable(url: string): void {
     if (url === this.pick()) this.#picked = (this.#picked + 1) % this.#urls.length;
   }
@@ -33,20 +38,20 @@ export class UrlPicker {
 /** Detects that all URLs of a peer refuse connections, which means that its process has exited. */
 export class Refusals {
   readonly #refused = new Set<string>();
-  #isTold = false;
+  #isReported = false;
 
-  /** `url` refused a connection. Returns true the first time that all URLs have. */
+  /** Records that `url` refused a connection. Returns true only once, when all of `urls` have refused. */
   add(url: string, urls: readonly string[]): boolean {
     this.#refused.add(url);
-    if (this.#isTold || !urls.every((one) => this.#refused.has(one))) return false;
-    this.#isTold = true;
+    if (this.#isReported || !urls.every((one) => this.#refused.has(one))) return false;
+    this.#isReported = true;
     return true;
   }
 
   /** Called when the peer responds. */
   clear(): void {
     this.#refused.clear();
-    this.#isTold = false;
+    this.#isReported = false;
   }
 }
 
@@ -73,16 +78,19 @@ export class PeerStatus {
     return hasChanged;
   }
 
-  /** Milliseconds (of the injected clock) at which it became active; undefined while it is not. */
+  /** When the peer became active, in milliseconds of the injected clock. It is undefined while the peer is inactive. */
   get activeSince(): number | undefined {
     return this.#since;
   }
 }
 
-/** The ways to a peer. */
+/** The channels that can carry a message to a peer: the two streams, and single POST requests (the pipeline). */
 export type Channel = "msgapp" | "message" | "pipeline";
 
-/** Appends have a stream of their own, snapshots never go on a stream, and the pipeline takes what has none. */
+/**
+ * Chooses the channel for a message. A snapshot always uses the pipeline. An append uses the msgapp stream if that is
+ * connected. Everything else uses the message stream, or the pipeline while that stream is down.
+ */
 export function pickChannel(m: Message, isWorking: { readonly msgapp: boolean; readonly message: boolean }): Channel {
   if (m.type === MessageType.MsgSnap) return "pipeline";
   if (m.type === MessageType.MsgApp && isWorking.msgapp) return "msgapp";

@@ -3,26 +3,32 @@ import type { CertificateRules, CredentialSource } from "@quorate/tls";
 
 export type SecureVersion = "TLSv1.2" | "TLSv1.3";
 
-/** Certificates for peer connections, in PEM. The same pair serves and dials; without one a member can only dial. */
+/**
+ * The TLS settings for peer connections, with certificates in PEM. `cert` and `key` are used both for serving and for
+ * dialling. Without them a member can only dial.
+ */
 export type TlsOptions = {
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
-  /** Undefined: the system's CAs. */
+  /** The trusted CAs. If undefined, the system's CAs are used. */
   readonly ca?: string | undefined;
-  /** Replaces the three above if they are renewed, or dialling has its own pair. Both are read at each handshake. */
+  /**
+   * Overrides `cert`, `key` and `ca`. Use it if certificates are renewed at run time, or if dialling has its own key
+   * pair. The current credentials are fetched for each handshake.
+   */
   readonly renewed?: { readonly serving: CredentialSource; readonly dialling: CredentialSource } | undefined;
-  /** Refuse peers without a certificate of this CA. */
+  /** Refuse peers that present no certificate signed by `ca`. */
   readonly clientCertAuth: boolean;
-  /** Accept any certificate of a dialled peer, because all are self-signed. */
+  /** Accept any certificate from a dialled peer. This is for clusters whose certificates are all self-signed. */
   readonly verifiesNobody?: boolean;
   /** The name that the certificates of dialled peers must have, instead of the host of their URL. */
   readonly serverName?: string | undefined;
   /** Do not compare a peer's address with the names in its certificate. */
   readonly skipClientSanVerification?: boolean;
-  /** Further requirements for peers' certificates, at both ends. */
+  /** Further requirements for peers' certificates. They apply both when serving and when dialling. */
   readonly rules?: CertificateRules | undefined;
   readonly minVersion?: SecureVersion;
   readonly maxVersion?: SecureVersion | undefined;
-  /** OpenSSL's names, joined by ":". */
+  /** The allowed cipher suites, as OpenSSL names joined by ":". */
   readonly ciphers?: string | undefined;
 };
