@@ -1,23 +1,24 @@
 /**
- * How much long work may do before it yields. It is counted, not measured, because the cores have no clock: a unit is
- * about a tenth of a microsecond. Work exceeds it by at most one piece.
+ * Long operations run in slices, so that they do not block the event loop. A budget says how much work one slice may
+ * do. Work is counted rather than timed, because this code has no clock. One unit is about a tenth of a microsecond. A
+ * slice can exceed its budget by the cost of the last item that it started.
  */
 
-/** Owned by the scheduler of the turn; work draws from it. */
+/** The units of work left in this turn. The scheduler creates the budget, and each operation subtracts its cost. */
 export type Budget = {
   left: number;
-  /** Ranges add the keys that they visit to it. */
+  /** If set, range requests add the number of keys that they visit to `rowsScanned`. */
   tally?: { rowsScanned: number } | undefined;
 };
 
-/** For work that is done in one go. */
+/** Returns an unlimited budget, for work that should finish in one call. */
 export function endless(): Budget {
   return { left: Number.POSITIVE_INFINITY };
 }
 
-/** A lookup of a key in the index. */
+/** The cost of looking up a key in the index. */
 export const LOOK_UNITS = 1;
-/** A change of a key, without its bytes. */
+/** The fixed cost of putting or deleting a key. It does not include the cost of the bytes written. */
 export const WRITE_UNITS = 50;
 const ROW_UNITS = 20;
 const BUILT_ROW_UNITS = 1;

@@ -1,4 +1,4 @@
-/** One change of one key, as it was stored. It is what a transaction reports and what watchers get. */
+/** One put or deletion of one key. A write transaction reports its changes in this form, for the watchers. */
 import type { Revision } from "./revision.ts";
 
 export type Change = {
@@ -6,7 +6,7 @@ export type Change = {
   readonly main: number;
   readonly sub: number;
   readonly tombstone: boolean;
-  /** The encoded KeyValue; of a tombstone it holds the key only. */
+  /** The encoded KeyValue. For a tombstone it has only the key. */
   readonly row: Uint8Array;
   /** The revision of the key's previous row, if the writer knew it: `prev_kv` then needs no index lookup. */
   readonly replaced?: Revision | undefined;

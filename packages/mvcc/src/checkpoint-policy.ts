@@ -1,15 +1,21 @@
 /**
- * Decides when a store's next checkpoint is due. Writing one costs time in proportion to the index, so one is due when
- * the changes since the last one are a fixed share of that: the cost per write stays constant as the store grows.
+ * Decides when a store should write its next checkpoint of the index. The cost of a checkpoint grows with the size of
+ * the index, so a checkpoint is due when the changes since the previous checkpoint reach a fixed share of that size.
+ * That keeps the cost per write constant as the store grows.
  */
 import type { Store } from "./store.ts";
 
 /** Replaying a row takes about as long as reading this many bytes. */
 const ROW_COST_BYTES = 1024;
-/** On an idle member, replay may cost this share of the index's size; on a busy one that many times more. */
+/**
+ * An idle member writes a checkpoint once the cost of replaying the newer rows reaches this share of the index's size.
+ * A busy member waits until the cost is `BUSY_FACTOR` times as high.
+ */
 const IDLE_SHARE = 1 / 4;
 const BUSY_FACTOR = 16;
-/** A checkpoint this many times the size of the index is replaced: a start would load all of it. */
+/**
+ * If the index has shrunk by this factor, the checkpoint is replaced, so that a restart need not load the large one.
+ */
 const SHRUNK_FACTOR = 2;
 
 type Position = {
@@ -25,7 +31,9 @@ export class CheckpointPolicy {
   #saved: Position;
   #revisionAtLastPoll = -1;
 
-  /** @param minReplayBytes less replay than this is not worth a checkpoint. */
+  /**
+   * @param minReplayBytes No checkpoint is written to save less replay work than this.
+   */
   constructor(store: Store, minReplayBytes: number) {
     const { revision, finishedCompactRev } = store.openedWith;
     this.#store = store;
@@ -33,7 +41,10 @@ export class CheckpointPolicy {
     this.#saved = { revision, finishedCompactRev, changes: 0, indexBytes: this.#indexBytes };
   }
 
-  /** Polled at regular intervals. @param backendBytes in use by all rows. */
+  /**
+   * Returns true if a checkpoint should be written now. Call it at regular intervals.
+   * @param backendBytes The bytes that all rows occupy in the backend.
+   */
   isDue(backendBytes: number): boolean {
     const { index, currentRev, compactRev } = this.#store;
     const isIdle = currentRev === this.#revisionAtLastPoll;
@@ -42,7 +53,8 @@ export class CheckpointPolicy {
     if (saved.revision >= 0 && saved.indexBytes > SHRUNK_FACTOR * this.#indexBytes) return true;
     const idleLimit = this.#idleLimit;
     const changed = this.#replayBytes(index.changes - saved.changes, backendBytes);
-    // After a compaction beyond the checkpoint a start reads every row. That alone does not pay for a new one.
+    // A compaction past the checkpoint's revision makes the checkpoint unusable, so a restart would read every row.
+    // Even then, a new checkpoint is only worth its cost once enough has changed.
     const isUnusable = saved.revision >= 0 && compactRev > saved.revision;
     const atStart = isUnusable ? Math.max(changed, this.#replayBytes(index.size, backendBytes)) : changed;
     return changed >= idleLimit && (isIdle || atStart >= idleLimit * BUSY_FACTOR);
@@ -52,7 +64,10 @@ export class CheckpointPolicy {
     return this.#isDueBeforeLoad(backendBytes, this.#minReplayBytes);
   }
 
-  /** Whether a snapshot should wait for a new checkpoint. Otherwise it takes the last one along, if there is one. */
+  /**
+   * True if a new checkpoint should be written before a snapshot is sent. Otherwise the snapshot includes the existing
+   * checkpoint, if there is one.
+   */
   isDueForSnapshot(backendBytes: number): boolean {
     return this.#isDueBeforeLoad(backendBytes, this.#idleLimit);
   }
@@ -83,7 +98,7 @@ export class CheckpointPolicy {
     return allocatedBytes - freeBytes;
   }
 
-  /** Estimates the work of a start that reads this many rows. */
+  /** Estimates the cost, in bytes read, of replaying this many rows at startup. */
   #replayBytes(rows: number, backendBytes: number): number {
     return rows * ROW_COST_BYTES + backendBytes * Math.min(1, rows / Math.max(1, this.#store.index.size));
   }

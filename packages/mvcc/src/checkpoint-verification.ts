@@ -1,6 +1,6 @@
 /**
  * Verifies a store that was opened from another member's checkpoint, before it is used. It visits every key and every
- * lease attachment in memory, but reads only a sample of the rows. `StoreScan` reads the others later.
+ * lease attachment in memory, but reads only a sample of the rows. `StoreScan` reads the remaining rows later.
  */
 import { latin1FromBytes } from "@quorate/base";
 import { MvccError } from "./errors.ts";
@@ -10,14 +10,14 @@ import { readCount } from "./revision-list.ts";
 import { readRowHead } from "./row-head.ts";
 import type { Store } from "./store.ts";
 
-/** Up to this many keys, and as many attachments, are compared with their rows. */
+/** Up to this many keys, and up to this many lease attachments, are compared with their rows in the backend. */
 export const SAMPLED_KEYS = 1_024;
 const SLICE_KEYS = 1_024;
 
 type KnownLeases = { has(id: bigint): boolean };
 
 /**
- * Yields between slices. The store must not change meanwhile.
+ * Verifies the index, and yields after each slice of work. The store must not change until it has finished.
  * @param rowCount the number of rows in the bucket `key`.
  * @throws MvccError `Corrupt` if the index must be rebuilt.
  */
@@ -82,7 +82,7 @@ function checkNewestRow({ index, rows, openedWith }: Store, known: KnownLeases, 
   const isSameKey = latin1FromBytes(row, keyStart, keyEnd) === key;
   if (!isSameKey || created !== entry.created || Math.max(1, version) !== entry.version)
     throw new MvccError("Corrupt", `${name} does not match the index`);
-  // A key whose row names an unknown lease is attached to none.
+  // If a row names a lease that does not exist, the index has no lease for its key.
   const expectedLease = known.has(lease) ? lease : 0n;
   if (openedWith.leases.leaseOf(key) !== expectedLease)
     throw new MvccError("Corrupt", `${name} has another lease than the index`);

@@ -1,6 +1,6 @@
 /**
- * Writes and reads a checkpoint of the indexes, so that a start need not read every row. It is a cache: whatever is in
- * doubt is rejected.
+ * Writes and reads a checkpoint of the indexes, so that a restart need not read every row. A checkpoint is only a
+ * cache, so it is rejected if there is any doubt about it, and the indexes are then rebuilt from the rows.
  *
  *     frame    u32 checksum | u32 payload length | u32 kind | payload        the CRC-32C continues from frame to frame
  *     frames   leaves of the key index ... | leaves of the lease attachments ... | summary (four f64)
@@ -30,15 +30,19 @@ const FRAME_BYTES = 512 * 1024;
 const KIND = { keys: 1, leases: 2, summary: 3 } as const;
 const RELINK_KEYS = 1_000;
 
-/** The store's `revision` and `finishedCompactRev` when the checkpoint began, and the other two when it ended. */
+/**
+ * The fields of a checkpoint's last frame. `revision` and `finishedCompactRev` are the store's values when writing
+ * began. `newestMain` and `compactRev` are its values when writing ended.
+ */
 const SUMMARY_FIELDS = ["revision", "finishedCompactRev", "newestMain", "compactRev"] as const;
 type Summary = Readonly<Record<(typeof SUMMARY_FIELDS)[number], number>>;
 
 export type CheckpointSource = { readonly size: number; read(offset: number, length: number): Uint8Array };
 
 /**
- * Yields the frames of a checkpoint; each is valid until the next. The store may change between them. Publish the
- * checkpoint only after the backend has committed all changes made up to the last frame.
+ * Yields the frames of a checkpoint. The frames share a buffer, so use each frame before requesting the next. The store
+ * may change between frames. Publish the checkpoint only after the backend has committed all changes made up to the
+ * last frame.
  */
 export function* writeCheckpoint(
   store: Store,
@@ -56,7 +60,10 @@ export function* writeCheckpoint(
   yield frames.seal(KIND.summary, view, HEADER_BYTES + 8 * SUMMARY_FIELDS.length);
 }
 
-/** Loads a checkpoint in slices. @throws MvccError `Corrupt` if it is damaged or does not fit the backend. */
+/**
+ * Loads a checkpoint in slices.
+ * @throws MvccError `Corrupt` if it is damaged or does not fit the backend.
+ */
 export function* readCheckpoint(source: CheckpointSource, backend: BackendReader): Generator<void, Indexes, void> {
   const pool = new PagePool();
   const keys = new PageTree(pool);
@@ -80,7 +87,7 @@ function checkReplayable(summary: Summary, backend: BackendReader): void {
   const finished = readCompaction(backend, META_FINISHED_COMPACT);
   const compactRev = Math.max(finished, readCompaction(backend, META_SCHEDULED_COMPACT));
   if (compactRev > summary.revision) throw rejected("it is older than the last compaction");
-  // A slice of no rows reaches the end only if there are none.
+  // Check whether the backend has a row at `newestMain`. With a budget of 0, `step` returns true only if it has none.
   const lacksNewest = new RowWalk(backend, summary.newestMain, summary.newestMain).step(0, () => {});
   const isBehind = compactRev < summary.compactRev || finished < summary.finishedCompactRev;
   if (isBehind || (lacksNewest && summary.newestMain > Math.max(1, compactRev)))

@@ -1,8 +1,9 @@
 /**
- * Removes what a compaction has made unreadable, in slices. It reads only the rows that go, for the digest. They are
- * deleted in revision order, which is their order in the backend: a commit then rewrites few pages, and a tombstone
- * never goes before the put that it hides. Readers cannot see its progress, because they may not ask for what it
- * removes. After a restart it starts again.
+ * Removes the rows that a compaction has made unreadable, in slices. Unless etcd's hash is needed, it reads only the
+ * rows that it removes, to subtract them from the digest. Rows are deleted in revision order, which is their order in
+ * the backend. So a commit rewrites few pages, and a tombstone is never removed before the put that it hides. Readers
+ * cannot observe the progress, because reads of compacted revisions are already rejected. A compaction that is
+ * interrupted by a restart starts again from the beginning.
  *
  *     schedule(R) --> [all rows up to R: etcd's hash] --> index: list rows --> remove them --> index: drop revisions
  *                 --> finishedCompactRev = R --> next R, if one is scheduled
@@ -19,11 +20,14 @@ import type { StoreState } from "./store-state.ts";
 
 type Job = {
   readonly rev: number;
-  /** The compaction that was asked for before this one, -1 for none. */
+  /** The revision of the previously requested compaction, or -1 if there was none. */
   readonly before: number;
-  /** False if this member has removed other rows than its peers: its hash would wrongly indicate corruption. */
+  /**
+   * Whether to compute etcd's hash. It is false after a skipped or interrupted compaction, because this member then has
+   * different rows from its peers, and its hash would wrongly indicate corruption.
+   */
   readonly isHashed: boolean;
-  /** The digest of the rows written until the request. A compaction that a restart interrupted has none. */
+  /** The digest of the rows written before this compaction was requested. Undefined if it resumed after a restart. */
   readonly written: number | undefined;
 };
 
@@ -57,7 +61,10 @@ export class Compaction {
     return this.#finished;
   }
 
-  /** Compacts to `rev` after the running compaction; of several waiting requests only the last counts. */
+  /**
+   * Schedules a compaction to `rev`. If a compaction is running, this request waits, and replaces any request that was
+   * already waiting.
+   */
   schedule(rev: number, before: number): void {
     const job = { rev, before, isHashed: this.#next === undefined, written: this.#state.digest.written };
     if (this.#running === undefined) this.#begin(job);
@@ -69,13 +76,13 @@ export class Compaction {
     this.#begin({ rev, before: this.#finished, isHashed: false, written: undefined });
   }
 
-  /** Does the work of up to this many rows. Returns true when nothing is left to do. */
+  /** Continues the compaction, with a budget of `rows` rows. Returns true when no compaction is left to do. */
   step(rows: number, isOver?: () => boolean): boolean {
     assert(rows > 0, "a slice does something");
     const run = this.#running;
     if (run === undefined) return true;
     const { holds, reads, counts } = this.#state;
-    // A hash or a read in progress needs what this would remove.
+    // Wait while a hash or a read is in progress that may need the rows which this compaction removes.
     if (holds > 0 || reads.isAnyBefore(run.rev)) return false;
     const budget = { left: rows };
     const slice = (): void => this.#slice(run, budget, isOver);
@@ -109,7 +116,10 @@ export class Compaction {
     return isDone;
   }
 
-  /** Returns true after the last listed row. A row is gone already if an interrupted compaction removed it. */
+  /**
+   * Removes the listed rows from the backend, and returns true once none is left. A row may be missing, because a
+   * compaction that was interrupted by a restart has already removed it.
+   */
   #remove({ listed }: ObsoleteRows, budget: Budget, isOver?: () => boolean): boolean {
     while (listed.size > 0 && budget.left > 0) {
       const row = removeRow(this.#state, listed.pop());

@@ -5,7 +5,7 @@ export type StoreCounts = {
   /** Range requests, those inside transactions too. */
   rangeTotal: number;
   putTotal: number;
-  /** Deletions that were asked for, however many keys each took. */
+  /** Delete operations. Each counts once, however many keys it deletes. */
   deleteTotal: number;
   /** Write transactions with more than one operation. */
   txnTotal: number;
@@ -13,7 +13,7 @@ export type StoreCounts = {
   putSizeBytesTotal: number;
   /** Rows that compactions removed. */
   compactedKeysTotal: number;
-  /** Runs a slice of a compaction, for a host that has a clock to time it with. */
+  /** If set, each slice of a compaction runs through this function, so that the server can time it. */
   timeCompaction?<T>(phase: "rows" | "index", slice: () => T): T;
 };
 

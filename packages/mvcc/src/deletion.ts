@@ -6,19 +6,19 @@ import { type Budget, LOOK_UNITS, WRITE_UNITS } from "./budget.ts";
 import type { KeyRange } from "./key-range.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
-/** Keys that are looked up before they are deleted: the index must not change while it is walked. */
+/** The index must not change during a walk, so keys are collected in batches of this size and then deleted. */
 const MAX_FOUND = 256;
 
-/** Deletes one living key; its row where that is wanted. */
+/** Deletes one existing key. Returns its previous row if the request asked for previous values. */
 export type DeleteKey = (key: string) => Uint8Array | undefined;
 
 export class Deletion {
-  /** Holds the first keys that were deleted from a range of several, in byte order. */
+  /** The first `MAX_FOUND` deleted keys, in byte order. Undefined for a single-key delete, or if no key was deleted. */
   firstKeys: readonly string[] | undefined = undefined;
   readonly #index: TreeIndex;
   readonly #range: KeyRange;
   readonly #delete: DeleteKey;
-  /** Undefined when the walk is over. */
+  /** The key at which the next step continues, or undefined once the whole range is deleted. */
   #cursor: string | undefined;
   #deleted = 0;
   readonly #prevRows: Uint8Array[] = [];
@@ -30,12 +30,12 @@ export class Deletion {
     this.#cursor = range.from;
   }
 
-  /** Keys that are gone. */
+  /** The number of keys deleted so far. */
   get deleted(): number {
     return this.#deleted;
   }
 
-  /** Rows that were there, in key order. */
+  /** The previous rows of the deleted keys, in key order. Empty unless the request asked for them. */
   get prevRows(): readonly Uint8Array[] {
     return this.#prevRows;
   }
@@ -56,7 +56,7 @@ export class Deletion {
     return this.#cursor === undefined;
   }
 
-  /** Where to continue; undefined at the end. */
+  /** Collects the next keys to delete in `found`. Returns the key at which to continue, or undefined at the end. */
   #find(from: string, found: string[], budget: Budget): string | undefined {
     let next: string | undefined;
     this.#index.scanLiving(from, this.#range.to, (key) => {

@@ -2,41 +2,49 @@
  * The digest with which Quorate members compare their data: the sum of a hash of each row, modulo 2^32. A write adds
  * its rows and a compaction subtracts those that it removes, so neither reads any other row.
  *
- *     digest of a compaction = rows at the opening + rows written until its request - rows removed until its end
+ *   digest of a compaction = rows that existed when the store was opened
+ *                          + rows written before the compaction was requested
+ *                          - rows removed before the compaction finished
  *
  * The first term comes from a scan of the rows. Nothing is stored, so no other program can leave a stale digest behind.
  * Members exchange digests: a change to `rowDigest` needs a new peer endpoint.
  */
 import { crc32c, crc32cOfView, mixHash } from "@quorate/base";
 
-/** Covers the rows that were written until a compaction was requested, except those that it removes. */
+/** The digest of the rows that were written before a compaction was requested and that the compaction keeps. */
 export type CompactionDigest = { readonly compactRevision: number; readonly digest: number };
 
 const MAX_REMEMBERED = 10;
 
-/** What a row adds to the digest. @param view starts at the row's first byte, and is faster to read. */
+/**
+ * Returns the hash that a row contributes to the digest.
+ * @param view An optional DataView that starts at the row's first byte. Passing it makes hashing faster.
+ */
 export function rowDigest(main: number, sub: number, row: Uint8Array, view?: DataView): number {
   const seed = mixHash(main | 0) ^ sub;
   return mixHash(view === undefined ? crc32c(row, seed) : crc32cOfView(view, seed, 0, row.length));
 }
 
-/** A recount of the rows that existed when it began. `main` and `sub` name the last row that it has read. */
+/**
+ * A recomputation of the digest from the stored rows, up to revision `lastRev`. `main` and `sub` are the revision of
+ * the last row read so far.
+ */
 type Recount = { readonly lastRev: number; sum: number; main: number; sub: number };
 
 export class StoreDigest {
-  /** The sum of the rows with which the store was opened. It is undefined until a scan has read them. */
+  /** The digest of the rows that existed when the store was opened. It is undefined until a scan has read them. */
   #opened: number | undefined;
   #written = 0;
   #removed = 0;
   #recount: Recount | undefined = undefined;
-  /** These digests lack the term `#opened`. */
+  /** The digests of recent compactions, without `#opened`. That may not be known yet, so `list` adds it. */
   readonly #compactions: CompactionDigest[] = [];
 
   constructor(isEmpty: boolean) {
     this.#opened = isEmpty ? 0 : undefined;
   }
 
-  /** The sum of the rows written since the opening. */
+  /** The digest of the rows written since the store was opened. */
   get written(): number {
     return this.#written;
   }
@@ -64,13 +72,19 @@ export class StoreDigest {
     if (isUnread) recount.sum = (recount.sum + digest) | 0;
   }
 
-  /** Records that a compaction has removed its last row. @param written as it was when the compaction was requested. */
+  /**
+   * Records that a compaction has removed its last row.
+   * @param written The value of `this.written` when the compaction was requested.
+   */
   compacted(compactRevision: number, written: number): void {
     this.#compactions.push({ compactRevision, digest: written - this.#removed });
     if (this.#compactions.length > MAX_REMEMBERED) this.#compactions.shift();
   }
 
-  /** Begins to compute the digest anew. @param lastRev the store's revision. No transaction may be open. */
+  /**
+   * Begins to compute the digest anew.
+   * @param lastRev the store's revision. No transaction may be open.
+   */
   beginRecount(lastRev: number): void {
     this.#recount = { lastRev, sum: (this.#removed - this.#written) | 0, main: -1, sub: 0 };
   }
@@ -83,7 +97,7 @@ export class StoreDigest {
     recount.sub = sub;
   }
 
-  /** Adopts the result of the recount. Returns false if the stored rows are not those that were written. */
+  /** Finishes the recount and adopts its result. Returns false if the stored rows differ from the rows written. */
   endRecount(): boolean {
     const { sum } = this.#recount!;
     const isSame = (this.#opened ?? sum) === sum;

@@ -6,12 +6,12 @@ export type MvccErrorCode =
   | "Compacted"
   /** The revision has not happened yet. */
   | "FutureRev"
-  /** `ignore_value` or `ignore_lease` on a key that is not there. */
+  /** A put has `ignore_value` or `ignore_lease` set, but its key does not exist. */
   | "KeyNotFound"
   /** The rows of the backend contradict each other: this member must be replaced. */
   | "Corrupt";
 
-/** An expected failure. Compare `code`; nothing has changed when it is thrown. */
+/** An expected failure. Use `code` to tell the failures apart. The operation that throws it has changed nothing. */
 export class MvccError extends CodedError<{ readonly code: MvccErrorCode }> {
   override readonly name = "MvccError";
 

@@ -1,8 +1,9 @@
 /**
- * Events as watchers get them: encoded once, in the form that every response holds, and shared by all recipients. A
- * put's event contains its row as it is stored, so nothing is decoded on the way from the backend to the socket.
+ * Encodes watch events. Each event is encoded once, in the wire format of a WatchResponse, and shared by all watchers
+ * that receive it. The event of a put contains the stored row unchanged, so nothing is decoded between the backend and
+ * the socket.
  *
- *     0x5a len | 0x08 0x01 (deletions) | 0x12 len KeyValue | 0x1a len previous KeyValue (where asked for)
+ *     0x5a len | 0x08 0x01 (deletions) | 0x12 len KeyValue | 0x1a len previous KeyValue (with prev_kv)
  */
 import type { Slab } from "@quorate/base";
 import { decodeEvent, type Event, Reader, sizeNumber, Writer } from "@quorate/proto";
@@ -16,12 +17,12 @@ const TAG_PREV_KV = 0x1a;
 const TAG_MOD_REVISION = 0x18;
 const TYPE_BYTES = 2;
 
-/** Looks the row up that a change replaced. */
+/** Looks up the row that a change replaced, for watchers that ask for `prev_kv`. */
 export interface PreviousRows {
   previousRow(change: Change): Uint8Array | undefined;
 }
 
-/** One change. The row that it replaced is read at most once. */
+/** One change as a watch event. It caches its encodings, and reads the key's previous row at most once. */
 export class WatchEvent {
   readonly change: Change;
   readonly #slab: Slab;
@@ -52,7 +53,7 @@ export class WatchEvent {
     return fieldBytes(eventBytes(this.change, this.#previousIf(prevKv)));
   }
 
-  /** Writes what `encoded` returns. */
+  /** Writes the encoded event to `w`. The bytes are the same as those of `encoded`. */
   write(w: Writer, prevKv: boolean): void {
     writeEvent(w, this.change, this.#previousIf(prevKv));
   }
@@ -71,12 +72,12 @@ export class WatchEvent {
   }
 }
 
-/** Events that go out in one response, whole revisions in order. Watchers who get the same events share one batch. */
+/** The events of one response, as whole revisions in order. Watchers that get the same events share one batch. */
 export class EventBatch {
   readonly events: readonly WatchEvent[];
   readonly #prevKv: boolean;
   #encoded: Uint8Array | undefined = undefined;
-  /** The last result of `split`: the watchers that share the batch ask for the same. */
+  /** Caches the last result of `split`, because all watchers that share this batch split it in the same way. */
   #parts: { readonly maxBytes: number; readonly batches: readonly EventBatch[] } | undefined = undefined;
 
   constructor(events: readonly WatchEvent[], prevKv: boolean) {
@@ -89,7 +90,7 @@ export class EventBatch {
     return this.events[this.events.length - 1]!.change.main;
   }
 
-  /** All events as encoded in a WatchResponse: append it to the encoded rest of the response. */
+  /** Returns the encoded `events` field of a WatchResponse. Append it to the encoding of the other fields. */
   encoded(): Uint8Array {
     this.#encoded ??= this.events.length === 1 ? this.events[0]!.encoded(this.#prevKv) : this.#join();
     return this.#encoded;
@@ -100,7 +101,7 @@ export class EventBatch {
     return this.events.map((event) => decodeTagged(event.encoded(this.#prevKv)));
   }
 
-  /** The events from `minRev` on; this batch where that is all. */
+  /** Returns a batch of the events at `minRev` or later. If no event is earlier, returns this batch itself. */
   since(minRev: number): EventBatch {
     if (this.events[0]!.change.main >= minRev) return this;
     return new EventBatch(
@@ -109,7 +110,10 @@ export class EventBatch {
     );
   }
 
-  /** Parts of at most `maxBytes` encoded bytes each, at least one event in each; this batch alone where it fits. */
+  /**
+   * Splits the batch into parts of at most `maxBytes` encoded bytes. Each part has at least one event, even if that
+   * event is larger. If the whole batch fits, it is the only part.
+   */
   split(maxBytes: number): readonly EventBatch[] {
     if (this.#parts?.maxBytes !== maxBytes) this.#parts = { maxBytes, batches: this.#split(maxBytes) };
     return this.#parts.batches;
@@ -134,14 +138,14 @@ export class EventBatch {
     return parts;
   }
 
-  /** Copies each row once, straight into the response. */
+  /** Encodes all events straight into one array, so that each row is copied only once. */
   #join(): Uint8Array {
     const w = new Writer(new Uint8Array(this.#bytes()));
     for (const event of this.events) event.write(w, this.#prevKv);
     return w.bytes;
   }
 
-  /** What `encoded` gives, without joining what may be long. */
+  /** Returns the encoded size of the batch without encoding it. */
   #bytes(): number {
     let bytes = 0;
     for (const event of this.events) bytes += event.size(this.#prevKv);

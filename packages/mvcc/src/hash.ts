@@ -1,11 +1,12 @@
 /**
- * etcd's HashKV: a CRC-32C over the rows of the `key` bucket up to a revision, as if everything below the last
- * compaction were removed already, so that members agree however far each has compacted. It runs in slices; writes
- * continue meanwhile, but compaction waits.
+ * Computes etcd's HashKV, a CRC-32C over the rows of the `key` bucket up to a revision. Rows that the last compaction
+ * removes are skipped even if they are still stored, so that members agree however far each has got with removing them.
+ * The hash is computed in slices. Writes continue meanwhile, but compaction waits.
  *
- *     a row counts unless   it is above `rev`,
- *                           or at or below the compacted revision and not what a reader at `rev` sees of its key,
- *                           or a tombstone at the compacted revision
+ * A row is skipped if:
+ * - its revision is above `rev`;
+ * - its revision is at or below the compacted revision, and a read at `rev` does not see the row; or
+ * - it is a tombstone at the compacted revision.
  */
 import { assert, crc32c } from "@quorate/base";
 import { isTombstone, mainOf, subOf } from "./revision.ts";
@@ -22,18 +23,18 @@ export type HashResult = {
   /** The revision that was hashed. */
   readonly revision: number;
   /**
-   * False if a reader at the revision sees no key. etcd then skips no row, so healthy members at different points of
-   * the same compaction have different hashes.
+   * False if the store was compacted and no key exists at the revision. In that case etcd also hashes the compacted
+   * rows that it has not removed yet, so healthy members can have different hashes while they compact.
    */
   readonly isComparable: boolean;
 };
 
-/** What is hashed. */
+/** Selects the rows that a hash covers. */
 export type HashScope = {
   readonly rev: number;
-  /** Hash as if compacted so far; -1 for not at all. */
+  /** The hash treats the store as compacted up to this revision, or as never compacted if this is -1. */
   readonly compactRev: number;
-  /** A compaction sets this for its own hash, which includes the deletions at `rev` because it keeps them. */
+  /** True if a compaction at `rev` computes the hash. Deletions at `rev` then count as rows that are kept. */
   readonly forCompaction: boolean;
 };
 
@@ -41,8 +42,9 @@ export type HashScope = {
 const MAX_REMEMBERED = 10;
 
 /**
- * Hashes that were taken while compacting: at the compacted revision, with the compaction before. etcd returns them for
- * HashKV at exactly that revision, so that members which compacted at different times can be compared.
+ * The hashes that recent compactions computed. Each covers the store at the compaction's revision, with only the
+ * previous compaction taken into account. Like etcd, we return such a hash when HashKV asks for exactly that revision,
+ * so that members can be compared even if they compacted at different times.
  */
 export class CompactionHashes {
   readonly #newestLast: HashResult[] = [];
@@ -52,7 +54,7 @@ export class CompactionHashes {
     if (this.#newestLast.length > MAX_REMEMBERED) this.#newestLast.shift();
   }
 
-  /** By ascending revision. */
+  /** Returns the hashes in ascending order of revision. */
   list(): readonly HashResult[] {
     return this.#newestLast;
   }
@@ -74,7 +76,7 @@ export class HashRun {
     state.holds++;
   }
 
-  /** A run that is complete from the start. */
+  /** Wraps a hash that is already known in a completed run. */
   static known(state: StoreState, result: HashResult): HashRun {
     const run = new HashRun(state, { rev: result.revision, compactRev: result.compactRevision, forCompaction: false });
     run.#result = result;
@@ -105,7 +107,7 @@ export class HashRun {
     return this.result();
   }
 
-  /** Lets compaction continue; does nothing for a complete run. */
+  /** Abandons the run, so that compaction can continue. A completed run is closed already. */
   close(): void {
     if (!this.#open) return;
     this.#open = false;
@@ -140,7 +142,10 @@ export class RowHasher {
     });
   }
 
-  /** Returns true if rows can be added. Otherwise it has used the budget on keys of the index. */
+  /**
+   * Before any row is hashed, searches the index for a key that exists at `rev`. Returns true if that search was
+   * already finished, and false if this call has spent its budget on the search.
+   */
   #prepare(budget: number): boolean {
     if (this.#keyCursor === undefined) return true;
     const { rev, forCompaction } = this.#scope;
@@ -166,7 +171,7 @@ export class RowHasher {
     if (main > compactRev) return true;
     const tombstone = isTombstone(key);
     if (main === compactRev && tombstone) return false;
-    // etcd skips nothing where nothing is kept.
+    // If a compaction at `rev` would keep no row at all, etcd hashes every row. Our hash must match.
     if (!this.#anySeen && !this.#keepsDeletion) return true;
     if (tombstone) return false;
     const revisions = revisionsOfRow(this.#index, row);

@@ -10,7 +10,10 @@ const SAMPLES = 256;
 const SAMPLES_PER_STEP = 16;
 const MAX_ROWS_PER_REVISION = 128;
 const MAX_STEP_BYTES = 256 * 1024;
-/** Multiples of the golden ratio spread evenly, and do not fall in step with a workload that repeats itself. */
+/**
+ * The distance between samples, as a fraction of all revisions. Multiples of the golden ratio spread evenly, and do not
+ * line up with a periodic workload.
+ */
 const STRIDE = (Math.sqrt(5) - 1) / 2;
 
 export class HistorySample {
@@ -18,7 +21,10 @@ export class HistorySample {
   #obsoleteBytes = 0;
   #currentBytes = 0;
 
-  /** Reads some revisions. Returns the estimate after the last one. @throws if a row is damaged. */
+  /**
+   * Samples a few more revisions. Returns the estimate once all samples are taken, and undefined until then.
+   * @throws if a row is damaged.
+   */
   step(store: Store): HistoryEstimate | undefined {
     const first = Math.max(1, store.compactRev) + 1;
     const revisions = store.currentRev + 1 - first;
@@ -30,7 +36,7 @@ export class HistorySample {
     return { obsoleteBytes: this.#obsoleteBytes * scale, currentBytes: this.#currentBytes * scale };
   }
 
-  /** Returns the size of the rows that it has read. */
+  /** Counts each row of one revision as current or obsolete. Returns the number of bytes read. */
   #read({ backend, index }: Store, revision: number): number {
     let bytes = 0;
     new RowWalk(backend, revision, revision).step(MAX_ROWS_PER_REVISION, (key, row) => {

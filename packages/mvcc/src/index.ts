@@ -1,4 +1,4 @@
-/** Public surface of mvcc: the revisioned keyspace and its watches, over the Backend port. */
+/** The public API of mvcc: the multi-version key-value store and its watches, on top of the Backend interface. */
 
 export { prefixEnd } from "@quorate/base";
 export { type Budget, endless, entryUnits, LOOK_UNITS, rowUnits, WRITE_UNITS } from "./budget.ts";

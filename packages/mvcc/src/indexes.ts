@@ -6,9 +6,9 @@ import { TreeIndex } from "./tree-index.ts";
 export type Indexes = {
   readonly keys: TreeIndex;
   readonly leases: LeaseIndex;
-  /** They include all rows up to this revision, and maybe some later ones. -1 without a checkpoint. */
+  /** The indexes cover all rows up to this revision, and possibly some later rows. It is -1 without a checkpoint. */
   readonly revision: number;
-  /** They list nothing that a compaction up to this revision removed. */
+  /** The indexes no longer list any revision that a compaction up to this revision has removed. */
   readonly finishedCompactRev: number;
 };
 

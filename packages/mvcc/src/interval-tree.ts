@@ -1,7 +1,7 @@
 /**
- * Intervals of keys, and which of them hold a given key: for watchers of ranges, and for range permissions. A treap
- * ordered by (from, to), in which each node knows the highest end below it, so that whole subtrees that end before a
- * key are skipped. Its shape depends on the order of insertions alone.
+ * An interval tree, which finds all key ranges that contain a given key, for example to find the key's watchers. It is
+ * a treap ordered by (from, to). Each node stores the highest `to` in its subtree, so a search can skip a subtree whose
+ * intervals all end before the key. The priorities are pseudo-random with a fixed seed, so the tree is deterministic.
  */
 import type { KeyRange } from "./key-range.ts";
 
@@ -16,7 +16,7 @@ type Node<V> = {
   right: Node<V> | undefined;
 };
 
-/** Subtrees below and above an interval. */
+/** The result of a split: the subtrees that sort before and after a given interval. */
 type Halves<V> = { readonly below: Node<V> | undefined; readonly above: Node<V> | undefined };
 
 export class IntervalTree<V> {
@@ -47,7 +47,7 @@ export class IntervalTree<V> {
     this.#size++;
   }
 
-  /** Takes an interval out that is in the tree. */
+  /** Removes an interval, which must be in the tree. */
   delete({ from, to }: KeyRange): void {
     this.#root = remove(this.#root, from, to);
     this.#size--;
@@ -63,7 +63,7 @@ export class IntervalTree<V> {
     visitAll(this.#root, visit);
   }
 
-  /** Xorshift: as good as any for balance, and the same in every run. */
+  /** Returns the next priority. Xorshift is random enough to balance the tree, and is the same in every run. */
   #draw(): number {
     let x = this.#random;
     x ^= x << 13;
@@ -133,7 +133,7 @@ function merge<V>(below: Node<V> | undefined, above: Node<V> | undefined): Node<
 }
 
 function stab<V>(node: Node<V> | undefined, key: string, visit: (value: V) => void): void {
-  // Everything below here ends before the key.
+  // Skip a subtree whose intervals all end at or before the key.
   if (node === undefined || node.maxTo <= key) return;
   stab(node.left, key, visit);
   if (node.from > key) return;

@@ -1,6 +1,6 @@
 /**
- * The revisions of one key that are still there, oldest first, as etcd's generations. A generation begins with the put
- * that creates the key and ends with the tombstone that deletes it. For
+ * The revisions of one key that are not compacted yet, oldest first. As in etcd, they form generations: a generation
+ * begins with the put that creates the key, and ends with the tombstone (t) that deletes it. For example:
  *
  *     put(2) put(4) delete(5) put(7)          the revisions are 2, 4, 5t | 7: two generations, the last one alive
  *
@@ -10,8 +10,8 @@
  *     compact at 6 ->         7                   the generation is over
  *     delete(9), compact at 10 -> nothing         the key leaves the index
  *
- * Invariant: revisions rise; the first of a generation needs no mark, because what follows a tombstone begins a new
- * one. This is a read-only view of a page (revision-list.ts). Its methods may be called only until the index changes.
+ * Revisions always increase. Generations are not stored explicitly, because a new generation begins after each
+ * tombstone. A KeyIndex is a read-only view into a page (revision-list.ts), and is valid only until the index changes.
  */
 
 import type { KeyBuffer } from "./pages/key-buffer.ts";
@@ -21,7 +21,7 @@ import { CREATED, mainField, markField, readCount, readField, VERSION } from "./
 export class KeyIndex {
   /** Number of revisions. */
   readonly length: number;
-  /** The newest change. */
+  /** The main and sub revision of the key's newest change. */
   readonly modMain: number;
   readonly modSub: number;
   /** Revision of the put that created the key; 0 if it is deleted. */
@@ -57,7 +57,7 @@ export class KeyIndex {
     return this.#leaf.readKey(this.#slot, into);
   }
 
-  /** Main revision of change `at`, counted from the oldest kept. */
+  /** Returns the main revision of the change at position `at`. Position 0 is the oldest change that is kept. */
   mainAt(at: number): number {
     return readField(this.#view, this.#list, mainField(at));
   }
@@ -77,24 +77,24 @@ export class KeyIndex {
     return -1;
   }
 
-  /** True if all revisions are older than this one. */
+  /** True if all of the key's revisions are older than (`main`, `sub`). */
   precedes(main: number, sub: number): boolean {
     return main > this.modMain || (main === this.modMain && sub > this.modSub);
   }
 
-  /** Position of the put that a reader at revision `rev` sees; -1 where the key is not there. */
+  /** Returns the position of the put that a read at revision `rev` sees, or -1 if the key does not exist at `rev`. */
   find(rev: number): number {
     const at = this.#newestAt(rev);
     return at >= 0 && !this.tombstoneAt(at) ? at : -1;
   }
 
-  /** True where the key's last change up to revision `rev` is a deletion at that very revision. */
+  /** True if the key was deleted at exactly revision `rev`, and not put again in that revision. */
   deletedAt(rev: number): boolean {
     const at = this.#newestAt(rev);
     return at >= 0 && this.tombstoneAt(at) && this.mainAt(at) === rev;
   }
 
-  /** How many of the oldest revisions a compaction at `rev` takes away. */
+  /** Returns how many of the key's oldest revisions a compaction at `rev` removes. */
   droppedBy(rev: number): number {
     const newest = this.#newestAt(rev);
     if (newest < 0) return 0;
@@ -105,7 +105,7 @@ export class KeyIndex {
     return first;
   }
 
-  /** Position of the newest revision at or below `rev`; -1 where all are above. */
+  /** Returns the position of the newest revision at or below `rev`, or -1 if all revisions are newer. */
   #newestAt(rev: number): number {
     let low = 0;
     let high = this.length - 1;

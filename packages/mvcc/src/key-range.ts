@@ -1,6 +1,6 @@
 /**
- * Intervals of keys. The two byte strings of a request become one record at the edge, once, and all later code uses
- * that, so the check and the execution cannot see different intervals.
+ * Intervals of keys. A request's key and range end are converted to a KeyRange in this one place, so the code that
+ * checks a request and the code that executes it cannot disagree about the interval.
  *
  *     range_end    interval
  *     absent       the key alone:  [key, key + "\0")
@@ -12,18 +12,19 @@ import { latin1FromBytes } from "@quorate/base";
 /** from <= key < to, as latin1 strings. */
 export type KeyRange = {
   readonly from: string;
-  /** `OPEN_END` for no end. */
+  /** The exclusive end of the interval, or `OPEN_END` if the interval has no upper bound. */
   readonly to: string;
   /** The interval holds the key `from` and no other. */
   readonly single: boolean;
 };
 
-/** Above every latin1 string. */
+/** The end of an interval without an upper bound. It sorts after every latin1 string. */
 export const OPEN_END = "\u0100";
 
 /**
- * The interval that a request means. @param rangeEnd undefined for the key alone. Present and empty it is "no end", as
- * etcd 3.5 reads it; a caller that treats empty as absent passes undefined.
+ * Returns the interval that a request's key and range end describe.
+ * @param rangeEnd Undefined selects the single key. An empty array means no upper bound, as in etcd 3.5. A caller that
+ * treats an empty range end as absent must pass undefined instead.
  */
 export function keyRange(key: Uint8Array, rangeEnd?: Uint8Array): KeyRange {
   const from = latin1FromBytes(key);
@@ -36,7 +37,7 @@ export function singleKeyRange(key: string): KeyRange {
   return { from: key, to: `${key}\0`, single: true };
 }
 
-/** True where no key can be in the interval. */
+/** True if no key can be in the interval. */
 export function isEmptyRange(range: KeyRange): boolean {
   return range.from >= range.to;
 }

@@ -3,9 +3,9 @@ import { latin1FromBytes } from "@quorate/base";
 
 /** Keys are latin1 strings, which sort as their bytes do. */
 export interface LeaseAttachments {
-  /** The object to which this one passes the attachments on, if there is one. */
+  /** If this object only forwards its calls, this is the object that receives them. */
   readonly attachments?: LeaseAttachments;
-  /** Attaches `key` to `lease` instead of its previous one. 0n detaches it. */
+  /** Attaches `key` to `lease`, replacing the key's previous lease. A lease of 0n detaches the key. */
   setLease(key: string, lease: bigint): void;
   /** Attaches the key `bytes[start, end)` to `lease` as `setLease` does, without making a string. */
   setLeaseOfBytes?(bytes: Uint8Array, start: number, end: number, lease: bigint): void;

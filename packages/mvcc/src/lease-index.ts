@@ -1,4 +1,7 @@
-/** Keys and their leases, in two page trees outside the heap: key -> lease id, and the set of lease id + key. */
+/**
+ * Records which keys are attached to which leases, in two page trees outside the JavaScript heap. `byKey` maps a key to
+ * its lease id. `#byLease` holds each lease id followed by an attached key, so that a lease's keys are adjacent.
+ */
 
 import type { LeaseAttachments } from "./lease-attachments.ts";
 import { KeyBuffer } from "./pages/key-buffer.ts";
@@ -7,13 +10,15 @@ import { PagePool } from "./pages/page-pool.ts";
 import { keyAt, PageTree } from "./pages/page-tree.ts";
 
 const ID_BYTES = 8;
-/** An iterator reads this many keys at a time, so that the tree may change while it is used. */
+/**
+ * An iterator copies keys out of the tree in batches of this size, so that the tree may change during the iteration.
+ */
 const BATCH_KEYS = 64;
 const KEY = new KeyBuffer();
 const PAIR = new KeyBuffer();
 
 export class LeaseIndex implements LeaseAttachments {
-  /** Public for checkpoints, which store this tree and `relink` the other. */
+  /** This is public for checkpoints. They store only this tree, and `relink` rebuilds `#byLease` from it. */
   readonly byKey: PageTree;
   readonly #byLease: PageTree;
 
@@ -22,7 +27,7 @@ export class LeaseIndex implements LeaseAttachments {
     this.#byLease = new PageTree(pool);
   }
 
-  /** 0n for none. */
+  /** Returns the key's lease, or 0n if it has none. */
   leaseOf(key: string): bigint {
     return this.byKey.seekLatin1(key) ? leaseAt(this.byKey.leaf, this.byKey.slot) : 0n;
   }
@@ -60,7 +65,10 @@ export class LeaseIndex implements LeaseAttachments {
     this.#addPair(lease, bytes, start, end);
   }
 
-  /** Lists up to `limit` keys of a loaded `byKey` under their leases. Returns the key at which to continue. */
+  /**
+   * Rebuilds `#byLease` for up to `limit` keys, after `byKey` was loaded from a checkpoint. Returns the key at which to
+   * continue, or undefined at the end.
+   */
   relink(from: string, limit: number): string | undefined {
     let left = limit;
     return this.byKey.walk(from, undefined, (leaf, slot) => {
@@ -92,7 +100,7 @@ class AttachedKeys implements ReadonlySet<string> {
   constructor(pairs: PageTree, lease: bigint) {
     this.#pairs = pairs;
     this.#from = prefixOf(lease);
-    // The bytes of -1 sort last.
+    // Lease -1 is encoded as all 0xff bytes and sorts last, so its range has no upper bound.
     this.#to = lease === -1n ? undefined : prefixOf(lease + 1n);
   }
 

@@ -1,7 +1,9 @@
 /**
- * The index's part in a compaction: it lists the rows that go, and afterwards drops their revisions. Only a key with
- * history (several revisions, or a tombstone) can lose any. Leaves with such keys are marked, and others are skipped.
- * Budgets count rows here; work in the index costs fractions of a row.
+ * Does a compaction's work in the index. It first lists the rows to remove, and after their removal drops their
+ * revisions from the index. Only a key with several revisions or a tombstone can have such rows. Leaves with such keys
+ * are marked, so all other leaves can be skipped.
+ *
+ * In this file a budget is measured in rows, and each operation on the index costs a fraction of a row.
  */
 import type { Budget } from "./budget.ts";
 import { KeyIndex } from "./key-index.ts";
@@ -12,16 +14,18 @@ import { dropRevisions, hasHistory } from "./revision-list.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
 const COST = { leaf: 1 / 128, key: 1 / 256, history: 1 / 16, revision: 1 / 64 } as const;
-/** This many rows take 16 MiB. A larger compaction lists and removes its rows in several rounds. */
+/**
+ * Limit on the list of rows, which then takes 16 MiB. A larger compaction lists and removes its rows in several rounds.
+ */
 const MAX_LISTED_ROWS = 1 << 20;
 
 export class ObsoleteRows {
-  /** The rows that are listed and not removed yet. Those of one key are listed oldest first. */
+  /** The rows that are listed and not yet removed. Each key's rows are added oldest first. */
   readonly listed: RevisionHeap = new RevisionHeap();
   readonly #pages: PageTree;
   readonly #rev: number;
   readonly #maxListed: number;
-  /** The key at which each pass continues; undefined after its last key. */
+  /** The keys at which `list` and `drop` continue. Each is undefined once its pass over the index is finished. */
   #listFrom: string | undefined = "";
   #dropFrom: string | undefined = "";
   /** How many revisions of the key `#listFrom` are listed already. */
@@ -37,7 +41,7 @@ export class ObsoleteRows {
     return this.#listFrom === undefined;
   }
 
-  /** Adds rows to `listed`. Returns true when it is full or has the last row. */
+  /** Adds obsolete rows to `listed`. Returns true once the list is full or all obsolete rows are listed. */
   list(budget: Budget): boolean {
     if (this.#listFrom === undefined) return true;
     this.#pages.seekLatin1(this.#listFrom);
@@ -52,13 +56,13 @@ export class ObsoleteRows {
     return true;
   }
 
-  /** Drops the revisions of the removed rows from the index. Returns true after the last. */
+  /** Drops the revisions of the removed rows from the index. Returns true once all are dropped. */
   drop(budget: Budget): boolean {
     while (this.#dropFrom !== undefined && budget.left > 0) this.#dropFrom = this.#dropInLeaf(this.#dropFrom, budget);
     return this.#dropFrom === undefined;
   }
 
-  /** Returns the slot at which to continue. */
+  /** Lists the obsolete rows of one leaf, starting at slot `from`. Returns the slot at which to continue. */
   #listLeaf(leaf: Page, from: number, budget: Budget): number {
     budget.left -= COST.leaf;
     if (!leaf.isMarked) return leaf.count;
@@ -72,7 +76,7 @@ export class ObsoleteRows {
     return leaf.count;
   }
 
-  /** Returns false if it has stopped before the key's last obsolete revision. */
+  /** Lists the obsolete revisions of one key. Returns false if the budget or the list's capacity ran out first. */
   #listKey(key: KeyIndex, budget: Budget): boolean {
     budget.left -= COST.history;
     const dropped = key.droppedBy(this.#rev);
@@ -100,7 +104,7 @@ export class ObsoleteRows {
     return this.#pages.prune(keyAt(leaf, slot), leaf.count - slot, (page, at) => this.#dropOfKey(page, at, budget));
   }
 
-  /** Returns false if the key leaves the index. */
+  /** Drops the obsolete revisions of one key. Returns false if all are obsolete, so that the caller removes the key. */
   #dropOfKey(leaf: Page, slot: number, budget: Budget): boolean {
     budget.left -= COST.key;
     if (!hasHistory(leaf, slot)) return true;

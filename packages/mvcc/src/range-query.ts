@@ -5,9 +5,9 @@ import type { TreeIndex } from "./tree-index.ts";
 
 /** The parts of a range request that the store reads. Linearizability is the caller's concern. */
 export type RangeQuery = Omit<RangeRequest, "serializable"> & {
-  /** The caller knows the count, so none is computed. */
+  /** Skips counting the keys in the range. Set it if the caller already knows the count. */
   readonly uncounted?: boolean;
-  /** In key order only: the range ends, as at its limit, with the row that brings it to this size. */
+  /** Ends the range once its rows total this many bytes, as if it had reached `limit`. Use it only in key order. */
   readonly maxBytes?: number;
 };
 
@@ -16,11 +16,11 @@ export type RangeResult = {
   readonly rows: readonly Uint8Array[];
   /** There are keys beyond the limit. */
   readonly more: boolean;
-  /** Keys in the interval at that revision: neither limit nor revision filters count. */
+  /** The number of keys in the interval at the revision read, regardless of the limit and the revision filters. */
   readonly count: number;
 };
 
-/** Something that can be read at its revisions. */
+/** A source for range requests: the store, a view of the store at one revision, or an open write transaction. */
 export interface ReadView {
   readonly rows: RowReader;
   readonly index: TreeIndex;

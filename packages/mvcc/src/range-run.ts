@@ -1,6 +1,6 @@
 /**
- * The work of one range request, in slices. It reads the revision at which it began: later writes have higher ones, and
- * its rows are kept while the store is held (`Store.hold`).
+ * Executes one range request in slices. All slices read the same revision, so writes between them do not affect the
+ * result. The caller uses `Store.hold` to keep compaction from removing that revision's rows.
  *
  *     walk the index --each living key--> filter --in key order--> read its row --> sink
  *                                               \--any other-----> Selection --best first--> read its row --> sink
@@ -17,14 +17,14 @@ import type { RangeQuery, ReadView } from "./range-query.ts";
 import { readRowHead } from "./row-head.ts";
 import { Selection } from "./selection.ts";
 
-/** Receives the rows of a response, in order. An array qualifies. */
+/** Receives the rows of a response, in order. A plain array is a valid sink. */
 export type RowSink = {
   push(row: Uint8Array): unknown;
-  /** Returns where to write the next row, which saves its allocation. Without a result the row is pushed. */
+  /** Returns a Writer for the next row, which saves allocating the row. If it returns undefined, `push` is used. */
   reserve?(length: number): Writer | undefined;
 };
 
-/** What a sort looks at. */
+/** The value by which a row is sorted. */
 type Order = number | Uint8Array;
 
 export class RangeRun {
@@ -35,11 +35,11 @@ export class RangeRun {
   readonly #range: KeyRange;
   #limit: number;
   readonly #isFiltered: boolean;
-  /** Keys that pass the filters and matter: the first so many in key order. */
+  /** The walk needs at most this many keys that pass the filters. Any further keys are only counted. */
   #wanted: number;
-  /** Undefined where rows go out in key order. */
+  /** Sorts the rows. It is undefined if the rows are returned in key order. */
   readonly #selection: Selection<Order> | undefined;
-  /** The count is known only when all keys were looked at. */
+  /** True if the index cannot supply the count, so that the walk must visit every key of the range to count it. */
   #mustCount: boolean;
   #count = 0;
   #scanned = 0;
@@ -49,7 +49,9 @@ export class RangeRun {
   #cursor: string | undefined;
   #done = false;
 
-  /** @throws MvccError `Compacted`, `FutureRev`. */
+  /**
+   * @throws MvccError `Compacted`, `FutureRev`.
+   */
   constructor(view: ReadView, query: RangeQuery, sink: RowSink) {
     this.#view = view;
     this.#query = query;
@@ -61,7 +63,8 @@ export class RangeRun {
     this.#isFiltered = hasFilter(query);
     const isSorted = needsSort(query) && !query.countOnly && !this.#range.single;
     this.#selection = isSorted ? new Selection(this.#limit, comparator(query)) : undefined;
-    // One more than the limit shows whether there are more. If the rows are sorted first, all are needed.
+    // Take one key more than the limit, to find out whether to set `more`. If the rows must be sorted before the limit
+    // applies, take all keys.
     const isCut = !isSorted || (keepsKeyOrder(query) && !this.#isFiltered);
     this.#wanted = query.countOnly ? 0 : isCut ? this.#limit + 1 : Number.POSITIVE_INFINITY;
     const known = query.uncounted && !query.countOnly ? 0 : view.index.countNow(this.#range, this.#rev);
@@ -74,17 +77,20 @@ export class RangeRun {
     return this.#passed > this.#limit;
   }
 
-  /** Keys in the interval at that revision, once the run is done. */
+  /** The number of keys in the interval at the revision read. It is valid once the run is done. */
   get count(): number {
     return this.#count;
   }
 
-  /** Keys that it has visited, whether or not they are returned. */
+  /** The number of keys visited so far, whether or not they are returned. */
   get scanned(): number {
     return this.#scanned;
   }
 
-  /** Continues until the budget is used up; true when all rows are in the sink. @throws MvccError `Corrupt`. */
+  /**
+   * Continues until the budget is used up; true when all rows are in the sink.
+   * @throws MvccError `Corrupt`.
+   */
   step(budget: Budget): boolean {
     const before = this.#scanned;
     if (this.#cursor !== undefined) this.#walk(this.#cursor, budget);
@@ -111,7 +117,7 @@ export class RangeRun {
     if (isPaused) this.#cursor = stoppedAt;
   }
 
-  /** False if no later key matters. */
+  /** Visits one key of the range. Returns false if the walk can stop. */
   #look(key: KeyIndex, budget: Budget): boolean {
     budget.left -= LOOK_UNITS;
     this.#scanned++;
@@ -136,7 +142,8 @@ export class RangeRun {
       if (this.#passed <= this.#limit) this.#giveChange(key, at, budget);
       return;
     }
-    // Beyond the limit most candidates lose, so it is cheaper to read the rows of those that win.
+    // Build a keys-only row in advance only for the first `limit` candidates. Most later candidates are dropped by the
+    // sort, so it is cheaper to read the rows of the few that remain afterwards.
     const length = this.#passed <= this.#limit ? this.#prepare(key, at, budget) : 0;
     const built = length === 0 ? undefined : this.#view.rows.valueless.take(key, length);
     this.#selection.add(this.#orderOf(key, at, budget), key.mainAt(at), key.subAt(at), built);
@@ -154,7 +161,7 @@ export class RangeRun {
     return false;
   }
 
-  /** Returns the length of the row for the response, or 0 if it cannot be built from the index. */
+  /** Prepares a keys-only row from the index, and returns its length. Returns 0 if the row must be read instead. */
   #prepare(key: KeyIndex, at: number, budget: Budget): number {
     if (!this.#query.keysOnly) return 0;
     const length = this.#view.rows.valueless.prepare(key, at);
@@ -182,7 +189,7 @@ export class RangeRun {
     this.#limitBytes(row.length);
   }
 
-  /** Lowers the limit to the rows given so far, once they are large enough. */
+  /** Enforces `maxBytes`. Once the returned rows reach that size, their number becomes the limit. */
   #limitBytes(rowBytes: number): void {
     const { maxBytes } = this.#query;
     if (maxBytes === undefined) return;
@@ -207,22 +214,29 @@ export class RangeRun {
       case SortTarget.MOD:
         return key.mainAt(at);
       case SortTarget.VALUE:
-        // A copy: what is kept must not keep its neighbours in memory.
+        // Copy the value, because a view would keep the row's whole buffer in memory during the sort.
         return decodeKeyValue(this.#rowAt(key.mainAt(at), key.subAt(at), budget)).value.slice();
       default:
-        // Keys come in their order. The API refuses what it does not know; an entry of the log may still hold it.
+        // The walk visits keys in order, so their position sorts them by key. An unknown sort target is treated in the
+        // same way. The API rejects such a target, but a log entry may still contain it.
         return this.#passed;
     }
   }
 
-  /** What the index knows of a key's newest change, the row of an older one. */
+  /**
+   * Returns a change's create revision and version. The index has them only for the key's newest change, so for an
+   * older change the row is read.
+   */
   #headOf(key: KeyIndex, at: number, budget: Budget): { readonly created: number; readonly version: number } {
     if (at === key.length - 1) return key;
     return readRowHead(this.#rowAt(key.mainAt(at), key.subAt(at), budget));
   }
 }
 
-/** The revision to read at. @throws MvccError `Compacted`, `FutureRev`. */
+/**
+ * The revision to read at.
+ * @throws MvccError `Compacted`, `FutureRev`.
+ */
 export function readableRevision(view: ReadView, revision: number): number {
   if (revision > view.currentRev) throw futureRev();
   const rev = revision <= 0 ? view.currentRev : revision;
@@ -230,13 +244,16 @@ export function readableRevision(view: ReadView, revision: number): number {
   return rev;
 }
 
-/** True where the limit may cut before sorting: etcd does so for order NONE whatever the target (its sort quirk). */
+/**
+ * True if the limit may be applied in key order, before sorting. As in etcd, that includes the sort order NONE with any
+ * sort target.
+ */
 function keepsKeyOrder(query: RangeQuery): boolean {
   if (query.sortOrder === SortOrder.NONE) return true;
   return query.sortOrder === SortOrder.ASCEND && query.sortTarget === SortTarget.KEY;
 }
 
-/** True where rows do not stay in key order; order NONE with another target than KEY sorts upwards. */
+/** True if the rows are not returned in key order. With a target other than KEY, the order NONE means ascending. */
 function needsSort(query: RangeQuery): boolean {
   return query.sortTarget !== SortTarget.KEY || query.sortOrder === SortOrder.DESCEND;
 }

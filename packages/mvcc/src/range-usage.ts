@@ -1,6 +1,7 @@
 /**
- * The number and size of the living keys in an interval. They are counted in slices, in key order, while writes
- * continue: a change before the cursor adjusts the sums, and the count finds any other when it gets there.
+ * Tracks the number and size of the keys that exist in an interval. The first count runs in slices, in key order, while
+ * writes continue. A write to a key before the cursor adjusts the totals. A write to a later key is ignored, because
+ * the cursor will still reach that key.
  */
 import { decodeKeyValue } from "@quorate/proto";
 import { type Budget, LOOK_UNITS, rowUnits } from "./budget.ts";
@@ -12,9 +13,9 @@ type Source = Pick<ReadView, "index" | "rows">;
 
 export class RangeUsage {
   readonly range: KeyRange;
-  /** Without it `bytes` stays 0, and no row is read. */
+  /** If false, only keys are counted: `bytes` stays 0, and no row is read. */
   readonly countsBytes: boolean;
-  /** Both cover the keys before the cursor, so they are lower bounds until `isComplete`. */
+  /** `keys` and `bytes` cover only the keys before the cursor, so they are lower bounds until `isComplete` is true. */
   keys = 0;
   /** Counts the bytes of the keys and their current values. */
   bytes = 0;
@@ -33,7 +34,10 @@ export class RangeUsage {
     return this.#cursor >= this.range.to;
   }
 
-  /** Counts until the budget is used up; true when all keys are counted. @throws MvccError `Corrupt`. */
+  /**
+   * Counts until the budget is used up; true when all keys are counted.
+   * @throws MvccError `Corrupt`.
+   */
   step(budget: Budget): boolean {
     if (this.isComplete) return true;
     const stoppedAt = this.#source.index.walk(this.#cursor, this.range.to, (key) => {
@@ -48,7 +52,11 @@ export class RangeUsage {
     return this.isComplete;
   }
 
-  /** Called before a key changes. @param valueBytes undefined for a deletion. @throws MvccError `Corrupt`. */
+  /**
+   * Called before a key changes.
+   * @param valueBytes undefined for a deletion.
+   * @throws MvccError `Corrupt`.
+   */
   changing(key: string, valueBytes: number | undefined): void {
     if (key < this.range.from || key >= this.#cursor) return;
     const before = this.#source.index.get(key);
@@ -62,7 +70,10 @@ export class RangeUsage {
   }
 }
 
-/** The size of a living key and its value. @throws MvccError `Corrupt`. */
+/**
+ * Returns the size of an existing key plus the size of its current value.
+ * @throws MvccError `Corrupt`.
+ */
 export function storedBytes({ rows }: Source, { modMain, modSub }: KeyIndex, budget?: Budget): number {
   const row = rows.get(modMain, modSub);
   if (budget !== undefined) budget.left -= rowUnits(row);

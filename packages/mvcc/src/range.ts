@@ -1,13 +1,16 @@
 /**
- * What a range request means, as one function over a view: the same for a read of the store, a read inside a
- * transaction and each chunk of a stream. Keys come as rows, encoded KeyValues that can be copied into a response as
- * they are.
+ * Evaluates a range request against a ReadView. The same code serves a plain read, a read inside a transaction, and
+ * each chunk of a streamed range. The results are rows, which are encoded KeyValues that can be copied into a response
+ * unchanged.
  */
 import { endless } from "./budget.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 import { hasFilter, RangeRun, readableRevision } from "./range-run.ts";
 
-/** Serves a range request in one go. @throws MvccError `Compacted`, `FutureRev`. */
+/**
+ * Serves a range request in one go.
+ * @throws MvccError `Compacted`, `FutureRev`.
+ */
 export function evaluateRange(view: ReadView, query: RangeQuery): RangeResult {
   const isPlainGet = query.rangeEnd === undefined && !query.countOnly && !query.keysOnly && !query.uncounted;
   if (isPlainGet && !hasFilter(query)) return readKey(view, query);
@@ -17,7 +20,7 @@ export function evaluateRange(view: ReadView, query: RangeQuery): RangeResult {
   return { rows, more: run.more, count: run.count };
 }
 
-/** Most reads are of one key, which needs neither an interval nor a string. */
+/** A fast path for reading one key, which is the most common request. It builds no KeyRange and no key string. */
 function readKey(view: ReadView, { key, revision }: RangeQuery): RangeResult {
   const rev = readableRevision(view, revision);
   const revisions = view.index.getBytes(key, 0, key.length);

@@ -1,14 +1,17 @@
 /**
- * Tracks long reads by the last compaction before they began. A later compaction waits for them before it removes
- * anything. Reads that begin after it do not delay it, so it cannot starve.
+ * Keeps compaction from removing rows that a long read still needs. Each read is registered under the compaction
+ * revision that was current when the read began. A compaction waits only for the reads that began before it was
+ * requested, so new reads cannot starve it.
  */
 import { assert } from "@quorate/base";
 
 export class ReadHolds {
-  /** How many began after which compaction. */
+  /** The number of reads in progress, by the compaction revision that was current when they began. */
   readonly #counts: Map<number, number> = new Map<number, number>();
 
-  /** @returns a function that releases the hold. */
+  /**
+   * @returns a function that releases the hold.
+   */
   add(compactRev: number): () => void {
     this.#counts.set(compactRev, (this.#counts.get(compactRev) ?? 0) + 1);
     let isOpen = true;

@@ -1,7 +1,9 @@
 /**
- * Opens a store on a backend: adds rows to the index in the order in which they were written, in slices. It reads all
- * rows, or those that are newer than a checkpoint. The revision is the highest of the rows and the compaction records:
- * a compaction may have removed the rows of the last revisions, and a revision is never used twice.
+ * Opens a store on a backend, by adding the rows to the index in revision order, in slices. With a checkpoint, only the
+ * rows that are newer than the checkpoint are read.
+ *
+ * The store's revision is that of the newest row or of the last compaction, whichever is higher. A compaction may have
+ * removed the newest rows, and their revisions must not be used again.
  */
 import { assert, type Backend, type RowScan } from "@quorate/base";
 import { newStoreCounts, type StoreCounts } from "./counts.ts";
@@ -30,8 +32,9 @@ export class Restore {
   #store: Store | undefined = undefined;
 
   /**
-   * @param scan of the bucket `key` after `indexes.revision`, if there is a faster way than through the backend.
-   * @param indexes from a checkpoint.
+   * @param scan Reads the rows of the `key` bucket after `indexes.revision`. Pass it if there is a faster way to read
+   * them than through the backend.
+   * @param indexes The indexes that were loaded from a checkpoint, if there is one.
    */
   constructor(
     backend: Backend,
@@ -48,7 +51,10 @@ export class Restore {
     this.#lastMain = indexes.revision;
   }
 
-  /** Reads up to `budget` rows; true when the store is ready. @throws MvccError `Corrupt`. */
+  /**
+   * Reads up to `budget` rows; true when the store is ready.
+   * @throws MvccError `Corrupt`.
+   */
   step(budget: number): boolean {
     assert(budget > 0, "a slice does something");
     if (this.#store === undefined && this.#scan(budget, (key, row) => this.#addRow(key, row))) this.#open();
@@ -70,7 +76,8 @@ export class Restore {
   #addRow(key: Uint8Array, row: Uint8Array): void {
     const head = readRowHead(row);
     this.#lastMain = mainOf(key);
-    // etcdutl's revision bump leaves an empty row: an empty put of the empty key, whose version 0 is not a tombstone.
+    // etcdutl's revision bump writes a put with an empty key and version 0. In the index, version 0 means a tombstone,
+    // so give every put at least version 1.
     const version = isTombstone(key) ? 0 : Math.max(1, head.version);
     const { keyStart, keyEnd, created, lease } = head;
     this.#indexes.keys.restoreBytes(row, keyStart, keyEnd, this.#lastMain, subOf(key), created, version);
@@ -101,7 +108,8 @@ export class Restore {
       listener: undefined,
       usages: undefined,
     };
-    // A checkpoint may list revisions that were compacted after it; repeating the compaction drops them.
+    // The checkpoint may list revisions that a later compaction removed. The store repeats that compaction to drop
+    // them.
     this.#store = new Store(state, Math.min(finished, this.#indexes.finishedCompactRev));
   }
 }

@@ -33,7 +33,7 @@ export class RevisionHeap {
     return oldest;
   }
 
-  /** Stores a row at the free position `from`, or as far above it as its revision requires. */
+  /** Sifts a row up from the free position `from` to its place in the heap, and stores it there. */
   #raise(from: number, main: number, mark: number): void {
     let hole = from;
     while (hole > 0 && !this.#isOlder((hole - 1) >>> 1, main, mark)) hole = this.#move((hole - 1) >>> 1, hole);
@@ -41,7 +41,7 @@ export class RevisionHeap {
     this.#cells[2 * hole + 1] = mark;
   }
 
-  /** Returns the position that has become free. */
+  /** Moves a row within the heap, and returns the position that has become free. */
   #move(from: number, to: number): number {
     this.#cells[2 * to] = this.#cells[2 * from]!;
     this.#cells[2 * to + 1] = this.#cells[2 * from + 1]!;

@@ -3,14 +3,15 @@
  *
  *     u32: count * 2 + wide | created | version | main, mark | main, mark | ... | spare capacity
  *
- * Revisions are oldest first; mark is sub * 2, plus 1 for a tombstone. The numbers are u32, or f64 ("wide") once one of
- * them needs it. Checkpoints store this layout: change their version with it.
+ * Revisions are stored oldest first. A mark is sub * 2, plus 1 for a tombstone. All fields are u32 until a value needs
+ * more bits, and then the whole list becomes f64 ("wide"). Checkpoints store this layout, so if you change it,
+ * increment `VERSION` in checkpoint.ts.
  */
 import { copySpan } from "./pages/key-buffer.ts";
 import type { Page } from "./pages/page.ts";
 import type { PageTree } from "./pages/page-tree.ts";
 
-/** Positions of the numbers. */
+/** The positions of the fields in a revision list, for `readField` and `writeField`. */
 export const CREATED = 0;
 export const VERSION = 1;
 export const mainField = (revision: number): number => 2 + 2 * revision;
@@ -29,7 +30,7 @@ export function readField(view: DataView, list: number, field: number): number {
     : view.getUint32(list + offsetOf(field, false), true);
 }
 
-/** Whether a compaction can remove anything of this key: it has several revisions, or it is deleted. */
+/** True if a compaction could remove revisions of this key, because it has several revisions or is deleted. */
 export function hasHistory(leaf: Page, slot: number): boolean {
   return leaf.weightAt(slot) === 0 || readCount(leaf.view, leaf.valueAt(slot)) > 1;
 }
@@ -40,7 +41,10 @@ export function insertList(tree: PageTree): void {
   writeHeader(tree.leaf.view, tree.leaf.valueAt(tree.slot), 0, false);
 }
 
-/** Adds a revision to the list at the tree's cursor. @param version 0 for a tombstone. */
+/**
+ * Adds a revision to the list at the tree's cursor.
+ * @param version 0 for a tombstone.
+ */
 export function appendRevision(tree: PageTree, main: number, sub: number, created: number, version: number): void {
   let { view } = tree.leaf;
   let list = tree.leaf.valueAt(tree.slot);
@@ -53,7 +57,7 @@ export function appendRevision(tree: PageTree, main: number, sub: number, create
     view = tree.leaf.view;
     list = tree.leaf.valueAt(tree.slot);
   }
-  // From the end, so that no number is overwritten before it is read.
+  // Widen the existing fields from u32 to f64 in place. Start at the end, so that no unread field is overwritten.
   if (wide && !wasWide)
     for (let field = mainField(count) - 1; field >= 0; field--)
       writeField(view, list, field, true, readField(view, list, field));
@@ -64,7 +68,7 @@ export function appendRevision(tree: PageTree, main: number, sub: number, create
   writeField(view, list, markField(count), wide, mark);
 }
 
-/** Removes the `dropped` oldest revisions, which are not all, and the spare capacity. */
+/** Removes the `dropped` oldest revisions, and frees the list's spare capacity. At least one revision must remain. */
 export function dropRevisions(leaf: Page, slot: number, dropped: number): void {
   const { view } = leaf;
   const list = leaf.valueAt(slot);

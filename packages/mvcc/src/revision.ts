@@ -4,7 +4,7 @@
  *
  *     8 bytes main, big-endian | '_' | 8 bytes sub, big-endian | 't' only where the change deleted the key
  *
- * so rows in byte order are changes in the order in which they happened, and a tombstone is known by its key alone.
+ * With these keys the backend sorts rows in the order of the changes, and the key alone identifies a tombstone.
  */
 import { assert } from "@quorate/base";
 
@@ -17,7 +17,7 @@ const SEPARATOR = 0x5f;
 const TOMBSTONE = 0x74;
 const TWO_32 = 2 ** 32;
 
-/** Writes the 17 bytes of a revision at the start of `target`; with an 18th byte there, marks it as a tombstone. */
+/** Writes the 17 bytes of a revision at the start of `target`. If `target` has 18 bytes, adds the tombstone mark. */
 export function writeRevision(target: Uint8Array, main: number, sub: number): void {
   writeUint64(target, 0, main);
   target[8] = SEPARATOR;
@@ -25,7 +25,7 @@ export function writeRevision(target: Uint8Array, main: number, sub: number): vo
   if (target.length === TOMBSTONE_BYTES) target[REVISION_BYTES] = TOMBSTONE;
 }
 
-/** The bytes of a revision in an array of their own. */
+/** Encodes a revision into a new array. */
 export function encodeRevision(revision: Revision, tombstone = false): Uint8Array {
   const bytes = new Uint8Array(tombstone ? TOMBSTONE_BYTES : REVISION_BYTES);
   writeRevision(bytes, revision.main, revision.sub);
@@ -47,7 +47,7 @@ export function subOf(key: Uint8Array): number {
   return readUint64(key, 9);
 }
 
-/** True for the key of a row that deleted its key. */
+/** True if a backend key, which is an encoded revision, marks a deletion. */
 export function isTombstone(key: Uint8Array): boolean {
   return key.length === TOMBSTONE_BYTES && key[REVISION_BYTES] === TOMBSTONE;
 }

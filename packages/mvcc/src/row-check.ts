@@ -1,6 +1,6 @@
 /**
- * Compares the backend's rows with the indexes: a sample before a checkpoint is used, and all rows in
- * the background. The backend verifies each row's checksum as it is read.
+ * Compares the backend's rows with the indexes. A sample of the rows is checked before a checkpoint is used, and all
+ * rows are checked later in the background. The backend verifies each row's checksum as it is read.
  */
 import type { BackendReader } from "@quorate/base";
 import { MvccError } from "./errors.ts";
@@ -12,10 +12,16 @@ import { RowWalk } from "./row-walk.ts";
 const SAMPLES = 128;
 const SAMPLE_ROWS = 4;
 
-/** A row that is only `compatible` is rightly indexed with another version or lease than it names. */
+/**
+ * How a row compares with the indexes. `compatible` means that the version or the lease differs for a valid reason, for
+ * example because the row names a lease that does not exist.
+ */
 type Match = "equal" | "compatible" | "different";
 
-/** @param isDescribed False for a key's newest row if the indexes do not hold its version and its lease. */
+/**
+ * Called for each row that passes the check.
+ * @param isDescribed False if this is the key's newest row and its version or lease differs from the indexes.
+ */
 type Checked = (key: Uint8Array, row: Uint8Array, isDescribed: boolean) => void;
 
 export class RowCheck {
@@ -29,12 +35,18 @@ export class RowCheck {
     this.#rows = new RowWalk(backend, indexes.revision);
   }
 
-  /** Checks the next `budget` rows while the store is in use. True after the last. @throws MvccError `Corrupt`. */
+  /**
+   * Checks the next `budget` rows while the store is in use. Returns true once all rows are checked.
+   * @throws MvccError `Corrupt`.
+   */
   step(budget: number, checked: Checked = () => {}): boolean {
     return this.#rows.step(budget, (key, row) => checked(key, row, this.#check(key, row, true) === "equal"));
   }
 
-  /** Checks rows that are spread over all revisions, before newer rows are replayed. @throws MvccError `Corrupt`. */
+  /**
+   * Checks rows that are spread over all revisions, before newer rows are replayed.
+   * @throws MvccError `Corrupt`.
+   */
   sample(): void {
     const { revision } = this.#indexes;
     for (let rev = revision; rev > 0; rev -= Math.ceil(revision / SAMPLES))
@@ -56,9 +68,10 @@ export class RowCheck {
     if (at < revisions.length - 1 || isTombstone(key)) return "equal";
     if (revisions.created !== created || revisions.version !== Math.max(1, version)) return "different";
     const attached = checksLease ? leases.leaseOfBytes(row, keyStart, keyEnd) : lease;
-    // A key whose row names an unknown lease is attached to none.
+    // If a row names a lease that does not exist, the index has no lease for its key.
     if (attached !== lease) return attached === 0n ? "compatible" : "different";
-    // The row of a revision bump has no version, but it has no key either, so no range returns it.
+    // A row without a version cannot be rebuilt from the index. That is harmless for the row of etcdutl's revision
+    // bump, because its key is empty and no range returns it.
     return (version > 0 && created > 0) || keyStart === keyEnd ? "equal" : "compatible";
   }
 }

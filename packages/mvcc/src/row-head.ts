@@ -9,7 +9,9 @@ const TAG_CREATE_REVISION = 16;
 const TAG_VERSION = 32;
 const TAG_LEASE = 48;
 
-/** @throws MvccError `Corrupt`. */
+/**
+ * @throws MvccError `Corrupt`.
+ */
 export function readRowHead(row: Uint8Array): RowHead {
   const head = { keyStart: 0, keyEnd: 0, created: 0, version: 0, lease: 0n };
   try {

@@ -1,6 +1,7 @@
 /**
- * Reads rows by revision, and caches short ones that were read recently. A revision's row never changes, so the cache
- * saves the backend's lookup, check and copy. Each snapshot comes with a new store, and so with a new cache.
+ * Reads rows by revision, and caches short ones that were read recently. The cache saves the backend's lookup, checksum
+ * and copy. It needs no invalidation, because a revision's row never changes, and installing a snapshot creates a new
+ * store with a new cache.
  */
 import { type Backend, SerialMap, Slab } from "@quorate/base";
 import { MvccError } from "./errors.ts";
@@ -8,16 +9,16 @@ import type { LeaseIndex } from "./lease-index.ts";
 import { REVISION_BYTES, writeRevision } from "./revision.ts";
 import { ValuelessRows } from "./valueless-rows.ts";
 
-/** At this size the whole cache is cleared; rows that are still read come back. */
+/** The whole cache is cleared when it reaches this size. Rows that are still in use are soon cached again. */
 const MAX_BYTES = 8 * 1024 * 1024;
-/** What it takes to keep a row, beside its bytes. */
+/** The memory overhead of one cached row, in addition to the row's own bytes. */
 const ENTRY_BYTES = 224;
-/** To copy a longer row costs more than to find it. */
+/** Rows above this size are not cached, because copying them costs more than looking them up. */
 const MAX_KEPT_BYTES = 1024;
 const SLAB_BYTES = 32 * 1024;
 /**
- * Changes of a transaction that share one number with their main revision: etcd's default limit, made odd so that the
- * low bits differ.
+ * A row's cache key is `main * SUBS + sub`, so only the first `SUBS` changes of a transaction are cached. The value
+ * covers etcd's default limit of 128 operations, and is odd so that consecutive revisions differ in the low bits.
  */
 const SUBS = 129;
 
@@ -35,7 +36,10 @@ export class RowReader {
     this.#backend = backend;
   }
 
-  /** The encoded KeyValue that was put at this revision. @throws MvccError `Corrupt` if only the index has it. */
+  /**
+   * The encoded KeyValue that was put at this revision.
+   * @throws MvccError `Corrupt` if the backend has no such row.
+   */
   get(main: number, sub: number): Uint8Array {
     const place = main * SUBS + sub;
     if (sub >= SUBS || place > Number.MAX_SAFE_INTEGER) return this.#read(main, sub);

@@ -8,7 +8,7 @@ import type { TreeIndex } from "./tree-index.ts";
 /** Every 4 KiB of a row count as another row. */
 const ROW_BYTES_LOG2 = 12;
 
-/** How many rows of a budget this one takes. */
+/** Returns the cost of a row, for a budget that is measured in rows. A large row counts as several. */
 export function rowCost(row: Uint8Array): number {
   return 1 + (row.length >>> ROW_BYTES_LOG2);
 }
@@ -43,7 +43,7 @@ export class RowWalk {
   };
 }
 
-/** Looks up the key of a row. */
+/** Returns the index entry for the key that a row contains. */
 export function revisionsOfRow(index: TreeIndex, row: Uint8Array): KeyIndex | undefined {
   const { keyStart, keyEnd } = readRowHead(row);
   return index.getBytes(row, keyStart, keyEnd);

@@ -8,7 +8,10 @@ import { rowDigest, type StoreDigest } from "./digest.ts";
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 import { type RowHead, readRowHead } from "./row-head.ts";
 
-/** Rows live until the host has committed them, events until watchers have them: neighbours are freed together. */
+/**
+ * Rows and events are allocated from slabs of this size. A slab is soon freed as a whole, because rows are needed only
+ * until they are committed, and events only until watchers have received them.
+ */
 const SLAB_BYTES = 64 * 1024;
 
 /** Memory for rows and events, one per store. */
@@ -16,24 +19,24 @@ export function newRowSlab(): Slab {
   return new Slab(SLAB_BYTES);
 }
 
-/** Keys and rows on their way to the backend, which copies them. */
+/** Scratch buffers for backend keys and rows. They can be reused, because the backend copies what it stores. */
 const REVISION = new Uint8Array(REVISION_BYTES);
 const TOMBSTONE = new Uint8Array(TOMBSTONE_BYTES);
-/** Space for a request of the default maximum size. Memory that no row has reached is not resident. */
+/** Large enough for a request of the default maximum size. The part that is never written takes no physical memory. */
 const SCRATCH_BYTES = 2 * 1024 * 1024;
 const MAX_KEPT_VIEW_BYTES = 2048;
 const SCRATCH = new Uint8Array(SCRATCH_BYTES);
 const SCRATCH_WORDS = new DataView(SCRATCH.buffer);
 const SCRATCH_WRITER = new Writer(SCRATCH);
-/** The first bytes of SCRATCH, by their number. */
+/** Cached views of SCRATCH. The view at index n covers the first n bytes. */
 const SCRATCH_VIEWS: (Uint8Array | undefined)[] = new Array<Uint8Array | undefined>(MAX_KEPT_VIEW_BYTES + 1).fill(
   undefined,
 );
 
-/** Where rows are put, and the memory of those that are also handed on. */
+/** The parts of a store that writing a row needs. `slab` provides the memory for rows that are returned to callers. */
 export type RowStore = { readonly backend: Backend; readonly digest: StoreDigest; readonly slab: Slab };
 
-/** Where a change goes. */
+/** The backend key of a row: its revision, and whether it is a tombstone. */
 export type RowPlace = { readonly main: number; readonly sub: number; readonly tombstone: boolean };
 
 /** Stores a change and returns its row. */
@@ -45,7 +48,7 @@ export function putRow(store: RowStore, { main, sub, tombstone }: RowPlace, kv: 
 }
 
 /** Stores a change without returning its row, which saves the row's allocation. */
-export function putRowUnseen(store: RowStore, place: RowPlace, kv: KeyValue): void {
+export function putUnwatchedRow(store: RowStore, place: RowPlace, kv: KeyValue): void {
   const size = sizeKeyValue(kv);
   if (size > SCRATCH_BYTES) {
     putRow(store, place, kv);
@@ -62,7 +65,7 @@ export type PutSpans = {
   readonly keyEnd: number;
   readonly valueStart: number;
   readonly valueEnd: number;
-  /** 0n for none. */
+  /** The id of the key's lease, or 0n if it has none. */
   readonly lease: bigint;
 };
 
@@ -134,7 +137,10 @@ function rowWriter(size: number, slab: Slab | undefined): Writer {
   return SCRATCH_WRITER;
 }
 
-/** The first `size` bytes of the scratch. A view costs more than what is written through it, and lengths come again. */
+/**
+ * Returns a view of the first `size` bytes of SCRATCH. Short views are cached, because creating a view costs more than
+ * encoding a short row, and the same sizes recur.
+ */
 function scratchOf(size: number): Uint8Array {
   if (size > MAX_KEPT_VIEW_BYTES) return SCRATCH.subarray(0, size);
   let view = SCRATCH_VIEWS[size];
@@ -165,7 +171,7 @@ export function removeRow({ backend, digest }: RowStore, { main, sub, tombstone 
 
 /** The key of a row. */
 export function rowKey(row: Uint8Array): string {
-  // The key is the first field in what every etcd writes.
+  // Fast path: every etcd release writes the key as the first field, and a short key has a one-byte length.
   if (row.length > 2 && row[0] === 10 && row[1]! < 0x80) return latin1FromBytes(row, 2, 2 + row[1]!);
   const { keyStart, keyEnd } = readRowHead(row);
   return latin1FromBytes(row, keyStart, keyEnd);

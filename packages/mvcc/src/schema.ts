@@ -9,7 +9,7 @@ export const META_SCHEDULED_COMPACT: Uint8Array = ascii("scheduledCompactRev");
 /** The last compaction whose rows are all removed. */
 export const META_FINISHED_COMPACT: Uint8Array = ascii("finishedCompactRev");
 
-/** Reads one of the two; -1 if there has been no compaction. */
+/** Reads the revision of the scheduled or the finished compaction. Returns -1 if there has been no compaction. */
 export function readCompaction(backend: BackendReader, key: Uint8Array): number {
   const value = backend.get("meta", key);
   return value === undefined ? -1 : decodeRevision(value).main;

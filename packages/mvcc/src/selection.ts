@@ -1,12 +1,12 @@
 /**
- * The first of many rows in some order, without holding all of them where few are wanted, and without sorting all of
- * them at once where many are. Rows that are equal keep the order in which they came.
+ * Sorts the rows of a range request, and returns the first `limit` of them. With a small limit it avoids keeping all
+ * rows in memory, and with a large limit it avoids one long sort that would block the event loop. The sort is stable.
  *
- *     add --> run of up to 4,096 rows --full: sorted--> few wanted: cut to these, and filled up again
- *                                                   --> many: kept; the runs are merged as rows are taken out
+ * Rows are collected in a run of up to 4,096, which is sorted when it is full. With a small limit, the run is then cut
+ * to the limit and filled up again. With a large limit, every run is kept, and `next` merges the runs.
  */
 
-/** A sort of so many takes less than a millisecond. */
+/** Rows are sorted in runs of this length. Sorting one run takes less than a millisecond. */
 const RUN_ROWS = 4_096;
 
 type Place<Order> = {
@@ -15,7 +15,7 @@ type Place<Order> = {
   readonly sub: number;
   readonly row: Uint8Array | undefined;
 };
-/** A sorted run, and where in it the next row is. */
+/** A sorted run during the merge. `at` is the position of its next row. */
 type Head<Order> = { readonly run: readonly Place<Order>[]; readonly number: number; at: number };
 
 export class Selection<Order> {
@@ -24,27 +24,32 @@ export class Selection<Order> {
   readonly #runRows: number;
   #open: Place<Order>[] = [];
   readonly #runs: Place<Order>[][] = [];
-  /** The last wanted row so far, if only few are wanted. */
+  /** With a small limit, the last row that is within the limit so far. Rows that do not sort before it are dropped. */
   #last: Place<Order> | undefined = undefined;
-  /** While rows are taken out: the runs by their next row, the last one first. */
+  /** The runs being merged, in descending order of their next rows, so that `pop` returns the run to read next. */
   #heads: Head<Order>[] | undefined = undefined;
   #taken = 0;
 
-  /** @param limit rows that will be taken out at most. */
+  /**
+   * @param limit The maximum number of rows that `next` returns.
+   */
   constructor(limit: number, compare: (a: Order, b: Order) => number, runRows: number = RUN_ROWS) {
     this.#limit = limit;
     this.#compare = compare;
     this.#runRows = runRows;
   }
 
-  /** @param row if the caller has it already. */
+  /**
+   * Adds a row, given by its sort value and its revision.
+   * @param row The encoded row, if the caller already has it.
+   */
   add(order: Order, main: number, sub: number, row?: Uint8Array): void {
     if (this.#last !== undefined && this.#compare(order, this.#last.order) >= 0) return;
     this.#open.push({ order, main, sub, row });
     if (this.#open.length === this.#runRows) this.#closeRun();
   }
 
-  /** The next row in order; undefined after the last, or at the limit. No more can be added from then on. */
+  /** Returns the next row in order, or undefined at the end or at the limit. Do not call `add` after calling this. */
   next(): Place<Order> | undefined {
     this.#heads ??= this.#merge();
     const head = this.#taken < this.#limit ? this.#heads.pop() : undefined;

@@ -28,12 +28,15 @@ export class StoreScan {
     return this.#hasCompleted;
   }
 
-  /** Reads up to `budget` rows if a scan is due. @throws if a row is damaged, which ends the scan. */
+  /**
+   * Reads up to `budget` rows if a scan is due.
+   * @throws if a row is damaged, which ends the scan.
+   */
   step(budget: number, nowMs: number, restMs: number = DAY_MS): ScanStep {
     const { digest, rows, writing } = this.#state;
     if (this.#check === undefined && (writing || nowMs < this.#lastStepMs + restMs)) return "resting";
     const checksCheckpoint = !this.#hasCompleted && this.#state.openedWith.revision >= 0;
-    // A lease that is being revoked must not gain a key.
+    // This scan may attach keys to leases. Wait for the open transaction, because it may be revoking one of them.
     if (checksCheckpoint && writing) return "scanning";
     const check = this.#check ?? this.#begin();
     this.#lastStepMs = nowMs;
@@ -53,8 +56,8 @@ export class StoreScan {
   }
 
   /**
-   * Attaches a key to the lease of its newest row, as a rebuild would. A checkpoint that lacks the attachment need not
-   * be damaged, because an imported row may name a lease that was granted later.
+   * Attaches a key to the lease that its newest row names, as rebuilding the index would. A missing attachment does not
+   * mean that the checkpoint is damaged: an imported row may name a lease that was only granted later.
    */
   #attach(row: Uint8Array): void {
     const { keyStart, keyEnd, lease } = readRowHead(row);

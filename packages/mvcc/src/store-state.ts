@@ -10,11 +10,14 @@ import type { ReadHolds } from "./read-holds.ts";
 import type { RowReader } from "./row-reader.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
-/** Is notified of every transaction that changed something, when it is complete. */
+/** A listener that is notified at the end of every transaction that changed something. */
 export interface CommitListener {
-  /** Whether `committed` wants the changes. */
+  /** True if the listener currently needs the list of each transaction's changes. */
   readonly listening: boolean;
-  /** Called if there is a listener. @param changes undefined if there was none when the transaction began. */
+  /**
+   * Called when a transaction ends, if `listening` was true at its start or is true now.
+   * @param changes The transaction's changes, or undefined if `listening` was false when it began.
+   */
   committed(changes: readonly Change[] | undefined): void;
   /** History is about to be compacted: the listener must read what it needs now. */
   compacting(): void;
@@ -41,6 +44,6 @@ export type StoreState = {
   /** Reads in progress, for which later compactions wait. */
   readonly reads: ReadHolds;
   listener: CommitListener | undefined;
-  /** Notified before each change. Undefined while there are none. */
+  /** The usage trackers, which are notified before each change. It is undefined if there are no trackers. */
   usages: readonly RangeUsage[] | undefined;
 };

@@ -1,7 +1,8 @@
 /**
- * The revisioned keyspace of one member: index in memory, rows in the backend, one write transaction at a time.
- * Revisions only rise: a transaction that changes nothing takes none. It never waits, and long work (restore,
- * compaction, hashing) is handed out in slices that the host steps.
+ * The multi-version key-value store of one member. The index is in memory, and the backend holds one row (an encoded
+ * KeyValue) for each change. One write transaction runs at a time, and raises the revision only if it changes
+ * something. The store never waits: long work (restore, compaction, hashing) is split into slices, which the caller
+ * runs one by one.
  */
 import { assert, type Backend } from "@quorate/base";
 import type { ChangeFilter } from "./change.ts";
@@ -29,7 +30,11 @@ export class Store implements ReadView {
   readonly #compaction: Compaction;
   #filter: ChangeFilter | undefined = undefined;
 
-  /** Created by `Restore`. @param finishedCompact how far rows are compacted; resumes if below `state.compactRev`. */
+  /**
+   * Created by `Restore`.
+   * @param finishedCompact The revision of the last finished compaction. If it is below `state.compactRev`, the
+   * unfinished compaction is resumed.
+   */
   constructor(state: StoreState, finishedCompact: number) {
     this.#state = state;
     this.scan = new StoreScan(state);
@@ -50,7 +55,7 @@ export class Store implements ReadView {
     return this.#state.index;
   }
 
-  /** The indexes, and how far a checkpoint had filled them. */
+  /** The store's indexes, with the revision of the checkpoint from which they were loaded. */
   get openedWith(): Indexes {
     return this.#state.openedWith;
   }
@@ -63,26 +68,36 @@ export class Store implements ReadView {
     return this.#state.rows;
   }
 
-  /** There is one commit listener: the watchers. */
+  /** Registers the store's only commit listener, which is the WatchableStore. */
   listen(listener: CommitListener, filter?: ChangeFilter): void {
     assert(this.#state.listener === undefined, "a store has one listener");
     this.#state.listener = listener;
     this.#filter = filter;
   }
 
-  /** Serves a range request. @throws MvccError `Compacted`, `FutureRev`. */
+  /**
+   * Serves a range request.
+   * @throws MvccError `Compacted`, `FutureRev`.
+   */
   range(query: RangeQuery): RangeResult {
     this.#state.counts.rangeTotal++;
     return evaluateRange(this, query);
   }
 
-  /** The current view, for reads that continue during writes. If they take more than one turn, `hold` the store. */
+  /**
+   * Returns a view that stays at the current revision while writes continue. If a read takes more than one turn of the
+   * event loop, also call `hold`, so that compaction keeps its rows.
+   */
   now(): ReadView {
     const { rows, index, currentRev, compactRev } = this.#state;
     return { rows, index, currentRev, compactRev };
   }
 
-  /** Begins a range request, to be stepped. @param view of `now`. @throws MvccError `Compacted`, `FutureRev`. */
+  /**
+   * Begins a range request. Call `step` on the result until it is done.
+   * @param view A view returned by `now`. By default the store's current state is read.
+   * @throws MvccError `Compacted`, `FutureRev`.
+   */
   beginRange(query: RangeQuery, sink: RowSink, view: ReadView = this): RangeRun {
     this.#state.counts.rangeTotal++;
     return new RangeRun(view, query, sink);
@@ -93,7 +108,10 @@ export class Store implements ReadView {
     return this.#state.reads.add(this.#state.compactRev);
   }
 
-  /** Keeps the usage of an interval up to date until `untrackUsage`. Step it to count the keys that exist already. */
+  /**
+   * Keeps the usage of an interval up to date until `untrackUsage`. Call `step` on the result to count the keys that
+   * exist already.
+   */
   trackUsage(range: KeyRange, countsBytes: boolean): RangeUsage {
     const usage = new RangeUsage(this.#state, range, countsBytes);
     this.#state.usages = [...(this.#state.usages ?? []), usage];
@@ -105,14 +123,14 @@ export class Store implements ReadView {
     this.#state.usages = others?.length === 0 ? undefined : others;
   }
 
-  /** Begins the one write transaction; `end` it before the next. */
+  /** Begins a write transaction. Only one can be open, so the previous transaction must have ended. */
   write(): WriteTxn {
     return new WriteTxn(this.#state, this.#filter);
   }
 
   /**
-   * Makes revisions below `rev` unreadable at once; their rows go while the host calls `stepCompaction`.
-   * @throws MvccError `Compacted` where that has been done, `FutureRev`.
+   * Makes revisions below `rev` unreadable at once. Their rows are removed later, by calls of `stepCompaction`.
+   * @throws MvccError `Compacted` if the store is already compacted up to `rev`, or `FutureRev`.
    */
   compact(rev: number): void {
     const state = this.#state;
@@ -136,17 +154,23 @@ export class Store implements ReadView {
     return this.#compaction.visits;
   }
 
-  /** The last compaction whose rows are all gone; a physical compaction at R is done once this is at least R. */
+  /** The revision of the last compaction that has removed all of its rows. A physical compaction waits for this. */
   get finishedCompactRev(): number {
     return this.#compaction.finishedRev;
   }
 
-  /** The hashes of the last compactions, by ascending revision. All members have the same, whenever they compacted. */
+  /**
+   * The hashes of the last compactions, by ascending revision. They are the same on all members, no matter when each
+   * member ran the compaction.
+   */
   get compactionHashes(): readonly HashResult[] {
     return this.#compaction.hashes.list();
   }
 
-  /** Sets whether compactions read all rows for `compactionHashes`, as they do at first. It affects a running one. */
+  /**
+   * Sets whether compactions compute `compactionHashes`, which requires reading all rows. It is on by default. Turning
+   * it off also affects a running compaction.
+   */
   hashCompactions(isOn: boolean): void {
     this.#compaction.isHashing = isOn;
   }
@@ -157,21 +181,22 @@ export class Store implements ReadView {
   }
 
   /**
-   * Does the work of up to `budget` rows. Returns true when nothing is left to do.
-   * @param isOver ends the slice early. It is asked after each removed row, since reading one may wait for the disk.
+   * Continues compacting, with a budget of `budget` rows. Returns true when no compaction is left to do.
+   * @param isOver Returns true to end the slice early. It is called after each removed row, because reading a row may
+   * have waited for the disk.
    */
   stepCompaction(budget: number, isOver?: () => boolean): boolean {
     return this.#compaction.step(budget, isOver);
   }
 
   /**
-   * Begins etcd's HashKV at `rev` (0: now; below it nothing counts, as in etcd). Step the run until it is done, or
-   * close it: compaction waits for it.
+   * Begins etcd's HashKV at `rev`. As in etcd, 0 means the current revision, and a negative revision covers no rows.
+   * Compaction waits for the returned run, so either step it until it is done or close it.
    * @throws MvccError `Compacted`, `FutureRev`.
    */
   hashKv(rev: number): HashRun {
     const state = this.#state;
-    // Even where it has been compacted since: etcd looks here first.
+    // Like etcd, return the hash that a compaction at `rev` stored, even if `rev` has been compacted away since.
     const known = this.#compaction.hashes.at(rev);
     if (known !== undefined) return HashRun.known(state, known);
     const at = rev === 0 ? state.currentRev : rev;

@@ -9,11 +9,11 @@ import { PagePool } from "./pages/page-pool.ts";
 import { keyAt, PageTree } from "./pages/page-tree.ts";
 import { appendRevision, insertList } from "./revision-list.ts";
 
-/** What a put did to its key. `previousMain` is 0 if the key did not exist. */
+/** A key's metadata after a put, with the revision that the put replaced. `previousMain` is 0 for a new key. */
 export type PutRecord = { created: number; version: number; previousMain: number; previousSub: number };
 
 export class TreeIndex {
-  /** A living key weighs 1, a deleted one 0. A leaf is marked if a compaction may have work in it. */
+  /** A key has weight 1 if it exists now, and 0 if it is deleted. A leaf is marked if it may have rows to compact. */
   readonly pages: PageTree;
   readonly #pool: PagePool;
   readonly #lastPut: PutRecord = { created: 0, version: 0, previousMain: 0, previousSub: 0 };
@@ -40,7 +40,7 @@ export class TreeIndex {
     return this.pages.size;
   }
 
-  /** No key has a newer revision. */
+  /** An upper bound on the main revisions in the index. */
   get newestMain(): number {
     return this.#newestMain;
   }
@@ -83,7 +83,10 @@ export class TreeIndex {
     this.restoreBytes(bytesFromLatin1(key), 0, key.length, main, sub, created, version);
   }
 
-  /** Records a row of the backend, unless a checkpoint already had it. @param version 0 for a tombstone. */
+  /**
+   * Records a row of the backend, unless a checkpoint already had it.
+   * @param version 0 for a tombstone.
+   */
   restoreBytes(
     bytes: Uint8Array,
     start: number,
@@ -108,20 +111,26 @@ export class TreeIndex {
     if (this.pages.seekLatin1(key)) this.pages.remove();
   }
 
-  /** Counts the keys in an interval at `rev`; undefined if that takes a visit to each. */
+  /**
+   * Counts the keys in an interval at `rev` from the tree's weights, without visiting them. Returns undefined for a
+   * single key or an older revision, in which case the caller must count by walking.
+   */
   countNow({ from, to, single }: KeyRange, rev: number): number | undefined {
     if (single || rev < this.#newestMain) return undefined;
     return from >= to ? 0 : this.pages.weightOf(from, upperBound(to));
   }
 
-  /** Visits the keys in [from, to) until `visit` returns false, and returns that key. The index must not change. */
+  /**
+   * Visits the keys in [from, to) until `visit` returns false. Returns the key at which it stopped, or undefined if it
+   * reached the end. The index must not change during the walk.
+   */
   walk(from: string, to: string | undefined, visit: (index: KeyIndex) => boolean): string | undefined {
     return this.pages.walk(from, upperBound(to), (leaf, slot) => visit(new KeyIndex(leaf, slot)));
   }
 
   /**
-   * Like `walk`, but may leave out keys that do not exist at `rev`. A key that is deleted now may exist at an older
-   * revision, and the current one can become such a revision between two calls.
+   * Like `walk`, but skips deleted keys if `rev` is the current revision. At an older revision those keys may still
+   * exist. Each call checks this again, because a write between two slices of a read makes `rev` an older revision.
    */
   walkAt(rev: number, from: string, to: string | undefined, visit: (index: KeyIndex) => boolean): string | undefined {
     if (rev < this.#newestMain) return this.walk(from, to, visit);

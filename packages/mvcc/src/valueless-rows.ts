@@ -1,7 +1,7 @@
 /**
  * Builds the rows of a keys-only range from the indexes, which hold every field of a key's newest row except its value.
- * Imported data can break that rule: a row may name a lease that does not exist, and its key is then attached to none.
- * So the indexes are used only after a scan has found no such row.
+ * Imported data can be an exception: if a row names a lease that does not exist, the index has no lease for its key. So
+ * the indexes are used only after a scan has found no such row.
  */
 
 import { sizeId, sizeNumber, Writer } from "@quorate/proto";
@@ -21,12 +21,14 @@ export class ValuelessRows {
   /** The lease and the key length of the row that was prepared last. */
   #lease = 0n;
   #keyLength = 0;
-  /** Undefined while the keys of a slice have no lease, which saves a lookup for each. */
+  /** The lease index, or undefined if no key in the current slice has a lease. That saves a lookup for each key. */
   #leasesOfSlice: LeaseIndex | undefined;
   /** The writer that was used last, with a view of its bytes. */
   #target: { readonly w: Writer; readonly view: DataView } | undefined;
 
-  /** @param leases undefined for a store that does not track leases; it builds no rows. */
+  /**
+   * @param leases Undefined if the store does not track leases. All rows must then be read from the backend.
+   */
   constructor(leases: LeaseIndex | undefined) {
     this.#leases = leases;
   }
@@ -46,7 +48,10 @@ export class ValuelessRows {
     this.#leasesOfSlice = this.#leases?.hasAnyIn(from, to) === true ? this.#leases : undefined;
   }
 
-  /** Prepares the row of a key's change number `at` without its value. Returns its length, or 0 if it must be read. */
+  /**
+   * Prepares a row without a value, for the key's change at position `at`. Returns the row's length, or 0 if the row
+   * cannot be built from the indexes and must be read from the backend.
+   */
   prepare(key: KeyIndex, at: number): number {
     if (this.#index !== "trusted" || this.#leases === undefined || at !== key.length - 1) return 0;
     const length = key.keyLength;

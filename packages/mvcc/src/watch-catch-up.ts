@@ -1,6 +1,8 @@
 /**
- * Unsynced watchers read history in slices of one page. Every watcher whose revision is in the page reads it too, so
- * those that are far behind pick up the ones they pass. A slice is bounded by what it reads and by what it queues.
+ * Lets unsynced watchers catch up. Each slice of work reads one page of history, which is a run of consecutive
+ * revisions, and serves every watcher whose next revision is in that page. So when a watcher reaches the position of
+ * another watcher, the two share their reads from then on. A slice has limits both on the rows that it reads and on the
+ * events that it queues.
  */
 import type { Slab } from "@quorate/base";
 import type { PreviousRows } from "./event.ts";
@@ -20,9 +22,15 @@ export const DEFAULT_CATCH_UP_LIMITS: CatchUpLimits = {
   bytes: 1024 * 1024,
 };
 
-/** Encoded events that one slice queues: no more than go to sockets in a turn, or they would pile up. */
+/**
+ * Limit on the event bytes that one slice queues. If it were more than the sockets send in a turn, events would pile
+ * up.
+ */
 const MAX_QUEUED_BYTES = 256 * 1024;
-/** One slice in this many serves the watcher nearest to the present, so that a stream of far ones cannot starve it. */
+/**
+ * Slices normally serve the watcher that is furthest behind. One slice in this many serves the watcher that is least
+ * behind, so that new watchers with old start revisions cannot starve it.
+ */
 const NEAREST_EVERY = 4;
 
 export class CatchUp {
@@ -51,12 +59,12 @@ export class CatchUp {
     return undefined;
   }
 
-  /** No watcher is behind, or what was read is no longer valid. */
+  /** Drops the cached history. Call this when no watcher is behind, or when the cache has become stale. */
   forget(): void {
     this.#history.forget();
   }
 
-  /** Where the slice begins; undefined where no stream has capacity. */
+  /** Returns the revision at which the next slice begins, or undefined if no watcher's stream has capacity. */
   #next(behind: Iterable<Watcher>): number | undefined {
     let lowest: number | undefined;
     let highest = 0;

@@ -1,6 +1,6 @@
 /**
- * Matches a run of changes to watchers. Watchers of one range share their responses, which are encoded once, so a
- * thousand cost little more than one. It only finds batches, and changes no watcher's state.
+ * Finds the watchers that a list of changes concerns. Watchers of the same range share their responses, which are
+ * encoded once, so a thousand such watchers cost little more than one. This file changes no watcher's state.
  */
 import type { EventBatch, WatchEvent } from "./event.ts";
 import { SharedResponses } from "./watch-responses.ts";
@@ -8,14 +8,14 @@ import type { Watcher } from "./watcher.ts";
 import type { WatcherGroup } from "./watcher-group.ts";
 
 /**
- * Calls `tell` once for each watcher of the group that any of the events concerns, with all that do. The group must not
- * change meanwhile.
- * @param events in the order in which they happened, whole revisions.
+ * Calls `notify` once for each watcher in the group that has matching events, and passes it all of those events. The
+ * group must not change meanwhile.
+ * @param events The events of whole revisions, in revision order.
  */
 export function distribute(
   group: WatcherGroup,
   events: readonly WatchEvent[],
-  tell: (watcher: Watcher, batches: readonly EventBatch[]) => void,
+  notify: (watcher: Watcher, batches: readonly EventBatch[]) => void,
 ): void {
   const lists = new Map<ReadonlySet<Watcher>, WatchEvent[]>();
   for (const event of events) {
@@ -30,7 +30,7 @@ export function distribute(
     const responses = list.length === events.length ? whole : new SharedResponses(list);
     for (const watcher of watchers) {
       const batches = responses.of(watcher);
-      if (batches.length > 0) tell(watcher, batches);
+      if (batches.length > 0) notify(watcher, batches);
     }
   }
 }

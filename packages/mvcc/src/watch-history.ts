@@ -1,6 +1,7 @@
 /**
- * History for watchers: pages of whole revisions from the backend. The last few are cached with their encodings, so
- * that watchers that are equally far behind read and encode them once, however slow their clients are.
+ * Reads past events from the backend for unsynced watchers, in pages of whole revisions. The most recently used pages
+ * are cached with their encoded responses. So watchers that are equally far behind share the reading and encoding, even
+ * if their clients are slow.
  */
 import type { Slab } from "@quorate/base";
 import type { Change } from "./change.ts";
@@ -12,21 +13,24 @@ import type { Store } from "./store.ts";
 import { SharedResponses } from "./watch-responses.ts";
 import type { Watcher } from "./watcher.ts";
 
-/** A page ends with the revision that crosses one of these. */
+/** The limits on a page of history. A revision is never split, so the page's last revision may exceed them. */
 export type PageLimits = { readonly revisions: number; readonly rows: number; readonly bytes: number };
 
-/** A revision with more changes starts a page, so that its size can be checked before it is read. */
+/** A revision with more changes than this starts a new page, so that its size can be checked before it is read. */
 const LARGE_REVISION = 1_000;
 const MAX_PAGES = 8;
 /** Limits the bytes of the rows in all kept pages; the newest page is kept however long it is. */
 const MAX_KEPT_BYTES = 8 * 1024 * 1024;
-/** The responses that a page keeps hold its events at most this many times over. Each interval adds one event. */
+/**
+ * A page clears its cache of responses once they hold this many times as many events as the page. Each cached key range
+ * counts as one extra event, so that ranges without events are limited too.
+ */
 const MAX_KEPT_COPIES = 4;
 
 export class WatchHistory {
   readonly #slab: Slab;
   readonly #previous: PreviousRows;
-  /** The one used last is the last. */
+  /** The cached pages, from least to most recently used. */
   #pages: HistoryPage[] = [];
 
   constructor(slab: Slab, previous: PreviousRows) {
@@ -60,15 +64,17 @@ export class WatchHistory {
   }
 }
 
-/** All that happened from one revision to another. */
+/** All events from revision `first` to revision `last`, inclusive. */
 export class HistoryPage {
   readonly first: number;
   readonly last: number;
   readonly bytes: number;
   readonly #events: readonly WatchEvent[];
-  /** By key, and for one key in order; made when first asked for. */
+  /** The events sorted by key and then by revision. It is built on first use. */
   #byKey: readonly WatchEvent[] | undefined = undefined;
-  /** By interval. */
+  /**
+   * The cached responses for each watched key range. The value is undefined if the range has no events in this page.
+   */
   readonly #responses = new Map<string, SharedResponses | undefined>();
   #keptEvents = 0;
 
@@ -85,7 +91,7 @@ export class HistoryPage {
     return this.first <= revision && revision <= this.last;
   }
 
-  /** What the page has for the watcher from its `minRev` on, a batch for each response. */
+  /** Returns the watcher's events in this page, starting at its `minRev`, as one batch per response. */
   responses(watcher: Watcher): readonly EventBatch[] {
     const { range } = watcher;
     const name = `${range.from.length} ${range.from}${range.to}`;
@@ -120,7 +126,7 @@ function byRevision({ change: a }: WatchEvent, { change: b }: WatchEvent): numbe
   return a.main - b.main || a.sub - b.sub;
 }
 
-/** Where the first event is whose key is not below `key`. */
+/** Returns the position of the first event whose key is at least `key`. */
 function lowerBound(events: readonly WatchEvent[], key: string): number {
   let low = 0;
   let high = events.length;
@@ -139,13 +145,13 @@ export function hasMoreChanges({ backend }: Store, main: number, count: number):
   return Number.isFinite(count) && (exists(true) || exists(false));
 }
 
-/** Appends the changes from `from` on to `changes`; the last revision that is complete in them. */
+/** Reads one page of changes into `changes`, starting at revision `from`. Returns the last revision that it covers. */
 function readChanges(store: Store, from: number, limits: PageLimits, changes: Change[]): number {
   let main = from;
   let revisions = 0;
   let bytes = 0;
   let last = store.currentRev;
-  // A transaction that is still open has written rows after these.
+  // Stop after the current revision, because an open transaction may already have written later rows.
   const end = encodeRevision({ main: last + 1, sub: 0 });
   store.backend.range("key", encodeRevision({ main: from, sub: 0 }), end, (key, row) => {
     const rowMain = mainOf(key);

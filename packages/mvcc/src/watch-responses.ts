@@ -1,19 +1,21 @@
 /**
- * How events are spread over responses. Short revisions share one, because the cost is per response; a long one has its
- * own, so that a client that accepts the largest event accepts every response. A revision is never in two. Watchers
- * that want the same kinds of events share all of it, encodings included.
+ * Groups events into watch responses. Small revisions share a response, because most of the cost is per response. A
+ * large revision gets its own response, so that grouping does not push a response over a client's size limit. A
+ * revision is never split here. Watchers with the same filters and `prevKv` share the responses and their encodings.
  */
 import { EventBatch, type WatchEvent } from "./event.ts";
 import { type Watcher, wants } from "./watcher.ts";
 
-/** Encoded events of several revisions in one response, previous rows included. More would save nothing. */
+/** Revisions share a response up to this encoded size, previous rows included. Larger responses would save no time. */
 export const MAX_JOINED_BYTES: number = 64 * 1024;
 
 export class SharedResponses {
   readonly #events: readonly WatchEvent[];
   readonly #byKind: (readonly EventBatch[] | undefined)[] = [];
 
-  /** @param events in the order in which they happened, whole revisions, at least one. */
+  /**
+   * @param events The events of whole revisions, in revision order. The list must not be empty.
+   */
   constructor(events: readonly WatchEvent[]) {
     this.#events = events;
   }
@@ -55,7 +57,7 @@ function joinRevisions(events: readonly WatchEvent[], prevKv: boolean): readonly
   return batches;
 }
 
-/** The batches without what is below `minRev`. */
+/** Returns the batches without the events before revision `minRev`. */
 function since(batches: readonly EventBatch[], minRev: number): readonly EventBatch[] {
   const first = batches.findIndex(({ lastRev }) => lastRev >= minRev);
   if (first < 0) return [];

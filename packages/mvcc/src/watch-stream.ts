@@ -1,23 +1,23 @@
 /**
- * The watchers of one client stream, and its single ordered queue of control and event responses. It never waits for
- * the client: what does not fit is left to the watchable store, which delivers it later. The host takes responses while
- * the client has capacity, and reads no further requests while `congested`.
+ * The watchers of one client stream, and its single ordered queue of control and event responses. The stream never
+ * waits for the client. If events do not fit in the queue, the WatchableStore delivers them later. The server calls
+ * `take` while the client can accept responses, and reads no further requests while `congested` is true.
  */
 import { RingQueue } from "@quorate/base";
 import type { EventBatch } from "./event.ts";
 import { isEmptyRange, type KeyRange, keyRange } from "./key-range.ts";
 import type { Watcher, WatcherQueue } from "./watcher.ts";
 
-/** In place of a watcher's id: refusals, and progress of the whole stream. */
+/** The watch id of a response that belongs to no watcher: a refused create request, or progress of the whole stream. */
 export const NO_WATCH_ID = -1;
 
 export type WatchCreate = {
   readonly key: Uint8Array;
-  /** Undefined for the key alone. */
+  /** The end of the watched range, or undefined to watch only `key`. */
   readonly rangeEnd: Uint8Array | undefined;
-  /** 0: from now on. */
+  /** The first revision to report. With 0, the watch starts after the current revision. */
   readonly startRevision: number;
-  /** 0: the stream picks one. */
+  /** The id that the client chose for the watch. With 0, the stream picks an id. */
   readonly watchId: number;
   readonly noPut: boolean;
   readonly noDelete: boolean;
@@ -26,30 +26,35 @@ export type WatchCreate = {
   readonly progressNotify: boolean;
 };
 
-/** A WatchResponse with only the revision of its header. */
+/** The contents of a WatchResponse. The server adds the header, for which only the revision is given here. */
 export type WatchReply = {
   readonly watchId: number;
-  /** For the header. */
+  /** The revision for the response's header. */
   readonly revision: number;
   readonly created: boolean;
   readonly canceled: boolean;
   readonly compactRevision: number;
   readonly cancelReason: string;
-  /** Another part of the same events follows. */
+  /** True if the events were split into fragments and another fragment follows. */
   readonly fragment: boolean;
   readonly batch: EventBatch | undefined;
-  /** Encoded events that only this response keeps in memory; 0 where the one before has the same. */
+  /**
+   * The bytes that this response adds to the queue's size. It is 0 if it shares its batch with the previous response.
+   */
   readonly ownBytes: number;
 };
 
 export type WatchStreamOptions = {
-  /** Responses with events that may wait (etcd: 128). */
+  /** Limit on the number of queued responses that carry events (etcd: 128). */
   readonly maxQueuedEvents: number;
-  /** Encoded events in them, what watchers share counted once: with more than that no response with events is added. */
+  /** No more events are queued once the queued events reach this encoded size. A shared batch counts only once. */
   readonly maxQueuedBytes: number;
-  /** Responses to requests that may wait; beyond it the host reads no request. */
+  /** Limit on queued responses without events. At this limit the server stops reading the client's requests. */
   readonly maxQueuedControls: number;
-  /** Responses with more encoded events are split where the watcher allows it (etcd: max-request-bytes + 512 KiB). */
+  /**
+   * A response whose events exceed this size is split, if the watcher has set `fragment` (etcd: max-request-bytes + 512
+   * KiB).
+   */
   readonly fragmentBytes: number;
 };
 
@@ -60,10 +65,13 @@ export const DEFAULT_WATCH_STREAM_OPTIONS: WatchStreamOptions = {
   fragmentBytes: 2 * 1024 * 1024,
 };
 
-/** Responses with events that may wait for a stream of few watchers, and for each watcher more. */
-const LEAST_QUEUED_EVENTS = 512;
-const QUEUED_EVENTS_A_WATCHER = 8;
-/** History is queued only up to this size, since it can be read again: enough for a client until the next slice. */
+/** A stream may queue this many responses with events, plus a few for each watcher, up to `maxQueuedEvents`. */
+const BASE_QUEUED_EVENTS = 512;
+const QUEUED_EVENTS_PER_WATCHER = 8;
+/**
+ * Past events have lower queue limits than live events, because they can be read again from the backend. The queue only
+ * needs to keep the client busy until the next slice of catching up.
+ */
 const MAX_HISTORY_EVENTS = 512;
 const MAX_HISTORY_BYTES = 128 * 1024;
 
@@ -75,29 +83,31 @@ const FIRST_KEY = Uint8Array.of(0);
 /** The store that the watchers of a stream watch. */
 export interface WatchedStore {
   readonly currentRev: number;
-  /** Queues what was committed since the last time. */
+  /** Queues the events of all changes that were committed since the last call. */
   publish(): void;
-  /** A new watcher: one that begins in the past reads history first. */
+  /** Adds a watcher. If it starts at a past revision, it catches up from history first. */
   add(watcher: Watcher): void;
-  /** A watcher ends. */
+  /** Removes a watcher whose watch has ended. */
   remove(watcher: Watcher): void;
 }
 
 export class WatchStream implements WatcherQueue {
-  /** The queue is no longer empty. Called inside the transaction, so it must only take note. */
+  /** Called when the queue stops being empty. That can happen inside a transaction, so it must only schedule work. */
   onReady: (() => void) | undefined = undefined;
-  /** The queue is full of events. It may take responses to make space, but must not end or cancel watches. */
+  /**
+   * Called when the queue is full of events. It may `take` responses, but must not close the stream or cancel watches.
+   */
   onFull: (() => void) | undefined = undefined;
-  /** A watcher waits for capacity. The host clears this once the stream `isLow`, and makes the store retry. */
+  /** True if a watcher waits for space in the queue. Once `isLow`, the server clears this and makes the store retry. */
   starved = false;
   readonly #store: WatchedStore;
   readonly #options: WatchStreamOptions;
   readonly #watchers: Map<number, Watcher> = new Map<number, Watcher>();
-  /** Bounded by what `push` and `congested` admit. */
+  /** The queue needs no limit of its own: events are queued only if they fit, and `congested` stops new requests. */
   readonly #queue: RingQueue<WatchReply> = new RingQueue<WatchReply>(Number.MAX_SAFE_INTEGER);
   #queuedEvents = 0;
   #queuedBytes = 0;
-  /** The batch that was queued last: watchers of one stream get the same one after the other. */
+  /** The batch that was queued last. Watchers that share a batch queue it in a row, and its bytes are counted once. */
   #lastBatch: EventBatch | undefined = undefined;
   #nextId = 0;
 
@@ -112,7 +122,7 @@ export class WatchStream implements WatcherQueue {
     return this.#watchers.size;
   }
 
-  /** Responses that wait. */
+  /** The number of queued responses. */
   get queued(): number {
     return this.#queue.length;
   }
@@ -125,7 +135,7 @@ export class WatchStream implements WatcherQueue {
   /** True while another response with live events fits. */
   get hasRoom(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
-    const most = LEAST_QUEUED_EVENTS + QUEUED_EVENTS_A_WATCHER * this.#watchers.size;
+    const most = BASE_QUEUED_EVENTS + QUEUED_EVENTS_PER_WATCHER * this.#watchers.size;
     return this.#queuedEvents < Math.min(maxQueuedEvents, most) && this.#queuedBytes < maxQueuedBytes;
   }
 
@@ -138,7 +148,10 @@ export class WatchStream implements WatcherQueue {
     );
   }
 
-  /** True while little is queued: time to serve a starved watcher. No sooner, so a retry brings many responses. */
+  /**
+   * True if the queue has drained enough to retry a starved watcher. Waiting until then lets one retry queue many
+   * responses.
+   */
   get isLow(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
     return (
@@ -159,7 +172,7 @@ export class WatchStream implements WatcherQueue {
     return reply;
   }
 
-  /** Responds to a create request with `created`, before any event; to a refused one also with `canceled`. */
+  /** Creates a watch, and queues its `created` response before any event. A refusal has `canceled` set as well. */
   create(request: WatchCreate): void {
     this.#store.publish();
     const revision = this.#store.currentRev;
@@ -186,7 +199,7 @@ export class WatchStream implements WatcherQueue {
     this.#store.add(watcher);
   }
 
-  /** Refuses a create request. @param reason for the client. */
+  /** Refuses a create request. The client receives `reason` as the cancel reason. */
   refuse(reason: string): void {
     const revision = this.#store.currentRev;
     this.#put({ watchId: NO_WATCH_ID, revision, created: true, canceled: true, cancelReason: reason });
@@ -197,7 +210,7 @@ export class WatchStream implements WatcherQueue {
     return this.#watchers.get(watchId)?.range;
   }
 
-  /** For each watcher, the revisions from the first one that has not been taken up to the current one. */
+  /** Yields how far each watcher is behind: the revisions from its first unsent event up to the current revision. */
   *lags(): Generator<{ readonly range: KeyRange; readonly revisionsBehind: number }, void> {
     const oldest = new Map<number, EventBatch>();
     for (let i = this.#queue.length - 1; i >= 0; i--) {
@@ -230,8 +243,8 @@ export class WatchStream implements WatcherQueue {
   }
 
   /**
-   * The progress timer has fired: notifies the watchers that asked for it and have received nothing since the last
-   * time.
+   * Call this when the progress timer fires. It sends a progress notification to each synced watcher that has set
+   * `progressNotify` and has had no event since the previous call.
    */
   tickProgress(): void {
     this.#store.publish();
@@ -243,7 +256,7 @@ export class WatchStream implements WatcherQueue {
     }
   }
 
-  /** Ends all watches; nothing more comes. */
+  /** Ends all watches, and discards the queued responses. */
   close(): void {
     for (const watcher of [...this.#watchers.values()]) this.#forget(watcher);
     this.#queue.drain();
@@ -270,7 +283,7 @@ export class WatchStream implements WatcherQueue {
     return true;
   }
 
-  /** Ends a watch whose history is gone. The revision of its header is 0, as in etcd. */
+  /** Cancels a watch whose next revision was compacted. The response's header has revision 0, as in etcd. */
   pushCompacted(watcher: Watcher, compactRevision: number): void {
     this.#watchers.delete(watcher.id);
     this.#put({ watchId: watcher.id, revision: 0, canceled: true, compactRevision });
@@ -340,7 +353,7 @@ export class WatchStream implements WatcherQueue {
   }
 }
 
-/** The keys that a request wants to watch: without a key all from the first one on. */
+/** Returns the key range that a request watches. An empty key stands for "\0", the smallest possible key. */
 export function watchedRange({ key, rangeEnd }: Pick<WatchCreate, "key" | "rangeEnd">): KeyRange {
   return keyRange(key.length === 0 ? FIRST_KEY : key, rangeEnd);
 }

@@ -1,7 +1,9 @@
 /**
- * The store with its watchers. A turn's changes go to the synced watchers together at its end. Unsynced watchers read
- * history in slices that the host steps; those with a full queue wait as victims. A watcher receives every change of
- * its keys once and in order, or is notified that its history has been compacted.
+ * The store together with its watchers, which have the same three states as in etcd. Synced watchers receive all
+ * changes of one turn of the event loop at the end of that turn. Unsynced watchers catch up from history, in slices
+ * that the server runs. Victims are watchers whose events did not fit in their stream's queue, and wait for space.
+ *
+ * A watcher receives every change of its keys once and in order, or is notified that its history has been compacted.
  */
 import { assert, type Slab } from "@quorate/base";
 import type { Change, ChangeFilter } from "./change.ts";
@@ -22,26 +24,32 @@ import {
 import type { Watcher } from "./watcher.ts";
 import { WatcherGroup } from "./watcher-group.ts";
 
-/** Changes of several transactions that are published together. */
+/** Once this many changes are unpublished, they are published without waiting for the end of the turn. */
 const MAX_JOINED_CHANGES = 1_000;
 
 export class WatchableStore implements ChangeFilter, CommitListener, PreviousRows, WatchedStore {
   /**
-   * The events of a revision are all in memory at once. Watchers that need more than about this many, at least 1,000,
-   * are cancelled as if the revision were compacted, and their clients list again. The host sets it from its memory
-   * limit.
+   * An approximate limit on the events of one revision, which must all be in memory at once. It is at least 1,000, and
+   * the server derives it from its memory limit. A watcher that needs more events is cancelled as if the revision were
+   * compacted, which makes its client list the keys again.
    */
   maxRevisionEvents: number = Number.POSITIVE_INFINITY;
   #store: Store;
   readonly #synced: WatcherGroup = new WatcherGroup();
   readonly #unsynced: Set<Watcher> = new Set<Watcher>();
   readonly #victims: Set<Watcher> = new Set<Watcher>();
-  /** Committed, and not yet published to the synced watchers: whole transactions, in order. */
+  /** Committed changes that are not yet published to the synced watchers. They are whole transactions, in order. */
   #unpublished: Change[] = [];
   #unpublishedBytes = 0;
-  /** Watchers that became synced after the open transaction omitted a change; undefined while it has omitted none. */
+  /**
+   * Watchers that became synced after the open transaction left a change out of its list. They may need that change, so
+   * they will read the revision from history. It is undefined while no change has been left out.
+   */
   #latecomers: Set<Watcher> | undefined = undefined;
-  /** Changes of the open transaction that `omits` let pass, and the watchers of those beyond the limit. */
+  /**
+   * `#listed` counts the changes of the open transaction that `omits` has kept. Once it reaches `maxRevisionEvents`,
+   * further changes are left out, and `#overrun` collects the watchers that needed them.
+   */
   #listed = 0;
   readonly #overrun: Set<Watcher> = new Set<Watcher>();
   readonly #slab: Slab = newRowSlab();
@@ -60,7 +68,7 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     return this.#store.currentRev;
   }
 
-  /** Changes are listed only if there are watchers. */
+  /** A transaction needs to list its changes only if there are synced watchers. */
   get listening(): boolean {
     return this.#synced.size > 0;
   }
@@ -79,13 +87,13 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     return new WatchStream(this, options);
   }
 
-  /** A new watcher: one that begins in the past reads history first. For WatchStream. */
+  /** Called by WatchStream to add a watcher. If it starts at a past revision, it catches up from history first. */
   add(watcher: Watcher): void {
     this.publish();
     this.#place(watcher);
   }
 
-  /** A watcher ends. For WatchStream. */
+  /** Called by WatchStream to remove a watcher whose watch has ended. */
   remove(watcher: Watcher): void {
     this.#latecomers?.delete(watcher);
     this.#overrun.delete(watcher);
@@ -95,7 +103,10 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     if (this.#unsynced.size === 0) this.#catchUp.forget();
   }
 
-  /** Whether no synced watcher needs this change of the open transaction. For WriteTxn. */
+  /**
+   * Called by a large WriteTxn for each further change. Returns true if the change should be left out of the
+   * transaction's list, because no synced watcher needs it or the list has reached `maxRevisionEvents`.
+   */
   omits(key: string): boolean {
     let isWatched = false;
     this.#synced.visit(key, (watchers) => {
@@ -124,8 +135,8 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   }
 
   /**
-   * Sends the synced watchers what was committed since the last call, joining short changes. The host calls it after a
-   * turn's transactions; methods that depend on what watchers have received call it first.
+   * Sends the synced watchers the changes committed since the last call. Small revisions share a response. The server
+   * calls this after the transactions of each turn. Any method that needs the watchers to be up to date calls it too.
    */
   publish(): void {
     if (this.#unpublished.length === 0) return;
@@ -134,17 +145,18 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     this.#unpublishedBytes = 0;
     const revision = changes[changes.length - 1]!.main;
     const events = changes.map((change) => new WatchEvent(change, this.#slab, this));
-    const overtaken: Watcher[] = [];
+    const blocked: Watcher[] = [];
     distribute(this.#synced, events, (watcher, batches) => {
       watcher.minRev = revision + 1;
-      if (!deliver(watcher, batches, revision)) overtaken.push(watcher);
+      if (!deliver(watcher, batches, revision)) blocked.push(watcher);
     });
-    this.#makeVictims(overtaken);
+    this.#makeVictims(blocked);
   }
 
   /**
-   * Runs one slice of catching up. True if only watchers with a full stream are behind. The host calls it each turn
-   * while it returns false, and otherwise when streams have been drained (etcd: every 100 ms).
+   * Runs one slice of catching up for the unsynced watchers. Returns true if there is nothing more to do for now,
+   * because every watcher is synced or has a full stream. After false, the server calls it again in the next turn.
+   * After true, the server waits until streams have drained (etcd polls every 100 ms).
    */
   syncUnsynced(limits: CatchUpLimits = DEFAULT_CATCH_UP_LIMITS): boolean {
     this.publish();
@@ -167,7 +179,7 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     return isDone;
   }
 
-  /** Delivers the victims' pending events where they fit now (etcd: every 10 ms). True when no victim is left. */
+  /** Tries again to queue the victims' pending events, as etcd does every 10 ms. Returns true if no victim is left. */
   retryVictims(): boolean {
     this.publish();
     for (const watcher of this.#victims) {
@@ -199,7 +211,9 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     }
   }
 
-  /** The row that a change replaced; undefined for a creation, and where the revision before is compacted. */
+  /**
+   * Returns the row that a change replaced. Returns undefined for a new key, or if the previous revision is compacted.
+   */
   previousRow(change: Change): Uint8Array | undefined {
     const before = change.main - 1;
     if (before < this.#store.compactRev) return undefined;
@@ -216,7 +230,7 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     if (this.#overrun.size > 0) this.#overrun.clear();
   }
 
-  /** The last transaction did not list all its changes for these watchers. They read it from history. */
+  /** Makes these watchers read the last transaction from history, because its list may lack changes that they need. */
   #readUnlisted(watchers: Iterable<Watcher>): void {
     this.publish();
     for (const watcher of [...watchers]) {
@@ -238,8 +252,8 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     }
   }
 
-  #makeVictims(overtaken: readonly Watcher[]): void {
-    for (const watcher of overtaken) {
+  #makeVictims(blocked: readonly Watcher[]): void {
+    for (const watcher of blocked) {
       this.#synced.delete(watcher);
       watcher.state = "victim";
       this.#victims.add(watcher);
@@ -252,7 +266,7 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   }
 }
 
-/** Queues live events up to `revision`. False if not all fit; the rest waits with the watcher. */
+/** Queues live events up to `revision`. If some do not fit, keeps them in `watcher.waiting` and returns false. */
 function deliver(watcher: Watcher, batches: readonly EventBatch[], revision: number): boolean {
   for (let i = 0; i < batches.length; i++) {
     const batch = batches[i]!;

@@ -1,4 +1,6 @@
-/** A set of watchers that finds those which a key concerns: single keys by name, ranges by interval. */
+/**
+ * A set of watchers, indexed to find the watchers of a key. Single keys are in a map, and ranges in an interval tree.
+ */
 import { IntervalTree } from "./interval-tree.ts";
 import type { Watcher } from "./watcher.ts";
 
@@ -23,7 +25,6 @@ export class WatcherGroup {
     this.#size++;
   }
 
-  /** Takes a member out. */
   delete(watcher: Watcher): void {
     const { range } = watcher;
     const set = range.single ? this.#byKey.get(range.from) : this.#ranges.get(range);
@@ -41,7 +42,6 @@ export class WatcherGroup {
     if (this.#ranges.size > 0) this.#ranges.stab(key, visit);
   }
 
-  /** Every member. */
   *[Symbol.iterator](): IterableIterator<Watcher> {
     for (const set of this.#byKey.values()) yield* set;
     const ranges: Set<Watcher>[] = [];

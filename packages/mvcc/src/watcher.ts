@@ -1,26 +1,23 @@
 /**
- * One watch: an interval of keys, from a revision on.
- *
- *                 +---------- overtaken: the queue was full ----------+
- *                 v                                                   |
- *     unsynced: reads history --reached the present--> synced: gets events as they happen
- *         |       ^                                                   |
- *         |       +---- victim: responses wait for space <---------+
- *         +--> gone: the history it needs is compacted
+ * One watcher, which watches a key range from some revision on. As in etcd, it is in one of three states:
+ * - A synced watcher gets events as they happen. It becomes a victim if they do not fit in its stream's queue.
+ * - A victim holds those events until the queue has space. It then becomes unsynced, or synced if it missed nothing.
+ * - An unsynced watcher reads past events from the backend, and becomes synced when it reaches the current revision.
+ *   It is cancelled if the revisions that it needs are compacted.
  */
 import type { EventBatch } from "./event.ts";
 import type { KeyRange } from "./key-range.ts";
 
-/** The queue of a watcher's client, as the store fills it. */
+/** The interface through which the store queues responses for a watcher's client. */
 export interface WatcherQueue {
-  /** A watcher waits for capacity here. */
+  /** True if a watcher is waiting for space in this queue. */
   starved: boolean;
   readonly hasRoomForHistory: boolean;
   /** Queues live events. Returns false, and queues nothing, if they do not fit. */
   pushEvents(watcher: Watcher, batch: EventBatch, revision: number): boolean;
   /** Queues past events. Returns false, and queues nothing, if they do not fit. */
   pushHistory(watcher: Watcher, batch: EventBatch, revision: number): boolean;
-  /** Ends a watch whose history is gone. */
+  /** Cancels a watch whose next revision was compacted. */
   pushCompacted(watcher: Watcher, compactRevision: number): void;
 }
 
@@ -30,23 +27,23 @@ export type Watcher = {
   readonly id: number;
   readonly stream: WatcherQueue;
   readonly range: KeyRange;
-  /** What the client asked for; 0: from now on. */
+  /** The start revision that the client requested. 0 means the first revision after the watch was created. */
   readonly startRev: number;
   readonly noPut: boolean;
   readonly noDelete: boolean;
   readonly prevKv: boolean;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
-  /** The next revision to send. Invariant: everything below it is in its stream's queue, or has been sent. */
+  /** The next revision to send. Invariant: all earlier events are sent, in the stream's queue, or in `waiting`. */
   minRev: number;
   state: WatcherState;
-  /** A victim's pending events. */
+  /** While the watcher is a victim, the events that did not fit in its stream's queue. */
   waiting: { readonly batches: readonly EventBatch[]; readonly revision: number } | undefined;
   /** No event since the last progress tick. */
   quiet: boolean;
 };
 
-/** True where the watcher wants changes of this kind. */
+/** True if the watcher's filters accept a deletion (if `tombstone` is set) or a put (otherwise). */
 export function wants(watcher: Watcher, tombstone: boolean): boolean {
   return tombstone ? !watcher.noDelete : !watcher.noPut;
 }

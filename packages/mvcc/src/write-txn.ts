@@ -1,7 +1,8 @@
 /**
  * One write transaction: all its changes share a main revision, the next one, and are numbered in the order in which
- * they are made. It reads its own changes; others see none of them before it ends, which may be turns later: no backend
- * commits until then. It cannot be rolled back: check what may fail before the first change.
+ * they are made. The transaction sees its own changes, but other readers see none of them until it ends. It may stay
+ * open for several turns of the event loop, and the backend must not commit during that time. There is no rollback, so
+ * check everything that can fail before the first change.
  */
 import { assert, bytesFromLatin1, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { decodeKeyValue, type KeyValue } from "@quorate/proto";
@@ -15,22 +16,25 @@ import { setLeaseOfBytes } from "./lease-attachments.ts";
 import { evaluateRange } from "./range.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 import { RangeRun, type RowSink } from "./range-run.ts";
-import { encodePlainRow, type PutSpans, putEncodedRow, putRow, putRowUnseen, type RowPlace } from "./row.ts";
+import { encodePlainRow, type PutSpans, putEncodedRow, putRow, putUnwatchedRow, type RowPlace } from "./row.ts";
 import type { RowReader } from "./row-reader.ts";
 import type { StoreState } from "./store-state.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
-/** Beyond this many changes a transaction lists only watched keys, so deleting millions cannot fill the heap. */
+/**
+ * After this many changes, a transaction reports only the changes of watched keys to the commit listener. Otherwise
+ * deleting millions of keys could fill the heap.
+ */
 const MAX_UNFILTERED_CHANGES = 1_000;
 
 export type Put = {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** 0n for none. */
+  /** The id of the lease to attach the key to, or 0n for no lease. */
   readonly lease: bigint;
-  /** Keep the value that is there. */
+  /** Keep the key's current value. */
   readonly ignoreValue?: boolean;
-  /** Keep the lease that is there. */
+  /** Keep the key's current lease. */
   readonly ignoreLease?: boolean;
   /** Return the previous row. */
   readonly prevKv?: boolean;
@@ -38,19 +42,19 @@ export type Put = {
 
 export type Deleted = {
   readonly deleted: number;
-  /** Rows that were there, in key order; empty where they were not asked for. */
+  /** The previous rows of the deleted keys, in key order. Empty unless `prevKv` was set. */
   readonly prevRows: readonly Uint8Array[];
 };
 
 export class WriteTxn implements ReadView {
   readonly #state: StoreState;
   readonly #main: number;
-  /** Listed only if there is a listener. */
+  /** The changes to report to the commit listener. Undefined if nobody was listening when the transaction began. */
   readonly #changes: Change[] | undefined;
   readonly #filter: ChangeFilter | undefined;
   /** Changes so far. */
   #count = 0;
-  /** Operations so far, those included that changed nothing. */
+  /** The number of operations so far, including operations that changed nothing. */
   #operations = 0;
 
   constructor(state: StoreState, filter?: ChangeFilter) {
@@ -62,7 +66,7 @@ export class WriteTxn implements ReadView {
     this.#changes = state.listener?.listening === true ? [] : undefined;
   }
 
-  /** What a reader in this transaction calls current: the next revision as soon as something has changed. */
+  /** The revision that reads inside this transaction see. After the first change, it is the transaction's revision. */
   get currentRev(): number {
     return this.#count > 0 ? this.#main : this.#main - 1;
   }
@@ -79,14 +83,20 @@ export class WriteTxn implements ReadView {
     return this.#state.rows;
   }
 
-  /** Serves a range request, this transaction's changes included. @throws MvccError `Compacted`, `FutureRev`. */
+  /**
+   * Serves a range request, this transaction's changes included.
+   * @throws MvccError `Compacted`, `FutureRev`.
+   */
   range(query: RangeQuery): RangeResult {
     this.#operations++;
     this.#state.counts.rangeTotal++;
     return evaluateRange(this, query);
   }
 
-  /** `range`, to be stepped until it is done. @throws MvccError `Compacted`, `FutureRev`. */
+  /**
+   * Like `range`, but in slices. Call `step` on the result until it is done.
+   * @throws MvccError `Compacted`, `FutureRev`.
+   */
   beginRange(query: RangeQuery, sink: RowSink): RangeRun {
     this.#operations++;
     this.#state.counts.rangeTotal++;
@@ -94,8 +104,8 @@ export class WriteTxn implements ReadView {
   }
 
   /**
-   * Puts a key. The row that was there where `prevKv` asks for it and the key existed.
-   * @throws MvccError `KeyNotFound` where a missing key's value or lease is to be kept.
+   * Puts a key. Returns its previous row if `prevKv` is set and the key existed.
+   * @throws MvccError `KeyNotFound` if `ignoreValue` or `ignoreLease` is set and the key does not exist.
    */
   put(put: Put): Uint8Array | undefined {
     const name = latin1FromBytes(put.key);
@@ -118,7 +128,7 @@ export class WriteTxn implements ReadView {
     const kv = { key: put.key, createRevision: created, modRevision: main, version, value, lease };
     this.#store({ main, sub, tombstone: false }, name, kv);
     leases.setLease(name, lease);
-    // The lease that an imported row names may not exist.
+    // A lease kept from an imported row may not exist. The index then lacks it, and cannot be used to build this row.
     if (put.ignoreLease && this.#state.openedWith.leases.leaseOf(name) !== lease) rows.valueless.distrustIndex();
     this.#operations++;
     counts.putTotal++;
@@ -126,7 +136,10 @@ export class WriteTxn implements ReadView {
     return put.prevKv ? previous : undefined;
   }
 
-  /** `put` for a key and a value inside `bytes`, which are not kept. Returns the previous row if `prevKv` is set. */
+  /**
+   * Like `put`, but reads the key and the value from `bytes`, and keeps no reference to that array. Returns the
+   * previous row if `prevKv` is set.
+   */
   putBytes(bytes: Uint8Array, put: PutSpans, prevKv: boolean): Uint8Array | undefined {
     const { slab, rows, index, leases, counts } = this.#state;
     const { keyStart, keyEnd } = put;
@@ -151,14 +164,14 @@ export class WriteTxn implements ReadView {
     return prevKv && previousMain !== 0 ? rows.get(previousMain, previousSub) : undefined;
   }
 
-  /** Deletes what is there in an interval, in byte order. */
+  /** Deletes all keys in an interval, in byte order. */
   deleteRange(range: KeyRange, prevKv = false): Deleted {
     const deletion = this.beginDelete(range, prevKv);
     deletion.step(endless());
     return deletion;
   }
 
-  /** `deleteRange`, to be stepped until it is done. */
+  /** Like `deleteRange`, but in slices. Call `step` on the result until it is done. */
   beginDelete(range: KeyRange, prevKv: boolean): Deletion {
     this.#operations++;
     this.#state.counts.deleteTotal++;
@@ -205,7 +218,8 @@ export class WriteTxn implements ReadView {
   #store(place: RowPlace, key: string, kv: KeyValue): void {
     const changes = this.#changes;
     const isLarge = place.sub >= MAX_UNFILTERED_CHANGES;
-    if (changes === undefined || (isLarge && this.#filter?.omits(key) === true)) putRowUnseen(this.#state, place, kv);
+    if (changes === undefined || (isLarge && this.#filter?.omits(key) === true))
+      putUnwatchedRow(this.#state, place, kv);
     else {
       const row = putRow(this.#state, place, kv);
       changes.push({ key, main: place.main, sub: place.sub, tombstone: place.tombstone, row });
@@ -213,7 +227,7 @@ export class WriteTxn implements ReadView {
   }
 }
 
-/** The row of a living key. */
+/** Returns a key's current row, or undefined if the key does not exist. */
 function currentRow(rows: RowReader, index: KeyIndex | undefined): Uint8Array | undefined {
   if (index === undefined || index.version === 0) return undefined;
   return rows.get(index.modMain, index.modSub);

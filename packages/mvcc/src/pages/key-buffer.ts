@@ -1,8 +1,8 @@
-/** A reusable buffer for one key, and the two loops over bytes that pages need. Both read four bytes at a time. */
+/** A reusable buffer for one key, and functions that compare and copy spans of bytes four bytes at a time. */
 import { latin1FromBytes, writeLatin1 } from "@quorate/base";
 
 const INITIAL_BYTES = 256;
-/** From this length on, a native copy is worth making two views for. */
+/** Spans of at least this length are copied with `Uint8Array.set`. For shorter spans, creating its views costs more. */
 const LONG_COPY_BYTES = 256;
 
 export class KeyBuffer {

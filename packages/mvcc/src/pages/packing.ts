@@ -1,6 +1,6 @@
 /**
- * Rewrites pages without holes and with the longest possible prefix: to make space, to split and to merge. It knows
- * nothing of a page's parent.
+ * Repacks pages, which means rewriting them without holes and with the longest possible shared key prefix. That is how
+ * the tree makes space in a page, splits a page and merges two pages. Updating the parent is left to the caller.
  */
 import { KeyBuffer } from "./key-buffer.ts";
 import { entryBytes, Page } from "./page.ts";
@@ -9,10 +9,10 @@ import { PAGE_BYTES, type PagePool } from "./page-pool.ts";
 /** A repacked page has at least this much free space, so that the next write does not repack it again. */
 const SLACK_BYTES = PAGE_BYTES / 16;
 const MAX_MERGED_BYTES = (3 * PAGE_BYTES) / 4;
-/** A page with fewer records grows beyond `PAGE_BYTES` instead of splitting. */
+/** The minimum number of records for a split. A full page with fewer records grows beyond `PAGE_BYTES` instead. */
 const MIN_SPLIT_LEAF = 2;
 const MIN_SPLIT_BRANCH = 4;
-/** Share of a page that stays on the left when keys arrive in ascending order. */
+/** The share of a page that a split leaves in the left page, if keys are being inserted in ascending order. */
 const ASCENDING_SHARE = 7 / 8;
 
 const FIRST = new KeyBuffer();
@@ -41,7 +41,10 @@ export function copyRecords(pool: PagePool, page: Page, from: number, to: number
   return copy;
 }
 
-/** Copies the records of the leaf `right` into `left`, unless that would be nearly full. Neither is empty. */
+/**
+ * Copies the records of the leaf `right` into `left`. Returns false, and does nothing, if the merged leaf would be
+ * nearly full. Neither leaf may be empty.
+ */
 export function tryMerge(pool: PagePool, left: Page, right: Page): boolean {
   if (left.usedBytes + right.usedBytes > MAX_MERGED_BYTES) return false;
   const prefixLength = sharedPrefix(left, 0, right, right.count - 1);
@@ -66,17 +69,17 @@ export function splitPoint(page: Page, isAscending: boolean): number {
   return point;
 }
 
-/** Writes the shortest key that is above the first record and not above the second. */
+/** Writes a separator to `into`: the shortest key that is greater than the left key and at most the right key. */
 export function separate(left: Page, leftSlot: number, right: Page, rightSlot: number, into: KeyBuffer): void {
   into.resize(right.readKey(rightSlot, into).sharedWith(left.readKey(leftSlot, FIRST)) + 1);
 }
 
-/** Leaves the first of the two keys in `FIRST`. */
+/** Returns the length of the common prefix of two records' keys. As a side effect, `FIRST` then holds the left key. */
 function sharedPrefix(left: Page, leftSlot: number, right: Page, rightSlot: number): number {
   return left.readKey(leftSlot, FIRST).sharedWith(right.readKey(rightSlot, LAST));
 }
 
-/** Takes its prefix from `FIRST`. */
+/** Allocates a page whose shared prefix is the first `prefixLength` bytes of the key in `FIRST`. */
 function newPage(pool: PagePool, bytes: number, prefixLength: number): Page {
   const page = new Page(pool, Math.max(PAGE_BYTES, bytes + SLACK_BYTES));
   page.setPrefix(FIRST, prefixLength);

@@ -1,4 +1,7 @@
-/** Allocates index pages from large buffers outside the JavaScript heap. A buffer is released when all are free. */
+/**
+ * Allocates index pages from large buffers outside the JavaScript heap. A buffer is released when all of its pages are
+ * free.
+ */
 
 export const PAGE_BYTES = 4096;
 /** Chunks start small, so that an empty store is cheap, and double up to the maximum. */
@@ -40,7 +43,8 @@ export class PagePool {
     }
     if (chunk.free.push(base) === 1) this.#available.push(chunk);
     const { byteLength } = chunk.view;
-    // A spare chunk stays, or a page that comes and goes would allocate a buffer each time.
+    // Release an empty chunk only if plenty of other pages are free. Otherwise allocating and freeing a single page
+    // could create a new buffer each time.
     if (chunk.free.length * PAGE_BYTES < byteLength || this.freeBytes < 2 * MAX_CHUNK_BYTES) return;
     this.#available.splice(this.#available.lastIndexOf(chunk), 1);
     this.#allocatedBytes -= byteLength;

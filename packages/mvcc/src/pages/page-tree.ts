@@ -1,8 +1,10 @@
 /**
  * An ordered map from byte strings to byte strings outside the JavaScript heap: a B+ tree of pages, with one small
- * object for each page. A record weighs 0 or 1, and the weight of a key range is known without visiting it.
+ * object for each page. Each record has a weight of 0 or 1, and each page stores the total weight of its subtree. So
+ * the records of weight 1 in a key range can be counted without visiting them.
  *
- * The tree has one cursor. `seek` moves it to a key; `insert`, `growValue`, `setWeight` and `remove` work there.
+ * The tree has one cursor. `seek` moves it to a key; `insert`, `growValue`, `setWeight` and `remove` act on the record
+ * at the cursor.
  * Invariants: the root is a branch, and no leaf is empty unless it is the only one.
  */
 import { assert } from "@quorate/base";
@@ -11,7 +13,7 @@ import { copyRecords, makeSpace, separate, splitPoint, tryMerge } from "./packin
 import { Page } from "./page.ts";
 import { PAGE_BYTES, type PagePool } from "./page-pool.ts";
 
-/** A leaf that uses less is merged with a sibling if possible. */
+/** A leaf that uses fewer bytes than this is merged with a sibling if possible. */
 const UNDERFULL_BYTES = PAGE_BYTES / 3;
 const SCRATCH = new KeyBuffer();
 const MOVED_VALUE = new DataView(new ArrayBuffer(PAGE_BYTES));
@@ -21,7 +23,7 @@ export class PageTree {
   #root: Page;
   #size = 0;
   #weightedKeyBytes = 0;
-  /** The cursor: its key, the pages from the root to its leaf, and the child or slot in each. */
+  /** The cursor consists of a key, the pages on the path from the root to its leaf, and a position in each page. */
   readonly #key = new KeyBuffer();
   readonly #path: Page[] = [];
   readonly #slots: number[] = [];
@@ -64,7 +66,7 @@ export class PageTree {
     return this.seek(SCRATCH.setLatin1(key).bytes, 0, key.length);
   }
 
-  /** Adds the missing key with weight 0. The caller writes its value. */
+  /** Inserts the cursor's key, which must not exist yet, with weight 0. The caller then writes the value. */
   insert(valueLength: number): void {
     assert(this.#state === "missing", "the cursor is at a missing key");
     while (!makeSpace(this.#pool, this.leaf, this.#key, valueLength)) this.#split(this.#leafLevel);
@@ -73,7 +75,7 @@ export class PageTree {
     this.#state = "found";
   }
 
-  /** Makes the value longer and keeps its contents. It may move to another page. */
+  /** Makes the value at the cursor longer, and keeps its contents. The record may move to another page. */
   growValue(valueLength: number): void {
     const { leaf, slot } = this;
     if (leaf.growValue(slot, valueLength)) return;
@@ -81,7 +83,8 @@ export class PageTree {
     const length = leaf.valueLength(slot);
     let { view } = leaf;
     let at = leaf.valueAt(slot);
-    // An ordinary page is reused as soon as it is repacked; a larger one never is.
+    // The insert below may repack the page, after which the pool can reuse its memory, so save the value first. An
+    // oversized page needs no copy, because its memory is never reused.
     if (leaf.size === PAGE_BYTES) {
       copySpan(view, at, MOVED_VALUE, 0, length);
       [view, at] = [MOVED_VALUE, 0];
@@ -111,7 +114,10 @@ export class PageTree {
     return (to === undefined ? this.weight : this.#weightBelow(to)) - this.#weightBelow(from);
   }
 
-  /** Visits the records in [from, to) until `visit` returns false, and returns that key. The tree must not change. */
+  /**
+   * Visits the records in [from, to) until `visit` returns false. Returns the key at which it stopped, or undefined if
+   * it reached the end. The tree must not change during the walk.
+   */
   walk(from: string, to: string | undefined, visit: (leaf: Page, slot: number) => boolean): string | undefined {
     if (to !== undefined && from >= to) return undefined;
     if (to !== undefined) this.seekLatin1(to);
@@ -127,7 +133,7 @@ export class PageTree {
     return undefined;
   }
 
-  /** Like `walk`, but only for the records of weight 1. It skips each subtree that has none. */
+  /** Like `walk`, but visits only the records of weight 1, and skips subtrees whose total weight is 0. */
   walkWeighted(from: string, to: string | undefined, visit: (leaf: Page, slot: number) => boolean): string | undefined {
     let rank = this.#weightBelow(from);
     let { leaf, slot } = this;
@@ -210,7 +216,7 @@ export class PageTree {
     return sum;
   }
 
-  /** Returns the leaf of the record of weight 1 that has `rank` such records before it. */
+  /** Counts the records of weight 1 from 0 in key order, and returns the leaf that holds record number `rank`. */
   #leafAtRank(rank: number): Page {
     let page = this.#root;
     for (let left = rank; page.children !== undefined; ) {
@@ -239,7 +245,10 @@ export class PageTree {
     return root;
   }
 
-  /** Splits the cursor's page at `level`, or an ancestor that has to be split first. The caller tries again. */
+  /**
+   * Splits the cursor's page at `level`. If the parent has no space for another separator, an ancestor is split
+   * instead, so the caller must check again whether its record fits.
+   */
   #split(level: number): void {
     const page = this.#path[level]!;
     if (level === 0) {
@@ -263,7 +272,10 @@ export class PageTree {
     this.#descend();
   }
 
-  /** The separator is in `SCRATCH`. Returns false after a split, which overwrites it. */
+  /**
+   * Makes space for the separator key in `SCRATCH`, in the cursor's branch at `level`. Returns false if that took a
+   * split. A split overwrites `SCRATCH`, so the caller must compute the separator again and retry.
+   */
   #makeSpaceForSeparator(level: number): boolean {
     if (makeSpace(this.#pool, this.#path[level]!, SCRATCH, 0)) return true;
     this.#split(level);
@@ -281,7 +293,10 @@ export class PageTree {
     link(this.leaf, right);
   }
 
-  /** Frees what the cursor's leaf no longer needs. Branches are removed when they are empty, but never merged. */
+  /**
+   * Removes, shrinks or merges the cursor's leaf after records were removed from it. Branches are removed when they are
+   * empty, but never merged.
+   */
   #rebalance(): void {
     const { leaf } = this;
     const child = this.#slots[this.#leafLevel - 1]!;
@@ -293,7 +308,7 @@ export class PageTree {
     if (leaf.usedBytes < UNDERFULL_BYTES && !this.#mergeLeaves(child)) this.#mergeLeaves(child + 1);
   }
 
-  /** Merges a child of the cursor's lowest branch into the child before it. */
+  /** Tries to merge the leaf at position `child` in the parent of the cursor's leaf into its left sibling. */
   #mergeLeaves(child: number): boolean {
     const siblings = this.#path[this.#leafLevel - 1]!.children!;
     if (child === 0 || child === siblings.length) return false;

@@ -7,8 +7,9 @@
  *     record  length | key without the prefix | length | value
  *     length  one byte, or 0xff and a u32
  *
- * The key bits decide most steps of a search without a cache miss. Removing a record leaves a hole until the page is
- * repacked. Checkpoints store this layout: change their version with it.
+ * Because a slot holds the first bits of its key, most steps of a binary search need not read the record, which avoids
+ * cache misses. Removing a record leaves a hole until the page is repacked. Checkpoints store this layout, so if you
+ * change it, increment `VERSION` in checkpoint.ts.
  */
 import { copySpan, type KeyBuffer, matchLength } from "./key-buffer.ts";
 import { type Chunk, PAGE_BYTES, type PagePool } from "./page-pool.ts";
@@ -25,14 +26,20 @@ export class Page {
   /** Bytes of slots, records and prefix, without holes. */
   usedBytes = 0;
   size: number;
-  /** Sum of the weights of all records in or below this page. The tree maintains this and the three fields after it. */
+  /**
+   * Sum of the weights of all records in or below this page. PageTree maintains `weight`, `children`, `previous` and
+   * `next`.
+   */
   weight = 0;
   /** In a branch: `count + 1` subtrees, separated by the keys. */
   children: Page[] | undefined = undefined;
   /** In a leaf: its neighbours. */
   previous: Page | undefined = undefined;
   next: Page | undefined = undefined;
-  /** A hint that the tree's user sets and clears on leaves. Records of a marked leaf move only to marked leaves. */
+  /**
+   * A flag that the tree's user sets and clears on leaves. Compaction uses it to skip leaves without old revisions. If
+   * a split or a merge moves records out of a marked leaf, the leaf that receives them is marked too.
+   */
   isMarked = true;
   #chunk: Chunk;
   #base: number;
@@ -134,7 +141,7 @@ export class Page {
     return sum;
   }
 
-  /** True if `insert` can take such a record without repacking. */
+  /** True if a record with this key and value length can be inserted without repacking the page. */
   fits(key: KeyBuffer, valueLength: number): boolean {
     if (this.#matchPrefix(key) < this.#prefixLength) return false;
     return entryBytes(key.length - this.#prefixLength, valueLength) <= this.#freeBytes;
@@ -163,7 +170,8 @@ export class Page {
     const limit = (lengthAt - this.#base) << 1;
     for (let at = this.#base, end = this.#slotAt(this.count); at < end; at += SLOT_BYTES) {
       const word = view.getInt32(at, true);
-      // Without a branch, which would be mispredicted half of the time.
+      // Subtract `gain` from the offset of each record that moved. A bit mask replaces an `if`, which the CPU would
+      // mispredict half of the time.
       view.setInt32(at, word - ((gain << 1) & (((word & mask) - limit) >> 31)), true);
     }
     this.#top -= gain;
@@ -188,7 +196,7 @@ export class Page {
     return SLOT_BYTES + this.valueAt(slot) + this.valueLength(slot) - this.#recordAt(slot);
   }
 
-  /** Space that the records in [from, to) would need under a prefix of another length. */
+  /** Returns the bytes that the records in [from, to) would need in a page whose prefix has `prefixLength` bytes. */
   packedBytes(from: number, to: number, prefixLength: number): number {
     const gain = this.#prefixLength - prefixLength;
     let sum = 0;
@@ -215,7 +223,7 @@ export class Page {
     return HEADER_BYTES + this.count * SLOT_BYTES + this.size - this.#top;
   }
 
-  /** Writes the page without its first `from` records. Returns the offset after it. */
+  /** Writes the page to `target`, without its first `from` records. Returns the offset after the last byte written. */
   serialize(from: number, target: DataView, at: number): number {
     let { usedBytes } = this;
     for (let slot = 0; slot < from; slot++) usedBytes -= this.bytesAt(slot);
@@ -255,7 +263,7 @@ export class Page {
     return ~(-2 << (32 - Math.clz32(this.size - 1)));
   }
 
-  /** Orders a record against a key that has the page's prefix. */
+  /** Compares the key in `slot` with `key`, which must start with the page's prefix. Negative if `key` is greater. */
   #compare(slot: number, key: KeyBuffer): number {
     const { view } = this;
     const skip = this.#prefixLength;
@@ -307,7 +315,7 @@ export class Page {
     const keyLength = source.#prefixLength + suffixLength - this.#prefixLength;
     const valueLength = readLength(view, afterKey);
     const keyAt = this.#newRecord(keyLength, valueLength);
-    // Under a shorter prefix, the end of the old one moves into the record.
+    // If this page's prefix is shorter than the source's, the rest of the source's prefix becomes part of the record.
     const moved = Math.max(0, keyLength - suffixLength);
     if (moved > 0) copySpan(view, source.#prefixAt + this.#prefixLength, this.view, keyAt, moved);
     copySpan(view, afterKey - keyLength + moved, this.view, keyAt + moved, keyLength - moved);
