@@ -1,4 +1,7 @@
-/** Raised alarms and their rows. NOSPACE and CORRUPT disable parts of the API on all members until disarmed. */
+/**
+ * Keeps the active alarms, and stores them in the backend. NOSPACE and CORRUPT disable parts of the API on all members
+ * until disarmed.
+ */
 import { type Backend, EMPTY_BYTES } from "@quorate/base";
 import {
   AlarmAction,
@@ -11,10 +14,10 @@ import {
 
 export class Alarms {
   readonly #backend: Backend;
-  /** In the order in which they were raised. */
+  /** The active alarms. A newly raised alarm is added at the end. */
   #raised: AlarmMember[] = [];
 
-  /** Reads what the backend holds. */
+  /** Loads the alarms from the backend. */
   constructor(backend: Backend) {
     this.#backend = backend;
     backend.range("alarm", EMPTY_BYTES, undefined, (key) => {
@@ -23,15 +26,15 @@ export class Alarms {
     });
   }
 
-  /** Whether there is any. */
+  /** True if an alarm of any type is active. */
   get isAnyRaised(): boolean {
     return this.#raised.length > 0;
   }
 
-  /** Whether any member has raised it. */
+  /** True if any member has raised an alarm of this type. */
   has(type: AlarmType): boolean {
     const raised = this.#raised;
-    // Called for every entry, and the list is nearly always empty.
+    // This runs for every entry and the list is nearly always empty, so a plain loop is cheapest.
     for (let i = 0; i < raised.length; i++) if (raised[i]!.alarm === type) return true;
     return false;
   }

@@ -8,17 +8,20 @@ import type { RevokedKeys } from "./lease/revoked-keys.ts";
 export type NormalEntry = { readonly index: number; readonly data: Uint8Array | undefined };
 
 export type ApplyOptions = {
-  /** Whether a local caller waits for this request; if not, no rows are read. It never changes the effect. */
+  /**
+   * Returns true if a caller on this member waits for the request's result. If not, the rows for a response are not
+   * read. The entry changes the state in the same way in both cases.
+   */
   readonly isWanted: (requestId: bigint) => boolean;
-  /** False if no local caller waits for anything: then ids need not be read. */
+  /** Returns false if no caller on this member waits for any request, which saves decoding the request ids. */
   readonly isAnyWanted?: () => boolean;
   /** The backend's size in bytes, as it counts against the quota. */
   readonly sizeBytes: number;
-  /** Infinity for none. */
+  /** The backend quota in bytes, or Infinity if there is no quota. */
   readonly quotaBytes: number;
 };
 
-/** The result of an entry. `revision` is the store's after it, for the header. */
+/** The result of applying an entry. `revision` is the store's revision after the entry, for the response header. */
 export type Outcome =
   | OpOutcome
   | { readonly kind: "compaction"; readonly revision: number; readonly compactRev: number }
@@ -31,22 +34,28 @@ export type Outcome =
       readonly token: string;
       readonly authRevision: number;
     }
-  /** Done, without a response: revocations, checkpoints, attributes, versions, users and roles, empty entries. */
+  /**
+   * The entry succeeded and has no data to return. This covers lease revocations and checkpoints, member attributes,
+   * versions, changes to users and roles, and empty entries.
+   */
   | {
       readonly kind: "done";
       readonly revision: number;
       /** Describes the keys that a lease's revocation deleted, if a local caller waits for it. */
       readonly revoked?: RevokedKeys;
     }
-  /** The request had no effect, except for `NoSpace` of a request that was admitted before the alarm. */
+  /**
+   * The request failed and had no effect. There is one exception: a write that exceeds the quota before the NOSPACE
+   * alarm is raised does take effect, but still reports `NoSpace`.
+   */
   | { readonly kind: "failed"; readonly revision: number; readonly code: MachineErrorCode }
   /** The entry had been applied before. */
   | { readonly kind: "skipped" };
 
 export type Applied = {
-  /** The id of the waiting request; 0n for none. */
+  /** The id by which the waiting caller is found. It is 0n if the entry has no id or the id was not read. */
   readonly requestId: bigint;
   readonly outcome: Outcome;
-  /** This member's quota was found exceeded: it should raise a NOSPACE alarm through the log. */
+  /** True if the entry exceeded this member's quota. The member should then propose a NOSPACE alarm. */
   readonly overQuota: boolean;
 };

@@ -1,9 +1,11 @@
 /**
- * The state machine: committed entries in, results out, the same on every member. It owns only the applied index; it
- * dispatches requests to the owners of keys, leases, users, members and alarms, and refuses those that are forbidden.
+ * The state machine applies committed entries, with the same effect on every member. It keeps the applied index,
+ * rejects requests that permissions or alarms forbid, and dispatches the other requests to its parts: the key-value
+ * store, the lessor, the auth store, the cluster and the alarms.
  *
- * Entries at or below the applied index are skipped, so a restart may replay what the backend already holds. An entry's
- * changes and the applied index are buffered together, and the host must commit them together (base, HostBackend).
+ * Entries at or below the applied index are skipped, so a restart may safely replay entries that the backend already
+ * holds. The caller must commit an entry's changes together with the applied index (see HostBackend in the base
+ * package).
  */
 import { assert, fail, unreachable } from "@quorate/base";
 import { type Budget, endless, entryUnits, type Store } from "@quorate/mvcc";
@@ -45,18 +47,18 @@ export type MachineParts = {
   readonly auth: AuthStore;
 };
 
-/** The result of an entry that is applied now. */
+/** The outcome of an entry that was not skipped. */
 type Effect = Exclude<Outcome, { readonly kind: "skipped" }>;
 
-/** An entry that is applied in part. */
-type UnderWay = {
+/** An entry that is being applied in slices and is not finished yet. */
+type EntryInProgress = {
   readonly index: number;
   readonly requestId: bigint;
   readonly overQuota: boolean;
   readonly work: Work<Effect>;
 };
 
-/** An entry as it is checked and executed. */
+/** A decoded entry, with everything needed to check and execute it. */
 type Request = {
   readonly index: number;
   readonly requester: Requester;
@@ -71,13 +73,15 @@ export class Machine {
   readonly #parts: MachineParts;
   #appliedIndex: number;
   readonly #plain: PlainApplier;
-  /** Holds the budget of the current step; sliced work keeps a reference to it. */
+  /** The budget of the current `applyWithin` call. It is refilled in place, because suspended work refers to it. */
   readonly #budget: Budget = { left: 0 };
-  #underWay: UnderWay | undefined = undefined;
+  #inProgress: EntryInProgress | undefined = undefined;
   #lastRequest: InternalRaftRequestBody["kind"] | undefined = undefined;
   #downgradeIndex = 0;
 
-  /** @param appliedIndex the entry up to which the backend behind `parts` holds everything. */
+  /**
+   * @param appliedIndex The index of the last entry whose changes are in the backend.
+   */
   constructor(parts: MachineParts, appliedIndex: number) {
     this.#parts = parts;
     this.#plain = new PlainApplier(parts, this.#budget);
@@ -98,28 +102,29 @@ export class Machine {
     return this.#downgradeIndex;
   }
 
-  /** The owners of what was applied, for reading. */
+  /** The components that hold the applied state. Callers use them to serve reads. */
   get parts(): MachineParts {
     return this.#parts;
   }
 
   /**
    * Applies one entry. Entries come in order and without gaps.
-   * @throws UnknownEntryError, ProtoError, InvariantViolation, MvccError `Corrupt`: this member must stop, because
-   * others may have understood the entry.
+   * @throws UnknownEntryError, ProtoError, InvariantViolation, MvccError `Corrupt`: this member must stop. Other
+   * members may have applied the entry, so skipping it would make this member diverge.
    */
   apply(entry: NormalEntry, options: ApplyOptions): Applied {
     return this.applyWithin(entry, options, endless()) ?? fail("an entry with an endless budget is applied at once");
   }
 
   /**
-   * `apply` within the budget. If it returns undefined, call it again with the same entry before applying any other.
-   * Until it is done, readers see nothing of the entry, and the backend must not commit.
+   * Like `apply`, but returns undefined if the budget runs out. In that case call it again with the same entry, before
+   * applying any other entry. Until the entry is finished, readers see none of its changes, and the backend must not
+   * commit.
    */
   applyWithin(entry: NormalEntry, options: ApplyOptions, budget: Budget): Applied | undefined {
     const { index, data } = entry;
     this.#budget.left = budget.left;
-    if (this.#underWay === undefined) {
+    if (this.#inProgress === undefined) {
       if (!this.#isNext(index)) return SKIPPED;
       const size = data === undefined ? 0 : data.length;
       this.#budget.left -= entryUnits(size);
@@ -130,17 +135,20 @@ export class Machine {
         return applied;
       }
     }
-    const applied = this.#goOn(index);
+    const applied = this.#resumeEntry(index);
     budget.left = this.#budget.left;
     return applied;
   }
 
-  /** An entry is applied in part. */
+  /** True while an entry is only partly applied. */
   get isMidEntry(): boolean {
-    return this.#underWay !== undefined;
+    return this.#inProgress !== undefined;
   }
 
-  /** Applies an EntryConfChange; undefined if it was applied before. @throws UnknownEntryError. */
+  /**
+   * Applies an EntryConfChange; undefined if it was applied before.
+   * @throws UnknownEntryError.
+   */
   applyConfChange(index: number, change: ConfChange): ConfChangeOutcome | undefined {
     if (!this.#isNext(index)) return undefined;
     if (!CONF_CHANGES.has(change.type)) throw new UnknownEntryError(index, `a ConfChange of type ${change.type}`);
@@ -155,7 +163,7 @@ export class Machine {
     return true;
   }
 
-  /** Undefined if the entry is still in progress. */
+  /** Applies an entry on the fast path or as a v2 request. Otherwise sets up `#inProgress` and returns undefined. */
   #applyData(index: number, data: Uint8Array, options: ApplyOptions): Applied | undefined {
     const plain = this.#plain.apply(data, options);
     if (plain !== undefined) {
@@ -173,25 +181,26 @@ export class Machine {
     const overQuota = !fitsQuota(options.sizeBytes, cost, options.quotaBytes);
     const requester = { user: header?.username ?? "", authRevision: header?.authRevision ?? 0 };
     const work = this.#applyBody({ index, requester, body, cost, wanted });
-    this.#underWay = { index, requestId, overQuota, work };
+    this.#inProgress = { index, requestId, overQuota, work };
     return undefined;
   }
 
-  #goOn(at: number): Applied | undefined {
-    assert(this.#underWay !== undefined, "an entry is in progress");
-    const underWay = this.#underWay;
-    const { index, requestId, overQuota, work } = underWay;
+  #resumeEntry(at: number): Applied | undefined {
+    assert(this.#inProgress !== undefined, "an entry is in progress");
+    const inProgress = this.#inProgress;
+    const { index, requestId, overQuota, work } = inProgress;
     assert(at === index, "an entry that was begun is ended first");
-    // Work that throws has ended.
-    this.#underWay = undefined;
+    // Clear this first, so that the entry is no longer in progress if its work throws.
+    this.#inProgress = undefined;
     const step = work.next();
     if (step.done !== true) {
-      this.#underWay = underWay;
+      this.#inProgress = inProgress;
       return undefined;
     }
     this.#appliedIndex = index;
     const outcome = step.value;
-    // The write was admitted before the alarm, so every member applies it; the client gets a no-space error.
+    // A write that exceeds the quota before the NOSPACE alarm is raised must still be applied, because other members
+    // may be within their quota. Its client gets a no-space error all the same.
     if (!overQuota || outcome.kind === "failed") return { requestId, outcome, overQuota: false };
     return {
       requestId,
@@ -214,15 +223,23 @@ export class Machine {
     }
   }
 
-  /** What alarms forbid: with CORRUPT all that touches keys or leases, with NOSPACE what makes the database grow. */
+  /**
+   * Throws if an alarm forbids the request. CORRUPT forbids requests for keys and leases, and NOSPACE forbids requests
+   * that make the database grow.
+   */
   #checkAlarms(body: InternalRaftRequestBody, cost: number): void {
     const { alarms } = this.#parts;
     if (alarms.has(AlarmType.CORRUPT) && CORRUPT_REFUSES.has(body.kind)) throw new MachineError("Corrupt");
-    if (cost > 0 && alarms.has(AlarmType.NOSPACE) && !this.#isOverlooked(body)) throw new MachineError("NoSpace");
+    if (cost > 0 && alarms.has(AlarmType.NOSPACE) && !this.#isExemptFromNoSpace(body))
+      throw new MachineError("NoSpace");
   }
 
-  /** etcd 3.5 applies it despite NOSPACE, so every member of its cluster must. A downgrade starts with newer ones. */
-  #isOverlooked(body: InternalRaftRequestBody): boolean {
+  /**
+   * etcd 3.5 applies a transaction despite NOSPACE if all of its puts are nested. In a 3.5 cluster this member must do
+   * the same, or it would diverge. That does not hold during a downgrade to 3.5, which starts while the members still
+   * run a newer version.
+   */
+  #isExemptFromNoSpace(body: InternalRaftRequestBody): boolean {
     const { version, downgradeTo } = this.#parts.cluster;
     if (clusterBehavior(version).refusesNestedPutsOnNoSpace || downgradeTo !== undefined) return false;
     return body.kind === "txn" && putsOnlyNested(body.value);
@@ -260,7 +277,8 @@ export class Machine {
       case "downgradeInfoSet":
         cluster.setDowngrade(body.value);
         break;
-      // etcd sends reads through the log too, and a request that only asks whether a member knows it.
+      // These requests change nothing. etcd sends some reads through the log, and `downgradeVersionTest` only tests
+      // whether a member knows that request type.
       case "range":
       case "authStatus":
       case "authUserGet":
@@ -273,8 +291,8 @@ export class Machine {
         return this.#logIn(index, body.value);
       case "authUserAdd":
       case "authUserChangePassword":
-        // Members of etcd up to 3.4 leave the hashing to the member that applies the entry, and each stores another
-        // hash.
+        // etcd up to 3.4 puts the plain password in the entry, and each member then stores a different hash of it. We
+        // do not support such entries.
         if (body.value.password !== "") throw new UnknownEntryError(index, "a password that is not hashed");
         if (isNameTooLong(body.value.name)) throw new UnknownEntryError(index, "a user whose name is too long");
         applyAuthChange(auth, body);
@@ -304,7 +322,10 @@ export class Machine {
     return { kind: "leaseGrant", revision: this.#parts.store.currentRev, id: ID, ttlSeconds };
   }
 
-  /** The receiving member has verified the password. Every member stores the token, so it is valid on all of them. */
+  /**
+   * Applies a login. The member that proposed it has already verified the password. Every member stores the token, so
+   * the token is valid on all of them.
+   */
   #logIn(index: number, { name, simpleToken }: InternalAuthenticateRequest): Effect {
     const { store, auth } = this.#parts;
     if (!auth.isEnabled) throw new MachineError("AuthNotEnabled");

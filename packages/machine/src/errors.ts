@@ -50,7 +50,7 @@ export const MACHINE_ERROR_TEXTS = {
 
 export type MachineErrorCode = keyof typeof MACHINE_ERROR_TEXTS;
 
-/** An expected failure: the request had no effect. Compare `code`. */
+/** An expected failure: the request had no effect. Use `code` to tell the failures apart. */
 export class MachineError extends CodedError<{ readonly code: MachineErrorCode }> {
   override readonly name = "MachineError";
 
@@ -59,7 +59,7 @@ export class MachineError extends CodedError<{ readonly code: MachineErrorCode }
   }
 }
 
-/** The code of an expected failure; undefined for anything else, which stops the member. */
+/** Returns the code of an expected failure. Returns undefined for any other error, which must stop the member. */
 export function failureCode(error: unknown): MachineErrorCode | undefined {
   if (!(error instanceof CodedError)) return undefined;
   if (error.name === "MachineError") return (error as MachineError).code;
@@ -68,6 +68,6 @@ export function failureCode(error: unknown): MachineErrorCode | undefined {
 }
 
 function mvccFailure(code: MvccErrorCode): MachineErrorCode | undefined {
-  // Contradictory rows are not a request's error: they stop the member.
+  // A corrupt store is not the request's fault, so the error must stop the member instead of going to the client.
   return code === "Corrupt" ? undefined : code;
 }

@@ -1,4 +1,4 @@
-/** Public surface of machine: etcd's replicated state machine, over the Backend port. */
+/** The public API of machine: etcd's replicated state machine, on top of the Backend interface. */
 
 export { Alarms } from "./alarms.ts";
 export type { Applied, ApplyOptions, NormalEntry, Outcome } from "./applied.ts";

@@ -1,6 +1,6 @@
 /**
- * Opens a machine on a backend's rows: leases, keyspace, members, alarms and users, in the order in which they need
- * each other. The keyspace can be large, so a host that serves others meanwhile reads it in slices.
+ * Opens the state machine from a backend. It loads the leases, keys, members, users and alarms, in dependency order.
+ * There can be many keys, so they can be loaded in slices while the process does other work.
  */
 import type { HostBackend, RowScan } from "@quorate/base";
 import { emptyIndexes, type Indexes, newStoreCounts, Restore, type StoreCounts } from "@quorate/mvcc";
@@ -15,13 +15,13 @@ export type MachineOptions = {
   readonly lessor: LessorOptions;
   /** Learners that the cluster may have at once. Must be the same on all members. */
   readonly maxLearners: number;
-  /** The store's counters, which carry over from one backend to the next. */
+  /** The store's counters. They are passed in, so that they survive when a snapshot replaces the backend. */
   readonly storeCounts: StoreCounts;
-  /** The simple tokens, which carry over from one backend to the next. Undefined if tokens are signed instead. */
+  /** The simple tokens, which survive when a snapshot replaces the backend. Undefined if signed tokens are used. */
   readonly tokens: SimpleTokens | undefined;
 };
 
-/** What a member has with etcd's default flags: a heartbeat of 100 ms, an election timeout of 1 s, one learner. */
+/** These defaults match etcd's default flags: a heartbeat of 100 ms, an election timeout of 1 s, and one learner. */
 const DEFAULT_LESSOR: LessorOptions = { minTtlSeconds: 2, maxClockStepMs: 300, checkpointIntervalMs: undefined };
 const DEFAULT_MAX_LEARNERS = 1;
 
@@ -47,7 +47,10 @@ export class MachineRestore {
     this.#tokens = tokens;
   }
 
-  /** Reads up to `rows` rows; true when all are read. @throws MvccError `Corrupt`. */
+  /**
+   * Reads up to `rows` rows; true when all are read.
+   * @throws MvccError `Corrupt`.
+   */
   step(rows: number): boolean {
     return this.#restore.step(rows);
   }
@@ -63,7 +66,10 @@ export class MachineRestore {
   }
 }
 
-/** Opens a machine at once. What `options` leaves out is as with etcd's default flags. @throws MvccError `Corrupt`. */
+/**
+ * Opens a machine in one call. Omitted options get etcd's defaults.
+ * @throws MvccError `Corrupt`.
+ */
 export function openMachine(backend: HostBackend, options: Partial<MachineOptions> = {}, indexes?: Indexes): Machine {
   const complete = {
     lessor: options.lessor ?? DEFAULT_LESSOR,

@@ -1,33 +1,35 @@
-/** The cost of requests against the quota, in bytes, as in etcd: only what grows the database counts. */
+/**
+ * Estimates how many bytes a request counts against the backend quota. As in etcd, only puts and lease grants count.
+ */
 import type { InternalRaftRequestBody, RequestOp, TxnRequest } from "@quorate/proto";
 
-/** What a key costs besides its bytes. */
+/** The estimated overhead of a put, in addition to the bytes of its key and value. */
 const KEY_OVERHEAD = 256;
 const LEASE_OVERHEAD = 64;
 
-/** What a request adds at most; 0 for one that the quota does not concern. */
+/** Returns the bytes that a request counts against the quota, or 0 if the quota does not apply to it. */
 export function quotaCost(body: InternalRaftRequestBody): number {
   if (body.kind === "put") return putCost(body.value.key.length + body.value.value.length);
   if (body.kind === "txn") return txnCost(body.value);
   return body.kind === "leaseGrant" ? LEASE_OVERHEAD : 0;
 }
 
-/** What a put adds. @param payloadBytes of key and value. */
+/** Returns the quota cost of a put whose key and value together have `payloadBytes` bytes. */
 export function putCost(payloadBytes: number): number {
   return KEY_OVERHEAD + payloadBytes;
 }
 
-/** The more expensive branch of a transaction. */
+/** Returns the quota cost of a transaction, which is the cost of its more expensive branch. */
 export function txnCost({ success, failure }: TxnRequest): number {
   return Math.max(opsCost(success), opsCost(failure));
 }
 
-/** Whether all puts of a transaction are in nested ones. */
+/** True if neither branch has a put of its own, so that any puts are in nested transactions. */
 export function putsOnlyNested({ success, failure }: TxnRequest): boolean {
   return ![...success, ...failure].some(({ request }) => request?.kind === "requestPut");
 }
 
-/** Whether a request fits. @param quotaBytes Infinity for none. */
+/** True if a request of this cost fits within the quota. `quotaBytes` is Infinity if there is no quota. */
 export function fitsQuota(sizeBytes: number, cost: number, quotaBytes: number): boolean {
   return cost === 0 || sizeBytes + cost < quotaBytes;
 }

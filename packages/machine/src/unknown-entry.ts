@@ -1,6 +1,6 @@
 /**
- * The error for a committed entry that this member cannot apply. The others apply it, so skipping it would make this
- * member diverge. It stops, as etcd does at an unknown request.
+ * The error for a committed entry that this member cannot apply. Other members apply it, so skipping it would make this
+ * member diverge. So this member stops, as etcd does at an unknown request.
  */
 import { CodedError } from "@quorate/base";
 import { Reader } from "@quorate/proto";
@@ -16,7 +16,9 @@ export class UnknownEntryError extends CodedError<{
 }> {
   override readonly name = "UnknownEntryError";
 
-  /** @param kind what the entry holds, as it continues "entry 7 of the log holds". */
+  /**
+   * @param kind Describes the entry. It must complete the sentence "entry 7 of the log holds ...".
+   */
   constructor(index: number, kind: string) {
     super(
       `entry ${index} of the log holds ${kind}, which this version does not know; another version wrote it, and other members carry it out: ` +
@@ -26,7 +28,7 @@ export class UnknownEntryError extends CodedError<{
   }
 }
 
-/** For a request without a body that this version knows: names the field that holds it. */
+/** Creates the error for a request whose type this version does not know. The message names its protobuf field. */
 export function unknownRequest(index: number, data: Uint8Array): UnknownEntryError {
   const reader = new Reader(data);
   for (let tag = reader.tag(); tag !== 0; tag = reader.tag()) {

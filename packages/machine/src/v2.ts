@@ -1,6 +1,7 @@
 /**
- * Entries in the form that etcd before 3.6 writes for member attributes and the cluster version: a request of the old
- * v2 store as the entry's bare data. Of all that v2 store this keeps what the two requests say, and nothing else.
+ * Reads log entries that hold a request to etcd's old v2 store. etcd before 3.6 uses such entries to publish member
+ * attributes and to set the cluster version. Only those two requests have an effect here, and all other v2 requests are
+ * ignored.
  */
 import { idFromHex } from "@quorate/base";
 import { type Attributes, decodeUtf8, decodeV2Request } from "@quorate/proto";
@@ -15,7 +16,7 @@ const FIELD_ID = 0x08;
 const FIELD_METHOD = 0x12;
 const METHODS: readonly string[] = ["PUT", "POST", "DELETE", "QGET", "SYNC"];
 
-/** Whether an entry's data is such a request: field 2 holds a method's name. A v3 request never has that field. */
+/** True if an entry's data is a v2 request, which has a method name in field 2. A v3 request never has that field. */
 export function isV2Request(data: Uint8Array): boolean {
   let at = 0;
   if (data[0] === FIELD_ID) {
@@ -33,7 +34,7 @@ export function readV2Change(data: Uint8Array): V2Change {
   if (method !== "PUT" || val === undefined) return { kind: "none", requestId };
   if (path === "/0/version") return { kind: "version", version: decodeUtf8(val) ?? "", requestId };
   const id = idFromHex(/^\/0\/members\/([0-9a-f]{1,16})\/attributes$/.exec(path)?.[1] ?? "");
-  // The attributes are a member's JSON without its other fields.
+  // The attributes are a subset of a member's JSON, so the same parser reads them.
   const member = id === undefined ? undefined : decodeContext(val)?.member;
   if (id === undefined || member === undefined) return { kind: "none", requestId };
   const attributes = { name: member.name, clientUrls: [...member.clientUrls] };

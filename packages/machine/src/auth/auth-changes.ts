@@ -38,7 +38,10 @@ type Kind =
 /** A request that changes users or roles. */
 export type AuthChange = Extract<InternalRaftRequestBody, { readonly kind: Kind }>;
 
-/** @throws MachineError: then nothing has changed. */
+/**
+ * Applies a change to the users or roles.
+ * @throws MachineError if the change is invalid, in which case nothing has changed.
+ */
 export function applyAuthChange(auth: AuthStore, change: AuthChange): void {
   switch (change.kind) {
     case "authEnable":
@@ -67,7 +70,7 @@ export function applyAuthChange(auth: AuthStore, change: AuthChange): void {
   }
 }
 
-/** Without root, auth could not be disabled again. */
+/** Enables auth. The user root must exist and have the root role, or nobody could disable auth again. */
 function enable(auth: AuthStore): void {
   if (auth.isEnabled) return;
   const root = auth.user(ROOT);
@@ -133,7 +136,8 @@ function grantPermission(auth: AuthStore, { name, perm }: AuthRoleGrantPermissio
   if (!isRange(perm)) throw new MachineError("InvalidAuthMgmt");
   const role = findRole(auth, name);
   const permissions = role.keyPermission;
-  // etcd compares only the first permission with the same key: another range from that key is added, perhaps twice.
+  // Like etcd, look for an existing grant only in the first permission that has this start key. Any other range with
+  // that start key is appended, even if the role already has it.
   const at = permissions.findIndex(({ key }) => compareBytes(key, perm.key) >= 0);
   const known = permissions[at];
   const keyPermission =
@@ -166,7 +170,10 @@ function withoutRole(user: User, role: string): User {
   return { ...user, roles: user.roles.filter((other) => other !== role) };
 }
 
-/** The hash that a proposal carries, in base64 with padding: what another member refuses has to be refused here. */
+/**
+ * Decodes the password hash in a proposal. It must be base64 with padding, because etcd rejects any other form, and all
+ * members must reject the same entries.
+ */
 function hashOf(text: string): Uint8Array {
   const hash = text.length % 4 === 0 ? base64Decode(text) : undefined;
   if (hash === undefined) throw new MachineError("NoPasswordUser");
@@ -179,13 +186,13 @@ export function isSameRange(a: Range, b: Range): boolean {
   return equalBytes(a.key, b.key) && equalBytes(a.rangeEnd, b.rangeEnd);
 }
 
-/** Whether a permission can have this range: one key, a range that is not empty, or all keys from one on (to "\0"). */
+/** True if a permission may have this range: a single key, a non-empty range, or an open-ended range (end "\0"). */
 export function isRange({ key, rangeEnd }: Range): boolean {
   if (key.length === 0) return false;
   return rangeEnd.length === 0 || compareBytes(key, rangeEnd) < 0 || (rangeEnd.length === 1 && rangeEnd[0] === 0);
 }
 
-/** As Go compares texts. */
+/** Compares strings by their UTF-8 bytes, as Go does. */
 function compareTexts(a: string, b: string): number {
   return compareBytes(encodeUtf8(a), encodeUtf8(b));
 }

@@ -1,4 +1,7 @@
-/** The row that counts changes to users and roles. Every etcd writes it at its first start, even without users. */
+/**
+ * Stores the auth revision, which counts the changes to users and roles. Like etcd, a member writes it at its first
+ * start, even if there are no users.
+ */
 
 import type { Backend } from "@quorate/base";
 import { viewOf } from "@quorate/base";
@@ -6,7 +9,7 @@ import { AUTH_REVISION_KEY } from "../schema.ts";
 
 const FIRST_REVISION = 1;
 
-/** The revision that the backend holds; the first one is written where there is none. */
+/** Reads the auth revision from the backend. If it is missing, writes and returns the first revision. */
 export function openAuthRevision(backend: Backend): number {
   const stored = backend.get("auth", AUTH_REVISION_KEY);
   if (stored?.length === 8) {

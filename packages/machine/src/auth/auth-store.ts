@@ -1,6 +1,7 @@
 /**
- * Owns etcd's rows for users, roles and whether auth is enabled. A user's permissions are computed on first use, and
- * again after any change. The revision counts the changes; a caller admitted under an older one must be checked again.
+ * Stores the users, the roles and whether auth is enabled, in the same backend rows as etcd. A user's permissions are
+ * computed on first use and cached until the next change. The auth revision counts the changes. A caller that was
+ * authenticated at an older auth revision must be checked again.
  */
 import { type Backend, crc32c, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { keyRange } from "@quorate/mvcc";
@@ -21,10 +22,10 @@ import { openAuthRevision, saveAuthRevision } from "./auth-revision.ts";
 import { KeySpans } from "./key-spans.ts";
 import type { Login, SimpleTokens } from "./simple-tokens.ts";
 
-/** The required user, and the role that may do everything. */
+/** The name of the user that must exist when auth is enabled, and of the role that may do everything. */
 export const ROOT = "root";
 
-/** The longest key of the backend. etcd's takes more, but no real name is that long. */
+/** Names are backend keys, and this is the backend's limit on key size. etcd allows more, but no real name needs it. */
 const MAX_NAME_BYTES = 1_978;
 const NOBODY = { user: "", authRevision: 0 };
 
@@ -33,20 +34,23 @@ export type Access = {
   readonly isRoot: boolean;
   readonly reads: KeySpans;
   readonly writes: KeySpans;
-  /** Changes whenever the password is set: a checksum of its salted hash, useless for guessing without the salt. */
+  /**
+   * Identifies the user's current password, and changes whenever the password is set. It is a checksum of the salted
+   * hash, so without the salt it does not help to guess the password.
+   */
   readonly passwordStamp: number;
 };
 
 export class AuthStore {
   readonly #backend: Backend;
-  /** Undefined where tokens are signed instead of kept. */
+  /** The simple tokens that were issued. It is undefined if the cluster uses signed tokens (JWT). */
   readonly tokens: SimpleTokens | undefined;
   #isEnabled: boolean;
   #revision: number;
-  /** Only of existing users. */
+  /** Cached permissions by user name. Unknown names are never cached, so clients cannot make this map grow. */
   readonly #access = new Map<string, Access>();
 
-  /** Reads what the backend holds. */
+  /** Loads the auth state from the backend. */
   constructor(backend: Backend, tokens?: SimpleTokens) {
     this.#backend = backend;
     this.tokens = tokens;
@@ -67,7 +71,7 @@ export class AuthStore {
   enable(): void {
     this.#backend.put("auth", AUTH_ENABLED_KEY, Uint8Array.of(1));
     this.#isEnabled = true;
-    // Tokens are left only if this member skipped the entry that disabled auth, by a snapshot.
+    // Disabling auth clears the tokens, but this member may have skipped that entry by installing a snapshot.
     this.tokens?.clear();
   }
 
@@ -88,7 +92,7 @@ export class AuthStore {
     return row === undefined ? undefined : decodeUser(row);
   }
 
-  /** In the order of their names. */
+  /** Returns all users, sorted by name. */
   users(): User[] {
     return this.#rows("authUsers", decodeUser);
   }
@@ -98,7 +102,7 @@ export class AuthStore {
     return row === undefined ? undefined : decodeRole(row);
   }
 
-  /** In the order of their names. */
+  /** Returns all roles, sorted by name. */
   roles(): Role[] {
     return this.#rows("authRoles", decodeRole);
   }
@@ -119,13 +123,16 @@ export class AuthStore {
     this.#changed();
   }
 
-  /** @param holders the users that had it, as they are without it. */
+  /**
+   * Deletes a role.
+   * @param holders The users that had the role. The caller has already removed it from their lists of roles.
+   */
   deleteRole(name: string, holders: readonly User[]): void {
     this.#backend.delete("authRoles", encodeUtf8(name));
     this.saveUser(...holders);
   }
 
-  /** What a user may do; undefined where there is no such user. */
+  /** Returns a user's permissions, or undefined if there is no such user. */
   accessOf(name: string): Access | undefined {
     const known = this.#access.get(name);
     if (known !== undefined) return known;
@@ -147,7 +154,10 @@ export class AuthStore {
     this.tokens?.assign(token, user, this.accessOf(user)?.passwordStamp);
   }
 
-  /** The user of a simple token. The password is compared too, because a snapshot skips entries that revoke tokens. */
+  /**
+   * Returns the login of a valid simple token, and renews the token. It also checks that the password has not changed
+   * since the login, because installing a snapshot skips the entries that would have revoked the token.
+   */
   useToken(token: string): Login | undefined {
     const login = this.tokens?.loginOf(token);
     if (login === undefined || !this.isCurrent(login)) return undefined;
@@ -166,7 +176,7 @@ export class AuthStore {
     saveAuthRevision(this.#backend, this.#revision);
   }
 
-  /** A caller may pass a name that no user can have. */
+  /** Reads the row of a user or role. An empty or overlong name is not a valid backend key, so it is never found. */
   #row(bucket: "authUsers" | "authRoles", name: string): Uint8Array | undefined {
     return name === "" || isNameTooLong(name) ? undefined : this.#backend.get(bucket, encodeUtf8(name));
   }
@@ -181,7 +191,7 @@ export class AuthStore {
   }
 }
 
-/** Whether no user or role can have this name here. */
+/** True if the name is too long for the backend to store a user or role under it. */
 export function isNameTooLong(name: string): boolean {
   return name.length > MAX_NAME_BYTES / 3 && encodeUtf8(name).length > MAX_NAME_BYTES;
 }

@@ -1,23 +1,26 @@
-/** The keys that a user may read or write: ranges, merged where they touch, so that a check costs one search. */
+/**
+ * The set of keys that a user may read or write. Ranges that overlap or touch are merged, so a permission check needs
+ * only one binary search.
+ */
 import type { KeyRange } from "@quorate/mvcc";
 
 type Span = { readonly from: string; readonly to: string };
 
 export class KeySpans {
-  /** In order, with keys between them that belong to none. */
+  /** The merged ranges in key order. No two of them overlap or touch. */
   readonly #spans: readonly Span[];
 
   constructor(ranges: readonly KeyRange[]) {
     this.#spans = joined(ranges);
   }
 
-  /** Whether every key of an interval is among them. An empty interval has to lie inside, as in etcd. */
+  /** True if the set contains every key of the range. As in etcd, even an empty range must lie within a span. */
   covers({ from, to, single }: KeyRange): boolean {
     const span = this.#lastFrom(from);
     return span !== undefined && from < span.to && (single || (span.from < to && to <= span.to));
   }
 
-  /** The last one that begins at a key or before it. */
+  /** Returns the last span that starts at or before `key`. */
   #lastFrom(key: string): Span | undefined {
     let low = 0;
     let high = this.#spans.length;

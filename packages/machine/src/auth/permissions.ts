@@ -16,30 +16,34 @@ import type { Access, AuthStore } from "./auth-store.ts";
 
 /** The caller of a request. */
 export type Requester = {
-  /** "" if anonymous. */
+  /** The user's name, or "" for an anonymous caller. */
   readonly user: string;
-  /** The auth revision under which the requester was admitted; 0 if anonymous. */
+  /** The auth revision at which the caller was authenticated, or 0 for an anonymous caller. */
   readonly authRevision: number;
   /** Identifies the password of the requester's login. Log entries, certificates and etcd's JWTs have no stamp. */
   readonly passwordStamp?: number;
 };
 
-/** Knows the keys of a lease. */
+/** The part of the lessor that permission checks need: which leases exist, and which keys are attached to them. */
 export type LeaseKeys = { has(id: bigint): boolean; attachedTo(id: bigint): ReadonlySet<string> };
 
 /** The state that permissions are checked against. */
 export type Judging = { readonly auth: AuthStore; readonly leases: LeaseKeys };
 
-/** A user with the role root. @throws MachineError as `checkUser`. */
+/**
+ * If auth is enabled, requires a user with the root role.
+ * @throws MachineError with the same codes as `checkUser`.
+ */
 export function checkRoot({ auth }: Pick<Judging, "auth">, requester: Requester): void {
   checkUser({ auth }, requester);
   if (auth.isEnabled && !hasRootRole(auth, requester)) throw new MachineError("PermissionDenied");
 }
 
 /**
- * Any user who exists. Changes to other users and to roles do not matter: as in etcd, only access to keys needs the
- * current revision.
- * @throws MachineError `UserEmpty`, `PermissionDenied`, and `AuthOldRevision` if the login has been withdrawn.
+ * If auth is enabled, requires an existing user. The caller's auth revision may be old, because as in etcd only access
+ * to keys needs the current auth revision.
+ * @throws MachineError `UserEmpty`, `PermissionDenied`, or `AuthOldRevision` if the user was deleted or got a new
+ * password after the login.
  */
 export function checkUser({ auth }: Pick<Judging, "auth">, requester: Requester): void {
   if (!auth.isEnabled) return;
@@ -48,7 +52,11 @@ export function checkUser({ auth }: Pick<Judging, "auth">, requester: Requester)
   if (auth.accessOf(requester.user) === undefined) throw new MachineError("PermissionDenied");
 }
 
-/** @throws MachineError `UserEmpty`, `AuthOldRevision`, `PermissionDenied`, as all that follow. */
+/**
+ * Requires read access to the range.
+ * @throws MachineError `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. The other `checkMay` functions throw the
+ * same codes.
+ */
 export function checkMayRead({ auth }: Pick<Judging, "auth">, requester: Requester, range: KeyRange): void {
   if (!auth.isEnabled) return;
   const { isRoot, reads } = accessOf(auth, requester);
@@ -61,7 +69,7 @@ export function checkMayWrite({ auth }: Pick<Judging, "auth">, requester: Reques
   if (!isRoot && !writes.covers(range)) throw new MachineError("PermissionDenied");
 }
 
-/** Needs write access to all keys of the lease, because revoking it deletes them. */
+/** Using a lease requires write access to all of its keys, because revoking the lease deletes them. */
 export function checkMayUseLease(judging: Judging, requester: Requester, id: bigint): void {
   const { auth, leases } = judging;
   if (!auth.isEnabled || !leases.has(id) || hasRootRole(auth, requester)) return;
@@ -74,7 +82,7 @@ export function checkMaySeeLease(judging: Judging, requester: Requester, id: big
   if (leases.has(id)) checkMaySeeLeaseKeys({ auth }, requester, leases.attachedTo(id));
 }
 
-/** As in etcd, root may see them however old its token's revision is. */
+/** Requires read access to a lease's keys. As in etcd, a root user passes even with an old auth revision. */
 export function checkMaySeeLeaseKeys(
   { auth }: Pick<Judging, "auth">,
   requester: Requester,
@@ -88,7 +96,10 @@ export function checkMayRange(judging: Judging, requester: Requester, { key, ran
   checkMayRead(judging, requester, keyRange(key, rangeEnd));
 }
 
-/** Checks both branches and all nested ones: which one runs would reveal the store's content. */
+/**
+ * Checks the permissions for both branches, including nested transactions. If only the chosen branch were checked, a
+ * denial would reveal something about the stored data.
+ */
 export function checkMayTxn(judging: Judging, requester: Requester, txn: TxnRequest): void {
   if (!judging.auth.isEnabled) return;
   for (const { key, rangeEnd } of txn.compare) checkMayRead(judging, requester, keyRange(key, rangeEnd));
@@ -96,7 +107,10 @@ export function checkMayTxn(judging: Judging, requester: Requester, txn: TxnRequ
   for (const op of txn.failure) checkMayOperate(judging, requester, op);
 }
 
-/** Checks an entry, alike on every member. Kinds that are not listed are internal, or were checked by the api. */
+/**
+ * Checks the permissions for a log entry, with the same result on every member. Request kinds that are not listed here
+ * are internal, or were checked by the API layer before they were proposed.
+ */
 export function checkMayApply(judging: Judging, requester: Requester, body: InternalRaftRequestBody): void {
   if (body.kind === "put") checkMayPut(judging, requester, body.value);
   else if (body.kind === "deleteRange") checkMayDelete(judging, requester, body.value);
@@ -151,7 +165,10 @@ function hasRootRole(auth: AuthStore, { user }: Requester): boolean {
   return auth.accessOf(user)?.isRoot === true;
 }
 
-/** A login ends with its password. One that is newer than this member's state cannot be compared with it. */
+/**
+ * Rejects a login whose password has changed since. Only a login from an older auth revision is checked, because a
+ * newer login may use a password that this member has not applied yet.
+ */
 function checkPassword(auth: AuthStore, { user, authRevision, passwordStamp }: Requester): void {
   if (passwordStamp === undefined || authRevision >= auth.revision) return;
   if (!auth.isCurrent({ user, passwordStamp })) throw new MachineError("AuthOldRevision");

@@ -1,6 +1,7 @@
 /**
- * etcd's simple tokens: short strings that identify a user. A log entry issues one, so every member knows it. It is
- * kept only in memory, and expires when it is unused; each member tracks that itself.
+ * etcd's simple tokens, which are short strings that identify a user. Tokens are issued through the log, so every
+ * member knows them. They are kept only in memory. A token expires if it is not used, which each member tracks on its
+ * own.
  */
 
 /** Who logged in, and with which password (`Access.passwordStamp`). */
@@ -9,19 +10,21 @@ export type Login = { readonly user: string; readonly passwordStamp: number };
 type Holder = { readonly login: Login; readonly expiryMs: number };
 type Stream = { readonly isFinished: boolean };
 
-/** Streams do not report their end, so they are polled. */
+/** How often to check whether the streams that keep tokens alive have ended. Streams do not report that themselves. */
 const STREAM_POLL_MS = 1_000;
 
 export class SimpleTokens {
   readonly #ttlMs: number;
-  /** In order of expiry: using a token moves it to the end. */
+  /** The logins by token, in order of expiry. Using a token moves it to the end. */
   readonly #holders = new Map<string, Holder>();
   /** Open streams by their token. */
   readonly #streams = new Map<string, Set<Stream>>();
   #nowMs = 0;
   #nextPollMs = 0;
 
-  /** @param ttlMs how long an unused token lasts. */
+  /**
+   * @param ttlMs how long an unused token lasts.
+   */
   constructor(ttlMs: number) {
     this.#ttlMs = ttlMs;
   }
@@ -33,7 +36,7 @@ export class SimpleTokens {
   /** Advances to the host's monotonic time, and drops expired tokens. */
   advance(nowMs: number): void {
     this.#nowMs = nowMs;
-    // Called at each step of the member, and usually there are none.
+    // This runs at every step of the member, so keep it cheap for the usual case of no streams and no tokens.
     if (this.#streams.size > 0 && nowMs >= this.#nextPollMs) this.#dropFinishedStreams();
     if (this.#holders.size === 0) return;
     for (const [token, { login, expiryMs }] of this.#holders) {
@@ -51,14 +54,17 @@ export class SimpleTokens {
     return this.#holders.get(token)?.login;
   }
 
-  /** The user of a token. Renews its TTL. */
+  /** Renews a token's TTL and returns its user. Returns undefined for an unknown token. */
   use(token: string): string | undefined {
     const login = this.loginOf(token);
     if (login !== undefined) this.#renew(token, login);
     return login?.user;
   }
 
-  /** The token does not expire while the stream is open, since a stream cannot get a new one. It can be revoked. */
+  /**
+   * Keeps a token from expiring while the stream is open, because a stream cannot switch to a new token. The token can
+   * still be revoked.
+   */
   keepAlive(token: string, stream: Stream): void {
     this.#streams.set(token, (this.#streams.get(token) ?? new Set<Stream>()).add(stream));
   }
@@ -77,7 +83,7 @@ export class SimpleTokens {
     this.#holders.set(token, { login, expiryMs: this.#nowMs + this.#ttlMs });
   }
 
-  /** The end of a token's last stream counts as a use. */
+  /** Forgets the streams that have ended. When a token's last stream ends, the token gets a full TTL again. */
   #dropFinishedStreams(): void {
     this.#nextPollMs = this.#nowMs + STREAM_POLL_MS;
     for (const [token, streams] of this.#streams) {

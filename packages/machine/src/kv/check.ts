@@ -1,38 +1,46 @@
 /**
- * Validates KV requests, by the same rules wherever they come in. The checks read only the request, never data. Their
- * order is etcd's, because it decides which of two errors is reported.
+ * Validates KV requests. The checks look only at the request, never at stored data, and are the same for every way in
+ * which a request can arrive. They run in etcd's order, so that a request with two faults gets the same error.
  */
 import { latin1FromBytes } from "@quorate/base";
 import { IntervalTree, isEmptyRange, type KeyRange } from "@quorate/mvcc";
 import type { Compare, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from "@quorate/proto";
 import { MachineError } from "../errors.ts";
 
-/** The last of etcd's SortOrder and SortTarget. */
+/** The highest valid values of etcd's SortOrder and SortTarget enums. */
 const MAX_SORT_ORDER = 2;
 const MAX_SORT_TARGET = 4;
 
-/** @throws MachineError `EmptyKey`, `InvalidSortOption`. */
+/**
+ * @throws MachineError `EmptyKey`, `InvalidSortOption`.
+ */
 export function checkRange({ key, sortOrder, sortTarget }: RangeRequest): void {
   checkKey(key);
   if (!isEnum(sortOrder, MAX_SORT_ORDER) || !isEnum(sortTarget, MAX_SORT_TARGET))
     throw new MachineError("InvalidSortOption");
 }
 
-/** @throws MachineError `EmptyKey`, `ValueProvided`, `LeaseProvided`. */
+/**
+ * @throws MachineError `EmptyKey`, `ValueProvided`, `LeaseProvided`.
+ */
 export function checkPut({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): void {
   checkKey(key);
   if (ignoreValue && value.length > 0) throw new MachineError("ValueProvided");
   if (ignoreLease && lease !== 0n) throw new MachineError("LeaseProvided");
 }
 
-/** @throws MachineError `EmptyKey`. */
+/**
+ * @throws MachineError `EmptyKey`.
+ */
 export function checkDeleteRange({ key }: DeleteRangeRequest): void {
   checkKey(key);
 }
 
 /**
- * Validates a transaction recursively. @param maxOps its maximum width; each level subtracts its own for nested ones.
- * @throws MachineError of any operation, `TooManyOps`, `DuplicateKey`.
+ * Validates a transaction recursively.
+ * @param maxOps Limit on the number of compares and on the length of each branch. A nested transaction gets this limit
+ * minus the length of its parent's longest list.
+ * @throws MachineError `TooManyOps`, `DuplicateKey`, or the error of an invalid operation.
  */
 export function checkTxn(txn: TxnRequest, maxOps: number): void {
   checkTxnShape(txn, maxOps);
@@ -69,7 +77,7 @@ function checkOp({ request }: RequestOp, maxOps: number): void {
   }
 }
 
-/** What a list of operations may change. Most deletions are of single keys, which need no tree. */
+/** The keys that a list of operations may put or delete. The tree is created only if a range of keys is deleted. */
 type Changes = {
   readonly puts: Set<string>;
   readonly deletedKeys: Set<string>;
@@ -79,10 +87,12 @@ type Changes = {
 const NO_CHANGES: Readonly<Changes> = { puts: new Set(), deletedKeys: new Set(), deletedRanges: undefined };
 
 /**
- * Collects what one branch changes, and refuses it if the result would depend on the order of operations: a key put
- * twice, or put and deleted. Deletes may overlap each other. Nested transactions come before the puts of their own
- * level, each against the deletes of this level and of its earlier siblings, and the two branches of one may put the
- * same key.
+ * Collects the keys that one branch changes. Throws `DuplicateKey` if a key is put twice, or is both put and deleted,
+ * because the result would then depend on the order of the operations. Deletes may overlap each other.
+ *
+ * As in etcd, the branch's own deletes are collected first, then its nested transactions in order, and then its own
+ * puts. Each put is checked against everything collected before it. The two branches of a nested transaction may put
+ * the same key, because only one of them runs.
  */
 function collectChanges(ops: readonly RequestOp[]): Readonly<Changes> {
   if (ops.length === 0) return NO_CHANGES;
@@ -125,8 +135,9 @@ function addDelete(changes: Changes, range: KeyRange): void {
 }
 
 /**
- * The interval as etcd's check reads it: with range_end "\0" it is [key, "\0"), which is empty. So a put after a delete
- * of "everything from here" passes, and both run in order; etcd's clients can see that it does.
+ * Returns a delete's range as etcd's duplicate-key check sees it. That check takes the range end "\0" literally, so an
+ * open-ended delete looks like an empty range. A transaction may therefore delete such a range and also put a key in
+ * it, and both operations run in order. Clients can observe this behaviour, so we keep it.
  */
 function literalInterval({ key, rangeEnd }: DeleteRangeRequest): KeyRange {
   const from = latin1FromBytes(key);

@@ -12,9 +12,9 @@ import {
 } from "@quorate/proto";
 import type { Work } from "./work.ts";
 
-/** True if all hold at the view's revision, or there are none. Compares on ranges run in slices. */
+/** Returns true if every compare holds at the view's revision. Compares on key ranges are evaluated in slices. */
 export function* allHold(view: ReadView, compares: readonly Compare[], budget: Budget): Work<boolean> {
-  // Those on one key first, before another write can happen.
+  // Evaluate the single-key compares first. They never yield, so no write can happen in between.
   for (const compare of compares) if (compare.rangeEnd === undefined && !holds(view, compare)) return false;
   for (const compare of compares)
     if (compare.rangeEnd !== undefined && !(yield* holdsOfAll(view, compare, budget))) return false;
@@ -24,12 +24,13 @@ export function* allHold(view: ReadView, compares: readonly Compare[], budget: B
 function holds(view: ReadView, compare: Compare): boolean {
   const { key, target } = compare;
   const index = view.index.get(latin1FromBytes(key));
-  // What is newer than the view belongs to a transaction that is still open.
+  // The index describes the key's newest change. If that belongs to a transaction that is still open, the compare must
+  // read the older row instead.
   const isNewest = index === undefined || index.modMain <= view.currentRev;
   const needsRow = target === CompareTarget.VALUE || target === CompareTarget.LEASE;
   if (isNewest && !needsRow) return relates(compare, compareIndexed(index, compare));
   const row = evaluateRange(view, newRangeRequest({ key })).rows[0];
-  return row === undefined ? holdsOfNothing(compare) : holdsOf(row, compare);
+  return row === undefined ? holdsForMissingKey(compare) : holdsOf(row, compare);
 }
 
 function* holdsOfAll(view: ReadView, compare: Compare, budget: Budget): Work<boolean> {
@@ -44,19 +45,19 @@ function* holdsOfAll(view: ReadView, compare: Compare, budget: Budget): Work<boo
   };
   const run = new RangeRun(view, newRangeRequest({ key, rangeEnd, revision: view.currentRev }), comparer);
   while (isEach && !run.step(budget)) yield;
-  return keys === 0 ? holdsOfNothing(compare) : isEach;
+  return keys === 0 ? holdsForMissingKey(compare) : isEach;
 }
 
 function holdsOf(row: Uint8Array, compare: Compare): boolean {
   return relates(compare, compareField(decodeKeyValue(row), compare));
 }
 
-/** A missing key has no value at all, not even an unequal one; all else of it is 0. */
-function holdsOfNothing(compare: Compare): boolean {
+/** Evaluates a compare for a missing key. Any compare of the value fails, even NOT_EQUAL. Other fields count as 0. */
+function holdsForMissingKey(compare: Compare): boolean {
   return compare.target !== CompareTarget.VALUE && relates(compare, compareField(newKeyValue(), compare));
 }
 
-/** The common case without a look at the backend: versions and revisions of one key are in the index. */
+/** Compares a key's version or revision with the operand. These fields are in the index, so no row is read. */
 function compareIndexed(index: KeyIndex | undefined, { target, targetUnion }: Compare): number {
   const field = indexedField(index, target);
   switch (target) {
@@ -94,12 +95,15 @@ function compareField(kv: KeyValue, { target, targetUnion: named }: Compare): nu
       return kv.lease < lease ? -1 : kv.lease > lease ? 1 : 0;
     }
     default:
-      // A target that a newer client knows: etcd compares nothing with nothing.
+      // Like etcd, treat an unknown target, which a newer client may send, as equal to the operand.
       return 0;
   }
 }
 
-/** Whether a compare holds. @param order negative if the key's field is less than the operand, positive if greater. */
+/**
+ * Whether a compare holds.
+ * @param order negative if the key's field is less than the operand, positive if greater.
+ */
 export function relates({ result }: Pick<Compare, "result">, order: number): boolean {
   switch (result) {
     case CompareResult.EQUAL:

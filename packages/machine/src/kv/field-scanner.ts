@@ -7,9 +7,9 @@
 import { EMPTY_BYTES } from "@quorate/base";
 
 export const ABSENT = -1;
-/** 49 bits, which a number holds exactly. */
+/** A varint of this length has 49 bits, so it always fits exactly in a JavaScript number. */
 const MAX_NUMBER_BYTES = 7;
-/** 64 bits, of which the last byte holds one. */
+/** The length of the longest 64-bit varint. Its last byte carries only one bit. */
 const MAX_VARINT_BYTES = 10;
 
 export class FieldScanner {
@@ -21,7 +21,7 @@ export class FieldScanner {
     this.pos = 0;
   }
 
-  /** Reads a varint field of at least `min` that ends by `end`. */
+  /** Reads a varint field. Returns ABSENT if it is missing, extends past `end`, or has a value below `min`. */
   number(tag: number, end: number, min = 1): number {
     const { bytes, pos } = this;
     if (pos + 1 >= end || bytes[pos] !== tag) return ABSENT;
@@ -74,7 +74,7 @@ export class FieldScanner {
     return start;
   }
 
-  /** The position of a varint's last byte, which must not be zero. */
+  /** Returns the position of a varint's last byte. Returns ABSENT if it is truncated or ends in a zero byte. */
   #lastByte(start: number, end: number): number {
     const { bytes } = this;
     let last = start;

@@ -7,7 +7,9 @@ import type { DeleteRangeOutcome, PutOutcome } from "./outcome.ts";
 import { type ApplyContext, executePut, executingDeleteRange } from "./txn.ts";
 import type { Work } from "./work.ts";
 
-/** @throws MachineError `LeaseNotFound`, `KeyNotFound`. */
+/**
+ * @throws MachineError `LeaseNotFound`, `KeyNotFound`.
+ */
 export function applyPut(context: ApplyContext, request: PutRequest): PutOutcome {
   const { store, leases } = context;
   const { key, lease, ignoreValue, ignoreLease } = request;
@@ -21,7 +23,7 @@ export function applyPut(context: ApplyContext, request: PutRequest): PutOutcome
   return outcome;
 }
 
-/** Deletes in slices. */
+/** Applies a DeleteRange request, and yields whenever the budget is used up. */
 export function* applyingDeleteRange(context: ApplyContext, request: DeleteRangeRequest): Work<DeleteRangeOutcome> {
   const txn = context.store.write();
   const outcome = yield* executingDeleteRange(txn, request, context);
@@ -29,7 +31,10 @@ export function* applyingDeleteRange(context: ApplyContext, request: DeleteRange
   return outcome;
 }
 
-/** Deletes a lease's keys in one revision. @param keys in byte order, so all members number the deletions alike. */
+/**
+ * Deletes a lease's keys in one revision.
+ * @param keys in byte order, so all members number the deletions alike.
+ */
 export function* deletingKeys({ store, budget }: ApplyContext, keys: ReadonlySet<string>): Work<void> {
   if (keys.size === 0) return;
   const txn = store.write();

@@ -17,19 +17,22 @@ import {
   type TxnResponse,
 } from "@quorate/proto";
 
-/** The rows of a long response, already encoded as its fields and held by the caller that asked for that. */
+/** The rows of a long response, already encoded as the response's repeated field. The caller's RowBuffer makes them. */
 export type PackedRows = { readonly parts: readonly Uint8Array[]; readonly byteLength: number };
 
-/** `revision` is the store's, for the header; inside a transaction it includes the earlier operations. */
+/**
+ * The result of a range. `revision` is the store's revision, for the response header. Inside a transaction it reflects
+ * the writes of the earlier operations.
+ */
 export type RangeOutcome = {
   readonly kind: "range";
   readonly revision: number;
-  /** They come before `rows`. */
+  /** The first rows of the result, if they are already encoded for the response. `rows` has the remaining rows. */
   readonly packed?: PackedRows;
   readonly rows: readonly Uint8Array[];
   readonly more: boolean;
   readonly count: number;
-  /** The keys that it visited. Only for a range of keys in a transaction that went through the log. */
+  /** The number of keys visited. It is set only for a multi-key range in a transaction that went through the log. */
   readonly scanned?: number;
 };
 export type PutOutcome = { readonly kind: "put"; readonly revision: number; readonly prevRow: Uint8Array | undefined };
@@ -38,7 +41,7 @@ export type DeleteRangeOutcome = {
   readonly revision: number;
   readonly deleted: number;
   readonly prevRows: readonly Uint8Array[];
-  /** The audit log lists these: the first keys that were deleted from a range, as latin1 strings in byte order. */
+  /** The first keys that a range deletion removed, as latin1 strings in byte order. The audit log lists them. */
   readonly firstKeys?: readonly string[];
 };
 export type TxnOutcome = {
@@ -61,7 +64,11 @@ export function toDeleteRangeResponse(outcome: DeleteRangeOutcome, header: Respo
   return newDeleteRangeResponse({ header, deleted: outcome.deleted, prevKvs: outcome.prevRows.map(decodeKeyValue) });
 }
 
-/** @param header of the whole response; those inside hold a revision only, and a nested transaction's holds nothing. */
+/**
+ * Converts the outcome of a transaction into its response.
+ * @param header The header of the whole response. Each operation's own header has only a revision, and the header of a
+ * nested transaction is empty.
+ */
 export function toTxnResponse({ succeeded, outcomes }: TxnOutcome, header: ResponseHeader): TxnResponse {
   return newTxnResponse({ header, succeeded, responses: outcomes.map(toResponseOp) });
 }

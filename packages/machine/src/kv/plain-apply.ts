@@ -1,7 +1,8 @@
 /**
- * The fast path of the state machine: applies plain puts and transactions straight from the entry's bytes. It handles
- * success only. An entry that might fail or take long is declined before anything changes, and takes the general path.
- * Members may decline different entries, so both paths must have exactly the same effect; the test compares them.
+ * The fast path of the state machine: applies puts and simple transactions, called "plain" (see plain-txn.ts), straight
+ * from the entry's bytes. It handles success only. An entry that might fail or take long is declined before anything
+ * changes, and takes the general path. Members may decline different entries, so both paths must have exactly the same
+ * effect; the test compares them.
  */
 import { type Budget, keyRange, rowUnits, type Store, WRITE_UNITS, type WriteTxn } from "@quorate/mvcc";
 import { newRangeRequest } from "@quorate/proto";
@@ -16,7 +17,7 @@ import { permitsPlainPut, permitsPlainTxn } from "./plain-permissions.ts";
 import type { PlainBranch, PlainOp } from "./plain-txn.ts";
 import type { LeaseLookup } from "./txn.ts";
 
-/** Rows that one transaction reads without yielding. Their size is unknown beforehand. */
+/** Limit on the rows that a transaction reads on the fast path, which cannot yield. It is low, as rows may be large. */
 const MAX_ROWS_READ = 4;
 
 type Parts = { readonly store: Store; readonly lessor: LeaseLookup; readonly alarms: Alarms; readonly auth: AuthStore };
@@ -26,13 +27,15 @@ export class PlainApplier {
   readonly #budget: Budget;
   readonly #entry = new PlainEntry();
 
-  /** @param budget the machine's, which has been charged for the entry and its first change. */
+  /**
+   * @param budget The machine's budget. The machine subtracts the cost of each entry and its first change itself.
+   */
   constructor(parts: Parts, budget: Budget) {
     this.#parts = parts;
     this.#budget = budget;
   }
 
-  /** Undefined if the entry is declined. */
+  /** Applies an entry on the fast path. Returns undefined, and changes nothing, if it needs the general path. */
   apply(data: Uint8Array, options: ApplyOptions): Applied | undefined {
     const entry = this.#entry;
     const applied = entry.read(data) && !this.#parts.alarms.isAnyRaised ? this.#applyEntry(options) : undefined;

@@ -1,5 +1,5 @@
 /**
- * Recognizes the entries that fill a busy log, and locates their fields without decoding them:
+ * Recognizes the most common log entries, and locates their fields without decoding them. Such an entry consists of:
  *
  *     a plain put or a plain transaction (plain-txn.ts), then header { ID, username, auth_revision }
  */
@@ -8,7 +8,7 @@ import { decodeUtf8, Reader } from "@quorate/proto";
 import { ABSENT, FieldScanner } from "./field-scanner.ts";
 import { PlainOp, PlainTxnLayout } from "./plain-txn.ts";
 
-/** Tags of InternalRaftRequest; that of `header` has two bytes. */
+/** Protobuf tags of InternalRaftRequest. The tag of `header` takes two bytes. */
 const TAG_PUT = 0x22;
 const TAG_TXN = 0x32;
 const TAG_HEADER = 0xa2;
@@ -18,19 +18,21 @@ const TAG_ID = 0x08;
 const TAG_USER = 0x12;
 const TAG_AUTH_REVISION = 0x18;
 
-/** The entry that was read last. */
+/** The fields of the most recently read entry. One instance is reused for all entries. */
 export class PlainEntry {
-  /** Which of `put` and `txn` describes it. */
+  /** Says whether `put` or `txn` describes the current entry. */
   kind: "put" | "txn" = "put";
   readonly put: PlainOp = new PlainOp();
   readonly txn: PlainTxnLayout = new PlainTxnLayout();
-  /** The user who proposed it; "" for none. */
+  /** The user who proposed the entry, or "" if it has no user. */
   user = "";
   /** The auth revision at which the user was authenticated; 0 for none. */
   authRevision = 0;
   readonly #fields = new FieldScanner();
   #idAt = 0;
-  /** The last user name and its bytes: the next is often the same. */
+  /**
+   * The last user name and its bytes. They save decoding the name again, since the next entry often has the same user.
+   */
   #known = "";
   #knownBytes = EMPTY_BYTES;
 
@@ -72,7 +74,7 @@ export class PlainEntry {
     return fields.pos === end;
   }
 
-  /** Undefined if it is not UTF-8. */
+  /** Decodes the user name in [start, end). Returns undefined if it is not valid UTF-8. */
   #nameAt(start: number, end: number): string | undefined {
     const { bytes } = this;
     const length = end - start;

@@ -1,4 +1,7 @@
-/** Permissions of plain requests. False means only that the general path must decide, which also chooses the error. */
+/**
+ * Checks permissions on the fast path (plain-apply.ts). A result of false is not a denial. It means that the general
+ * path must check the request, and choose the error if there is one.
+ */
 import { type KeyRange, keyRange } from "@quorate/mvcc";
 import type { Access, AuthStore } from "../auth/auth-store.ts";
 import type { Requester } from "../auth/permissions.ts";
@@ -34,7 +37,7 @@ function permitsBranch(access: Access, bytes: Uint8Array, ops: PlainBranch): boo
 }
 
 function permitsOp({ reads, writes }: Access, bytes: Uint8Array, op: PlainOp): boolean {
-  // A lease needs a check of every key attached to it, which costs more than the general path does.
+  // Leave a put with a lease to the general path. Checking all of the lease's keys would outweigh any saving here.
   if (op.lease !== 0n) return false;
   const key = keyOf(bytes, op);
   return (op.kind === "get" || writes.covers(key)) && (!op.readsRow || reads.covers(key));

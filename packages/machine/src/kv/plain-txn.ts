@@ -1,5 +1,6 @@
 /**
- * Locates the parts of a plain transaction in its encoded form, without allocating. Every write of Kubernetes is plain:
+ * Locates the fields of a "plain" transaction in its encoded bytes, without allocating. A transaction is plain if it
+ * uses only the following, as every write from Kubernetes does:
  *
  *     compares     version, create_revision or mod_revision of one key
  *     operations   put { key, value, lease, prev_kv }   delete { key, prev_kv }   get { key }
@@ -10,17 +11,20 @@ import { CompareResult, CompareTarget, Reader } from "@quorate/proto";
 import { putCost } from "../quota.ts";
 import { ABSENT, type FieldScanner } from "./field-scanner.ts";
 
-/** Compares, and operations of each branch: etcd's default limit. A plain transaction is applied without yielding. */
+/**
+ * Limit on the compares, and on the operations in each branch, of a plain transaction. It bounds the work that is done
+ * without yielding, and equals etcd's default for `--max-txn-ops`.
+ */
 const MAX_WIDTH = 128;
 
-/** Tags, by message. */
+/** Protobuf tags. Each name gives the message and the field. */
 const TXN_COMPARE = 0x0a;
 const TXN_SUCCESS = 0x12;
 const TXN_FAILURE = 0x1a;
 const COMPARE_RESULT = 0x08;
 const COMPARE_TARGET = 0x10;
 const COMPARE_KEY = 0x1a;
-/** Indexed by CompareTarget. */
+/** The tags of a compare's operand, indexed by CompareTarget. */
 const COMPARE_OPERANDS = [0x20, 0x28, 0x30] as const;
 const OP_RANGE = 0x0a;
 const OP_PUT = 0x12;
@@ -61,12 +65,12 @@ export class PlainOp {
   lease = 0n;
   prevKv = false;
 
-  /** What it costs against the quota. */
+  /** The bytes that this operation counts against the backend quota. */
   get cost(): number {
     return this.kind === "put" ? putCost(this.keyEnd - this.keyStart + this.valueEnd - this.valueStart) : 0;
   }
 
-  /** Whether its response may contain a row. */
+  /** True if the operation's response may contain a KeyValue. */
   get readsRow(): boolean {
     return this.prevKv || this.kind === "get";
   }
@@ -117,7 +121,7 @@ export class PlainList<Item extends PlainCompare | PlainOp> {
     return this.#items[i]!;
   }
 
-  /** Reads consecutive fields with this tag; false if they are too many, or one is not plain. */
+  /** Reads consecutive fields with this tag. Returns false if there are too many, or if any item is not plain. */
   read(fields: FieldScanner, tag: number, end: number): boolean {
     this.length = 0;
     for (let itemEnd = fields.enter(tag, end); itemEnd !== ABSENT; itemEnd = fields.enter(tag, end)) {
@@ -131,18 +135,18 @@ export class PlainList<Item extends PlainCompare | PlainOp> {
 
 export type PlainBranch = PlainList<PlainOp>;
 
-/** Positions in the transaction that was read last. It keeps no reference to the bytes. */
+/** The offsets of the fields of the most recently read transaction. It keeps no reference to the encoded bytes. */
 export class PlainTxnLayout {
   readonly compare: PlainList<PlainCompare> = new PlainList(() => new PlainCompare());
   readonly success: PlainBranch = new PlainList(() => new PlainOp());
   readonly failure: PlainBranch = new PlainList(() => new PlainOp());
 
-  /** What it costs against the quota; the same as `txnCost`. */
+  /** The bytes that the transaction counts against the backend quota. It equals `txnCost` of the decoded request. */
   get cost(): number {
     return Math.max(branchCost(this.success), branchCost(this.failure));
   }
 
-  /** What counts against `--max-txn-ops`. */
+  /** The length of the transaction's longest list, which `--max-txn-ops` limits. */
   get width(): number {
     return Math.max(this.compare.length, this.success.length, this.failure.length);
   }

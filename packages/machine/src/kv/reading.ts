@@ -1,6 +1,6 @@
 /**
- * Reads in slices: ranges, and read-only transactions. A read sees the revision at which it began. Between slices its
- * host holds the store (mvcc, `Store.hold`), and restarts the read if the store was replaced.
+ * Serves ranges and read-only transactions in slices. A read sees the revision at which it began. The caller must keep
+ * that revision from being compacted (`Store.hold` in mvcc), and restart the read if a snapshot replaces the store.
  */
 import { assert } from "@quorate/base";
 import { type Budget, endless, type RangeQuery, type ReadView, type RowSink, type Store } from "@quorate/mvcc";
@@ -10,16 +10,16 @@ import type { OpOutcome, PackedRows, RangeOutcome, TxnOutcome } from "./outcome.
 import { checkRevision } from "./txn.ts";
 import { finish, type Work } from "./work.ts";
 
-/** Where the rows of one range go. What it has packed comes before `rows`. */
+/** Collects the rows of one range. It may encode the first rows into `packed`, and `rows` then has the rest. */
 export interface RowBuffer extends RowSink {
   readonly rows: readonly Uint8Array[];
   readonly packed: PackedRows | undefined;
 }
 
-/** What the host of a read gives it. */
+/** What the caller provides for a read in slices: a budget, and a new buffer for each range. */
 export type ReadHost = { readonly budget: Budget; readonly newBuffer: () => RowBuffer };
 
-/** Keeps rows as they are. */
+/** A RowBuffer that collects all rows in an array and never packs them. */
 class PlainBuffer implements RowBuffer {
   readonly rows: Uint8Array[] = [];
   readonly packed = undefined;
@@ -29,18 +29,24 @@ class PlainBuffer implements RowBuffer {
   }
 }
 
-/** For callers that take unencoded rows. */
+/** Returns a buffer for callers that want each row separately, rather than packed into a response. */
 export function newPlainRows(): RowBuffer {
   return new PlainBuffer();
 }
 
-/** Reads at once. The caller ensures that this member is up to date. @throws MvccError `Compacted`, `FutureRev`. */
+/**
+ * Serves a range request without yielding. The caller ensures that this member is up to date.
+ * @throws MvccError `Compacted`, `FutureRev`.
+ */
 export function readRange(store: Store, request: RangeQuery): RangeOutcome {
   const { rows, more, count } = store.range(request);
   return { kind: "range", revision: store.currentRev, rows, more, count };
 }
 
-/** `readRange` in slices. @param view what the store was when the read began. */
+/**
+ * Like `readRange`, but yields whenever the budget is used up.
+ * @param view The state of the store when the read began.
+ */
 export function* readingRange(
   store: Store,
   request: RangeQuery,
@@ -56,12 +62,15 @@ export function* readingRange(
   return packed === undefined ? outcome : { ...outcome, packed };
 }
 
-/** Evaluates a transaction that only reads, on a member that is up to date. @throws MachineError. */
+/**
+ * Evaluates a transaction that only reads, on a member that is up to date.
+ * @throws MachineError.
+ */
 export function readTxn(store: Store, request: TxnRequest): TxnOutcome {
   return finish(readingTxn(store, request, { budget: endless(), newBuffer: newPlainRows }));
 }
 
-/** `readTxn` in slices. */
+/** Like `readTxn`, but yields whenever the budget is used up. */
 export function* readingTxn(store: Store, request: TxnRequest, host: ReadHost): Work<TxnOutcome> {
   const view = store.now();
   const succeeded = yield* allHold(view, request.compare, host.budget);

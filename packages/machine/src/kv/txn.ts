@@ -1,11 +1,10 @@
 /**
- * Transactions. Three passes, the first two over the state before it: which branches run, whether anything in them
- * would fail, and only then the changes. So a transaction has its whole effect in one revision, or none.
+ * Applies a transaction in three passes. The first two only read the state from before the transaction, so a
+ * transaction either has its whole effect in one revision, or fails without any effect.
  *
- *     if mod(a) = 3 then [put b, txn(if ... )] else [...]
- *     1 choose   compares of the transaction and of all nested ones on the chosen path
- *     2 check    puts: keys to keep values of, leases; then ranges: revisions
- *     3 execute  in order; ranges see what came before them
+ * 1. Choose the branches, by evaluating the compares of the transaction and of the nested transactions that will run.
+ * 2. Check that no chosen operation would fail: first the keys and leases of puts, then the revisions of ranges.
+ * 3. Execute the operations in order. A range sees the changes of the operations before it.
  */
 import { latin1FromBytes } from "@quorate/base";
 import {
@@ -25,13 +24,15 @@ import { allHold } from "./compare.ts";
 import type { DeleteRangeOutcome, OpOutcome, PutOutcome, RangeOutcome, TxnOutcome } from "./outcome.ts";
 import { finish, type Work } from "./work.ts";
 
-/** Knows which leases exist. */
+/** The part of the lessor that says whether a lease exists. */
 export type LeaseLookup = { has(id: bigint): boolean };
 
 export type ApplyContext = {
   readonly store: Store;
   readonly leases: LeaseLookup;
-  /** A local caller waits for the result; otherwise nothing is read for it. It never changes the effect. */
+  /**
+   * True if a caller on this member waits for the result. If false, the writes are the same, but no response is read.
+   */
   readonly wanted: boolean;
   /** The work allowed before yielding. */
   readonly budget: Budget;
@@ -45,12 +46,15 @@ type PathOp =
   | { readonly kind: "deleteRange"; readonly request: DeleteRangeRequest }
   | { readonly kind: "txn"; readonly path: Path };
 
-/** Applies a transaction. @throws MachineError, MvccError: then nothing has changed. */
+/**
+ * Applies a transaction.
+ * @throws MachineError, MvccError if the transaction fails, in which case nothing has changed.
+ */
 export function applyTxn(context: ApplyContext, request: TxnRequest): TxnOutcome {
   return finish(applyingTxn(context, request));
 }
 
-/** `applyTxn` in slices. */
+/** Like `applyTxn`, but yields whenever the budget is used up. */
 export function* applyingTxn(context: ApplyContext, request: TxnRequest): Work<TxnOutcome> {
   const { store, leases, budget } = context;
   const path = yield* choosing(store, request, budget);
@@ -62,7 +66,8 @@ export function* applyingTxn(context: ApplyContext, request: TxnRequest): Work<T
 }
 
 /**
- * What `applyTxn` would refuse a transaction for, if it were applied now; for the proposer, which is up to date.
+ * Throws the error that `applyTxn` would throw now, without changing anything. A member that is up to date can call
+ * this before it proposes the transaction.
  * @throws MachineError
  */
 export function preflightTxn(store: Store, leases: LeaseLookup, request: TxnRequest): void {
@@ -71,7 +76,7 @@ export function preflightTxn(store: Store, leases: LeaseLookup, request: TxnRequ
   checkRanges(store, path);
 }
 
-/** True where a transaction needs no entry in the log: ranges in both branches, nothing nested. */
+/** True if both branches contain only ranges, with no nested transaction. Such a transaction needs no log entry. */
 export function isReadOnlyTxn({ success, failure }: TxnRequest): boolean {
   const isRange = ({ request }: RequestOp): boolean => request?.kind === "requestRange";
   return success.every(isRange) && failure.every(isRange);
@@ -97,9 +102,11 @@ function* choosing(view: ReadView, { compare, success, failure }: TxnRequest, bu
 }
 
 /**
- * Checks the puts. @param deleted the ranges that earlier operations deleted. A request may delete everything from a
- * key on, and then keep the value of a key in that range (see kv/check.ts). Divergence: that crashes etcd; here the key
- * is not found.
+ * Checks that each put's lease exists, and that its key exists if the put keeps the current value or lease.
+ *
+ * A transaction may delete an open-ended range and then put a key in that range with `ignoreValue` (see kv/check.ts).
+ * Divergence: that crashes etcd, but here it fails with `KeyNotFound`.
+ * @param deleted The ranges that earlier operations of the transaction delete.
  */
 function checkPuts(view: ReadView, leases: LeaseLookup, path: Path, deleted: KeyRange[]): void {
   for (const op of path.ops) {
@@ -117,7 +124,7 @@ function checkPuts(view: ReadView, leases: LeaseLookup, path: Path, deleted: Key
   }
 }
 
-/** Checks the revisions of a transaction's ranges. Only 0 means the latest. */
+/** Checks the revisions of a transaction's ranges. Unlike in a plain range, a negative revision is checked too. */
 function checkRanges(view: ReadView, path: Path): void {
   for (const op of path.ops) {
     if (op.kind === "txn") checkRanges(view, op.path);
@@ -125,7 +132,9 @@ function checkRanges(view: ReadView, path: Path): void {
   }
 }
 
-/** @throws MachineError `FutureRev`, `Compacted`. */
+/**
+ * @throws MachineError `FutureRev`, `Compacted`.
+ */
 export function checkRevision(
   { currentRev, compactRev }: Pick<ReadView, "currentRev" | "compactRev">,
   { revision }: RangeRequest,
@@ -147,7 +156,7 @@ function* executing(txn: WriteTxn, path: Path, context: ApplyContext): Work<TxnO
   return { kind: "txn", revision: txn.currentRev, succeeded: path.succeeded, outcomes };
 }
 
-/** A range that sees the transaction's changes. Without a waiter nothing is read. */
+/** Executes a range, which sees the transaction's earlier changes. If no caller waits for it, nothing is read. */
 function* executingRange(txn: WriteTxn, request: RangeRequest, { wanted, budget }: ApplyContext): Work<RangeOutcome> {
   const revision = txn.currentRev;
   const rows: Uint8Array[] = [];
@@ -158,7 +167,7 @@ function* executingRange(txn: WriteTxn, request: RangeRequest, { wanted, budget 
   return request.rangeEnd === undefined ? outcome : { ...outcome, scanned: run.scanned };
 }
 
-/** A put whose lease and key have been checked. */
+/** Executes a put. The caller has already checked its lease and key. */
 export function executePut(txn: WriteTxn, request: PutRequest, { wanted, budget }: ApplyContext): PutOutcome {
   const prevRow = txn.put(wanted || !request.prevKv ? request : { ...request, prevKv: false });
   budget.left -= WRITE_UNITS;

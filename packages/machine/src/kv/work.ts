@@ -1,12 +1,12 @@
 /**
- * Work that spans turns, as a generator: it yields when its budget is used up, and its driver refills that before each
- * step. `finish` runs it in one go.
+ * Long work is written as a generator, so that it can span several turns of the event loop. The generator yields when
+ * its budget is used up, and the caller refills the budget before resuming it. `finish` runs it without pauses.
  */
 import { fail } from "@quorate/base";
 
 export type Work<T> = Generator<undefined, T, undefined>;
 
-/** The result of work whose budget is endless. */
+/** Runs work to its end and returns the result. The work must have an unlimited budget. */
 export function finish<T>(work: Work<T>): T {
   const step = work.next();
   return step.done === true ? step.value : fail("work with an endless budget is done in one go");

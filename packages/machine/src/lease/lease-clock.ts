@@ -1,6 +1,7 @@
 /**
- * The clock of leases. It follows the host's monotonic clock, but skips gaps in which the host was stopped, or so late
- * that keep-alives waited unread in its sockets. A TTL is a minimum, so time may be lost but never gained.
+ * The clock by which leases expire. It follows the monotonic clock, but skips long gaps between two readings. During
+ * such a gap the process was paused or overloaded, so keep-alives may be waiting unread in its sockets. A TTL is a
+ * minimum, so this clock may run slow but never fast.
  */
 import { assert } from "@quorate/base";
 
@@ -9,7 +10,9 @@ export class LeaseClock {
   #hostMs: number | undefined = undefined;
   #nowMs = 0;
 
-  /** @param maxStepMs the longest gap between two clock readings that counts in full. */
+  /**
+   * @param maxStepMs the longest gap between two clock readings that counts in full.
+   */
   constructor(maxStepMs: number) {
     assert(maxStepMs > 0, "time passes");
     this.#maxStepMs = maxStepMs;
@@ -20,7 +23,10 @@ export class LeaseClock {
     return this.#nowMs;
   }
 
-  /** Advances to the host's monotonic time. False if the host was late: confirm leadership before revoking anything. */
+  /**
+   * Advances to the given monotonic time. Returns false if the gap since the last call was too long. The caller must
+   * then confirm that it is still the leader before it revokes any lease.
+   */
   advance(hostMs: number): boolean {
     const step = hostMs - (this.#hostMs ?? hostMs);
     this.#hostMs = hostMs;

@@ -1,13 +1,13 @@
 /**
- * A binary heap of leases by the time at which they must be checked. An entry may be early, never late, so a renewal
- * costs nothing here: a lease that is found too early is put back. Revoked leases stay until their time, or until they
- * are the majority.
+ * A binary heap of leases, ordered by the time at which each must be checked. That time may be earlier than necessary,
+ * but never later. So a renewal need not touch the heap: if a lease is popped before it is due, the lessor pushes it
+ * again. Revoked leases stay in the heap until they are popped, or until they make up more than half of it.
  */
 import type { LeaseRecord } from "./lease.ts";
 
 type Entry = { readonly atMs: number; readonly lease: LeaseRecord };
 
-/** Below this many entries, dead ones are not worth removing. */
+/** A heap of up to this many entries is too small to be worth clearing of revoked leases. */
 const MIN_SWEEP = 64;
 
 export class LeaseHeap {
@@ -21,7 +21,7 @@ export class LeaseHeap {
     this.#entries = [];
   }
 
-  /** Holds these leases and no others, in time proportional to their number. */
+  /** Replaces the heap's contents with these leases, in linear time. */
   refill(leases: readonly LeaseRecord[], timeOf: (lease: LeaseRecord) => number): void {
     this.#entries = leases.map((lease) => ({ atMs: timeOf(lease), lease }));
     this.#order();
@@ -51,7 +51,7 @@ export class LeaseHeap {
     return first.lease;
   }
 
-  /** Drops entries of revoked leases where they outnumber the `living`; amortized, it costs each revocation O(1). */
+  /** Drops the revoked leases if they outnumber the `living` leases. The amortized cost per revocation is O(1). */
   sweep(living: number): void {
     if (this.#entries.length <= MIN_SWEEP || this.#entries.length <= 2 * living) return;
     this.#entries = this.#entries.filter(({ lease }) => lease.alive);
@@ -62,7 +62,7 @@ export class LeaseHeap {
     for (let i = (this.#entries.length >> 1) - 1; i >= 0; i--) this.#sink(i, this.#entries[i]!);
   }
 
-  /** Puts `entry` at `at` or below, where it belongs. */
+  /** Sifts `entry` down from position `at` to its place in the heap. */
   #sink(at: number, entry: Entry): void {
     const entries = this.#entries;
     let i = at;

@@ -3,21 +3,25 @@
 export type LeaseRecord = {
   /** A signed 64-bit number, never 0. */
   readonly id: bigint;
-  /** What was granted, in seconds. */
+  /** The granted TTL, in seconds. */
   readonly ttlSeconds: number;
-  /** What the last checkpoint said is left, in seconds; 0: the whole TTL. */
+  /** The remaining TTL according to the last checkpoint, in seconds. 0 means the full TTL. */
   remainingSeconds: number;
-  /** On a lessor that leads: the log says, or may come to say, that less than the whole TTL is left. */
+  /**
+   * On the leader, true if the log may have a checkpoint that shortens this lease, even one that is not applied yet.
+   */
   mayBeCheckpointed: boolean;
-  /** When it ends, on the clock of a lessor that leads; meaningless on others. */
+  /** When the lease expires, on the lease clock. It has a meaning only on the leader. */
   expiryMs: number;
-  /** When it is offered for revocation again, in case the revocation was lost; 0 until it has been offered once. */
+  /**
+   * When `Lessor.expired` may return this lease again, in case its revocation was lost. It is 0 until it first expires.
+   */
   offeredMs: number;
-  /** False once it is revoked: queues may still hold it. */
+  /** False once the lease is revoked. The lessor's heaps may still contain a revoked lease. */
   alive: boolean;
 };
 
-/** A lease that does not run yet. */
+/** Creates a lease whose TTL is not counting down yet. */
 export function newLeaseRecord(id: bigint, ttlSeconds: number, remainingSeconds: number): LeaseRecord {
   return {
     id,

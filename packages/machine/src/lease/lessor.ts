@@ -1,14 +1,12 @@
 /**
- * Leases: their TTLs and their keys. Grant, revoke, checkpoint and attachment are replicated and the same on every
- * member; only the leader's lessor ("primary") lets time run, and it never deletes anything: it names leases that have
- * expired, and revocation goes through the log.
+ * Manages leases, their TTLs and their keys. Grants, revocations, checkpoints and attached keys are replicated, and are
+ * the same on every member. TTLs count down only on the leader, whose lessor is called the primary.
  *
- *     grant --> runs on the primary --expired--> offered --revoke in the log--> gone
- *                     ^  |                          |
- *                     +--+ renew                    +-- offered again after 3 s, if the revocation got lost
+ * The primary never deletes an expired lease itself. It reports the lease, and the member proposes the revocation
+ * through the log. If the lease still exists 3 s later, the primary reports it again, in case the proposal was lost.
  *
- * A new primary gives every lease its whole TTL (or what the last checkpoint left) and one election timeout on top,
- * because it cannot know what the old one had renewed.
+ * A new primary cannot know which leases the old primary has renewed. So it gives every lease its full TTL, or the
+ * remaining TTL from the last checkpoint, plus one election timeout.
  */
 import { assert, type Backend, bytesFromLatin1, compareIds } from "@quorate/base";
 import { type LeaseAttachments, LeaseIndex } from "@quorate/mvcc";
@@ -21,7 +19,7 @@ import { LeaseHeap } from "./lease-heap.ts";
 
 /** The longest TTL, in seconds (etcd's MaxLeaseTTL). */
 export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
-/** A lease that was offered for revocation and is still there is offered again after this time. */
+/** If an expired lease is still not revoked after this time, `expired` returns it again. */
 const OFFER_AGAIN_MS = 3_000;
 const MS = 1000;
 
@@ -29,9 +27,9 @@ const MS = 1000;
 export type LeaseCounts = {
   grantedTotal: number;
   revokedTotal: number;
-  /** As leader. */
+  /** Renewals that this member handled as the leader. */
   renewedTotal: number;
-  /** Offered for revocation by this member as leader. */
+  /** How often this member, as the leader, has reported a lease as expired. */
   expiredTotal: number;
   /** Effective TTLs of leases that were granted, in seconds. */
   readonly ttlSeconds: { observe(seconds: number): void };
@@ -44,7 +42,7 @@ export function newLeaseCounts(): LeaseCounts {
 export type LessorOptions = {
   /** Shorter TTLs are raised to this. */
   readonly minTtlSeconds: number;
-  /** How late the host may read the clock without losing lease time; three heartbeats. */
+  /** The longest gap between two clock readings that counts in full against TTLs. It is three heartbeat intervals. */
   readonly maxClockStepMs: number;
   /** How often the remaining TTLs of long leases are checkpointed; undefined: never (etcd's default). */
   readonly checkpointIntervalMs: number | undefined;
@@ -53,21 +51,24 @@ export type LessorOptions = {
   readonly counts?: LeaseCounts;
 };
 
-/** etcd's minimum: one and a half election timeouts, in whole seconds. */
+/** Returns etcd's minimum lease TTL: one and a half election timeouts, rounded up to whole seconds. */
 export function minLeaseTtlSeconds(electionTicks: number, heartbeatMs: number): number {
   return Math.ceil((Math.floor((3 * electionTicks) / 2) * heartbeatMs) / MS);
 }
 
 export type Renewal = {
   readonly ttlSeconds: number;
-  /** A checkpoint has recorded a shorter remaining TTL, or soon may: the log should record the full TTL again. */
+  /**
+   * True if a checkpoint may record a shorter remaining TTL. The caller should then propose a checkpoint that resets
+   * it.
+   */
   readonly clearsCheckpoint: boolean;
 };
 
 export type TimeToLive = { readonly ttlSeconds: number; readonly grantedSeconds: number };
 
 export class Lessor implements LeaseAttachments {
-  /** Public for checkpoints; only the lessor changes it. */
+  /** The keys attached to each lease. It is public for checkpoints of the index, but only the lessor may change it. */
   readonly attachments: LeaseIndex;
   readonly #backend: Backend;
   readonly #options: LessorOptions;
@@ -78,7 +79,7 @@ export class Lessor implements LeaseAttachments {
   readonly #checkpoints: LeaseHeap = new LeaseHeap();
   #primary = false;
 
-  /** Reads the leases of the backend; their keys come through `setLease` when the keyspace is restored. */
+  /** Loads the leases from the backend. Their keys are attached later, while the key-value store is restored. */
   constructor(backend: Backend, options: LessorOptions, attachments: LeaseIndex = new LeaseIndex()) {
     this.attachments = attachments;
     this.#backend = backend;
@@ -96,7 +97,7 @@ export class Lessor implements LeaseAttachments {
     return this.#leases.size;
   }
 
-  /** Whether this member leads, and so lets leases run. */
+  /** True if this member is the leader. Only then do TTLs count down. */
   get isPrimary(): boolean {
     return this.#primary;
   }
@@ -106,7 +107,8 @@ export class Lessor implements LeaseAttachments {
   }
 
   /**
-   * Grants a lease and returns its effective TTL. @param id 0n is none: the proposer draws one.
+   * Grants a lease and returns its effective TTL.
+   * @param id Must not be 0n. If the client gave no id, the proposing member has chosen one.
    * @throws MachineError `LeaseNotFound` for id 0, `LeaseTTLTooLarge`, `LeaseExist`.
    */
   grant(id: bigint, ttlSeconds: number): number {
@@ -137,12 +139,18 @@ export class Lessor implements LeaseAttachments {
     this.#checkpoints.sweep(this.#leases.size);
   }
 
-  /** The keys of a lease in byte order. @throws MachineError `LeaseNotFound`. */
+  /**
+   * The keys of a lease in byte order.
+   * @throws MachineError `LeaseNotFound`.
+   */
   keysOf(id: bigint): Uint8Array[] {
     return Array.from(this.attachedTo(id), bytesFromLatin1);
   }
 
-  /** A live view of the keys of a lease, as latin1 strings in byte order. @throws MachineError `LeaseNotFound`. */
+  /**
+   * A live view of the keys of a lease, as latin1 strings in byte order.
+   * @throws MachineError `LeaseNotFound`.
+   */
   attachedTo(id: bigint): ReadonlySet<string> {
     return this.attachments.keysOf(this.#find(id).id);
   }
@@ -162,7 +170,8 @@ export class Lessor implements LeaseAttachments {
 
   /**
    * Applies a checkpoint of a lease's remaining TTL; an unknown lease is ignored.
-   * @param persist also write it to the backend, as etcd does from cluster version 3.6 on, and earlier on request.
+   * @param persist Also write the checkpoint to the backend. etcd does so from cluster version 3.6 on, and before that
+   * only if it is configured to.
    */
   checkpoint({ ID, remainingTTL }: LeaseCheckpoint, persist: boolean): void {
     const lease = this.#leases.get(ID);
@@ -172,7 +181,10 @@ export class Lessor implements LeaseAttachments {
     if (persist || this.#options.persistsCheckpoints) this.#save(lease);
   }
 
-  /** This member leads now. @param extendMs added to every lease: one election timeout. */
+  /**
+   * Starts the countdown of all leases. Call this when the member becomes the leader.
+   * @param extendMs Extra time for every lease, normally one election timeout.
+   */
   promote(extendMs: number): void {
     this.#primary = true;
     const interval = this.#options.checkpointIntervalMs;
@@ -181,42 +193,49 @@ export class Lessor implements LeaseAttachments {
     for (const lease of running) startLease(lease, now + extendMs);
     this.#expiries.refill(running, ({ expiryMs }) => expiryMs);
     const long = interval === undefined ? [] : running.filter(({ ttlSeconds }) => ttlSeconds * MS > interval);
-    // Checkpoints are not always persisted: another member may hold one that this one lost when it started.
+    // Checkpoints are not always persisted, so another member may have a checkpoint that this member lost in a restart.
     for (const lease of long) lease.mayBeCheckpointed = true;
     this.#checkpoints.refill(long, () => now + (interval ?? 0));
   }
 
-  /** This member leads no more: nothing expires here. */
+  /** Stops the countdown of all leases. Call this when the member is no longer the leader. */
   demote(): void {
     this.#primary = false;
     this.#expiries.clear();
     this.#checkpoints.clear();
   }
 
-  /** Advances to the host's monotonic time. False if the host was late; that time does not count. */
+  /**
+   * Advances to the given monotonic time. Returns false after a long gap, which does not count in full against TTLs.
+   */
   advance(hostMs: number): boolean {
     return this.#clock.advance(hostMs);
   }
 
   /**
-   * Renews a lease, on the primary. Undefined if it does not exist or has expired, since it may be being revoked. The
-   * caller has confirmed that this member still leads.
+   * Renews a lease on the primary. The caller must have confirmed that this member is still the leader. Returns
+   * undefined if the lease does not exist or has expired. An expired lease cannot be renewed, because its revocation
+   * may already be proposed.
    */
   renew(id: bigint): Renewal | undefined {
     assert(this.#primary, "only the primary renews");
     const lease = this.#leases.get(id);
     if (lease === undefined || lease.expiryMs <= this.#clock.nowMs) return undefined;
     this.#counts.renewedTotal++;
-    // A checkpoint may be in flight: applied after this, it would make the next leader shorten the renewed lease.
+    // A checkpoint that is proposed but not yet applied must be cleared too. Otherwise the next leader would use it and
+    // shorten the renewed lease.
     const clearsCheckpoint = lease.remainingSeconds > 0 || lease.mayBeCheckpointed;
     lease.mayBeCheckpointed = clearsCheckpoint;
     lease.remainingSeconds = 0;
-    // Never sooner than it would have ended: a new primary had extended it, and no queue may hold a lease for too long.
+    // Never move the expiry earlier, which could happen after `promote` has extended the lease. The expiry heap still
+    // has the old time, and would find the expired lease too late.
     lease.expiryMs = Math.max(lease.expiryMs, this.#clock.nowMs + lease.ttlSeconds * MS);
     return { ttlSeconds: lease.ttlSeconds, clearsCheckpoint };
   }
 
-  /** What is left of a lease in whole seconds, on the primary; undefined where there is none. */
+  /**
+   * Returns a lease's remaining and granted TTL in seconds, or undefined if it does not exist. Only for the primary.
+   */
   timeToLive(id: bigint): TimeToLive | undefined {
     assert(this.#primary, "only the primary knows what is left");
     const lease = this.#leases.get(id);
@@ -225,7 +244,7 @@ export class Lessor implements LeaseAttachments {
     return { ttlSeconds: Math.max(0, left), grantedSeconds: lease.ttlSeconds };
   }
 
-  /** All ids, on the primary those that expire first before the others. */
+  /** Returns the ids of all leases. They are sorted by expiry on the primary, and by id on other members. */
   list(): bigint[] {
     if (!this.#primary) return [...this.#leases.keys()].sort(compareIds);
     const order = (a: LeaseRecord, b: LeaseRecord): number =>
@@ -233,7 +252,7 @@ export class Lessor implements LeaseAttachments {
     return [...this.#leases.values()].sort(order).map(({ id }) => id);
   }
 
-  /** Up to `limit` expired leases that should be revoked through the log. Examines at most twice as many. */
+  /** Returns up to `limit` expired leases, to be revoked through the log. It examines at most `2 * limit` leases. */
   expired(limit: number): bigint[] {
     const found: bigint[] = [];
     if (!this.#primary) return found;
@@ -255,7 +274,7 @@ export class Lessor implements LeaseAttachments {
     return found;
   }
 
-  /** Up to `limit` checkpoints that should go through the log: what is left of leases that run for long. */
+  /** Returns up to `limit` checkpoints to propose. Each records the remaining TTL of a long-lived lease. */
   checkpointsDue(limit: number): LeaseCheckpoint[] {
     const found: LeaseCheckpoint[] = [];
     const interval = this.#options.checkpointIntervalMs;
@@ -284,7 +303,10 @@ export class Lessor implements LeaseAttachments {
     if (interval !== undefined && lease.ttlSeconds * MS > interval) this.#checkpoints.push(lease, now + interval);
   }
 
-  /** An old row, or one of a damaged image, may name an unknown lease. The key then has none, as in etcd. */
+  /**
+   * Returns `id` if that lease exists, and otherwise 0n. An old row, or a row from a damaged snapshot, may name an
+   * unknown lease. As in etcd, the key then has no lease.
+   */
   #ifKnown(id: bigint): bigint {
     return id !== 0n && this.#leases.has(id) ? id : 0n;
   }
@@ -300,7 +322,7 @@ export class Lessor implements LeaseAttachments {
   }
 }
 
-/** Gives a lease its whole time, or what the last checkpoint left of it, from `fromMs` on. */
+/** Starts a lease's countdown at `fromMs`, with its checkpointed remaining TTL or otherwise its full TTL. */
 function startLease(lease: LeaseRecord, fromMs: number): void {
   const seconds = lease.remainingSeconds > 0 ? lease.remainingSeconds : lease.ttlSeconds;
   lease.expiryMs = fromMs + seconds * MS;

@@ -1,8 +1,8 @@
-/** The keys that a revocation deletes. Its request does not name them, so the audit log takes them from its outcome. */
+/** Lists the keys that revoking a lease deletes. The audit log needs this list, because the request names no keys. */
 
 const MAX_LISTED = 256;
 
-/** `keys` are the first of `count`, as latin1 strings in byte order. */
+/** `count` is the number of deleted keys, and `keys` lists the first of them as latin1 strings in byte order. */
 export type RevokedKeys = { readonly keys: readonly string[]; readonly count: number };
 
 export function revokedKeys(attached: ReadonlySet<string>): RevokedKeys {

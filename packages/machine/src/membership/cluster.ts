@@ -1,6 +1,6 @@
 /**
  * The membership as of the applied index, and its rows in the backend: members, removed ids, published attributes and
- * the cluster version. It changes only through log entries, alike on all members.
+ * the cluster version. It changes only through log entries, in the same way on all members.
  */
 import { type Backend, bytesFromLatin1, compareIds, idFromHex, latin1FromBytes } from "@quorate/base";
 import {
@@ -27,7 +27,10 @@ import { type CheckedChange, checkChange, type MembersView } from "./validate.ts
 import { parseVersion } from "./version.ts";
 import { clusterBehavior } from "./version-table.ts";
 
-/** The result of a configuration change. A rejected one goes to raft with node id 0, to clear the pending change. */
+/**
+ * The result of a configuration change. The caller passes a rejected change to raft with node id 0, which makes it a
+ * no-op.
+ */
 export type ConfChangeOutcome =
   | {
       readonly kind: "applied";
@@ -40,14 +43,20 @@ export class Cluster implements MembersView {
   readonly #backend: Backend;
   readonly #members: Map<bigint, ClusterMember> = new Map<bigint, ClusterMember>();
   readonly #removed: Set<bigint> = new Set<bigint>();
-  /** Every request asks for its member's role. These sets are usually empty, which saves hashing a bigint. */
+  /**
+   * The ids of the learners and read replicas, for the role check that every request makes. These sets are usually
+   * empty, so that check can skip the cost of hashing a bigint.
+   */
   readonly #learners: Set<bigint> = new Set<bigint>();
   readonly #replicas: Set<bigint> = new Set<bigint>();
   readonly maxLearners: number;
   #version: string | undefined = undefined;
   #downgradeTo: string | undefined = undefined;
 
-  /** Reads what the backend holds. @param maxLearners must be the same on all members: it decides at apply. */
+  /**
+   * Loads the membership from the backend.
+   * @param maxLearners Must be the same on all members, because it is checked when a change is applied.
+   */
   constructor(backend: Backend, maxLearners: number) {
     this.#backend = backend;
     this.maxLearners = maxLearners;
@@ -110,12 +119,12 @@ export class Cluster implements MembersView {
     return [...this.#members.values()].sort((a, b) => compareIds(a.id, b.id));
   }
 
-  /** Whether a change would be legal now: for the proposer. */
+  /** Checks whether a change would be valid now, without applying it. A member calls this before proposing a change. */
   check(change: ConfChange): CheckedChange {
     return checkChange(this, change);
   }
 
-  /** Applies a change of the log, or says why it has no effect. */
+  /** Applies a committed configuration change, or returns the reason why it is rejected. */
   applyConfChange(change: ConfChange): ConfChangeOutcome {
     const checked = checkChange(this, change);
     switch (checked.kind) {
@@ -133,14 +142,14 @@ export class Cluster implements MembersView {
         if (checked.member.isReplica === true) this.#markReplica(checked.member.id);
         return { kind: "applied", change: "add", member: this.#save(checked.member) };
       case "promote": {
-        // A replica is promoted only by --force-new-cluster, or by a leader that does not know replicas.
+        // A replica is promoted only by --force-new-cluster, or by a leader that does not support replicas.
         this.#unmarkReplica(checked.member.id);
         const member = newMember({ ...checked.member, isLearner: false, isReplica: false });
         return { kind: "applied", change: "promote", member: this.#save(member) };
       }
       case "update": {
-        // Divergence: etcd shows a learner whose URLs change as a voter, because the request omits that it is a
-        // learner.
+        // Keep the learner flag. Divergence: etcd lists a learner as a voter after its URLs are updated, because the
+        // update request does not carry that flag.
         const member = { ...checked.member, peerUrls: checked.peerUrls };
         return { kind: "applied", change: "update", member: this.#save(member) };
       }
@@ -148,8 +157,8 @@ export class Cluster implements MembersView {
   }
 
   /**
-   * Stores a member's published attributes. False if there is no such member, which is normal for a removed one.
-   * Divergence: any other unknown id crashes etcd, but has no effect here.
+   * Stores the attributes that a member has published. Returns false if there is no such member, which is normal if it
+   * was removed. Divergence: an id that never belonged to a member crashes etcd, but has no effect here.
    */
   setAttributes(id: bigint, { name, clientUrls }: Attributes): boolean {
     const member = this.#members.get(id);
@@ -158,12 +167,12 @@ export class Cluster implements MembersView {
     return true;
   }
 
-  /** The members have agreed on a version. False where the text is no version: then nothing happens. */
+  /** Sets the cluster version. Returns false, and does nothing, if `version` is not a valid version. */
   setVersion(version: string): boolean {
     if (parseVersion(version) === undefined) return false;
     this.#version = version;
     this.#backend.put("cluster", CLUSTER_VERSION_KEY, bytesFromLatin1(version));
-    // etcd uses it to decide whether it can read an image or a copy of the backend.
+    // etcd uses the storage version to decide whether it can read a snapshot or a copy of this backend.
     if (clusterBehavior(version).storesStorageVersion)
       this.#backend.put("meta", STORAGE_VERSION_KEY, bytesFromLatin1(version));
     else this.#backend.delete("meta", STORAGE_VERSION_KEY);
@@ -177,12 +186,12 @@ export class Cluster implements MembersView {
     this.#backend.put("cluster", DOWNGRADE_KEY, encodeUtf8(json));
   }
 
-  /** Raft's configuration after a change, for a restart: etcd's row, whose ids are JSON numbers up to 2^64. */
+  /** Stores raft's configuration in etcd's JSON format, so that it is available after a restart. */
   saveConfState(state: ConfState): void {
     this.#backend.put("meta", CONF_STATE_KEY, bytesFromLatin1(formatConfState(state)));
   }
 
-  /** What `saveConfState` stored last; undefined where there is nothing, or nothing that can be read. */
+  /** Returns the configuration that `saveConfState` stored, or undefined if it is missing or cannot be parsed. */
   loadConfState(): ConfState | undefined {
     const value = this.#backend.get("meta", CONF_STATE_KEY);
     return value === undefined ? undefined : parseConfState(latin1FromBytes(value));
@@ -207,7 +216,7 @@ export class Cluster implements MembersView {
   }
 }
 
-/** How a backend holds a member. */
+/** Returns the backend row that stores a member. */
 export function memberRow(member: ClusterMember): {
   readonly bucket: "members";
   readonly key: Uint8Array;

@@ -14,11 +14,11 @@ export function formatConfState(state: ConfState): string {
   return `{${[...parts, `"auto_leave":${state.autoLeave}`].join(",")}}`;
 }
 
-/** The configuration that a row says, or undefined. */
+/** Parses etcd's JSON form of a ConfState. Returns undefined if it is invalid. */
 export function parseConfState(text: string): ConfState | undefined {
   let json: unknown;
   try {
-    // Only ids are between brackets and commas; as strings they keep their precision.
+    // Quote the ids so that they keep their precision. They are the only numbers that appear inside arrays.
     json = JSON.parse(text.replace(/([[,]\s*)(\d+)(?=\s*[\],])/g, '$1"$2"'));
   } catch {
     return undefined;

@@ -7,12 +7,15 @@ export type Sha1 = (bytes: Uint8Array) => Uint8Array;
 
 const ID_BYTES = 8;
 
-/** The id of a member of a new cluster: its peer URLs and the cluster's token. */
+/** Derives the id of an initial member from its peer URLs and the cluster token. */
 export function bootstrapMemberId(peerUrls: readonly string[], token: string, sha1: Sha1): bigint {
   return firstBytes(sha1(encodeUtf8([...peerUrls].sort().join("") + token)));
 }
 
-/** The id of a member that is added later. @param unixSeconds now, which distinguishes it from a removed member. */
+/**
+ * Derives the id of a member that is added to a running cluster.
+ * @param unixSeconds The current time. It makes the id differ from that of a removed member with the same URLs.
+ */
 export function addedMemberId(peerUrls: readonly string[], unixSeconds: number, sha1: Sha1): bigint {
   return bootstrapMemberId(peerUrls, String(unixSeconds), sha1);
 }

@@ -1,7 +1,7 @@
 /**
- * A member of the cluster and its JSON, byte for byte as Go writes it: rows of the backend, contexts of configuration
- * changes and the list that members give each other all hold it. Ids go up to 2^64 and never pass through a JavaScript
- * number.
+ * A member of the cluster, and its JSON form, which matches etcd's byte for byte. That JSON is used in the backend, in
+ * the context of a configuration change, and in the member list that peers exchange. Ids go up to 2^64, so they are
+ * never converted to JavaScript numbers.
  */
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
 
@@ -11,12 +11,12 @@ export type ClusterMember = {
   readonly isLearner: boolean;
   /** A read replica is a learner that serves every request and is never promoted. */
   readonly isReplica?: boolean;
-  /** What the member published of itself; empty until it has started. */
+  /** The member publishes its name and client URLs when it first starts. Until then both are empty. */
   readonly name: string;
   readonly clientUrls: readonly string[];
 };
 
-/** A member as it is known before it has started. */
+/** Creates a member. Omitted fields get the values of a voter that has not started yet. */
 export function newMember(init: Partial<ClusterMember> & { readonly id: bigint }): ClusterMember {
   return {
     id: init.id,
@@ -28,26 +28,32 @@ export function newMember(init: Partial<ClusterMember> & { readonly id: bigint }
   };
 }
 
-/** A member that has published its attributes. */
+/** True if the member has started at least once, and so has published its name. */
 export function isStarted(member: ClusterMember): boolean {
   return member.name !== "";
 }
 
-/** Returns the members that `ownId` may wait for or compare itself with: all except the other read replicas. */
+/**
+ * Returns all members except the read replicas other than `ownId`. A member must not wait for those replicas, or
+ * compare itself with them.
+ */
 export function withoutOtherReplicas(members: readonly ClusterMember[], ownId: bigint): ClusterMember[] {
   return members.filter(({ id, isReplica }) => isReplica !== true || id === ownId);
 }
 
-/** What a configuration change says besides its type. */
+/** The contents of a configuration change's `context` field. */
 export type ConfChangeContext = {
   readonly member: ClusterMember;
-  /** The member is a learner that becomes a voter; nothing else of `member` but its id counts. */
+  /** True if the change promotes a learner to a voter. Only the id of `member` is used in that case. */
   readonly isPromote: boolean;
-  /** It is set for an addition in which replicas do not count as learners. See replica-format.ts. */
+  /** Set if the change adds a member under the rule that replicas do not count as learners. See replica-format.ts. */
   readonly replicaFormat?: number;
 };
 
-/** @param isPromote undefined leaves the field out, as rows and bootstrap entries do. */
+/**
+ * Formats a member as etcd's JSON.
+ * @param isPromote Pass undefined to omit the field, as backend rows and bootstrap entries do.
+ */
 export function formatMember(member: ClusterMember, isPromote?: boolean): string {
   let text = `{"id":${member.id},"peerURLs":${formatUrls(isPromote === true ? undefined : member.peerUrls)}`;
   if (member.isLearner) text += ',"isLearner":true';
@@ -67,13 +73,14 @@ export function encodeContext({ member, isPromote, replicaFormat }: ConfChangeCo
   return encodeUtf8(replicaFormat === undefined ? text : `${text.slice(0, -1)},"replicaFormat":${replicaFormat}}`);
 }
 
-/** The member and whether it is promoted, or undefined where the bytes say no such thing. */
+/** Parses the JSON of a member or of a configuration change's context. Returns undefined if it is invalid. */
 export function decodeContext(bytes: Uint8Array): ConfChangeContext | undefined {
   const text = decodeUtf8(bytes);
   if (text === undefined) return undefined;
   let json: unknown;
   try {
-    // Quotes ids before the parser can round them. Inside a JSON string the closing quote of "id" would be escaped.
+    // Quote the id, so that JSON.parse does not round it. The pattern cannot match inside a JSON string, because the
+    // quote after `id` would be escaped there.
     json = JSON.parse(text.replace(/"id"(\s*:\s*)(\d+)/g, '"id"$1"$2"'));
   } catch {
     return undefined;
@@ -92,7 +99,9 @@ export function decodeContext(bytes: Uint8Array): ConfChangeContext | undefined 
   return { member: newMember({ ...member, isReplica: isReplica === true }), isPromote: false, replicaFormat };
 }
 
-/** A list of strings; null and nothing are empty. Undefined for anything else. */
+/**
+ * Returns a JSON value as a list of strings, or undefined if it is not one. Null or a missing value is an empty list.
+ */
 function urlsOf(value: unknown): readonly string[] | undefined {
   if (value === undefined || value === null) return [];
   return Array.isArray(value) && value.every((url) => typeof url === "string") ? value : undefined;
@@ -102,7 +111,7 @@ function formatUrls(urls: readonly string[] | undefined): string {
   return urls === undefined ? "null" : `[${urls.map(formatString).join(",")}]`;
 }
 
-/** Go's encoder escapes what would be special in HTML and in old JavaScript. */
+/** Quotes a string like Go's JSON encoder, which also escapes `<`, `>`, `&`, U+2028 and U+2029. */
 function formatString(text: string): string {
   return JSON.stringify(text).replace(
     /[<>&\u2028\u2029]/g,

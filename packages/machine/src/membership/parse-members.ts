@@ -1,7 +1,7 @@
-/** Parses the member list of a peer port, in the format of `formatMember`. */
+/** Parses the member list that a peer serves, in which each member has the format of `formatMember`. */
 import { type ClusterMember, newMember } from "./member.ts";
 
-/** Undefined for an invalid list. Its ids are JSON numbers up to 2^64. */
+/** Returns undefined for an invalid list. Ids go up to 2^64, so they are quoted before the JSON is parsed. */
 export function parseMembers(json: string): ClusterMember[] | undefined {
   let parsed: unknown;
   try {

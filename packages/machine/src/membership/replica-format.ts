@@ -2,8 +2,9 @@
  * Encodes membership changes as log entries, in etcd's format or in the replica format.
  *
  * etcd and Quorate 0.2.0 count a read replica as a learner, so they would reject some additions that this release
- * accepts. Such an addition is wrapped in a ConfChangeV2, at which both of them exit instead of reaching another
- * membership. Every other change has the same result in all implementations. docs/adr/0018 gives the reasons.
+ * accepts. Such an addition is wrapped in a ConfChangeV2. Both programs exit when they meet that entry type, which is
+ * safer than continuing with a different membership. Every other change has the same result in all implementations.
+ * docs/adr/0018 gives the reasons.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 import {
@@ -19,7 +20,7 @@ import {
 } from "@quorate/proto";
 import { decodeContext } from "./member.ts";
 
-/** This is the number of the replica format, in the log, in the backend, and in a member's status for its peers. */
+/** The version of the replica format. It appears in the log, in the backend, and in the status sent to peers. */
 export const REPLICA_FORMAT = 1;
 
 export function hasReplicaFormat({ context }: ConfChange): boolean {
@@ -33,7 +34,10 @@ export function encodeMembershipEntry(change: ConfChange): Pick<Entry, "type" | 
   return { type: EntryType.EntryConfChangeV2, data: encodeConfChangeV2(newConfChangeV2({ changes, context: data })) };
 }
 
-/** Returns undefined for a normal entry, and for a change in an unknown format. @throws ProtoError */
+/**
+ * Returns undefined for a normal entry, and for a change in an unknown format.
+ * @throws ProtoError
+ */
 export function decodeMembershipEntry({ type, data = EMPTY_BYTES }: Entry): ConfChange | undefined {
   if (type === EntryType.EntryConfChange) return decodeConfChange(data);
   if (type !== EntryType.EntryConfChangeV2) return undefined;

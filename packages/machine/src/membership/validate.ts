@@ -1,6 +1,6 @@
 /**
- * Which changes of the configuration are legal. `checkChange` depends on replicated state only and decides at apply, on
- * every member alike; the other checks are for the member that proposes. Nothing here changes anything.
+ * Validates membership changes, without changing any state. `checkChange` runs when a change is applied, and uses only
+ * replicated state, so every member reaches the same result. The other checks run only on the proposing member.
  */
 import { parseMemberUrl, unreachable } from "@quorate/base";
 import { type ConfChange, ConfChangeType } from "@quorate/proto";
@@ -13,7 +13,7 @@ export type MembersView = {
   readonly maxLearners: number;
 };
 
-/** A legal change, or the reason why it is not. */
+/** A valid change, or the reason why the change is rejected. */
 export type CheckedChange =
   | { readonly kind: "add"; readonly member: ClusterMember }
   | { readonly kind: "promote"; readonly member: ClusterMember }
@@ -52,7 +52,10 @@ function checkAdd(view: MembersView, change: ConfChange, known: ClusterMember | 
   return { kind: "add", member: { ...context.member, isLearner } };
 }
 
-/** A change in etcd's format counts replicas as learners, because etcd and older releases may apply it too. */
+/**
+ * True if the limit on learners allows this addition. For a change in etcd's format, existing replicas count as
+ * learners, because etcd and older releases may apply the same change and must reach the same result.
+ */
 function hasLearnerSlot({ members, maxLearners }: MembersView, { member, replicaFormat }: ConfChangeContext): boolean {
   const counts = ({ isLearner, isReplica }: ClusterMember): boolean =>
     isLearner && (replicaFormat === undefined || isReplica !== true);
@@ -67,7 +70,10 @@ function checkUpdate(view: MembersView, change: ConfChange, known: ClusterMember
   return { kind: "update", member: known, peerUrls: context.member.peerUrls };
 }
 
-/** Divergence: a context that is not JSON or names another member crashes etcd; here the change is rejected. */
+/**
+ * Decodes a change's context. Returns undefined if it is not valid JSON or names a different member, and the change is
+ * then rejected. Divergence: such a context crashes etcd.
+ */
 function contextOf(change: ConfChange): ConfChangeContext | undefined {
   const context = change.context === undefined ? undefined : decodeContext(change.context);
   return context?.member.id === change.nodeId ? context : undefined;
@@ -84,7 +90,7 @@ function rejected(code: MachineErrorCode): CheckedChange {
   return { kind: "rejected", code };
 }
 
-/** Strict reconfiguration: would the started members be a quorum with one more voter, which has not started? */
+/** etcd's strict reconfiguration check: true if the started voters still form a quorum after a voter is added. */
 export function mayAddVoter(members: Iterable<ClusterMember>): boolean {
   const { voters, started } = countVoters(members);
   // A cluster of one may grow: its second member can only start once it is added.
@@ -93,15 +99,15 @@ export function mayAddVoter(members: Iterable<ClusterMember>): boolean {
 }
 
 /**
- * Strict reconfiguration: would the started members be a quorum with one learner as a voter? The learner counts as
- * started: whether it has caught up with the leader's log is checked before.
+ * etcd's strict reconfiguration check: true if the started voters still form a quorum after a learner is promoted. The
+ * learner counts as started, because a separate check ensures that it has caught up with the leader.
  */
 export function mayPromote(members: Iterable<ClusterMember>): boolean {
   const { voters, started } = countVoters(members);
   return started + 1 >= quorum(voters + 1);
 }
 
-/** Strict reconfiguration: would the started members be a quorum without this voter? */
+/** etcd's strict reconfiguration check: true if the started voters still form a quorum after this voter is removed. */
 export function mayRemove(members: Iterable<ClusterMember>, id: bigint): boolean {
   const { voters, started } = countVoters([...members].filter((member) => member.id !== id));
   return started >= quorum(voters);
@@ -122,7 +128,10 @@ function quorum(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
-/** The peer URLs of a new member as etcd prints them, sorted. @throws MachineError `MemberBadURLs`. */
+/**
+ * Validates a new member's peer URLs, and returns them sorted and in etcd's normal form.
+ * @throws MachineError `MemberBadURLs`.
+ */
 export function checkPeerUrls(urls: readonly string[]): string[] {
   if (urls.length === 0) throw new MachineError("MemberBadURLs");
   const texts = urls.map((url) => {

@@ -1,19 +1,22 @@
 /**
- * The table of what differs between the versions of etcd. Other code asks for a row by name and compares no version
- * numbers. A difference that is missing here on purpose is in docs/reference/divergence.md.
+ * Lists the behaviours that differ between versions of etcd. Other code looks up a behaviour by name, and never
+ * compares version numbers. docs/reference/divergence.md has the differences that are left out on purpose.
  */
 import { compareMinor, parseVersion } from "./version.ts";
 
-/** The minor versions of etcd 3 for which a row is true. */
+/** The minor versions of etcd 3 that have a behaviour. */
 type Range = { readonly since: number } | { readonly before: number };
 
-/** Rows for this member's claimed version. They affect only its responses and proposals, so members may differ. */
+/**
+ * Behaviours that depend on the etcd version which this member claims to be. They affect only the member's own
+ * responses and proposals, so they may differ between members.
+ */
 const BY_CLAIM = {
-  /** JSON errors also carry `error`, and errors of JSON streams `grpc_code` and `http_code`. */
+  /** JSON errors also have the field `error`. Errors in JSON streams also have `grpc_code` and `http_code`. */
   hasGatewayV1Errors: { before: 6 },
   /** "rpc not supported for learner" and "cluster version not found" are Unavailable, not FailedPrecondition. */
   hasUnavailableRefusals: { before: 6 },
-  /** An alarm in the errors of Status ends with a space. */
+  /** In the `errors` of a Status response, the text of an alarm ends with a space. */
   padsAlarmText: { before: 7 },
   /** /version and Snapshot report the storage version. */
   reportsStorageVersion: { since: 6 },
@@ -23,7 +26,7 @@ const BY_CLAIM = {
   reportsDowngrade: { since: 6 },
   /** Downgrade answers "3.6", not "3.6.0". */
   omitsDowngradePatch: { since: 6 },
-  /** Cancelling a downgrade succeeds although none is in progress. */
+  /** Cancelling a downgrade succeeds even if no downgrade is in progress. */
   cancelsAbsentDowngrade: { since: 6 },
   /** RoleGet shows the role root with read and write access to all keys, whatever was granted to it. */
   listsRootPermission: { since: 6 },
@@ -33,7 +36,10 @@ const BY_CLAIM = {
   hasOpenAuthStatus: { since: 7 },
 } as const;
 
-/** Rows for the cluster version. They affect the log or how it is applied, so all members must agree at each index. */
+/**
+ * Behaviours that depend on the cluster version. They affect the log or how it is applied, so all members must agree on
+ * them at each index.
+ */
 const BY_CLUSTER = {
   /** Member attributes and the cluster version are proposed as v3 requests, which older members cannot apply. */
   hasV3Membership: { since: 5 },
@@ -45,19 +51,26 @@ const BY_CLUSTER = {
   persistsLeaseCheckpoints: { since: 6 },
   /** The alarm NOSPACE also refuses a transaction whose puts are all nested. */
   refusesNestedPutsOnNoSpace: { since: 6 },
-  /** A downgrade can be enabled. etcd 3.5 accepts the request, times out, and none of its members starts again. */
+  /** A downgrade can be enabled. In etcd 3.5 the request times out, and afterwards no member can restart. */
   canDowngrade: { since: 6 },
 } as const;
 
 export type MemberBehavior = { readonly [Row in keyof typeof BY_CLAIM]: boolean };
 export type ClusterBehavior = { readonly [Row in keyof typeof BY_CLUSTER]: boolean };
 
-/** @param claimed such as "3.5.30". Parses it: on a hot path, look it up once. */
+/**
+ * Returns the behaviours of a member that claims this etcd version. It parses the version, so cache the result if you
+ * need it on a hot path.
+ * @param claimed A version such as "3.5.30".
+ */
 export function memberBehavior(claimed: string): MemberBehavior {
   return columnOf(BY_CLAIM, claimed);
 }
 
-/** @param clusterVersion undefined while the members have not agreed, which counts as the oldest. */
+/**
+ * Returns the behaviours of a cluster of this version.
+ * @param clusterVersion Undefined until the members have agreed on a version, which counts as the oldest version.
+ */
 export function clusterBehavior(clusterVersion: string | undefined): ClusterBehavior {
   return columnOf(BY_CLUSTER, clusterVersion ?? "");
 }

@@ -5,7 +5,7 @@ export type Version = { readonly major: number; readonly minor: number; readonly
 /** The version of a cluster whose members have not agreed yet. */
 export const MIN_CLUSTER_VERSION = "3.0.0";
 
-/** The version that "3.5.30" says, or undefined. */
+/** Parses a version such as "3.5.30". Returns undefined if the text is not a version. */
 export function parseVersion(text: string): Version | undefined {
   const match = /^(\d{1,9})\.(\d{1,9})\.(\d{1,9})(?:[-+].*)?$/.exec(text);
   if (match === null) return undefined;
@@ -16,7 +16,7 @@ export function formatVersion({ major, minor, patch }: Version): string {
   return `${major}.${minor}.${patch}`;
 }
 
-/** Order of major and minor versions: negative, zero or positive. */
+/** Compares two versions, ignoring their patch numbers. The result is negative if `a` is older than `b`. */
 export function compareMinor(a: Version, b: Version): number {
   return a.major === b.major ? a.minor - b.minor : a.major - b.major;
 }
@@ -27,13 +27,13 @@ export function isOlder(text: string, than: string | undefined): boolean {
   return a !== undefined && b !== undefined && compareMinor(a, b) < 0;
 }
 
-/** True where a member of this version may run in a cluster of that one: never in a newer one. */
+/** True if a member of version `server` may run in the cluster. The cluster version must not be newer than `server`. */
 export function mayServe(server: Version, cluster: Version): boolean {
   return compareMinor(cluster, server) <= 0;
 }
 
 export type VersionDecision = {
-  /** Undefined while none is set. */
+  /** The current cluster version, or undefined if it is not set yet. */
   readonly current: string | undefined;
   /** The version of each member; undefined for one that did not respond. */
   readonly serverVersions: readonly (string | undefined)[];
@@ -41,7 +41,7 @@ export type VersionDecision = {
   readonly downgradeTo: string | undefined;
 };
 
-/** True once every member claims the target of a downgrade: then there is nothing left of it. */
+/** True if a downgrade is complete: the cluster and all of its members have the target version. */
 export function isDowngraded({ current, serverVersions, downgradeTo }: VersionDecision): boolean {
   const target = parseVersion(downgradeTo ?? "");
   if (target === undefined || serverVersions.length === 0) return false;
@@ -52,8 +52,9 @@ export function isDowngraded({ current, serverVersions, downgradeTo }: VersionDe
 }
 
 /**
- * The version that the leader should propose now; undefined if nothing changes or a member did not respond. It only
- * rises, except during a downgrade, when it goes to the target.
+ * Returns the cluster version that the leader should propose, or undefined if it should stay as it is. The version only
+ * rises, except that a downgrade lowers it to the target. If a member did not respond, an existing version stays, and a
+ * new cluster gets the minimum version.
  */
 export function decideClusterVersion({ current, serverVersions, downgradeTo }: VersionDecision): string | undefined {
   let lowest: Version | undefined;
