@@ -1,4 +1,4 @@
-/** CBOR (RFC 8949) as a tree. */
+/** Decodes CBOR (RFC 8949) into a Tree. */
 import { concatBytes, viewOf } from "@quorate/base";
 import { decodeUtf8 } from "@quorate/proto";
 import { jsonOfTree } from "./print.ts";
@@ -18,12 +18,15 @@ import {
 const MAJOR = { unsigned: 0, negative: 1, bytes: 2, text: 3, array: 4, map: 5, tag: 6, simple: 7 } as const;
 const INDEFINITE = 31;
 const BREAK = 0xff;
-/** The signature of CBOR, and the hints on how to convert bytes to JSON. */
+/** Tags that are not shown: the self-described CBOR tag, and the hints on how to convert bytes to JSON. */
 const TRANSPARENT_TAGS: readonly bigint[] = [55799n, 21n, 22n, 23n];
 const SIMPLE_VALUES: Readonly<Record<number, Tree>> = { 20: literal(false), 21: literal(true), 22: literal(null) };
 const EVIDENCE = { container: 3, text: 3, name: 5 } as const;
 
-/** Reads one item that fills the bytes. Only a map or an array has evidence. @throws Undecodable */
+/**
+ * Decodes bytes that consist of exactly one CBOR item. Only a map or an array counts as evidence that they are CBOR.
+ * @throws Undecodable
+ */
 export function readCbor(bytes: Uint8Array, budget: Budget): Guess {
   const reader = new CborReader(bytes, budget);
   const tree = reader.item(0);
@@ -78,7 +81,8 @@ class CborReader {
   #entry(depth: number): Entry {
     const before = this.evidence;
     const key = this.item(depth);
-    // As names within names, they would be escaped again at each level, and grow exponentially.
+    // A map or an array as a key would have to become a string. Nested keys would then be escaped again at each level,
+    // and grow exponentially.
     if (key.kind === "map" || key.kind === "list") throw new Undecodable("a key is a map or an array");
     if (this.evidence > before) this.evidence += EVIDENCE.name;
     return [key.kind === "text" ? key.text : String(jsonOfTree(key)), this.item(depth)];

@@ -1,4 +1,4 @@
-/** Two versions of a value as texts for a diff. A hidden field shows that it has changed, and nothing more. */
+/** Prints two versions of a value as texts for a diff. A hidden secret field shows only whether it has changed. */
 import type { Decoded } from "./decode.ts";
 import { textOfTree } from "./print.ts";
 import { type Tree, textOrBytes } from "./tree.ts";
@@ -12,7 +12,7 @@ export function comparedTexts(before: Version, after: Version, showsSecrets: boo
   return [textOfTree(a, { showsSecrets }), textOfTree(b, { showsSecrets, changed: new Set(changed) })];
 }
 
-/** A version that is not decoded may still be a Secret, if the other one is. */
+/** Returns the tree to print. An undecoded version is hidden if the other version is a Secret, as it may be one too. */
 function treeOf({ bytes, decoded }: Version, other: Version): Tree {
   if (decoded !== undefined) return decoded.tree;
   const tree = textOrBytes(bytes);

@@ -1,4 +1,4 @@
-/** Recognizes the format of a value, and decodes it. No value makes it throw, and its work is bounded. */
+/** Recognizes the format of a value, and decodes it. Decoding never throws, and its work is bounded. */
 import { EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { readCbor } from "./cbor.ts";
 import { inflate } from "./gzip.ts";
@@ -23,25 +23,30 @@ import {
 } from "./tree.ts";
 
 export type Decoded = {
-  /** Such as `Kubernetes Pod (v1), protobuf`. It has parts of the value, so it may have any character. */
+  /** Names the format, as in `Kubernetes Pod (v1), protobuf`. It quotes the value, so it may contain any character. */
   readonly label: string;
   readonly tree: Tree;
-  /** The value's own bytes must stay hidden too. */
+  /** True if the tree has hidden fields. The caller must then hide the value's raw bytes too. */
   readonly hasSecrets: boolean;
-  /** A sentence on why the tree does not have the value's contents. */
+  /** If the value's contents could not be decoded, a sentence that tells the user why. */
   readonly notice?: string;
 };
 
 const SIGNATURES = { kubernetes: "k8s\0", cbor: "\xd9\xd9\xf7", gzip: "\x1f\x8b\x08" } as const;
-/** The provider, its version, and the name of the key or of the KMS plugin. */
+/**
+ * The prefix of a value that Kubernetes encrypted. It captures the provider, its version, and the key or KMS plugin.
+ */
 const ENCRYPTED = /^k8s:enc:(\w+):(v\d+):([^:]*):/;
-/** For JSON or CBOR that cannot be parsed. In CBOR, the letter is the length of the string. */
+/**
+ * Recognizes a Kubernetes Secret in JSON or CBOR that cannot be parsed. The optional F or f is the CBOR header of a
+ * six-byte string.
+ */
 const NAMES_SECRET = /kind\W{0,9}[Ff]?Secret/;
 const MAX_PREFIX_BYTES = 512;
 
 /**
- * Undefined for ordinary text and JSON, and for bytes of no known format. The dashboard's `mayDecode` must accept all
- * that this decodes.
+ * Decodes a stored value. Returns undefined for ordinary text, ordinary JSON, and bytes of an unknown format. The
+ * dashboard's `mayDecode` must accept every value that this function can decode.
  */
 export async function decodeValue(bytes: Uint8Array): Promise<Decoded | undefined> {
   if (!startsWith(bytes, SIGNATURES.gzip)) return decodeUncompressed(bytes);
@@ -81,7 +86,7 @@ function decodeEnvelope(bytes: Uint8Array): Decoded | undefined {
   return { ...described(map([...head, ["bytes", { kind: "bytes", bytes }]]), "protobuf"), notice: noticeOf(fields) };
 }
 
-/** Only a Kubernetes object. */
+/** Decodes JSON only if it is a Kubernetes object. Returns undefined for any other text. */
 function decodeJson(json: string, bytes: Uint8Array): Decoded | undefined {
   if (!/^\s*\{/.test(json) || !json.includes('"apiVersion"')) return undefined;
   const tree = attempt((budget) => readJson(json, budget));

@@ -3,13 +3,16 @@ import { concatBytes } from "@quorate/base";
 import { Undecodable } from "./tree.ts";
 
 const MAX_INFLATED_BYTES = 8 * 1024 * 1024;
-/** A browser inflates each piece as a whole, to at most a thousand times its size. */
+/**
+ * The input is written in pieces of this size, because a browser inflates each piece completely before we can check the
+ * size limit. A piece can grow about a thousandfold.
+ */
 const PIECE_BYTES = 4096;
 
 export async function inflate(bytes: Uint8Array): Promise<Uint8Array | Undecodable> {
   const { readable, writable } = new DecompressionStream("gzip");
   const reader = readable.getReader();
-  // The reader gets the same error.
+  // Ignore an error from writing, because `reader.read` below reports the same error.
   feed(writable.getWriter(), bytes).catch(() => {});
   const parts: Uint8Array[] = [];
   try {

@@ -1,4 +1,4 @@
-/** Public surface of decode: stored values in a readable form, for the dashboard and the command line. */
+/** The public API of decode, which makes stored values readable for the dashboard and the command line. */
 export { comparedTexts } from "./compare.ts";
 export { type Decoded, decodeValue } from "./decode.ts";
 export { jsonOfTree, textOfTree } from "./print.ts";

@@ -1,10 +1,14 @@
-/** JSON as a tree. Unlike `JSON.parse`, it keeps every digit of a number, and the order and repetitions of names. */
+/**
+ * Parses JSON into a Tree. Unlike `JSON.parse`, it keeps all digits of numbers, the order of keys, and duplicate keys.
+ */
 import { type Budget, type Entry, map, type Tree, text, Undecodable } from "./tree.ts";
 
-/** Only for valid JSON, in which commas and colons say nothing more. */
+/** Matches the next token. It skips commas and colons, which is safe because the JSON has already been validated. */
 const TOKEN = /["{}[\]]|[^\s"{}[\],:]+/g;
 
-/** @throws Undecodable */
+/**
+ * @throws Undecodable
+ */
 export function readJson(json: string, budget: Budget): Tree {
   try {
     JSON.parse(json);

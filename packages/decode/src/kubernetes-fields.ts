@@ -1,12 +1,12 @@
 /**
- * The names of fields in Kubernetes' protobuf messages: the metadata of every object, and the most read parts of a few
- * kinds. Kubernetes never gives a number another meaning. What is not listed appears by its number.
+ * The field names of Kubernetes' protobuf messages, for the metadata of every object and the most useful parts of a few
+ * kinds. Kubernetes never reuses a field number, so the names stay valid. Unlisted fields are shown by their numbers.
  */
 
 /** `map` has strings as keys, and strings or bytes as values. `unknown` is decoded without a schema. */
 export type FieldType = "string" | "int" | "bool" | "time" | "map" | "unknown" | Schema;
 
-/** By number. A name that ends in `[]` is that of a list. */
+/** A message's field names and types, by field number. A name that ends in `[]` marks a repeated field. */
 export type Schema = { readonly [number: number]: readonly [name: string, type: FieldType] };
 
 const OWNER_REFERENCE: Schema = {
@@ -136,7 +136,7 @@ const LEASE_SPEC: Schema = {
   5: ["leaseTransitions", "int"],
 };
 
-/** By `apiVersion` and `kind`. */
+/** The schemas of the known kinds, keyed by `apiVersion` and `kind`. */
 const KINDS: Readonly<Record<string, Schema>> = {
   "v1 ConfigMap": { 2: ["data", "map"], 3: ["binaryData", "map"], 4: ["immutable", "bool"] },
   "v1 Pod": { 2: ["spec", POD_SPEC], 3: ["status", POD_STATUS] },

@@ -1,6 +1,6 @@
 /**
- * An object as kube-apiserver stores the built-in kinds: `k8s\0`, and then a message whose field 1 has the API version
- * and the kind, and whose field 2 is the object.
+ * Decodes the protobuf format in which kube-apiserver stores built-in kinds. The signature `k8s\0` is followed by an
+ * envelope message, whose field 1 has the API version and the kind, and whose field 2 is the object.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 import { type FieldType, type Schema, schemaOf } from "./kubernetes-fields.ts";
@@ -12,9 +12,12 @@ export type ObjectType = { readonly apiVersion: string; readonly kind: string };
 /** The last second of the year 9999. */
 const MAX_SECONDS = 253_402_300_799n;
 
-/** `envelope` is what follows the signature. Its rest may be damaged. Undefined if it names no kind. */
+/**
+ * Reads the API version and kind from the envelope, even if the object after them is damaged. Returns undefined if the
+ * envelope names no kind.
+ */
 export function objectTypeOf(envelope: Uint8Array): ObjectType | undefined {
-  // It comes first, and is short.
+  // The type is the envelope's first field and is short, so only the start of the envelope is parsed.
   const budget = new Budget();
   const type = bytesAt(splitFields(envelope.subarray(0, 1024), budget).fields, 1) ?? EMPTY_BYTES;
   const { fields } = splitFields(type, budget);
@@ -22,7 +25,10 @@ export function objectTypeOf(envelope: Uint8Array): ObjectType | undefined {
   return apiVersion !== undefined && kind ? { apiVersion, kind } : undefined;
 }
 
-/** The object's fields, without its type. @throws Undecodable */
+/**
+ * Decodes the object's fields, apart from `apiVersion` and `kind`.
+ * @throws Undecodable
+ */
 export function readObject(envelope: Uint8Array, { apiVersion, kind }: ObjectType, budget: Budget): Entry[] {
   const outer = splitFields(envelope, budget);
   const { fields, isComplete } = splitFields(bytesAt(outer.fields, 2) ?? EMPTY_BYTES, budget);
@@ -33,7 +39,7 @@ export function readObject(envelope: Uint8Array, { apiVersion, kind }: ObjectTyp
 function entriesOf(fields: readonly Field[], schema: Schema, budget: Budget): Entry[] {
   return [...byNumber(fields)].flatMap(([number, group]): Entry[] => {
     const [name, type] = schema[number] ?? [undefined, "unknown"];
-    // Kubernetes also writes the strings and times that are not set.
+    // Kubernetes encodes unset strings and times as empty fields. Leave them out.
     const isUnset = (type === "string" || type === "time") && group.length === 1 && isEmpty(group[0]!);
     if (isUnset && !name?.endsWith("[]")) return [];
     const pairs = type === "map" ? group.map((field) => pairOf(field, budget)) : undefined;
@@ -44,7 +50,7 @@ function entriesOf(fields: readonly Field[], schema: Schema, budget: Budget): En
   });
 }
 
-/** Undefined if the field does not have that type. */
+/** Decodes a field as the type from its schema. Returns undefined if the caller must guess the type instead. */
 function typed(field: Field, type: FieldType, budget: Budget): Tree | undefined {
   if (field.wire === "varint") return type === "bool" && field.value < 2n ? literal(field.value === 1n) : undefined;
   if (field.wire === "fixed") return undefined;
@@ -62,7 +68,7 @@ function pairOf(field: Field, budget: Budget): Entry | undefined {
   return isComplete && name !== undefined ? [name, textOrBytes(bytesAt(fields, 2) ?? EMPTY_BYTES)] : undefined;
 }
 
-/** Seconds and nanoseconds. Kubernetes keeps at most microseconds. */
+/** Formats a timestamp from its seconds (field 1) and nanoseconds (field 2). Kubernetes stores at most microseconds. */
 function timeOf(fields: readonly Field[]): Tree | undefined {
   const [seconds = 0n, nanos = 0n] = [1, 2].map((number) => fields.find((field) => field.number === number)?.value);
   if (typeof seconds !== "bigint" || typeof nanos !== "bigint" || seconds > MAX_SECONDS || nanos > 999_999_999n)

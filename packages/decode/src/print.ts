@@ -1,6 +1,6 @@
 /**
- * A tree as text in the style of YAML, one field a line, and as JSON. Texts that differ look different: one that has an
- * invisible character, or could be taken for something else, is quoted and escaped.
+ * Prints a Tree as YAML-like text with one field per line, or converts it to JSON. Different strings must look
+ * different, so a string is quoted and escaped if it has an invisible character or could be mistaken for another type.
  */
 import { toHex } from "@quorate/base";
 import type { Tree } from "./tree.ts";
@@ -17,19 +17,22 @@ const INDENT = "  ";
 const HEX_LINE_BYTES = 32;
 const INVISIBLE = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/gu;
 const AMBIGUOUS = /^$|^[ "'|(<[{#-]|[ :]$|: | #|^(true|false|null|undefined|NaN|Infinity|simple\(.*|0x\w*|[\d.+e-]+)$/;
-/** A block has no place for these. */
+/** Leading and trailing whitespace that would not be visible in a multi-line block. Such a string is quoted instead. */
 const NOT_IN_BLOCK = /^\s|[ \t](\n|$)|\n\n$/;
 
 export function textOfTree(tree: Tree, options: PrintOptions = {}): string {
   if (tree.kind === "secret" && options.showsSecrets === true) return textOfTree(tree.tree, options);
-  // The contents of a compressed file.
+  // A tree that is just one string comes from a text value, such as a compressed file. Print it unchanged.
   if (tree.kind === "text") return tree.text;
   const lines: string[] = [];
   print(tree, { lead: "", indent: "" }, { ...options, lines });
   return `${lines.join("\n")}\n`;
 }
 
-/** For `JSON.stringify`. Bytes become hexadecimal, and a number that JavaScript would round becomes a string. */
+/**
+ * Converts a tree to a value for `JSON.stringify`. Bytes become hexadecimal, and a number that JavaScript would round
+ * becomes a string.
+ */
 export function jsonOfTree(tree: Tree, options: PrintOptions = {}): unknown {
   switch (tree.kind) {
     case "text":
@@ -47,7 +50,10 @@ export function jsonOfTree(tree: Tree, options: PrintOptions = {}): unknown {
   }
 }
 
-/** `lead` starts the tree's first line: indentation, dashes, or a name and its colon. `indent` starts the others. */
+/**
+ * The prefixes of a subtree's lines. `lead` goes before the first line, and may contain list dashes or a field name.
+ * `indent` goes before every other line.
+ */
 type Place = { readonly lead: string; readonly indent: string };
 type Printer = PrintOptions & { readonly lines: string[] };
 
@@ -92,7 +98,7 @@ function printChildren(
   { lead, indent }: Place,
   printer: Printer,
 ): void {
-  // The first child continues a line that has only dashes.
+  // After a field name the children start on a new line. After a list dash the first child stays on the same line.
   const isAfterName = lead.endsWith(": ");
   if (isAfterName) printer.lines.push(lead.trimEnd());
   children.forEach(([mark, child], i) => {
@@ -101,7 +107,7 @@ function printChildren(
 }
 
 function isBlock(value: string): boolean {
-  // Each line is indented, so very many short ones would multiply the size.
+  // Every line of a block is indented, so a string of many short lines would grow too much. Quote it instead.
   const breaks = value.split("\n").length - 1;
   if (breaks === 0 || breaks > 16 + value.length / 8) return false;
   return !NOT_IN_BLOCK.test(value) && value.replace(/[\n\t]/g, "").search(INVISIBLE) < 0;
@@ -114,7 +120,7 @@ function nameOf(name: string): string {
 function quotedIfNeeded(value: string, ambiguous: RegExp): string {
   const isVisible = value.search(INVISIBLE) < 0;
   if (isVisible && !ambiguous.test(value)) return value;
-  // JSON in a string stays readable.
+  // Use single quotes, so that a string which contains JSON needs no escapes.
   if (isVisible && value.includes('"') && !value.includes("'")) return `'${value}'`;
   const escaped = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
   return JSON.stringify(value).replace(INVISIBLE, (character) => character.split("").map(escaped).join(""));

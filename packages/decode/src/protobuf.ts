@@ -1,6 +1,7 @@
 /**
- * Protobuf without its schema: fields by number. The wire format does not say whether a field's bytes are a string or a
- * message, nor whether a value is protobuf at all, so both are judged by the evidence.
+ * Decodes protobuf without a schema, and shows the fields by number. The wire format does not say whether a field's
+ * bytes are a string or a message, nor whether a value is protobuf at all. Both are guessed from a score, called the
+ * evidence (see `Guess` in tree.ts).
  */
 import { toHex } from "@quorate/base";
 import {
@@ -21,22 +22,31 @@ export type Field = { readonly number: number } & (
   | { readonly wire: "fixed" | "bytes"; readonly value: Uint8Array }
 );
 
-/** The fields up to the first malformed one. */
+/** The fields of a message. If a field is malformed, the list ends before it and `isComplete` is false. */
 export type Fields = { readonly fields: readonly Field[]; readonly isComplete: boolean };
 
-/** Deeper bytes are left as they are. Each level may scan them once. */
+/**
+ * Fields nested deeper than this are not tried as messages. That bounds the work, since each level rescans the bytes.
+ */
 const MAX_GUESSED_DEPTH = 32;
 const MAX_TAG = 2n ** 32n - 1n;
 const FIXED_BYTES: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
-/** Encoders write fields in the order of their numbers, and schemas leave few gaps. */
+/**
+ * How much each observation suggests that the bytes are protobuf. Close, ascending field numbers score well, because
+ * encoders write fields in order and schemas leave few gaps.
+ */
 const EVIDENCE = { nextNumber: 5, nearNumber: 3, farNumber: -5, smallValue: 1, length: 3, nested: 4 } as const;
 const NEAR = 4;
 const ESCAPE = 0x1b;
 const LINE_FEED = 0x0a;
 
-/** Undefined unless the bytes are a message. @throws Undecodable if the budget is spent. */
+/**
+ * Tries to decode the bytes as a protobuf message, and returns undefined if they are not one.
+ * @throws Undecodable if the budget is spent.
+ */
 export function guessProtobuf(bytes: Uint8Array, budget: Budget): Guess | undefined {
-  // Text in any encoding, with colours or with NUL as a separator, often parses. Small tags and lengths are not in it.
+  // Text often parses as protobuf by accident. So require a control byte, which small tags and lengths produce and text
+  // lacks. NUL and ESC do not count, because text uses them as separators and for colours.
   const hasFraming = bytes.some((byte) => isControl(byte) && byte !== 0 && byte !== ESCAPE);
   return hasFraming ? guessMessage(bytes, budget, 0) : undefined;
 }
@@ -53,7 +63,7 @@ export function splitFields(bytes: Uint8Array, budget: Budget): Fields {
   return { fields, isComplete: true };
 }
 
-/** The first field with this number, if it has bytes. */
+/** Returns the contents of the first field with this number, or undefined if it is missing or not length-delimited. */
 export function bytesAt(fields: readonly Field[], number: number): Uint8Array | undefined {
   const field = fields.find((candidate) => candidate.number === number);
   return field?.wire === "bytes" ? field.value : undefined;
@@ -63,11 +73,12 @@ export function guessField(field: Field, budget: Budget, depth: number): Guess {
   if (field.wire === "varint")
     return { tree: literal(BigInt.asIntN(64, field.value)), evidence: field.value < 128n ? EVIDENCE.smallValue : 0 };
   const bytes = field.value;
-  // It may be an integer or a float.
+  // A fixed-width field may be an integer or a float, so show it in hex.
   if (field.wire === "fixed")
     return { tree: { kind: "literal", text: `0x${toHex(Uint8Array.from(bytes).reverse())}` }, evidence: 0 };
   const plain = plainTextOf(bytes);
-  // A message with one string of 32 to 126 bytes is also plain text, which starts with a line feed.
+  // Text that starts with a line feed may really be a message. That byte is also the tag of a string in field 1, and a
+  // length of 32 to 126 is a printable character.
   const mayBeMessage = (plain === undefined || bytes[0] === LINE_FEED) && depth < MAX_GUESSED_DEPTH;
   const nested = mayBeMessage ? guessMessage(bytes, budget, depth + 1) : undefined;
   if (nested !== undefined && nested.evidence >= EVIDENCE.nested)
@@ -76,7 +87,7 @@ export function guessField(field: Field, budget: Budget, depth: number): Guess {
   return { tree: text(plain), evidence: EVIDENCE.length + EVIDENCE_PER_CHARACTER * bytes.length };
 }
 
-/** The values of each number, in the order of their first appearance. */
+/** Groups fields by number. The groups are in the order in which their numbers first appear. */
 export function byNumber<T extends Pick<Field, "number">>(fields: readonly T[]): Map<number, T[]> {
   const groups = new Map<number, T[]>();
   for (const field of fields) {
@@ -111,7 +122,7 @@ function evidenceOfStep(step: number): number {
 
 type Cursor = { readonly bytes: Uint8Array; at: number };
 
-/** Groups, which proto3 has dropped, count as malformed. */
+/** Reads one field, or returns undefined if it is malformed. The obsolete group wire types count as malformed. */
 function readField(cursor: Cursor): Field | undefined {
   const tag = readVarint(cursor);
   if (tag === undefined || tag < 8n || tag > MAX_TAG) return undefined;
@@ -127,7 +138,7 @@ function readField(cursor: Cursor): Field | undefined {
   return { number, wire: type === 2 ? "bytes" : "fixed", value: cursor.bytes.subarray(start, cursor.at) };
 }
 
-/** Accepts only the shortest form, which encoders write. */
+/** Reads a varint. Returns undefined unless it has the shortest encoding, which real encoders always use. */
 function readVarint(cursor: Cursor): bigint | undefined {
   let value = 0n;
   for (let shift = 0n; shift < 64n; shift += 7n) {

@@ -1,11 +1,11 @@
 /**
- * Marks what a Kubernetes Secret must not show by itself. It lists what is public, so that a field which it does not
- * know stays hidden.
+ * Marks the fields of a Kubernetes Secret that are hidden unless the user asks to see them. Only the public fields are
+ * listed here, so an unknown field stays hidden.
  */
 import { type Entry, map, type Tree } from "./tree.ts";
 
 const PUBLIC: readonly string[] = ["apiVersion", "kind", "type", "immutable"];
-/** The names in these are public. */
+/** In these maps the keys are shown and only the values are hidden. */
 const MAPS: readonly string[] = ["data", "stringData"];
 
 export function hideSecret(object: Tree): Tree {
@@ -16,7 +16,7 @@ export function hideSecret(object: Tree): Tree {
   });
 }
 
-/** `kubectl apply` repeats the whole Secret in an annotation, and other tools do so under other names. */
+/** Hides the values of all annotations, because `kubectl apply` and other tools copy the whole Secret into them. */
 function hideAnnotations([name, tree]: Entry): Tree {
   return name === "annotations" ? hideValues(tree, name) : tree;
 }
@@ -25,7 +25,7 @@ function hideValues(values: Tree, path: string): Tree {
   return withFields(values, path, ([name, tree]) => ({ kind: "secret", path: `${path}/${name}`, tree }));
 }
 
-/** What should be a map and is none is hidden as a whole. */
+/** Applies `change` to each field of a map. If the tree is not a map as expected, all of it is hidden. */
 function withFields(tree: Tree, path: string, change: (entry: Entry) => Tree): Tree {
   if (tree.kind !== "map") return { kind: "secret", path, tree };
   return map(tree.entries.map((entry) => [entry[0], change(entry)]));

@@ -1,4 +1,4 @@
-/** The form into which every format is decoded, and the bounds on building it. */
+/** Defines Tree, into which every format is decoded, and the limits on a tree's size and depth. */
 import { decodeUtf8 } from "@quorate/proto";
 
 export type Tree =
@@ -8,22 +8,22 @@ export type Tree =
   | { readonly kind: "bytes"; readonly bytes: Uint8Array }
   | { readonly kind: "list"; readonly items: readonly Tree[] }
   | { readonly kind: "map"; readonly entries: readonly Entry[] }
-  /** Printed only on request. `path` finds the same field in another version of the value. */
+  /** A hidden field, printed only on request. `path` identifies the same field in another version of the value. */
   | { readonly kind: "secret"; readonly path: string; readonly tree: Tree };
 
 export type Entry = readonly [name: string, tree: Tree];
 
 /**
- * A tree of a format that has no signature. `evidence` estimates, in bits, how unlikely it is that other bytes would
- * have parsed so.
+ * The result of trying a format that has no signature. `evidence` estimates, in bits, how unlikely it is that the bytes
+ * parsed this well by chance.
  */
 export type Guess = { readonly tree: Tree; readonly evidence: number };
 
-/** Random bytes reach it a few times in a million. */
+/** The evidence needed to accept a guess. Random bytes reach this score only a few times in a million. */
 export const ENOUGH_EVIDENCE = 12;
-/** Three of eight random bytes are printable. */
+/** The evidence from one printable character, in bits. A random byte is printable with a probability of 3/8. */
 export const EVIDENCE_PER_CHARACTER = 1.4;
-/** The schemas in Kubernetes' CustomResourceDefinitions reach about 40 levels. */
+/** Limit on nesting. The schemas in Kubernetes' CustomResourceDefinitions reach about 40 levels. */
 export const MAX_DEPTH = 100;
 const MAX_NODES = 200_000;
 
@@ -34,14 +34,17 @@ export class Undecodable extends Error {}
 export class Budget {
   #nodes = MAX_NODES;
 
-  /** Counts a node. @throws Undecodable */
+  /**
+   * Counts a node.
+   * @throws Undecodable
+   */
   spend(depth: number): void {
     if (--this.#nodes < 0) throw new Undecodable(`it has more than ${MAX_NODES} fields`);
     if (depth > MAX_DEPTH) throw new Undecodable(`it has more than ${MAX_DEPTH} levels`);
   }
 }
 
-/** Returns an `Undecodable` instead of throwing it. */
+/** Runs `decode` with a new budget. If it throws an `Undecodable`, that error is returned instead. */
 export function attempt<T>(decode: (budget: Budget) => T): T | Undecodable {
   try {
     return decode(new Budget());

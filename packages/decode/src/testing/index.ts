@@ -1,2 +1,2 @@
-/** For the tests of other packages. */
+/** Fixtures for the tests of other packages. */
 export { KUBERNETES_VALUES, SECRET_TEXTS } from "./node-fixtures.ts";

@@ -13,5 +13,5 @@ export const KUBERNETES_VALUES = Object.fromEntries(
   ]),
 ) as Readonly<Record<Name, Uint8Array>>;
 
-/** The passwords in `secret` and `changedSecret`: as they are, in base64, and in hex. */
+/** Matches the passwords in `secret` and `changedSecret`, as plain text, in base64 or in hex. */
 export const SECRET_TEXTS: RegExp = /s3cr3t|czNjcjN0|73 ?33 ?63 ?72/;
