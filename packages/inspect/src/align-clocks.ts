@@ -1,10 +1,10 @@
 /**
- * Relates the members' clocks without trusting them. No message arrives before it is sent, so each one bounds the
- * difference between two clocks, and messages in both directions leave an interval. The estimate is its middle, as in
- * NTP. Drift during the seconds of a trace is ignored.
+ * Estimates the offsets between the members' clocks. No message arrives before it is sent, so each message bounds the
+ * offset between two clocks on one side. Messages in both directions give an interval, and as in NTP the estimate is
+ * the middle of that interval. Clock drift during the few seconds of a trace is ignored.
  */
 
-/** Each time is on the clock of the member that read it. */
+/** A message between members. `sentUs` is on the sender's clock, and `receivedUs` is on the receiver's clock. */
 export type TimedMessage = {
   readonly from: bigint;
   readonly to: bigint;
@@ -12,12 +12,15 @@ export type TimedMessage = {
   readonly receivedUs: number;
 };
 
-/** Subtract `offsetUs` from a member's time to get the reference's, give or take `uncertaintyUs`. */
+/** Subtract `offsetUs` from a member's time to get the reference member's time, give or take `uncertaintyUs`. */
 export type Alignment = { readonly offsetUs: number; readonly uncertaintyUs: number };
 
 /**
- * Leaves out members that have no chain of messages both from and to the reference. With these offsets no message
- * arrives before it is sent: that holds for all upper bounds together and for all lower ones, and so for their mean.
+ * Returns each member's clock offset from the member `reference`. A member is left out unless chains of messages link
+ * it with the reference in both directions.
+ *
+ * With these offsets, no message appears to arrive before it was sent. That is true if every member uses its upper
+ * bound, and also if every member uses its lower bound, so it is true for the midpoints too.
  */
 export function alignClocks(reference: bigint, messages: readonly TimedMessage[]): Map<bigint, Alignment> {
   const uppers = shortestChains(reference, messages);
@@ -31,7 +34,7 @@ export function alignClocks(reference: bigint, messages: readonly TimedMessage[]
     if (negatedLower === undefined) continue;
     alignments.set(id, {
       offsetUs: Math.floor((upper - negatedLower) / 2),
-      // Only drift can make the bounds cross. Then it is at least that large.
+      // Clock drift can put the lower bound above the upper bound. The gap is then a lower bound on the drift.
       uncertaintyUs: Math.ceil(Math.abs(upper + negatedLower) / 2),
     });
   }

@@ -1,7 +1,7 @@
 /** Describes a log entry by its kind and size. It reads only tags, so no key, value or name can get into the result. */
 import { type Entry, type EntrySummary, EntryType, Reader } from "@quorate/proto";
 
-/** By field of InternalRaftRequest. */
+/** The kinds of request, by their field number in InternalRaftRequest. */
 const KINDS: Readonly<Record<number, string>> = {
   3: "range",
   4: "put",
@@ -17,7 +17,7 @@ const KINDS: Readonly<Record<number, string>> = {
   1302: "downgrade",
 };
 const AUTH_FIELDS = { first: 1000, last: 1299 };
-/** Only a request of etcd's v2 API has this field. Its later fields have other meanings. */
+/** Only a request of etcd's v2 API has this field. `KINDS` does not apply to the fields of such a request. */
 const V2_METHOD = 2;
 
 export function summarize(entry: Entry): EntrySummary {
@@ -38,7 +38,7 @@ function kindOf({ type, data }: Entry): string {
       reader.skip(tag, 0);
     }
   } catch {
-    // Applying the entry reports what is wrong with it.
+    // A malformed entry is shown as "other". Its error is reported when the entry is applied.
   }
   return "other";
 }

@@ -1,21 +1,21 @@
-/** Sends the requests of peer-endpoints.ts, and says why one has failed. */
+/** Sends requests to other members' inspection endpoints (peer-endpoints.ts), and explains any failure. */
 import { idToHex, latin1FromBytes, messageOf } from "@quorate/base";
 import { type AddressedRequest, type PeerReply, PROGRESS_REPORT_PATH, requestRepairState } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 import { Contact } from "@quorate/proto";
 import type { InspectedMember, PeerRequests } from "./ports.ts";
 
-/** So that a member's other peer URLs get their turn. */
+/** The timeout for connecting to one peer URL. It is short, to leave time for trying the member's other URLs. */
 const CONNECT_MS = 1_000;
 const MAX_QUOTED_CHARACTERS = 200;
 
-/** `error` continues a sentence that names the peer. */
+/** Why a peer gave no result. `error` is shown after the peer's name, so it refers to the peer as "it". */
 export type NoResult = { readonly contact: Contact; readonly version: string; readonly error: string };
 export type PeerResult<T> = { readonly value: T } | NoResult;
 
 export type Inquiry<T> = Pick<AddressedRequest, "path" | "headers" | "body"> & {
   readonly timeoutMs: number;
-  /** May throw. */
+  /** Decodes the response. If it throws, the response is reported as invalid. */
   readonly decode: (reply: PeerReply) => T;
 };
 
@@ -27,7 +27,7 @@ export type PeersDeps = {
 export class InspectedPeers {
   readonly #server: InspectedMember;
   readonly #deps: PeersDeps;
-  /** Peers without the endpoints. They are asked once for each connection: an upgraded one has to reconnect. */
+  /** Peers that lack the endpoints. They are not asked again until they reconnect, as they do after an upgrade. */
   readonly #unsupported = new Map<bigint, { readonly activeSince: number; readonly result: NoResult }>();
   /** Records for each unreachable peer whether it is repairing itself. */
   readonly #repairs = new Map<bigint, { isRepairing: boolean; isAsking: boolean }>();
@@ -37,12 +37,12 @@ export class InspectedPeers {
     this.#deps = deps;
   }
 
-  /** All members, this one too, by name. */
+  /** Returns all members, including this member, sorted by name. */
   members(): ClusterMember[] {
     return this.#server.machine.parts.cluster.list().toSorted((a, b) => a.name.localeCompare(b.name, "en"));
   }
 
-  /** A peer without a raft connection is not asked, so one that is down delays nothing. */
+  /** Sends a request to a peer. It fails at once without a raft connection, so a peer that is down causes no delay. */
   async ask<T>(id: bigint, { decode, headers, ...request }: Inquiry<T>): Promise<PeerResult<T>> {
     const server = this.#server;
     const activeSince = server.activeSince(id);
@@ -63,7 +63,10 @@ export class InspectedPeers {
     }
   }
 
-  /** Returns the answer to the last call and asks again, so that a peer that is down delays nothing. */
+  /**
+   * True if an unreachable peer last reported that it is repairing itself. The peer is asked again in the background,
+   * so a peer that is down does not delay the caller.
+   */
   isRepairing({ id, peerUrls }: ClusterMember, contact: Contact): boolean {
     if (contact !== Contact.UNREACHABLE) {
       this.#repairs.delete(id);

@@ -1,24 +1,25 @@
 /**
- * The member's load of the last 15 minutes, so that the dashboard's charts open filled. A sample copies the totals of
- * the metrics into one row of a fixed array; differences are computed only for a page that asks.
+ * Keeps the member's load of the last 15 minutes, so that the dashboard's charts have data as soon as they open. Each
+ * sample copies the totals of the metrics into one row of a ring buffer. The differences between samples are computed
+ * only when a dashboard requests the history.
  */
 import type { LoadHistory, LoadInterval } from "@quorate/proto";
 import type { Histogram } from "@quorate/telemetry";
 
-/** The histograms of one kind have the same bounds. Each list has at least one, except `failed`. */
+/** The histograms to sample. All in one list have the same buckets, and only the list `failed` may be empty. */
 export type LoadSources = Readonly<Record<Kind | "failed", readonly Histogram[]>>;
 
 type Kind = "reads" | "writes" | "walFsyncs";
 
 const PERIOD_MS = 5_000;
-/** 15 minutes, the sample that they start with, and the row of the unfinished interval. */
+/** One row for each interval in 15 minutes, plus one for the starting sample and one for the unfinished interval. */
 const ROWS = (15 * 60_000) / PERIOD_MS + 2;
-/** The columns of a row. The buckets of each kind follow. */
+/** The columns of a row. From `FIRST_BUCKET` on come the histogram buckets of reads, writes and WAL fsyncs. */
 const TIME = 0;
 const FAILURES = 1;
 const FIRST_BUCKET = 2;
 
-/** A multiple of the member's tick, so that sampling needs no timer of its own. */
+/** Returns the sampling period, rounded up to whole ticks of the member so that sampling needs no timer of its own. */
 export function samplePeriodMs(tickMs: number): number {
   return Math.ceil(PERIOD_MS / tickMs) * tickMs;
 }
@@ -28,11 +29,13 @@ export class LoadRing {
   readonly #now: () => number;
   readonly #columns: Readonly<Record<Kind, number>>;
   readonly #width: number;
-  /** Times and totals modulo 2^32, which leaves their differences right. Sample n is in row n % ROWS. */
+  /** Times and totals, stored modulo 2^32, which keeps their differences correct. Sample n is in row n % ROWS. */
   readonly #cells: Uint32Array;
   #samples = 0;
 
-  /** @param now monotonic, in milliseconds. */
+  /**
+   * @param now Returns the monotonic time in milliseconds.
+   */
   constructor(sources: LoadSources, now: () => number) {
     const writes = FIRST_BUCKET + sources.reads[0]!.counts.length;
     const walFsyncs = writes + sources.writes[0]!.counts.length;

@@ -1,4 +1,6 @@
-/** The work of the Dashboard service, and this member's side of it on the peer port. */
+/**
+ * Implements the Dashboard service, and handles the requests that other members send to the peer port on its behalf.
+ */
 import {
   type AskLoad,
   type Inspector,
@@ -44,7 +46,7 @@ import { TraceRecorder } from "./trace-recorder.ts";
 import { traceWrite } from "./write-tracer.ts";
 
 const REPORT_TIMEOUT_MS = 1_000;
-/** Enough to defragment a large backend. */
+/** The timeout for a call that is forwarded to another member. It is long enough to defragment a large backend. */
 const CALL_TIMEOUT_MS = 3_600_000;
 const MICROS_PER_MS = 1_000;
 
@@ -66,7 +68,10 @@ export class MemberInspector implements Inspector {
   readonly #deps: InspectorDeps;
   readonly #peers: InspectedPeers;
   readonly #nowUs = (): number => Math.round(this.#server.now() * MICROS_PER_MS);
-  /** By `withHistory`. Calls share a report that is being gathered, so more pages cause no more requests to peers. */
+  /**
+   * The reports being gathered, keyed by `withHistory`. Concurrent calls share a report, so that more open dashboards
+   * do not cause more requests to peers.
+   */
   readonly #gathering = new Map<boolean, Promise<Outcome<ClusterReport>>>();
   #askingForWrites: Promise<boolean> | undefined = undefined;
 
@@ -103,14 +108,14 @@ export class MemberInspector implements Inspector {
     void gathering.then(done);
   }
 
-  /** What `status` reads of this member. */
+  /** Returns the short report on this member that the `status` command reads. */
   ownState(): ReportedMember {
     const server = this.#server;
     const roles = { isLearner: isLearner(server), isReplica: isReplica(server) };
     return newReportedMember({ ID: server.memberId, ...roles, version: server.version, report: this.reporter.state() });
   }
 
-  /** Concurrent calls share one round of requests. */
+  /** Finds out whether any other voter accepts writes. Concurrent calls share one round of requests. */
   peerAcceptsWrites(done: (accepts: boolean) => void): void {
     this.#askingForWrites ??= anyPeerAcceptsWrites(this.#server, this.#peers).finally(() => {
       this.#askingForWrites = undefined;
@@ -156,7 +161,9 @@ export class MemberInspector implements Inspector {
     };
   }
 
-  /** The short form may still arrive where large packets are lost. */
+  /**
+   * Requests a peer's report. If that fails, tries the short report, which may get through if large packets are lost.
+   */
   async #askForReport(id: bigint, withHistory: boolean): Promise<PeerResult<MemberReport>> {
     const ask = (form: string): Promise<PeerResult<MemberReport>> =>
       this.#peers.ask(id, {

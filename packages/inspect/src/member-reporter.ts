@@ -1,4 +1,4 @@
-/** Writes this member's report. Between reports it keeps only its latest changes of role and its recent load. */
+/** Builds this member's report. The only state kept between reports is the recent role changes and the load history. */
 import type { AuditState } from "@quorate/api";
 import { VERSION } from "@quorate/base";
 import { reportState } from "@quorate/control";
@@ -24,12 +24,12 @@ const WRITES = [Operation.Put, Operation.DeleteRange, Operation.Txn];
 
 export type ReporterDeps = {
   readonly metrics: Metrics;
-  /** The member then keeps no history of its load, but still reports to its peers. */
+  /** If the dashboard is off, the member keeps no history of its load, but still sends reports to its peers. */
   readonly isDashboardOff: boolean;
   readonly audit?: { readonly state: AuditState; readonly errorCode: string | undefined } | undefined;
   readonly isOutOfFiles: () => boolean;
   readonly tickMs: number;
-  /** Undefined without TLS. */
+  /** Lists the member's certificates. It is undefined if the member does not use TLS. */
   readonly certificates: (() => readonly CertificateReport[]) | undefined;
 };
 
@@ -47,7 +47,7 @@ export class MemberReporter {
     if (deps.isDashboardOff) return;
     const ring = new LoadRing(sourcesOf(deps.metrics), () => server.now());
     this.#ring = ring;
-    // It ends with the member's ticks.
+    // This timer needs no cancelling, because it stops when the member stops ticking.
     server.housekeeping.every(samplePeriodMs(deps.tickMs), () => ring.sample());
   }
 
@@ -58,7 +58,7 @@ export class MemberReporter {
     if (this.#changes.length > MAX_CHANGES) this.#changes.shift();
   }
 
-  /** The short form, which has only what a diagnosis needs, and nothing that needs a login. */
+  /** Returns the short report, which has only the data needed for a diagnosis and may be shown without a login. */
   state(): ReturnType<typeof reportState> {
     const { totals, ...repairs } = this.#server.repairs;
     const state = reportState(this.#server);
@@ -69,7 +69,7 @@ export class MemberReporter {
       quorateVersion: VERSION,
       uptimeMs: Math.round(this.#server.now() - this.#startedMs),
       repair: { ...repairs, total: totals.damage + totals.divergence },
-      // A CA that is only trusted may be unused, and a file may list many.
+      // Leave out trusted CAs that issued none of our certificates. They may be unused, and a CA file may list many.
       certificates: this.#deps.certificates?.().filter(({ use }) => use !== "trusted-ca") ?? [],
       auditLog: audit?.state ?? "off",
     };
@@ -127,7 +127,7 @@ function loadOf(metrics: Metrics): LoadReport {
   };
 }
 
-/** @param histograms at least one, all with the same bounds. */
+/** Adds up histograms. There must be at least one, and all must have the same bucket bounds. */
 function merged(histograms: readonly Histogram[]): DurationHistogram {
   const { bounds, counts } = histograms[0]!;
   return {

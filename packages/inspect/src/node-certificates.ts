@@ -1,4 +1,4 @@
-/** The validity of the certificates that a member presents, and of the CAs that issued them or that it trusts. */
+/** Reports the validity periods of a member's certificates, of the CAs that issued them, and of the CAs it trusts. */
 import type { X509Certificate } from "node:crypto";
 import type { CertificateSample } from "@quorate/telemetry";
 import { type CredentialSource, type Credentials, parseCertificates, validityOf } from "@quorate/tls";
@@ -21,7 +21,7 @@ export function certificateSampler(
   };
 }
 
-/** Parses the certificates only after they were renewed. */
+/** Returns a function that lists a source's current certificates. It parses them again only after a renewal. */
 function follow(use: OwnUse, source: CredentialSource | undefined): () => readonly CertificateSample[] {
   let parsed: Credentials | undefined;
   let samples: CertificateSample[] = [];
@@ -33,7 +33,10 @@ function follow(use: OwnUse, source: CredentialSource | undefined): () => readon
   };
 }
 
-/** A CA file may list both the old and the new certificate of a CA that is being renewed. Only the new one counts. */
+/**
+ * Lists the certificate, its issuers and the other trusted CAs. While a CA is being renewed, the CA file may have both
+ * its old and its new certificate. Only the certificate that expires last is listed.
+ */
 function samplesOf(use: OwnUse, { cert = "", ca = "" }: Credentials): CertificateSample[] {
   const [leaf, ...intermediates] = parseCertificates(cert);
   const trusted = parseCertificates(ca).sort(latestFirst);
@@ -51,14 +54,16 @@ function latestFirst(a: X509Certificate, b: X509Certificate): number {
 function chainOf(leaf: X509Certificate | undefined, issuers: readonly X509Certificate[]): X509Certificate[] {
   const chain: X509Certificate[] = [];
   for (let link = leaf; link !== undefined; link = issuerOf(link, issuers)) {
-    // A root is its own issuer.
+    // Stop when a certificate repeats, as a root does because it is its own issuer.
     if (chain.some(({ fingerprint256 }) => fingerprint256 === link?.fingerprint256)) break;
     chain.push(link);
   }
   return chain;
 }
 
-/** The signature is checked, because a new CA may have the name of the old one and another key. */
+/**
+ * Finds a certificate's issuer. The signature is verified too, because two CAs with different keys may share a name.
+ */
 function issuerOf(link: X509Certificate, issuers: readonly X509Certificate[]): X509Certificate | undefined {
   return issuers.find((issuer) => link.checkIssued(issuer) && link.verify(issuer.publicKey));
 }

@@ -1,6 +1,7 @@
 /**
- * What members request from each other for the dashboard. Like the rest of the peer port, reports and traces are open
- * to whoever may connect; they contain no stored data. A call that is passed on must pass this member's gates.
+ * The endpoints on the peer port that members call for the dashboard. Like the rest of the peer port, reports and
+ * traces are open to anyone who may connect, and they contain no stored data. A forwarded client call goes through the
+ * same checks, such as authentication, as a call that reaches this member directly.
  */
 import { type Credentials, type MemberCall, MessageCall, type ServedMethod, type Status } from "@quorate/api";
 import { idToHex, latin1FromBytes, StatusCode } from "@quorate/base";
@@ -14,18 +15,22 @@ import type { Recording, TraceRecorder } from "./trace-recorder.ts";
 export const REPORT_PATH: string = `${INSPECT_PATH}/report`;
 /** The body of a request to `REPORT_PATH` that asks for the history. Older releases ignore it. */
 export const WITH_HISTORY = "history";
-/** The body that asks for the short form instead. Older releases ignore it too. */
+/** The body of a request to `REPORT_PATH` that asks for the short report. Older releases ignore it. */
 export const ONLY_STATE = "state";
-/** The body of these two is the key of the traced put. */
+/** The paths that begin and end a trace. The request's body is the key of the traced put. */
 export const BEGIN_TRACE_PATH: string = `${INSPECT_PATH}/trace/begin`;
 export const END_TRACE_PATH: string = `${INSPECT_PATH}/trace/end`;
-/** Has the status code of a call that was passed on. The body is the response, or the failure's message. */
+/** The header with the gRPC status code of a forwarded call. The body holds the response or the error message. */
 export const STATUS_HEADER = "grpc-status";
 
-/** Anything else would let a caller find out what other entries contain. */
+/** Only keys with this prefix can be traced. Tracing arbitrary keys would reveal which keys other clients write. */
 export const TRACE_KEY_PREFIX = "/quorate/trace/";
 const TRACE_KEY = new RegExp(`^${TRACE_KEY_PREFIX}[0-9a-f]{1,16}$`);
-const PASSED_ON = [MaintenanceService.moveLeader.path, MaintenanceService.defragment.path, LoadService.report.path];
+const FORWARDED_PATHS = [
+  MaintenanceService.moveLeader.path,
+  MaintenanceService.defragment.path,
+  LoadService.report.path,
+];
 const LOAD_REFUSED = "it requires certificates of clients but not of peers, so its peer port does not report keys";
 
 export type FindMethod = (path: string) => ServedMethod | undefined;
@@ -36,7 +41,7 @@ export type PeerEndpointsDeps = {
   readonly recorder: TraceRecorder;
   readonly nowUs: () => number;
   readonly find: FindMethod;
-  /** Clients need a certificate and peers do not, so the gates alone do not protect keys here. */
+  /** True if clients need a certificate but peers do not. The peer port then refuses load reports, which name keys. */
   readonly isLessProtected: boolean;
 };
 
@@ -61,7 +66,7 @@ export function peerEndpoints(deps: PeerEndpointsDeps): Handler {
       if (path === BEGIN_TRACE_PATH) return respond(recorded(recorder.begin(key), "too many traces are running"));
       return recorder.end(key, (recording) => respond(recorded(recording, "it has restarted during the trace")));
     }
-    const called = PASSED_ON.find((known) => path === INSPECT_PATH + known);
+    const called = FORWARDED_PATHS.find((known) => path === INSPECT_PATH + known);
     if (called === undefined) return respond(notFound());
     if (called === LoadService.report.path && deps.isLessProtected) return respond(textLine(403, LOAD_REFUSED));
     const credentials: Credentials = { token: header("authorization"), commonName: undefined };

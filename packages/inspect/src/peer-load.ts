@@ -12,7 +12,8 @@ const TIMEOUT_MS = 2_000;
 const { report } = LoadService;
 
 export function loadAsker(server: InspectedMember, deps: PeersDeps): AskLoad {
-  // Not the dashboard's: these remember who lacks the endpoint, and an older release lacks only this one.
+  // Do not share the dashboard's InspectedPeers. An instance stops asking a peer that lacks an endpoint, and an older
+  // release may lack the load endpoint but have all the others.
   const peers = new InspectedPeers(server, deps);
   return ({ memberId, limit, token }, done) =>
     void peers
@@ -27,7 +28,7 @@ export function loadAsker(server: InspectedMember, deps: PeersDeps): AskLoad {
       .then((load) => done(typeof load === "string" ? { load: undefined, error: load } : { load, error: "" }));
 }
 
-/** The load, or why there is none. */
+/** Returns the member's load from its response, or an error message. */
 function loadIn({ headers, body }: PeerReply, memberId: bigint): MemberLoad | string {
   if (headers[STATUS_HEADER] !== `${StatusCode.OK}`) return decodeUtf8(body) || "it has refused the request";
   const load = report.decodeResponse(body).members.find(({ ID }) => ID === memberId)?.load;

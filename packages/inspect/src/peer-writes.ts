@@ -1,13 +1,19 @@
-/** Finds out whether another member accepts writes. A member that refuses them asks before it reports unready. */
+/**
+ * Finds out whether any other member accepts writes. A member that refuses writes checks this before it reports itself
+ * as not ready.
+ */
 import { Contact, decodeMemberReport, type MemberReport } from "@quorate/proto";
 import type { InspectedPeers, PeerResult } from "./inspected-peers.ts";
 import { REPORT_PATH } from "./peer-endpoints.ts";
 import type { InspectedMember } from "./ports.ts";
 
-/** A probe of Kubernetes fails after one second by default. */
+/** The check must finish well before a Kubernetes probe times out, which by default takes one second. */
 const TIMEOUT_MS = 500;
 
-/** Resolves to false in case of doubt, so that reads continue. */
+/**
+ * Resolves to true if another voter is known to accept writes. If in doubt it resolves to false, so that this member
+ * stays ready and keeps serving reads.
+ */
 export function anyPeerAcceptsWrites(server: InspectedMember, peers: InspectedPeers): Promise<boolean> {
   if (server.machine.parts.alarms.list().length > 0) return Promise.resolve(false);
   const voters = peers.members().filter(({ id, isLearner }) => id !== server.memberId && !isLearner);
@@ -28,7 +34,10 @@ export function anyPeerAcceptsWrites(server: InspectedMember, peers: InspectedPe
   });
 }
 
-/** etcd has no audit log. Release 0.2.0 has one, but does not report its state. */
+/**
+ * True if a peer is known to accept writes. A peer that runs etcd counts, because it has no audit log that could block
+ * writes. Quorate 0.2.0 does not count, because it has an audit log but does not report that log's state.
+ */
 export function acceptsWrites(result: PeerResult<MemberReport>): boolean {
   if ("error" in result) return result.contact === Contact.ETCD;
   const { auditLog, isCatchingUp, raft } = result.value;

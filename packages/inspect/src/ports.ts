@@ -1,4 +1,4 @@
-/** What an inspector needs of its member, and of the connections to the other members. */
+/** The interfaces through which the inspector reads its own member and sends requests to other members. */
 import type { Timers } from "@quorate/base";
 import type {
   AddressedRequest,
@@ -11,7 +11,7 @@ import type {
 
 export type InspectedMember = ReportingMember & {
   readonly repairs: RepairStatus;
-  /** Runs with the member's tick, if the period is a multiple of that. */
+  /** Periodic timers. A timer whose period is a multiple of the member's tick runs as part of that tick. */
   readonly housekeeping: Pick<Timers, "every">;
 };
 

@@ -1,18 +1,19 @@
 /**
- * Records what this member does with the entry of a traced put, from the events and effects of its steps. The clock is
- * read before a step for what arrives, and after it for what leaves. Without a trace, a step costs two checks.
+ * Records when the entry of a traced put passes each stage on this member, by observing the inputs and outputs of the
+ * member's steps. Inputs are timestamped before the step, and outputs after it. While no trace is running, the only
+ * overhead is two checks per step.
  */
 import type { Cancel, Timers } from "@quorate/base";
 import type { Effects, MemberEvent } from "@quorate/member";
 import { type Entry, type Message, MessageType, type TraceEvent, TracePoint } from "@quorate/proto";
 
-/** Traces that run at once, from all members together. */
+/** Limit on the traces that this member records at once, whichever members started them. */
 const MAX_RECORDINGS = 16;
-/** The member that began a trace may die before it ends it. */
+/** A recording is dropped after this time, in case the member that began the trace crashed before ending it. */
 const ABANDONED_AFTER_MS = 30_000;
 /** How long the end of a trace waits for a member that is behind. */
 export const COMPLETION_MS = 5_000;
-/** A short put starts with its key: after the tags and one-byte lengths of the put and of the key. */
+/** The offset of the key in the entry of a short put. The put and the key each have a tag and a one-byte length. */
 const KEY_OFFSET = 4;
 
 export type RecorderDeps = {
@@ -37,10 +38,10 @@ export const RECEIVED: Points = {
   commit: TracePoint.COMMIT_RECEIVED,
 };
 
-/** One member's events of one trace. Only the first time of each is kept. */
+/** The events of one trace on one member. If an event repeats, only its first occurrence is kept. */
 export class Recording {
   readonly events: TraceEvent[] = [];
-  /** 0 until the entry has a place in the log. */
+  /** The log index of the traced entry, or 0 while it is unknown. */
   index = 0;
   readonly #key: Uint8Array;
 
@@ -80,7 +81,7 @@ type Running = { readonly recording: Recording; cancelTimer: Cancel; onEnd?: (re
 
 export class TraceRecorder {
   readonly #deps: RecorderDeps;
-  /** By the key of the put. */
+  /** The running traces, by the key of the traced put. */
   readonly #running = new Map<string, Running>();
   #stepStartUs = 0;
 
@@ -88,7 +89,10 @@ export class TraceRecorder {
     this.#deps = deps;
   }
 
-  /** Returns undefined if too many traces run, or this one does already. @param key in ASCII. */
+  /**
+   * Starts recording the put of `key`, which must be ASCII. Returns undefined if too many traces are running, or if
+   * this key is already being traced.
+   */
   begin(key: string): Recording | undefined {
     if (this.#running.size >= MAX_RECORDINGS || this.#running.has(key)) return undefined;
     const recording = new Recording(Uint8Array.from(key, (char) => char.charCodeAt(0)));
@@ -97,7 +101,10 @@ export class TraceRecorder {
     return recording;
   }
 
-  /** Calls back when this member has nothing more to do with the entry, or with less after `COMPLETION_MS`. */
+  /**
+   * Calls `done` with the recording once this member has finished with the entry. If that takes longer than
+   * `COMPLETION_MS`, `done` gets the incomplete recording.
+   */
   end(key: string, done: (recording: Recording | undefined) => void): void {
     const running = this.#running.get(key);
     if (running === undefined || running.onEnd !== undefined) return done(undefined);
@@ -135,7 +142,7 @@ export class TraceRecorder {
     const { commitIndex, appliedIndex } = this.#deps.raft();
     for (const [key, { recording, onEnd }] of this.#running) {
       for (const { entries } of appends) recording.markIfAmong(entries, TracePoint.STORING, atUs);
-      // A step first takes its events, which commit entries, and then applies them.
+      // A step commits entries first and applies them afterwards, so the commit gets the time at which the step began.
       if (recording.isWithin(commitIndex)) recording.mark(TracePoint.COMMITTED, this.#stepStartUs);
       if (recording.isWithin(appliedIndex)) recording.mark(TracePoint.APPLIED, atUs);
       for (const message of messages) recording.markMessage(message, SENT, atUs, message.to);

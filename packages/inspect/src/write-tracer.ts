@@ -1,6 +1,7 @@
 /**
- * Traces one write: every member starts recording, this one proposes a put, and the recordings are collected and put on
- * one clock. The key has a lease, so it disappears even if this member dies before it can delete it.
+ * Traces one write through the cluster. Every member starts recording, and this member proposes a put. It then collects
+ * the recordings and converts their times to its own clock. The key has a lease, so it is deleted even if this member
+ * crashes before cleaning up.
  */
 import { newHeader, type Outcome, type Settled, statusOf } from "@quorate/api";
 import { bytesFromLatin1, idToHex } from "@quorate/base";
@@ -24,7 +25,7 @@ import { COMPLETION_MS, RECEIVED, type Recording, SENT, type TraceRecorder } fro
 const VALUE = bytesFromLatin1("Trace a write");
 const LEASE_SECONDS = 30;
 const POSITIVE_ID = (1n << 63n) - 1n;
-/** Only a peer that hangs takes this long: one that is down is not asked. */
+/** Only a peer that hangs reaches this timeout, because a peer that is down is not asked at all. */
 const PEER_TIMEOUT_MS = 5_000;
 
 export type TracerDeps = {
@@ -39,7 +40,7 @@ type Part = {
   readonly member: ClusterMember;
   events: readonly TraceEvent[];
   error: string;
-  /** The requests to it and its responses. */
+  /** The times of our requests to this member and of its responses, which are used to align the clocks. */
   readonly messages: TimedMessage[];
 };
 
@@ -90,7 +91,7 @@ async function tracePut(
       settle(result);
     }),
   );
-  // This member's last events come first: requests to the others would delay them.
+  // Finish this member's recording first, because sending requests to the peers would delay its last events.
   await new Promise((done) => recorder.end(key, done));
   await askPeers(END_TRACE_PATH);
   const alignments = alignClocks(server.memberId, [...parts.flatMap((part) => part.messages), ...raftMessages(parts)]);
@@ -118,7 +119,10 @@ async function ask({ server, peers, nowUs }: TracerDeps, part: Part, path: strin
   );
 }
 
-/** If a message was sent again, its first departure is paired with a later arrival, which is still a valid bound. */
+/**
+ * Pairs the send and receive times of the traced raft messages. If a message was resent, the first send may be paired
+ * with the arrival of a later copy. That still gives a valid bound on the clock offset.
+ */
 function raftMessages(parts: readonly Part[]): TimedMessage[] {
   const timeOf = ({ events }: Part, point: TracePoint, { member }: Part): number | undefined =>
     events.find((event) => event.point === point && event.peer === member.id)?.atUs;
