@@ -6,17 +6,6 @@
 const RETIRED = /^Test(?:(?:Utl)?CtlV2|V2Curl|V2Deprecation(?:Check|$)|ConnectionMultiplexing$)/;
 /** Tests of etcdctl and curl, which must all pass. */
 const COMMANDS = /^Test(?:CtlV3|V3Curl)/;
-/**
- * Debian's build, the source of the baseline, fails these because of its JSON gateway. etcd's own build passes them.
- */
-export const PASSED_BY_UPSTREAM: readonly string[] = [
-  "TestV3CurlAuth",
-  "TestV3CurlAuthClientTLSCertAuth",
-  "TestV3CurlMaintenanceHash",
-  "TestV3CurlMaintenanceHashKV",
-  "TestV3CurlProclaimMissiongLeaderKeyNoTLS",
-  "TestV3CurlResignMissiongLeaderKeyNoTLS",
-];
 const WANTED_OF_THE_REST = 0.95;
 
 /** The tests to compare with, from a file with a line `PASS TestName` for each test that the reference passes. */

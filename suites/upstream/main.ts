@@ -3,17 +3,16 @@
  * server, and compares with the tests that etcd passes. Prints each failed test with its log, and a summary.
  */
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { ROOT } from "../common/root.ts";
-import { evaluate, PASSED_BY_UPSTREAM, readBaseline, readExplained } from "./evaluate.ts";
+import { evaluate, readBaseline, readExplained } from "./evaluate.ts";
 import { Suite } from "./suite.ts";
 
-const SHARED = join(ROOT, "../shared");
-const BUILDER = process.env["QUORATE_ETCD_REFERENCE"] ?? join(SHARED, "tools/etcd-reference");
-const BASELINE = process.env["QUORATE_E2E_BASELINE"] ?? join(SHARED, "spec/e2e-baseline.txt");
+const BUILDER = join(ROOT, "suites/upstream/build.sh");
+const BASELINE = join(ROOT, "suites/upstream/baseline.txt");
 const FOLDER = process.env["QUORATE_E2E_DIR"] ?? join(ROOT, "node_modules/.cache/etcd-e2e");
 
 const { values, positionals } = parseArgs({
@@ -42,18 +41,13 @@ async function runAll(suite: Suite, names: readonly string[]): Promise<ReadonlyM
 }
 
 async function main(): Promise<boolean> {
-  const missing = [BUILDER, BASELINE].find((path) => !existsSync(path));
-  if (missing !== undefined) {
-    console.log(`SKIPPED: there is no ${missing}`);
-    return true;
-  }
-  mkdirSync(FOLDER, { recursive: true });
   console.log("building etcd's end-to-end suite, which takes minutes the first time ...");
-  if (spawnSync(BUILDER, ["e2e", FOLDER], { stdio: "inherit" }).status !== 0) return false;
+  if (spawnSync(BUILDER, [FOLDER], { stdio: "inherit" }).status !== 0) return false;
   const suite = new Suite(FOLDER, values.subject ?? join(ROOT, "bin/quorate"));
   try {
-    const wanted = new Set([...readBaseline(readFileSync(BASELINE, "utf8")), ...PASSED_BY_UPSTREAM]);
-    const names = suite.list(positionals[0] ?? ".").filter((name) => wanted.has(name));
+    const pattern = new RegExp(positionals[0] ?? ".");
+    const names = readBaseline(readFileSync(BASELINE, "utf8")).filter((name) => pattern.test(name));
+    if (names.length === 0) throw new Error(`no test of ${BASELINE} matches ${pattern}`);
     const page = readFileSync(join(ROOT, "docs/reference/divergence.md"), "utf8");
     const { hasPassed, lines } = evaluate(await runAll(suite, names), readExplained(page));
     for (const line of lines) console.log(line);

@@ -45,12 +45,6 @@ export class Suite {
     return this.#prefix.length > 0;
   }
 
-  /** The names of all tests that match. */
-  list(pattern: string): readonly string[] {
-    const { stdout } = spawnSync(join(this.#folder, "e2e.test"), ["-test.list", pattern], { encoding: "utf8" });
-    return stdout.split("\n").filter((line) => line.startsWith("Test"));
-  }
-
   logOf(name: string): string {
     return join(this.#logs, `${name}.log`);
   }
