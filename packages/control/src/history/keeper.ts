@@ -11,13 +11,7 @@
  * draws one only if every member that has ever served replies that it has none. Only such a member claims, so of two
  * claims the later one surveys the earlier one's member. That either has its ID by then, or one of the two yields.
  *
- *     the ID is  from when                                     it is shown to
- *     missing    the start, if the record has none             nobody
- *     known      a claim has taken it from a peer or drawn it  peers
- *     stored     the record is on this member's disk           peers, which now count this member as a holder
- *     confirmed  a majority of the voters has stored it        peers and clients
- *
- * A running member only moves down this table. See docs/adr/0008.
+ * own-history.ts has the stages of the ID, and survey-schedule.ts decides when to survey. See docs/adr/0008.
  */
 import type { EtcdServer, HistoryView } from "@quorate/api";
 import { assert, type Cancel, idToHex, type StartError, type Timers } from "@quorate/base";
@@ -26,7 +20,8 @@ import { isBlankLog } from "../lost-disk/guard.ts";
 import { type LogBounds, startsInTermOne } from "../lost-disk/peer-acks.ts";
 import type { Log, PeerGet } from "../ports.ts";
 import type { RepairHttpRequest, RepairHttpResponse } from "../repair/protocol.ts";
-import { conflicts, formatLabel, type HistoryLabel, parseLabel } from "./label.ts";
+import { conflicts, type HistoryLabel, parseLabel } from "./label.ts";
+import { OwnHistory } from "./own-history.ts";
 import { describeHistory, type HistoryRecord, type KnownHistory } from "./record.ts";
 import {
   describeConflict,
@@ -43,12 +38,7 @@ import {
   supersedingPeers,
   survey,
 } from "./survey.ts";
-
-const TICK_MS = 100;
-/** The pause between surveys that change nothing doubles up to this. */
-const MAX_PAUSE_MS = 60_000;
-/** Without a leader, a member surveys this often, since its cluster may have been restored or forced without it. */
-const LEADERLESS_PAUSE_MS = 3_000;
+import { type ClusterFacts, type SurveyReason, SurveySchedule, TICK_MS } from "./survey-schedule.ts";
 
 export type HistoryKeeperDeps = {
   readonly server: Pick<
@@ -74,33 +64,26 @@ export type HistoryKeeperDeps = {
   readonly onRefused: (refusal: StartError) => void;
 };
 
-/** `isPoll` marks a survey that is due only for lack of a leader. It does not lengthen the pause of the others. */
-type Round = { isClaiming: boolean; readonly isPoll: boolean };
+/**
+ * What the keeper is doing. At most one survey runs at a time.
+ *
+ *     stopped    before `start` and after `stop`, when late callbacks do nothing
+ *     idle       waiting until a survey is due
+ *     surveying  asking the peers for their records
+ *     claiming   surveying, with the right to take or draw an ID at the end. The keeper drops back to "surveying" if
+ *                its linearizable read fails, or if it yields to another member's claim
+ */
+type State = "stopped" | "idle" | "surveying" | "claiming";
 
 export class HistoryKeeper implements HistoryView {
   readonly #deps: HistoryKeeperDeps;
   /** A restore by etcd's tools leaves no record, and shows only in the log. */
   readonly #hasRestoredLog: boolean;
-  /** This member's IDs and its current record. Once the record has a history ID, that ID never changes. */
-  #label: HistoryLabel;
-  /** Always `formatLabel(#label)`. It is kept because every request to a peer carries it. */
-  #header: string;
-  /** The record as it is on disk. */
-  #stored: HistoryRecord;
-  /** A write of the record is in progress. At most one is, so an older record never overwrites a newer one. */
-  #isSaving = false;
-  /** The survey in progress. There is at most one. */
-  #round: Round | undefined;
-  /** A majority of the voters has been seen to store the ID. It stays true when the membership changes. */
-  #isConfirmed = false;
+  readonly #own: OwnHistory;
+  readonly #schedule = new SurveySchedule();
+  #state: State = "stopped";
   /** The member cannot show an ID soon: a claim has failed, a peer cannot store one, or its own disk cannot. */
   #hasGivenUp = false;
-  /** When the next survey is due: 0 for at once, and infinity while nothing calls for one. */
-  #dueMs = 0;
-  /** The pause before an incomplete survey is repeated, between `TICK_MS` and `MAX_PAUSE_MS`. */
-  #pauseMs = TICK_MS;
-  /** Changes when a member publishes itself or reconnects, or a leader appears for a claim. */
-  #situation = 0;
   /** The ID, or the kind of record, that each peer showed last. */
   readonly #peerLabels = new Map<bigint, string>();
   /** The member's own data shows that it has published its name and client URLs. It never becomes false again. */
@@ -109,39 +92,29 @@ export class HistoryKeeper implements HistoryView {
   #loggedConflict = "";
   /** Another history has a leader at the URLs of the peers. Only a leader of this member's history clears it. */
   #isSuperseded = false;
-  /** When the member last had a leader, or finished a survey. */
-  #informedMs = 0;
-  /** Cancels the timer. It is undefined before `start` and after `stop`, when late callbacks do nothing. */
-  #cancel: Cancel | undefined;
+  #cancelTimer: Cancel = () => {};
 
   constructor(record: HistoryRecord, deps: HistoryKeeperDeps) {
     const { clusterId, memberId } = deps.server;
     this.#deps = deps;
     this.#hasRestoredLog = startsInTermOne(deps.log);
-    this.#label = { clusterId, memberId, history: record };
-    this.#header = formatLabel(this.#label);
-    this.#stored = record;
+    this.#own = new OwnHistory({ clusterId, memberId, history: record });
   }
 
   get label(): HistoryLabel {
-    return this.#label;
+    return this.#own.label;
   }
 
   /** The value of `HISTORY_HEADER`. */
   get header(): string {
-    return this.#header;
+    return this.#own.header;
   }
 
   /** Clients see an ID only once most voters have stored it. Until then it could be lost, and another one drawn. */
   get id(): bigint {
-    const { history, memberId } = this.#label;
-    if (history.kind !== "known" || this.#stored.kind !== "known") return 0n;
-    if (!this.#isConfirmed) {
-      const voters = this.#members.filter(({ isLearner }) => !isLearner);
-      const holders = voters.filter(({ id }) => id === memberId || history.holders.includes(id));
-      this.#isConfirmed = 2 * holders.length > voters.length;
-    }
-    return this.#isConfirmed ? history.id : 0n;
+    const { history } = this.label;
+    if (this.#own.stage === "stored") this.#own.confirmAmong(this.#members);
+    return this.#own.stage === "confirmed" && history.kind === "known" ? history.id : 0n;
   }
 
   get isPending(): boolean {
@@ -149,12 +122,12 @@ export class HistoryKeeper implements HistoryView {
   }
 
   get hasStartedEmpty(): boolean {
-    const { history } = this.#label;
+    const { history } = this.label;
     return history.kind === "known" && history.origin === "bootstrap";
   }
 
   get isContinued(): boolean {
-    const { history } = this.#label;
+    const { history } = this.label;
     return history.kind === "known" && history.isContinued === true;
   }
 
@@ -170,22 +143,23 @@ export class HistoryKeeper implements HistoryView {
   }
 
   get copy(): HistoryView["copy"] {
-    const { history } = this.#label;
+    const { history } = this.label;
     if (history.kind !== "known" || history.origin === "bootstrap" || history.origin === "upgrade") return undefined;
     return { since: history.since, history: "", answeredMs: 0, seenMs: 0, ...history.source };
   }
 
-  get #lacksId(): boolean {
-    return this.#label.history.kind !== "known";
+  get #wantsClaim(): boolean {
+    return this.#own.stage === "missing" && this.#deps.server.raft.lead !== 0n;
   }
 
   start(): void {
-    this.#cancel = this.#deps.timers.every(TICK_MS, () => this.#tick());
+    this.#state = "idle";
+    this.#cancelTimer = this.#deps.timers.every(TICK_MS, () => this.#tick());
   }
 
   stop(): void {
-    this.#cancel?.();
-    this.#cancel = undefined;
+    this.#state = "stopped";
+    this.#cancelTimer();
   }
 
   /** Claims as soon as the member has published itself, so that a new cluster has its ID before it has data. */
@@ -202,9 +176,9 @@ export class HistoryKeeper implements HistoryView {
     const label = parseLabel(header);
     if (label === undefined) return true;
     this.#note(label);
-    if (!conflicts(this.#label, label) || this.#wasRemovedWhileClaiming(label)) return true;
+    if (!conflicts(this.label, label) || this.#wasRemovedWhileClaiming(label)) return true;
     // The peer may have been silent in the last survey.
-    this.#surveyLater();
+    this.#schedule.surveyAfterPause(this.#deps.server.now());
     return false;
   }
 
@@ -217,7 +191,7 @@ export class HistoryKeeper implements HistoryView {
     const { server, name, dataDir } = this.#deps;
     const reply = (isStranger: boolean): void => {
       const isBusy = this.#meetClaim(request);
-      const report = { label: this.#label, name, dataDir, isStored: this.#stored.kind === "known", isBusy, isStranger };
+      const report = { label: this.label, name, dataDir, isStored: this.#own.isStored, isBusy, isStranger };
       const peerUrls = this.#members.flatMap((member) => member.peerUrls);
       respond({ status: 200, body: formatReport({ ...report, hasLeader: this.#hasLeader, peerUrls }) });
       this.#note(request.label);
@@ -231,23 +205,23 @@ export class HistoryKeeper implements HistoryView {
    * history, and the transport must get to tell the member that it was removed.
    */
   #wasRemovedWhileClaiming({ clusterId, memberId, history }: HistoryLabel): boolean {
-    const own = this.#label.history;
-    if (clusterId !== this.#label.clusterId || history.kind !== "known" || own.kind !== "known") return false;
+    const own = this.label.history;
+    if (clusterId !== this.label.clusterId || history.kind !== "known" || own.kind !== "known") return false;
     if (history.origin !== "upgrade" || own.origin !== "upgrade" || history.id === own.id) return false;
     return history.holders.length === 0 && this.#deps.server.machine.parts.cluster.removed.has(memberId);
   }
 
   /** Of two claims, that of the lower member ID continues. Returns true if the caller must yield. */
   #meetClaim({ label, isClaiming }: HistoryRequest): boolean {
-    const round = this.#round;
-    if (!isClaiming || round?.isClaiming !== true) return false;
-    round.isClaiming = this.#label.memberId < label.memberId;
-    return round.isClaiming;
+    if (!isClaiming || this.#state !== "claiming") return false;
+    if (this.label.memberId < label.memberId) return true;
+    this.#state = "surveying";
+    return false;
   }
 
   /** A member without an ID has served according to its own data, but not according to this member's. */
   #hasServedElsewhere({ label, hasServed }: HistoryRequest): boolean {
-    const { history, clusterId } = this.#label;
+    const { history, clusterId } = this.label;
     if (!hasServed || label.clusterId !== clusterId || label.history.kind === "known") return false;
     // Old versions of etcd left attributes out of the backend.
     if (history.kind !== "known" || history.origin === "upgrade") return false;
@@ -261,17 +235,8 @@ export class HistoryKeeper implements HistoryView {
     const state = history.kind === "known" ? idToHex(history.id) : history.kind;
     if (this.#peerLabels.get(memberId) === state || !this.#members.some(({ id }) => id === memberId)) return;
     this.#peerLabels.set(memberId, state);
-    this.#hurry();
+    this.#schedule.surveyNow();
     this.#tick();
-  }
-
-  #surveyLater(): void {
-    this.#dueMs = Math.min(this.#dueMs, this.#deps.server.now() + this.#pauseMs);
-  }
-
-  #hurry(): void {
-    this.#dueMs = 0;
-    this.#pauseMs = TICK_MS;
   }
 
   get #members(): readonly ClusterMember[] {
@@ -282,7 +247,7 @@ export class HistoryKeeper implements HistoryView {
   get #surveyor(): Surveyor {
     const { log, dataDir } = this.#deps;
     return {
-      label: this.#label,
+      label: this.label,
       dataDir,
       members: this.#members,
       isBlank: isBlankLog(log),
@@ -290,43 +255,43 @@ export class HistoryKeeper implements HistoryView {
     };
   }
 
-  #tick(): void {
-    if (this.#round !== undefined || this.#cancel === undefined) return;
+  get #facts(): ClusterFacts {
     const { server } = this.#deps;
-    let situation = this.#lacksId && server.raft.lead !== 0n ? 1 : 0;
+    const connections = new Map<bigint, number>();
     for (const member of server.machine.parts.cluster.members.values())
-      if (isStarted(member)) situation += 2 + (server.activeSince(member.id) ?? 0);
-    if (situation !== this.#situation) this.#hurry();
-    this.#situation = situation;
-    if (this.#hasLeader) {
-      this.#informedMs = server.now();
-      this.#isSuperseded = false;
-    }
-    if (server.now() >= Math.min(this.#dueMs, this.#informedMs + LEADERLESS_PAUSE_MS)) this.#beginRound();
+      if (isStarted(member)) connections.set(member.id, server.activeSince(member.id) ?? 0);
+    return { wantsClaim: this.#wantsClaim, connections };
   }
 
-  #beginRound(): void {
+  #tick(): void {
+    if (this.#state !== "idle") return;
+    const nowMs = this.#deps.server.now();
+    this.#schedule.observe(this.#facts);
+    if (this.#hasLeader) {
+      this.#schedule.postponePoll(nowMs);
+      this.#isSuperseded = false;
+    }
+    const reason = this.#schedule.takeDue(nowMs);
+    if (reason !== undefined) this.#beginSurvey(reason);
+  }
+
+  #beginSurvey(reason: SurveyReason): void {
     const { server, get } = this.#deps;
-    const isClaiming = this.#lacksId && server.raft.lead !== 0n && hasServed(this.#surveyor);
-    const round = { isClaiming, isPoll: server.now() < this.#dueMs };
-    assert(this.#round === undefined, "one survey runs at a time");
-    this.#round = round;
-    this.#dueMs = Number.POSITIVE_INFINITY;
-    const ask = (): void => {
-      if (this.#cancel === undefined) return;
-      survey(this.#surveyor, get, round.isClaiming, (replies) => this.#endRound(round, replies));
-    };
-    if (!round.isClaiming) return ask();
+    const askPeers = (): void =>
+      survey(this.#surveyor, get, this.#state === "claiming", (replies) => this.#endSurvey(reason, replies));
+    this.#state = this.#wantsClaim && hasServed(this.#surveyor) ? "claiming" : "surveying";
+    if (this.#state === "surveying") return askPeers();
     server.confirmRead((failure) => {
-      if (failure !== undefined) round.isClaiming = false;
-      ask();
+      if (this.#state === "stopped") return;
+      if (failure !== undefined) this.#state = "surveying";
+      askPeers();
     });
   }
 
-  #endRound({ isClaiming, isPoll }: Round, replies: readonly HistoryReply[]): void {
-    if (this.#cancel === undefined) return;
-    assert(this.#round !== undefined, "only a survey in progress ends");
-    const foreign = foreignPeers(this.#label, replies);
+  #endSurvey(reason: SurveyReason, replies: readonly HistoryReply[]): void {
+    if (this.#state === "stopped") return;
+    assert(this.#state !== "idle", "only a survey in progress ends");
+    const foreign = foreignPeers(this.label, replies);
     const refusal = refusalOf(this.#surveyor, replies);
     if (refusal !== undefined) {
       this.stop();
@@ -335,21 +300,18 @@ export class HistoryKeeper implements HistoryView {
     this.#logConflict(foreign);
     if (isLed(this.#surveyor, replies)) this.#isSuperseded = false;
     this.#noteSuperseding(supersedingPeers(this.#surveyor, replies));
-    this.#informedMs = this.#deps.server.now();
     const own = replies.map((reply) => (foreign.some(({ peer }) => peer === reply.peer) ? silenced(reply) : reply));
-    if (isClaiming) this.#endClaim(own);
+    if (this.#state === "claiming") this.#endClaim(own);
     this.#hasGivenUp ||= own.some(({ report }) => report === "unsupported");
     const isComplete = this.#noteHolders(own) && foreign.length === 0;
     this.#save();
-    this.#round = undefined;
-    if (!isComplete) this.#surveyLater();
-    if (!isPoll) this.#pauseMs = Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
+    this.#state = "idle";
+    this.#schedule.finish(reason, isComplete, this.#deps.server.now());
     this.#tick();
   }
 
   #endClaim(replies: readonly HistoryReply[]): void {
     const { server, logger } = this.#deps;
-    assert(this.#lacksId, "a member never replaces its history ID");
     const known = replies.flatMap(({ peer, report }) =>
       typeof report === "object" && report.label.history.kind === "known" ? { peer, ...report.label.history } : [],
     );
@@ -361,12 +323,12 @@ export class HistoryKeeper implements HistoryView {
     }
     const { id, origin, since, revision, savedMs, source, isContinued } = taken ?? this.#draw();
     const optional = { ...(source && { source }), ...(isContinued && { isContinued }) };
-    this.#set({ kind: "known", id, origin, since, revision, savedMs, ...optional, holders: [] });
-    logger.info(`this member holds ${describeHistory(this.#label.history)}`, { "history-id": idToHex(id) });
+    this.#own.set({ kind: "known", id, origin, since, revision, savedMs, ...optional, holders: [] });
+    logger.info(`this member holds ${describeHistory(this.label.history)}`, { "history-id": idToHex(id) });
   }
 
   #draw(): Omit<KnownHistory, "kind" | "holders"> {
-    const { history } = this.#label;
+    const { history } = this.label;
     const { date, newId } = this.#deps;
     if (history.kind === "new") return { ...history, id: newId() };
     return { origin: "upgrade", since: date(), id: newId(), ...(!this.#hasRestoredLog && { isContinued: true }) };
@@ -374,36 +336,29 @@ export class HistoryKeeper implements HistoryView {
 
   /** Returns true if there is nothing more to learn from these peers until one of them reconnects. */
   #noteHolders(replies: readonly HistoryReply[]): boolean {
-    const { history } = this.#label;
+    const { history } = this.label;
     if (history.kind !== "known") return false;
     // A member that has gone back to etcd or an earlier release may return with a directory that was made there.
     const holds = ({ peer, report }: HistoryReply): boolean =>
       report === "silent" ? history.holders.includes(peer.id) : report !== "unsupported" && report.isStored;
     const holders = replies.filter(holds).map(({ peer }) => peer.id);
     if (holders.length !== history.holders.length || holders.some((id) => !history.holders.includes(id)))
-      this.#set({ ...history, holders });
+      this.#own.set({ ...history, holders });
     return replies.every((reply) => holds(reply) || reply.report === "unsupported" || !isStarted(reply.peer));
-  }
-
-  #set(history: KnownHistory): void {
-    this.#label = { ...this.#label, history };
-    this.#header = formatLabel(this.#label);
   }
 
   /** A failed write is repeated after a later survey. */
   #save(): void {
-    const { history } = this.#label;
-    if (this.#isSaving || history === this.#stored) return;
-    assert(history.kind === "known", "a running member saves only records that have an ID");
-    this.#isSaving = true;
-    this.#deps.save(history, (isSaved) => {
-      this.#isSaving = false;
-      if (this.#cancel === undefined) return;
+    const record = this.#own.beginWrite();
+    if (record === undefined) return;
+    const isFirst = !this.#own.isStored;
+    this.#deps.save(record, (isSaved) => {
+      if (this.#state === "stopped") return;
+      this.#own.endWrite(record, isSaved);
       this.#hasGivenUp ||= !isSaved;
-      if (!isSaved) return this.#surveyLater();
+      if (!isSaved) return this.#schedule.surveyAfterPause(this.#deps.server.now());
       // The survey tells the peers of the new ID.
-      if (this.#stored.kind !== "known") this.#hurry();
-      this.#stored = history;
+      if (isFirst) this.#schedule.surveyNow();
       this.#save();
       this.#tick();
     });

@@ -54,7 +54,7 @@ export const START_MUTANTS: readonly Mutant[] = [
     bug: "Two members that claimed at the same time both drew a history ID.",
     expects: "C26 own history refused",
     module: "control/dist/history/keeper.js",
-    find: "if (!isClaiming || round?.isClaiming !== true)",
+    find: 'if (!isClaiming || this.#state !== "claiming")',
     replace: "if (true)",
     hint: { only: [], voters: 5, durationMs: 3_000, member: { keepsHistory: true } },
     firstSeed: 14,
