@@ -26,6 +26,7 @@ export {
   type HostBackend,
   isDataBucket,
   type Logger,
+  MAX_TIMER_MS,
   type OpenMode,
   type Random,
   type RowScan,

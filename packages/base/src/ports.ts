@@ -189,3 +189,6 @@ export interface HostBackend extends Backend {
   /** The rows of the last finished commit. */
   snapshot(): BackendSnapshot;
 }
+
+/** The longest delay that `setTimeout` supports, about 25 days. A longer timer would fire at once. */
+export const MAX_TIMER_MS = 0x7fff_ffff;

@@ -1,8 +1,8 @@
 /** Implements `Host` with the clock, timers and random numbers that every JavaScript runtime has. */
+
+import { MAX_TIMER_MS } from "@quorate/base";
 import type { Host } from "./core/ports.ts";
 
-/** The longest delay that `setTimeout` supports. A longer timer would fire at once. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 /**
  * Random numbers up to this bound, as for backoff and endpoint choice, come from a simple generator, because loading
  * `crypto` takes milliseconds. Larger numbers are needed only for IDs, and come from `crypto`.

@@ -72,5 +72,6 @@ export * from "./library.ts";
 export * from "./load-summary.ts";
 export { resolveSrv } from "./node-connect.ts";
 export { GrpcChannel, grpcDial } from "./node-grpc.ts";
+export { type HttpReply, httpGet } from "./node-http-get.ts";
 export { saveSnapshot } from "./node-save-snapshot.ts";
 export { promiseOf } from "./scope.ts";

@@ -5,8 +5,8 @@ const REDACTED = "xxxxx";
 
 /** The password of scheme://user:password@host. */
 const URL_PASSWORD = /(:\/\/[^\s/:]*:)[^\s/]*@/g;
-/** Matches the password in `--password=...` or `--user=NAME:...`, which an error message may quote. */
-const FLAG_PASSWORD = /(-(?:password=|user=[^\s:=]*:))\S+/g;
+/** Matches the secret in `--password=`, `--auth-jwt-token=` or `--user=NAME:`, which an error message may quote. */
+const FLAG_PASSWORD = /(-(?:password=|jwt-token=|user=[^\s:=]*:))\S+/g;
 
 /** Redacts the passwords in free text, such as an error message. */
 export function redactText(text: string): string {
@@ -14,9 +14,9 @@ export function redactText(text: string): string {
   return withoutUrls.replaceAll(FLAG_PASSWORD, `$1${REDACTED}`);
 }
 
-/** Whether the flag holds a password, or may hold one as NAME:PASSWORD. */
+/** Whether the flag holds a password or a token, or may hold a password as NAME:PASSWORD. */
 export function isCredentialFlag(name: string): boolean {
-  return /(?:^|-)(?:password|user)$/.test(name);
+  return /(?:^|-)(?:password|jwt-token|user)$/.test(name);
 }
 
 /**

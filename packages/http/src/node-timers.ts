@@ -1,8 +1,5 @@
 /** Implements the `Timers` interface with Node's timers. */
-import type { Cancel, Timers } from "@quorate/base";
-
-/** About 25 days. Node would fire a longer timer after one millisecond. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
+import { type Cancel, MAX_TIMER_MS, type Timers } from "@quorate/base";
 
 export const nodeTimers: Timers = {
   after(ms, wake) {

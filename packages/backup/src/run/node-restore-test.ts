@@ -1,6 +1,6 @@
 /** Tests on a schedule that the newest revision can be restored, and that its keys are those that the cluster had. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { messageOf } from "@quorate/base";
+import { MAX_TIMER_MS, messageOf } from "@quorate/base";
 import type { Client } from "@quorate/client";
 import { newKeyValue } from "@quorate/proto";
 import type { Catalog } from "../folder/catalog.ts";
@@ -25,8 +25,6 @@ type Deps = {
 const FIRST_MS = 10 * 60_000;
 const AFTER_FAILURE_MS = 60 * 60_000;
 const NOT_READY_MS = 60_000;
-/** What a timer can hold. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export class RestoreTest {
   readonly #options: VerifyOptions;

@@ -58,8 +58,15 @@ export function globalsOfEnvironment(env: Environment): Partial<Globals> {
 /** Flags win over variables, also over those that would contradict them. */
 export function mergeGlobals(flags: Partial<Globals>, variables: Partial<Globals>): Globals {
   const initial = Object.fromEntries(Object.entries(GLOBAL_FLAGS).map(([key, flag]) => [key, flag.initial]));
+  const overridden = overriddenBy(flags);
+  const kept = Object.entries(variables).filter(([key]) => !overridden.includes(key as keyof Globals));
+  return { ...initial, ...Object.fromEntries(kept), ...flags } as Globals;
+}
+
+/** Returns the other flags whose variables are ignored, because they would contradict the given flags. */
+export function overriddenBy(flags: Partial<Globals>): readonly (keyof Globals)[] {
   const isPlain = flags.endpoints?.every((url) => /^(http|unix):/.test(url)) === true;
-  const overridden: readonly (keyof Globals)[] = [
+  return [
     ...(flags.user?.includes(":") === true ? (["password"] as const) : []),
     ...(flags.user === undefined ? [] : (["authJwtToken"] as const)),
     ...(flags.authJwtToken === undefined ? [] : (["user", "password"] as const)),
@@ -68,6 +75,4 @@ export function mergeGlobals(flags: Partial<Globals>, variables: Partial<Globals
     ...(flags.writeOut === undefined ? [] : (["json"] as const)),
     ...(isPlain ? (["cacert", "cert", "key", "insecureTransport", "insecureSkipTlsVerify"] as const) : []),
   ];
-  const kept = Object.entries(variables).filter(([key]) => !overridden.includes(key as keyof Globals));
-  return { ...initial, ...Object.fromEntries(kept), ...flags } as Globals;
 }

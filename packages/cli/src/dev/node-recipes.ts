@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { assert, parseMemberUrl, platformOf } from "@quorate/base";
-import { httpGet } from "../node-http-get.ts";
+import { httpGet } from "@quorate/client";
 import { memberName, type Ports, voterCount } from "./node-ports.ts";
 import type { Recipe } from "./node-supervisor.ts";
 

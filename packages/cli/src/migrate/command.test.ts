@@ -71,6 +71,13 @@ describe("cli/migrate/command", () => {
     assert.equal(requestOf(["--cacert=ca.crt"], { ETCDCTL_CACERT: "ca.crt" }).variables.size, 0);
   });
 
+  it("lets a token or a domain replace the variables for a user and for endpoints", () => {
+    const env = { ETCDCTL_ENDPOINTS: "a:1", ETCDCTL_USER: "bob:x" };
+    const { srv, user, token, variables } = requestOf(["-d", "example.com", "--auth-jwt-token=a.b.c"], env);
+    assert.deepEqual([srv.domain, user, token, variables.size], ["example.com", undefined, "a.b.c", 0]);
+    assert.match(problemOf(["check", "--discovery-srv=a", "--endpoints=a:1"]), /only one of/);
+  });
+
   it("rejects invalid command lines", () => {
     assert.match(problemOf(["stop"]), /^unknown command "stop" for "quorate migrate"/);
     assert.match(problemOf(["--x"]), /^unknown flag: --x/);

@@ -1,5 +1,6 @@
 /** The command line of `quorate migrate`, with etcdctl's flags, defaults and variables. Does not use the network. */
 
+import type { SrvOptions } from "@quorate/client";
 import {
   type Command,
   dialTlsOf,
@@ -20,12 +21,16 @@ import {
   type TlsConfig,
   type TlsHost,
 } from "@quorate/flags";
+import { GLOBAL_FLAGS, type Globals, overriddenBy } from "../ctl/global-flags.ts";
+import { flagName } from "../ctl/values.ts";
 
 /** How to connect to members. */
 export type Connection = {
   /** Undefined: https endpoints are verified with the system's CAs. */
   readonly tls: TlsConfig | undefined;
   readonly skipsVerification: boolean;
+  /** If it is set, the members' certificates must have this name instead of their hosts' names. */
+  readonly serverName?: string | undefined;
   readonly dialTimeoutMs: number;
   readonly commandTimeoutMs: number;
 };
@@ -34,29 +39,44 @@ export type User = { readonly name: string; readonly password: string };
 
 export type CheckRequest = {
   readonly endpoints: readonly MemberUrl[];
+  /** If it is set, the endpoints come from these DNS records instead. */
+  readonly srv: SrvOptions | undefined;
   readonly connection: Connection;
   readonly user: User | undefined;
+  /** The value of `--auth-jwt-token`. A user takes precedence. */
+  readonly token: string | undefined;
   readonly format: "simple" | "json";
   readonly isBack: boolean;
-  /** The variables that etcdctl still needs for the same connection. They never include a password. */
+  /** The variables that etcdctl still needs for the same connection. They never include a password or a token. */
   readonly variables: ReadonlyMap<string, string>;
 };
 
 export type MigrateCommand = EarlyExit | { readonly kind: "check"; readonly request: CheckRequest };
 
-/** etcdctl's connection flags. Each can also be an environment variable: ETCDCTL_CACERT for --cacert. */
-const CONNECTION_FLAGS: readonly Flag[] = [
-  flag("list", "endpoints", "127.0.0.1:2379", "some members of the cluster; the others are found automatically"),
-  flag("string", "cacert", "", "trusted CA for members' certificates"),
-  flag("string", "cert", "", "client certificate, a PEM file"),
-  flag("string", "key", "", "key of --cert"),
-  flag("bool", "insecure-transport", "true", "use no TLS for an endpoint without a scheme, unless a TLS file is given"),
-  flag("bool", "insecure-skip-tls-verify", "false", "do not verify members' certificates"),
-  flag("string", "user", "", "NAME or NAME:PASSWORD; only root can check everything"),
-  flag("string", "password", "", "password of --user"),
-  flag("duration", "dial-timeout", "2s", "timeout for connecting"),
-  flag("duration", "command-timeout", "5s", "timeout for a response"),
-];
+/** The flags of all client commands that say how to connect. Each has a variable, such as ETCDCTL_CACERT. */
+const SHARED = Object.entries(GLOBAL_FLAGS).filter(
+  ([key, { isHidden }]) => isHidden !== true && !["json", "writeOut", "hex", "debug"].includes(key),
+);
+
+/** This command asks each member once and never prompts, so these flags have their own defaults or descriptions. */
+const DIFFERENCES: Partial<Record<keyof Globals, Partial<Flag>>> = {
+  endpoints: { initial: "127.0.0.1:2379", help: "some members of the cluster; the others are found automatically" },
+  user: { help: "NAME or NAME:PASSWORD; only root can check everything" },
+  dialTimeout: { initial: "2s", help: "timeout for connecting" },
+  commandTimeout: { initial: "5s", help: "timeout for a response" },
+};
+
+const CONNECTION_FLAGS: readonly Flag[] = SHARED.map(([key, { value, initial = "", about, short }]) => ({
+  ...flag(typeOf(value), flagName(key), String(initial), about),
+  ...(short !== undefined && { short }),
+  ...DIFFERENCES[key as keyof Globals],
+}));
+
+function typeOf(placeholder: string | undefined): "bool" | "list" | "duration" | "string" {
+  if (placeholder === undefined) return "bool";
+  if (placeholder === "LIST") return "list";
+  return placeholder === "DURATION" ? "duration" : "string";
+}
 
 const CHECK_FLAGS: readonly Flag[] = [
   ...CONNECTION_FLAGS,
@@ -84,8 +104,9 @@ export const CHECK: Command = {
   sections: [["Flags", CHECK_FLAGS]],
 };
 
-/** Left out of the printed commands, which use the endpoints that were found and do not need the others. */
-const NOT_PRINTED: ReadonlySet<string> = new Set(["endpoints", "password", "dial-timeout", "command-timeout"]);
+const TLS_FLAGS = ["cacert", "cert", "key", "insecure-transport", "insecure-skip-tls-verify"];
+/** The printed commands repeat only these flags. They use the endpoints that were found, and never show a secret. */
+const PRINTED = [...TLS_FLAGS, "user"];
 
 /** Reads the arguments after `migrate`. */
 export function readMigrateCommand(argv: readonly string[], env: Environment, host: TlsHost): MigrateCommand {
@@ -114,11 +135,15 @@ export function readMigrateCommand(argv: readonly string[], env: Environment, ho
     commandTimeoutMs: flags.number("command-timeout"),
   };
   if (connection.dialTimeoutMs <= 0 || connection.commandTimeoutMs <= 0) return refuse("timeouts must be >0");
+  const srv = readSrv(flags);
+  if (srv !== undefined && flags.isGiven("endpoints"))
+    return refuse("give only one of --endpoints and --discovery-srv");
+  const token = flags.text("auth-jwt-token") || undefined;
   const isBack = flags.isOn("back");
   const variables = variablesFor(line, env, user.value);
   return {
     kind: "check",
-    request: { endpoints: endpoints.value, connection, user: user.value, format, isBack, variables },
+    request: { endpoints: endpoints.value, srv, connection, user: user.value, token, format, isBack, variables },
   };
 }
 
@@ -126,11 +151,20 @@ export function readMigrateCommand(argv: readonly string[], env: Environment, ho
 function readWithVariables(argv: readonly string[], env: Environment): ParsedFlags | EarlyExit {
   const line = readCommand(CHECK, argv);
   if (line.kind !== "flags") return line;
+  const given = SHARED.filter(([key]) => line.given.has(flagName(key)));
+  const overridden = overriddenBy(Object.fromEntries(given.map(([key]) => [key, line.values.get(flagName(key))])));
+  // The TLS files always apply, because members that are not among the endpoints may need them.
+  const ignored = [...line.given.keys(), ...overridden.map(flagName).filter((name) => !TLS_FLAGS.includes(name))];
   const fromVariables = CONNECTION_FLAGS.flatMap(({ name }) => {
     const text = env[environmentName("ETCDCTL", name)];
-    return text === undefined || text === "" || line.given.has(name) ? [] : [`--${name}=${text}`];
+    return text === undefined || text === "" || ignored.includes(name) ? [] : [`--${name}=${text}`];
   });
   return readCommand(CHECK, [...fromVariables, ...argv]);
+}
+
+function readSrv(flags: FlagValues): SrvOptions | undefined {
+  const [domain, serviceName] = [flags.text("discovery-srv"), flags.text("discovery-srv-name") || undefined];
+  return domain === "" ? undefined : { domain, serviceName, insecure: flags.isOn("insecure-discovery") };
 }
 
 /** As in etcdctl, the user name is not split at a colon if --password is set. */
@@ -145,9 +179,9 @@ function readUser(flags: FlagValues): Parsed<User | undefined> {
 
 function variablesFor({ given }: ParsedFlags, env: Environment, user: User | undefined): ReadonlyMap<string, string> {
   const variables = new Map<string, string>();
-  for (const { name } of CONNECTION_FLAGS) {
+  for (const name of PRINTED) {
     const [variable, text] = [environmentName("ETCDCTL", name), given.get(name)];
-    if (text === undefined || NOT_PRINTED.has(name) || text === (env[variable] ?? "")) continue;
+    if (text === undefined || text === (env[variable] ?? "")) continue;
     variables.set(variable, name === "user" ? (user?.name ?? "") : text);
   }
   return variables;

@@ -5,10 +5,12 @@ import { createServer as createHttp } from "node:http";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { LabCluster, LabMember, newPlace, SERVER_MAIN, startEtcd, tlsFlags } from "@quorate/harness";
-import { ClusterService, newMemberAddRequest } from "@quorate/proto";
+import { nodeTlsHost } from "@quorate/flags";
+import { enableAuth, LabCluster, LabMember, newPlace, SERVER_MAIN, startEtcd, tlsFlags } from "@quorate/harness";
+import { AuthService, ClusterService, newMemberAddRequest } from "@quorate/proto";
 import {
   createCertificateAuthority,
+  DnsServer,
   freePort,
   listenOnLoopback,
   runCommand,
@@ -16,14 +18,16 @@ import {
   tempFolder,
   waitUntil,
 } from "@quorate/testkit";
+import { readMigrateCommand } from "./command.ts";
+import { inspectCluster } from "./node-inspect.ts";
 
 const WITHIN_MS = 60_000;
+/** A busy machine needs time. */
+const PATIENCE = ["--dial-timeout=30s", "--command-timeout=30s"];
 
 /** @returns the exit code and both outputs */
 function check(endpoints, ...flags) {
-  // A busy machine needs time.
-  const patience = ["--dial-timeout=30s", "--command-timeout=30s"];
-  const argv = [SERVER_MAIN, "migrate", "check", `--endpoints=${endpoints}`, ...patience, ...flags];
+  const argv = [SERVER_MAIN, "migrate", "check", `--endpoints=${endpoints}`, ...PATIENCE, ...flags];
   return runCommand(process.execPath, argv, { env: {}, timeoutMs: 0 });
 }
 
@@ -85,6 +89,15 @@ describe("cli/migrate", () => {
     assert.match(textOf(report, "data"), /^equal on m1 at/);
   });
 
+  it("sends a token, and does not print it", async (t) => {
+    const { client, place } = await (await LabCluster.startFor(t, { mode: "inside", size: 1 })).leader();
+    await enableAuth(client, "secret");
+    const { token } = await client.ok(AuthService.authenticate, { name: "root", password: "secret" });
+    const report = await passingReport(`127.0.0.1:${place.clientPort}`, `--auth-jwt-token=${token}`);
+    assert.match(textOf(report, "data"), /^equal on m1 at/);
+    assert.ok(!JSON.stringify(report).includes(token));
+  });
+
   it("reports the error of each endpoint within the timeout", async (t) => {
     const silent = await listen(t, createServer());
     const web = await listen(
@@ -102,7 +115,7 @@ describe("cli/migrate", () => {
     assert.match(lines[2], /ECONNREFUSED/);
   });
 
-  it("presents a client certificate, and reports untrusted certificates", async (t) => {
+  it("presents a client certificate, and reports untrusted certificates, also at endpoints from DNS", async (t) => {
     const folder = tempFolder();
     const [ours, theirs] = [createCertificateAuthority("ours"), createCertificateAuthority("theirs")];
     const { cert, key } = ours.issue("client");
@@ -124,5 +137,23 @@ describe("cli/migrate", () => {
     const errorOf = async (...flags) => (await check(url, ...flags)).stderr.split("\n")[1];
     assert.match(await errorOf(`--cacert=${fileOf("theirs")}`, ...pair), /certificate/);
     assert.match(await errorOf(`--cacert=${fileOf("ours")}`), /certificate/);
+
+    const record = { name: "localhost", port: member.place.clientPort, priority: 0, weight: 0 };
+    const dns = await DnsServer.start({ "_etcd-client-ssl._tcp.example.test": [record] });
+    t.after(() => dns.close());
+    const discover = (...flags) => {
+      const argv = [
+        "check",
+        "--discovery-srv=example.test",
+        `--cacert=${fileOf("ours")}`,
+        ...pair,
+        ...PATIENCE,
+        ...flags,
+      ];
+      const { request } = readMigrateCommand(argv, {}, nodeTlsHost);
+      return inspectCluster({ ...request, srv: { ...request.srv, nameServers: [dns.address] } });
+    };
+    assert.equal((await discover()).members[0].seen.value.url, `https://localhost:${record.port}`);
+    await assert.rejects(discover("--insecure-discovery=false"), /example\.test.*altnames/);
   });
 });

@@ -1,7 +1,7 @@
 /** Inspects a cluster as a client: finds its members and queries them concurrently. Changes nothing but for a login. */
 import { idToHex } from "@quorate/base";
-import type { Credentials } from "@quorate/client";
-import { type MemberUrl, parseUrls } from "@quorate/flags";
+import { type Credentials, resolveSrv } from "@quorate/client";
+import { type MemberUrl, parseEndpoints, parseUrls } from "@quorate/flags";
 import {
   AuthService,
   ClusterService,
@@ -27,24 +27,33 @@ import { MemberClient } from "./node-member-client.ts";
 const ANONYMOUS: Credentials = { kind: "none" };
 
 /** @throws if the cluster cannot be inspected, with a line for each endpoint. */
-export async function inspectCluster({
-  endpoints,
-  connection,
-  user,
-}: Pick<CheckRequest, "endpoints" | "connection" | "user">): Promise<ClusterView> {
-  const token = user === undefined ? undefined : await login(endpoints, connection, user);
-  // With the password, the client logs in again at a member that does not know the token.
-  const credentials: Credentials =
-    user === undefined || token === undefined
-      ? ANONYMOUS
-      : { kind: "password", user: user.name, password: user.password, token };
-  const inspector = new Inspector(connection, credentials);
+export async function inspectCluster(request: CheckRequest): Promise<ClusterView> {
+  const { endpoints, connection, user } = await withDiscoveredEndpoints(request);
+  const token = user === undefined ? request.token : await login(endpoints, connection, user);
+  const inspector = new Inspector(connection, credentialsOf(user, token));
   try {
     const cluster = await inspector.inspect(endpoints);
     return { ...cluster, users: authStateOf(cluster.members, user, token) };
   } finally {
     inspector.close();
   }
+}
+
+async function withDiscoveredEndpoints(request: CheckRequest): Promise<CheckRequest> {
+  const { srv, connection } = request;
+  if (srv === undefined) return request;
+  const { endpoints = [], tls } = await resolveSrv({ srv, connectTimeoutMs: connection.commandTimeoutMs });
+  const urls = parseEndpoints([endpoints].flat(), false);
+  if ("problem" in urls) throw new Error(urls.problem);
+  const serverName = typeof tls === "object" ? tls.serverName : undefined;
+  return { ...request, endpoints: urls.value, connection: { ...connection, serverName } };
+}
+
+function credentialsOf(user: User | undefined, token: string | undefined): Credentials {
+  if (token === undefined) return ANONYMOUS;
+  if (user === undefined) return { kind: "token", token };
+  // With the password, the client logs in again at a member that does not know the token.
+  return { kind: "password", user: user.name, password: user.password, token };
 }
 
 class Inspector {
@@ -118,8 +127,9 @@ class Inspector {
 
 /** A JWT has three parts. */
 function authStateOf(members: readonly MemberView[], user: User | undefined, token: string | undefined): AuthState {
-  if (user !== undefined && token !== undefined) {
-    return { kind: "known", name: user.name, tokens: token.split(".").length === 3 ? "signed" : "simple" };
+  if (token !== undefined) {
+    const name = user?.name ?? "the owner of the token";
+    return { kind: "known", name, tokens: token.split(".").length === 3 ? "signed" : "simple" };
   }
   const reads = members.flatMap(({ seen }) => ("value" in seen ? [seen.value.read] : []));
   return { kind: reads.some((read) => "value" in read && read.value === "refused") ? "anonymous" : "off" };

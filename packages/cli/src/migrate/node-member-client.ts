@@ -1,8 +1,15 @@
 /** How `quorate migrate check` queries one member: with the client library, and with HTTP GET. Errors become text. */
 import type { ConnectionOptions } from "node:tls";
-import { ClientCore, type ClientError, type Credentials, grpcDial, type RpcMethod, realHost } from "@quorate/client";
+import {
+  ClientCore,
+  type ClientError,
+  type Credentials,
+  grpcDial,
+  httpGet,
+  type RpcMethod,
+  realHost,
+} from "@quorate/client";
 import { formatGoDuration, type MemberUrl } from "@quorate/flags";
-import { httpGet } from "../node-http-get.ts";
 import type { ClockRange, Result } from "./cluster-view.ts";
 import type { Connection } from "./command.ts";
 
@@ -70,9 +77,12 @@ export class MemberClient {
   }
 }
 
-function tlsOf({ tls, skipsVerification }: Connection): ConnectionOptions {
-  const rejectUnauthorized = !skipsVerification;
-  return tls === undefined ? { rejectUnauthorized } : { cert: tls.cert, key: tls.key, ca: tls.ca, rejectUnauthorized };
+function tlsOf({ tls, skipsVerification, serverName }: Connection): ConnectionOptions {
+  const checks = {
+    rejectUnauthorized: !skipsVerification,
+    ...(serverName !== undefined && { servername: serverName }),
+  };
+  return tls === undefined ? checks : { cert: tls.cert, key: tls.key, ca: tls.ca, ...checks };
 }
 
 /** At some time during the request, the member's clock was within the second of its Date header. */

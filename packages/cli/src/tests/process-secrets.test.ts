@@ -62,6 +62,7 @@ describe("cli/process-secrets", () => {
     assertClean(run(`---discovery-password=${SECRET}`), /bad flag syntax/);
     assertClean(run(`--advertise-client-urls=ftp://bob:${SECRET}@localhost:1`), /bob:xxxxx@/);
     assertClean(run("migrate", `--password=${SECRET}`, "check"), /unknown flag/);
+    assertClean(run("migrate", `--auth-jwt-token=${SECRET}`, "check"), /unknown flag/);
     for (const value of [SECRET, `*${SECRET}`]) {
       writeFileSync(join(root, "etcd.yaml"), `discovery-config:\n  client:\n    auth:\n      password: ${value}\n`);
       assertClean(run("--config-file=etcd.yaml"), /etcd.yaml:4:.* quotes/);

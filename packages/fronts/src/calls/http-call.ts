@@ -12,7 +12,7 @@ import {
   type ServedMethod,
   type StatusCode as ServiceCode,
 } from "@quorate/api";
-import type { Cancel, Timers } from "@quorate/base";
+import { type Cancel, MAX_TIMER_MS, type Timers } from "@quorate/base";
 import { type MethodObserver, type RunningWork, StatusCode } from "@quorate/grpc";
 import type { ResponseStream } from "@quorate/http";
 import type { AuthStore } from "@quorate/machine";
@@ -24,8 +24,6 @@ export const MAX_QUEUED_BYTES: number = 256 * 1024;
 const SMALL_RESPONSE_BYTES = 64 * 1024;
 /** With more unread response bytes than this, the client's requests are not read until it catches up. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
-/** The longest delay of a timer. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Turns a call's responses into an HTTP response. */
 export interface ResponseWriter extends CallSink {

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { createServer, type Server, type Socket } from "node:net";
-import { Prng } from "@quorate/base";
+import { MAX_TIMER_MS, Prng } from "@quorate/base";
 import { formatGoDuration, type MemberUrl } from "@quorate/flags";
 import { listenOn } from "@quorate/http";
 import type { StructuredLogger } from "@quorate/telemetry";
@@ -14,8 +14,6 @@ import { dial, SOCKET_OPTIONS } from "./node-dial.ts";
 
 /** The limit on concurrent connections. Each connection takes two sockets and their buffers. */
 const MAX_CONNECTIONS = 10_000;
-/** The longest delay of a Node timer. */
-const MAX_DELAY_MS = 2 ** 31 - 1;
 /** The minimum interval between probes of an endpoint that is down. */
 const MIN_DELAY_MS = 100;
 const SEED_BYTES = 8;
@@ -41,7 +39,7 @@ export class TcpProxy {
   constructor({ endpoints, retryDelayMs, logger, maxConnections = connectionLimit() }: TcpProxyOptions) {
     const draws = new Prng(randomBytes(SEED_BYTES).toString("hex"));
     this.#endpoints = new EndpointList(endpoints, () => draws.uint32() / 2 ** 32);
-    this.#retryDelayMs = Math.min(Math.max(retryDelayMs, MIN_DELAY_MS), MAX_DELAY_MS);
+    this.#retryDelayMs = Math.min(Math.max(retryDelayMs, MIN_DELAY_MS), MAX_TIMER_MS);
     this.#logger = logger;
     this.#server = createServer(SOCKET_OPTIONS, (client) => this.#accept(client));
     this.#server.maxConnections = maxConnections;
@@ -108,11 +106,9 @@ export class TcpProxy {
   #retryLater(endpoint: Endpoint): void {
     const retry = (): void => {
       dial(endpoint, (result) => {
+        if (result.kind === "connected") result.socket.destroy();
         if (!this.#retries.has(endpoint)) return;
-        if (result.kind === "connected") {
-          result.socket.destroy();
-          return this.#reachable(endpoint);
-        }
+        if (result.kind === "connected") return this.#reachable(endpoint);
         const [address, interval] = [formatEndpoint(endpoint), formatGoDuration(this.#retryDelayMs)];
         this.#logger.warn("failed to activate endpoint (stay inactive for another interval)", {
           address,

@@ -1,9 +1,8 @@
 /** Serves the proxy's /metrics endpoint, which forwards the metrics of one member. */
-import { get as getPlain, type IncomingMessage } from "node:http";
-import { get as getSecure } from "node:https";
+
+import { httpGet } from "@quorate/client";
 import type { MemberUrl } from "@quorate/flags";
 import { type Handler, textLine } from "@quorate/http";
-import { clientOptions, lookup } from "@quorate/tls";
 import type { MemberCredentials } from "./node-members.ts";
 
 const TIMEOUT_MS = 5_000;
@@ -30,34 +29,9 @@ async function firstMetrics(
   credentials: MemberCredentials,
 ): Promise<Uint8Array | undefined> {
   for (const endpoint of endpoints) {
-    try {
-      return await fetchMetrics(endpoint, credentials);
-    } catch {
-      // Try the next member.
-    }
+    const tls = endpoint.secure ? credentials() : undefined;
+    const reply = await httpGet(endpoint, "/metrics", { tls, timeoutMs: TIMEOUT_MS, maxBytes: MAX_BYTES });
+    if (reply !== undefined) return reply.body;
   }
   return undefined;
-}
-
-async function fetchMetrics(
-  { secure, host, port, socket }: MemberUrl,
-  credentials: MemberCredentials,
-): Promise<Uint8Array> {
-  const address = socket === undefined ? { host, port, lookup } : { socketPath: socket };
-  const options = { ...address, path: "/metrics", agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const tls = secure ? credentials() : {};
-    const request = secure
-      ? getSecure({ ...options, ...tls, ...clientOptions(tls) }, resolve)
-      : getPlain(options, resolve);
-    request.on("error", reject);
-  });
-  const chunks: Buffer[] = [];
-  let length = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    length += chunk.length;
-    if (length > MAX_BYTES) throw new Error("the response is too large");
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
 }

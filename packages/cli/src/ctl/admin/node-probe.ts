@@ -3,6 +3,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type MemberUrl, parseMemberUrl } from "@quorate/base";
 import {
   type Client,
+  type HttpReply,
+  httpGet,
   type Identity,
   type MemberState,
   type MemberStatus,
@@ -12,7 +14,6 @@ import {
 } from "@quorate/client";
 import { STATE_PATH } from "@quorate/control";
 import { decodeReportedMember, type ReportedMember } from "@quorate/proto";
-import { type HttpReply, httpGet } from "../../node-http-get.ts";
 import { hasCode } from "../failure.ts";
 import { type Identified, silentBetween, stateOf, uncommittedAfter } from "./member-state.ts";
 import { type Direct, direct, statusOf } from "./members.ts";

@@ -1,4 +1,6 @@
 /** `lease`, `lock` and `elect` as etcdctl prints them. */
+
+import { MAX_TIMER_MS } from "@quorate/base";
 import type { Client, Lock } from "@quorate/client";
 import {
   encodeUtf8,
@@ -34,8 +36,6 @@ type Optional = Flag<number | undefined>;
 /** A lease is renewed after this part of its TTL. */
 const RENEW_PART = 1 / 3;
 const RETRY_MS = 200;
-/** Longer delays overflow a timer. */
-const MAX_DELAY_MS = 2 ** 31 - 1;
 
 const GRANT: Forms<LeaseGrantResponse> = {
   simple: ({ ID, TTL }) => [`lease ${idText(ID)} granted with TTL(${TTL}s)`],
@@ -124,7 +124,7 @@ const keepAlive: Runner<{ once: Flag<boolean> }> = async ({ connect, out }, [id 
 /** Waits until the next renewal is due, and tries it for as long as the lease may be alive. */
 async function renewInTime(db: Client, { ID, TTL }: LeaseKeepAliveResponse): Promise<LeaseKeepAliveResponse> {
   const endMs = performance.now() + TTL * 1000;
-  let timeoutMs = Math.min(MAX_DELAY_MS, TTL * 1000 * RENEW_PART);
+  let timeoutMs = Math.min(MAX_TIMER_MS, TTL * 1000 * RENEW_PART);
   for (let waitMs = timeoutMs; ; waitMs = RETRY_MS) {
     await new Promise((resolve) => setTimeout(resolve, waitMs));
     try {
@@ -132,7 +132,7 @@ async function renewInTime(db: Client, { ID, TTL }: LeaseKeepAliveResponse): Pro
     } catch (error) {
       const isTransient = hasCode(error, "Timeout") || hasCode(error, "Unavailable") || hasCode(error, "Overloaded");
       if (!isTransient || performance.now() > endMs) throw error;
-      if (hasCode(error, "Timeout")) timeoutMs = Math.min(MAX_DELAY_MS, 2 * timeoutMs);
+      if (hasCode(error, "Timeout")) timeoutMs = Math.min(MAX_TIMER_MS, 2 * timeoutMs);
     }
   }
 }

@@ -1,5 +1,6 @@
 /** `top`: who and what causes the load of a cluster. On a terminal it refreshes until it is ended. */
 import { setTimeout as delay } from "node:timers/promises";
+import { MAX_TIMER_MS } from "@quorate/base";
 import { LOAD_DIMENSIONS, LOAD_MEASURES, type LoadMeasure, summarizeLoad } from "@quorate/client";
 import { printable } from "@quorate/flags";
 import type { LoadMember } from "@quorate/proto";
@@ -19,8 +20,6 @@ const MAX_LIMIT = 100;
 /** Members list more than is shown, so that a name that leads only in their sum is found. */
 const MIN_ASKED = 20;
 const DEFAULT_INTERVAL_MS = 2_000;
-/** A timer cannot wait longer. */
-const MAX_INTERVAL_MS = 2 ** 31 - 1;
 const CTRL_C = "\x03";
 
 type View = Omit<Layout, "height"> & {
@@ -111,7 +110,7 @@ class LiveTop {
     try {
       while (!signal.aborted) {
         this.#draw();
-        await this.#refresh(gatherer, Math.min(intervalMs, MAX_INTERVAL_MS), signal);
+        await this.#refresh(gatherer, Math.min(intervalMs, MAX_TIMER_MS), signal);
       }
     } finally {
       process.stdout.off("resize", draw);

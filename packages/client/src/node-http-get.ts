@@ -1,7 +1,7 @@
 /** Reads one of a member's HTTP endpoints, for facts that gRPC does not report. */
 import type { IncomingMessage } from "node:http";
 import type { ConnectionOptions } from "node:tls";
-import type { MemberUrl } from "@quorate/base";
+import { MAX_TIMER_MS, type MemberUrl } from "@quorate/base";
 import { clientOptions, lookup } from "@quorate/tls";
 
 export type HttpReply = {
@@ -13,20 +13,27 @@ export type HttpReply = {
   readonly receivedMs: number;
 };
 
-const MAX_BODY_BYTES = 16 * 1024 * 1024;
+type GetOptions = {
+  readonly tls: ConnectionOptions | undefined;
+  readonly timeoutMs: number;
+  /** A longer body fails the request. */
+  readonly maxBytes?: number;
+};
 
-/** Undefined if the request fails: a member may serve HTTP on another port, or not at all. */
+const DEFAULT_MAX_BYTES = 16 * 1024 * 1024;
+
+/** Returns undefined if the request fails. A member may serve HTTP on another port, or not at all. */
 export async function httpGet(
   { host, port, socket, secure }: MemberUrl,
   path: string,
-  { tls = {}, timeoutMs }: { readonly tls: ConnectionOptions | undefined; readonly timeoutMs: number },
+  { tls = {}, timeoutMs, maxBytes = DEFAULT_MAX_BYTES }: GetOptions,
 ): Promise<HttpReply | undefined> {
   const address = socket === undefined ? { host, port, lookup } : { socketPath: socket };
   const options = {
     ...address,
     path,
     agent: false,
-    signal: AbortSignal.timeout(Math.min(Math.ceil(timeoutMs), 2 ** 31 - 1)),
+    signal: AbortSignal.timeout(Math.min(Math.ceil(timeoutMs), MAX_TIMER_MS)),
   };
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -36,19 +43,19 @@ export async function httpGet(
       request.on("error", reject);
     });
     const receivedMs = Date.now();
-    const body = await bodyOf(response);
+    const body = await bodyOf(response, maxBytes);
     return { status: response.statusCode ?? 0, body, text: body.toString(), date: response.headers.date, receivedMs };
   } catch {
     return undefined;
   }
 }
 
-async function bodyOf(body: AsyncIterable<Buffer>): Promise<Buffer> {
+async function bodyOf(body: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let length = 0;
   for await (const chunk of body) {
     length += chunk.length;
-    if (length > MAX_BODY_BYTES) throw new Error("the response is too large");
+    if (length > maxBytes) throw new Error("the response is too large");
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
