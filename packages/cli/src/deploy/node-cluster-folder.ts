@@ -15,7 +15,7 @@ import { type Merge, mergeVariables, mergeWhole } from "./merge.ts";
 import { Certificates, CRL, type Identity, type IssueOptions } from "./node-certificates.ts";
 import { namesIn, PRIVATE, PUBLIC, requireText, update, write } from "./node-files.ts";
 import { ARCHIVE_LINK, archiveFolder, PACKAGE } from "./node-program.ts";
-import { MEMBER_USER, type Plan, parseName, parsePlan, planText } from "./plan.ts";
+import { MEMBER_USER, membersLackingAddresses, type Plan, parseName, parsePlan, planText } from "./plan.ts";
 import { adminShell, BACKUP_UNIT, backupSettings, memberSettings, prometheusConfig } from "./settings.ts";
 
 const PLAN = "cluster.json";
@@ -54,6 +54,10 @@ export class ClusterFolder {
   }
 
   savePlan(plan: Plan): Promise<void> {
+    for (const { name, addresses } of membersLackingAddresses(plan))
+      this.#out.note(
+        `Warning: peers will refuse ${name} unless it has both an IPv4 and an IPv6 address. Add the other one: quorate deploy member ${name}=${addresses.join(",")},ADDRESS`,
+      );
     return write(this.path(PLAN), planText(plan), PUBLIC);
   }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { checkPlan, parseAddress, parseMembers, parseName, parsePlan } from "./plan.ts";
+import { checkPlan, membersLackingAddresses, parseAddress, parseMembers, parseName, parsePlan } from "./plan.ts";
 
 const FORMAT_1 = `{"format":1,"members":[{"name":"m1","addresses":["10.0.0.1"],"isReplica":false}],
   "admin":"10.0.0.9","ports":{"client":2379,"peer":2380,"metrics":2381}}`;
@@ -40,6 +40,12 @@ describe("cli/deploy/plan", () => {
 
   it("refuses the names of privileged users", () => {
     for (const name of ["root", "Root", "quorate-member", "backup"]) assert.throws(() => parseName(name), /reserved/);
+  });
+
+  it("names the members that peers would refuse, if IPv4 and IPv6 are mixed", () => {
+    const lacking = (text) => membersLackingAddresses({ members: parseMembers([text]) }).map(({ name }) => name);
+    assert.deepEqual(lacking("a=10.0.0.1,b=fd00::2,10.0.0.2,c=host"), ["a"]);
+    assert.deepEqual(lacking("a=10.0.0.1,b=10.0.0.2,fd00::2,c=host"), []);
   });
 
   it("opens format 1, and checks an edited file", () => {

@@ -102,6 +102,23 @@ function checkUnique(problem: string, values: readonly (string | number)[]): voi
   if (repeated !== undefined) throw usageError(`${problem} ${repeated}`);
 }
 
+/**
+ * A member accepts a peer only from an address that the peer's certificate lists. So if members advertise both IPv4 and
+ * IPv6, each needs an address of both kinds, or a host name. Returns the members that have neither.
+ */
+export function membersLackingAddresses({ members }: Plan): Member[] {
+  const advertised = members.map(({ addresses }) => kindOf(addresses[0])).filter((kind) => kind !== "name");
+  return members.filter(({ addresses }) => {
+    const own = addresses.map(kindOf);
+    return !own.includes("name") && advertised.some((kind) => !own.includes(kind));
+  });
+}
+
+export function kindOf(address: string): "ipv4" | "ipv6" | "name" {
+  if (address.includes(":")) return "ipv6";
+  return /^[\d.]+$/.test(address) ? "ipv4" : "name";
+}
+
 export function planText(plan: Plan): string {
   return `${JSON.stringify({ format: FORMAT, ...plan }, null, 2)}\n`;
 }

@@ -1,6 +1,6 @@
 /** Generates the text of the settings, the backup's unit and Prometheus's configuration from a cluster's plan. */
 import { shellWord } from "@quorate/flags";
-import { endpointsOf, hostPort, MEMBER_USER, type Member, type Plan, votersOf } from "./plan.ts";
+import { endpointsOf, hostPort, kindOf, MEMBER_USER, type Member, type Plan, votersOf } from "./plan.ts";
 
 /** Certificates and keys are installed in this directory. */
 export const ETC = "/etc/quorate";
@@ -104,7 +104,7 @@ scrape_configs:
 
 /** As in etcd, a member cannot listen on a host name. 0.0.0.0 stands for all of its IPv4 and IPv6 addresses. */
 function listenAddress(address: string): string {
-  return /^[\d.]+$|:|^localhost$/.test(address) ? address : "0.0.0.0";
+  return kindOf(address) !== "name" || address === "localhost" ? address : "0.0.0.0";
 }
 
 /** If the backup shares its machine with a member, it needs a port that the member does not use. */
