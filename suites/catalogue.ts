@@ -76,6 +76,12 @@ export const SUITES: Catalogue = {
       takes: "10 min",
       run: ["overload/main.js"],
     },
+    power: {
+      does: "cuts the power of members, backups and restores 300 times; nothing that was acknowledged may be lost",
+      needs: "root, loop devices, and .ci/install system",
+      takes: "20 min",
+      run: ["power/main.js"],
+    },
     repair: {
       does: "damages one of three members under writes until it has repaired itself 50 times",
       takes: "4 min",

@@ -1,5 +1,6 @@
 /** What other packages of the workspace import. The published API, `quorate/replicate`, is library.ts. */
 export { addressOf } from "./check-options.ts";
+export { jsonCodec } from "./codec.ts";
 export {
   fileStorage,
   httpTransport,
