@@ -230,7 +230,7 @@ export class Member<W> {
       case "logRead":
         return raft.logRead(event.lo, event.batch);
       case "tick":
-        return this.#tick(nowMs);
+        return this.#tick(nowMs, effects);
       case "moveLeader":
         return this.#moveLeader(event.target, event.waiter, nowMs);
       case "stepDown":
@@ -262,12 +262,13 @@ export class Member<W> {
     }
   }
 
-  #tick(nowMs: number): void {
+  #tick(nowMs: number, effects: Effects<W>): void {
     const { raft, proposals, proposer, answers, reads, transfer, duties, leadership, succession } = this.#parts;
     const { parts } = this.machine;
     if (leadership.lead !== NONE) succession.end();
     else if (succession.tick()) this.#loop.askCampaign();
     raft.tick();
+    raft.maybeSyncCommitIndex(nowMs, effects);
     raft.compactLog(nowMs);
     for (const { waiter, startedMs } of proposals.takeExpired(nowMs))
       answers.fail(waiter, leadership.timeoutCode(startedMs, parts.cluster.members.keys()));

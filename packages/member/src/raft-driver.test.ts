@@ -43,7 +43,7 @@ describe("member/raft-driver", () => {
     assert.equal(lone.member.logBounds.last, 5);
   });
 
-  it("syncs the commit index that removes a member, but no other", () => {
+  it("syncs the commit index that removes a member at once, but no other", () => {
     const lone = new LoneMember({}, [LONE_ID, PEER]);
     lone.settle();
     const append = (init) => receive({ type: MessageType.MsgApp, term: 2, logTerm: 2, index: 4, ...init });

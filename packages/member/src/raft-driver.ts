@@ -31,6 +31,7 @@ import {
 } from "@quorate/raft";
 import { AppendPacer, PACE_MS } from "./append-pacer.ts";
 import type { CommittedBatch } from "./applier.ts";
+import { CommitSync } from "./commit-sync.ts";
 import { DeferredCommits } from "./deferred-commits.ts";
 import { ElectionClock } from "./election-clock.ts";
 import type { Append, DiskSpace, Effects, LogRange, MemberEvent } from "./events.ts";
@@ -79,6 +80,7 @@ export class RaftDriver {
   /** The last entry that raft has handed out to be saved. */
   #lastIndex = 0;
   readonly #commits = new DeferredCommits();
+  readonly #commitSync: CommitSync;
   readonly #acks = new RepeatedAcks();
   readonly #pacer = new AppendPacer();
   readonly #feed = new ReplicaFeed();
@@ -98,6 +100,7 @@ export class RaftDriver {
     this.#maxLagBytes = limits.maxLagBytes;
     this.#residentBytes = options.residentLogBytes;
     this.#applyingIndex = start.machine.appliedIndex;
+    this.#commitSync = new CommitSync(this.#log.initialState().hardState.commit);
     this.#held = new HeldProposals(MAX_HELD_ELECTIONS * options.electionTicks);
     this.#backlog = new LogBacklog(options.electionTicks);
     this.#node = new RawNode(raftConfig(options, this.#log, start.machine.appliedIndex));
@@ -245,6 +248,12 @@ export class RaftDriver {
     const hardState = this.#hardState;
     if (hardState === undefined) return;
     this.#save({ hardState, entries: [], snapshot: undefined, mustSync: true, responses: [] }, effects);
+  }
+
+  /** Call it after `tick`. It waits until no append is pending, so the index covers only synced entries. */
+  maybeSyncCommitIndex(nowMs: number, effects: RaftEffects): void {
+    const isDue = this.#commitSync.tick(nowMs, this.#applyingIndex);
+    if (isDue && this.#backlog.idleTicks === 0 && !this.isDiskFull) this.syncCommitIndex(effects);
   }
 
   /** Whether nothing can follow from this event before another one comes. */
@@ -433,6 +442,7 @@ export class RaftDriver {
   #save(append: Append, effects: RaftEffects): void {
     this.#lastIndex = append.entries.at(-1)?.index ?? this.#lastIndex;
     this.#backlog.add(append);
+    this.#commitSync.note(append, this.#applyingIndex);
     effects.appends.push(append);
   }
 
