@@ -15,18 +15,27 @@ type Content = string | Uint8Array | AsyncIterable<Uint8Array>;
  */
 export async function replaceFile(path: string, content: Content, mode: number): Promise<void> {
   const dir = dirname(resolve(path));
-  const temporary = `${path}.tmp`;
+  const temporary = temporaryOf(path);
   await makeDirectory(dir);
   // A file that a crash has left could have a wider mode, be open in another process, or be a link.
-  await rm(temporary, { force: true });
+  await removeUnfinished(path);
   try {
     await createSynced(temporary, content, mode);
     await renameClosed(temporary, path);
   } catch (error) {
-    await rm(temporary, { force: true }).catch(() => {});
+    await removeUnfinished(path).catch(() => {});
     throw error;
   }
   await syncPath(dir);
+}
+
+/** Removes what an interrupted `replaceFile` has left, as the next one for that path would. */
+export function removeUnfinished(path: string): Promise<void> {
+  return rm(temporaryOf(path), { force: true });
+}
+
+function temporaryOf(path: string): string {
+  return `${path}.tmp`;
 }
 
 async function createSynced(path: string, content: Content, mode: number): Promise<void> {

@@ -19,7 +19,7 @@ export {
   textLine,
 } from "./handler.ts";
 export { addressOf, type OnUnknownHost, withAddresses } from "./listen/node-addresses.ts";
-export { autoCertificate } from "./listen/node-auto-tls.ts";
+export { ensureAutoCertificate, readAutoCertificate } from "./listen/node-auto-tls.ts";
 export { type GrpcPeer, grpcPeerOf } from "./listen/node-grpc-peer.ts";
 export { clientHandshakeOf, withTls13 } from "./listen/node-handshake.ts";
 export {

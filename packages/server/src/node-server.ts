@@ -28,7 +28,7 @@ import { type OpenedServices, openServices } from "./member/node-open-services.t
 import { backendObserver, logObserver } from "./metrics/observers.ts";
 import { clientUrls, dataDirOf, lessorOptionsOf, peerTlsOf, servedOptions } from "./node-server-options.ts";
 import { PeerClient } from "./peers/node-peer-client.ts";
-import { Ports } from "./ports/node-ports.ts";
+import { ensureAutoCertificates, Ports } from "./ports/node-ports.ts";
 import type { RepairJournal } from "./repair/node-repair-journal.ts";
 import { RepairNeeded } from "./repair/repair-needed.ts";
 import type { RunningServer, ServerDeps, ServerEnd } from "./running-server.ts";
@@ -51,7 +51,7 @@ const MEGABYTE = 1024 * 1024;
  */
 export async function openServer(
   options: Config,
-  deps: ServerDeps & Pick<OpenDeps, "journal" | "audit" | "onLeader"> & { readonly onForced: () => void },
+  deps: ServerDeps & Pick<OpenDeps, "journal" | "audit" | "onLeader" | "beforeServing">,
 ): Promise<RunningServer> {
   const recentLines = options.log.level === "debug" ? new RecentLogs(deps.logger, Date.now) : undefined;
   const { logger } = recentLines ?? deps;
@@ -65,11 +65,11 @@ export async function openServer(
     const plan = await planStart(options, dir, { ...deps, client: peerClient, logger, peerTls });
     lock = plan.lock;
     // If a repair is still pending, the operator has chosen to use the data as it is.
-    deps.journal.cancel();
+    await deps.journal.cancel();
+    await ensureAutoCertificates(options, logger);
     const effective = { ...options, forceNewCluster: plan.forced !== undefined };
     const server = new QuorateServer(effective, { ...deps, dir, logger, recentLines, peerClient, lock, peerTls });
     await server.open(plan);
-    if (effective.forceNewCluster) deps.onForced();
     finishOwnJoin(options, dir, server, logger);
     return server;
   } catch (error) {
@@ -92,6 +92,8 @@ type OpenDeps = {
   readonly journal: RepairJournal;
   readonly audit?: AuditLog | undefined;
   readonly onLeader: () => void;
+  /** Runs when everything is open. It gets the end of the log if this start has forced a new cluster. */
+  readonly beforeServing: (forcedIndex: number | undefined) => Promise<void>;
 };
 
 class QuorateServer implements RunningServer {
@@ -158,6 +160,7 @@ class QuorateServer implements RunningServer {
       await this.#ports.listen(member.peerPort, health, { methods, hasProfiles, traces, isAuthEnabled });
       // Last, so that a failed start leaves etcd's file as it was.
       await member.etcdCopy.start();
+      await this.#deps.beforeServing(plan.forced && member.raft.logBounds.last);
       member.start(inspector.recorder);
       this.#readyTimer = announceStart(member, this.#options, this.#deps.logger, () => {
         this.#ports.announce();
@@ -274,11 +277,9 @@ class QuorateServer implements RunningServer {
   #endForRepair(request: RepairRequest, cause: unknown): void {
     const { logger, journal } = this.#deps;
     logger.error("stopping for a repair", request);
-    try {
-      journal.begin(request);
-    } catch (error) {
+    journal.begin(request).catch((error: unknown) => {
       logger.warn("cannot record the repair yet", { error: messageOf(error) });
-    }
+    });
     this.#end({ kind: "failed", error: new RepairNeeded(request, cause) }, { ...ABRUPT, transfersLeadership: true });
   }
 
@@ -311,6 +312,7 @@ class QuorateServer implements RunningServer {
       this.#deps.peerClient.close();
       await this.#passwords.close();
       await this.#tracing?.close();
+      await this.#deps.journal.settled();
       this.#undo();
       await this.#deps.lock.release();
     }

@@ -46,7 +46,7 @@ class RepairingServer implements RunningServer {
   #config: Config;
   #current: RunningServer | undefined;
   #exit: Exit | undefined;
-  #wasForced = false;
+  #isStartRecorded = false;
   #resolveReady: () => void = () => {};
   #resolveEnded: (end: ServerEnd) => void = () => {};
 
@@ -83,11 +83,16 @@ class RepairingServer implements RunningServer {
   async open(): Promise<void> {
     const { pending } = this.#deps.journal.record;
     await this.#open(pending && this.#mayRepair ? new RepairNeeded(pending) : undefined);
-    const forcedIndex = this.#wasForced ? this.#current?.member.raft.logBounds.last : undefined;
+  }
+
+  /** The servers that open after a repair belong to the same start. */
+  async #recordStart(forcedIndex: number | undefined): Promise<void> {
+    if (this.#isStartRecorded) return;
+    this.#isStartRecorded = true;
     // A start that has ignored the flag is recorded already.
-    if (this.#wasForced || !this.#config.forceNewCluster)
-      recordStart(dataDirOf(this.#config), forcedIndex, this.#deps.logger);
-    if (this.#wasForced) this.#deps.audit?.recordOwn("Member.ForceNewCluster");
+    if (forcedIndex !== undefined || !this.#config.forceNewCluster)
+      await recordStart(dataDirOf(this.#config), forcedIndex, this.#deps.logger);
+    if (forcedIndex !== undefined) this.#deps.audit?.recordOwn("Member.ForceNewCluster");
     // The flag is meant for one start. A later one would remove the members that have been added since.
     this.#config = { ...this.#config, forceNewCluster: false };
   }
@@ -105,15 +110,13 @@ class RepairingServer implements RunningServer {
 
   /** @param failure Why the last server ended. @throws it, unless a repair is the remedy. */
   async #open(failure: unknown): Promise<void> {
-    const onForced = (): void => {
-      this.#wasForced = true;
-    };
+    const beforeServing = (forcedIndex: number | undefined): Promise<void> => this.#recordStart(forcedIndex);
     const onLeader = (): void => this.#rejoin?.sawLeader();
     for (let error = failure; ; ) {
       if (error !== undefined) await this.#repair(error);
       if (this.#exit !== undefined) return this.#resolveEnded({ kind: "stopped" });
       try {
-        return this.#follow(await openServer(this.#config, { ...this.#deps, onForced, onLeader }));
+        return this.#follow(await openServer(this.#config, { ...this.#deps, beforeServing, onLeader }));
       } catch (thrown) {
         error = thrown;
       }

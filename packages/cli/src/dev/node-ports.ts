@@ -1,7 +1,8 @@
 /** The ports of a local cluster. They are kept in its directory, because peer URLs are part of the replicated state. */
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
+import { replaceFile } from "@quorate/files";
 
 export type Ports = {
   readonly client: readonly number[];
@@ -44,13 +45,11 @@ export async function portsFor(dataDir: string, layout: Layout, preferred: Ports
   const count = members + replicas;
   const ports = basePort === undefined ? await findFree(preferred, count) : consecutive(basePort, count);
   await requireFree(ports, "choose other ports with --port");
-  mkdirSync(dataDir, { recursive: true });
   return savePorts(file, replicas === 0 ? ports : { ...ports, replicas });
 }
 
-function savePorts(file: string, ports: Ports): Ports {
-  writeFileSync(`${file}.tmp`, JSON.stringify(ports));
-  renameSync(`${file}.tmp`, file);
+async function savePorts(file: string, ports: Ports): Promise<Ports> {
+  await replaceFile(file, JSON.stringify(ports), 0o666);
   return ports;
 }
 

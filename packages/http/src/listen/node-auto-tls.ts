@@ -3,8 +3,9 @@
  * across restarts, for clients that pin it, and regenerated if it has expired or its files are invalid.
  */
 import { X509Certificate } from "node:crypto";
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { replaceFile } from "@quorate/files";
 import type { OwnCertificate } from "@quorate/flags";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { type KeyPair, readKeyPair, selfSignedPair } from "@quorate/tls";
@@ -15,35 +16,37 @@ const YEAR_MS = 365 * 86_400_000;
 const LAST_MS = Date.UTC(9_999, 11, 31);
 
 /**
- * Returns the stored certificate and key if they are valid, and otherwise generates and stores a new pair.
+ * Generates the certificate, unless none is wanted or a valid one is stored. Call it once the data directory is locked,
+ * and before a port is created, so that no client sees a certificate that a power cut could take away.
  * @throws if the files cannot be read or written.
  */
-export function autoCertificate({ folder, names, validYears }: OwnCertificate, logger: StructuredLogger): KeyPair {
-  const paths = { cert: resolve(folder, "cert.pem"), key: resolve(folder, "key.pem") };
-  const kept = readKept(paths);
-  if (kept !== undefined) return kept;
-  const untilMs = Math.min(Date.now() + validYears * YEAR_MS, LAST_MS);
+export async function ensureAutoCertificate(own: OwnCertificate | undefined, logger: StructuredLogger): Promise<void> {
+  if (own === undefined || isValid(readAutoCertificate(own))) return;
+  const untilMs = Math.min(Date.now() + own.validYears * YEAR_MS, LAST_MS);
   logger.warn("automatically generate certificates", {
     "certificate-validity-bound-not-after": new Date(untilMs).toISOString(),
   });
-  const pair = selfSignedPair(ORGANIZATION, names, untilMs);
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const pair = selfSignedPair(ORGANIZATION, own.names, untilMs);
   // The key is written first. If a crash leaves only one new file, the next start generates both again.
   for (const name of ["key", "cert"] as const) {
-    const tempPath = join(folder, `${name}.tmp`);
-    writeFileSync(tempPath, pair[name], { mode: name === "key" ? 0o600 : 0o644 });
-    renameSync(tempPath, paths[name]);
-    logger.info(`created ${name} file`, { path: paths[name] });
+    const path = pathOf(own, name);
+    await replaceFile(path, pair[name], name === "key" ? 0o600 : 0o644);
+    logger.info(`created ${name} file`, { path });
   }
-  return pair;
 }
 
-/** Reads the certificate and key that an earlier start has stored, if they are still valid. */
-function readKept(paths: Readonly<Record<keyof KeyPair, string>>): KeyPair | undefined {
-  const texts = { cert: readIfThere(paths.cert), key: readIfThere(paths.key) };
-  const pair = readKeyPair(texts.cert, texts.key);
-  const isGood = !("fault" in pair) && Date.parse(new X509Certificate(pair.cert).validTo) > Date.now();
-  return isGood ? texts : undefined;
+/** A missing file gives an empty text. */
+export function readAutoCertificate(own: OwnCertificate): KeyPair {
+  return { cert: readIfThere(pathOf(own, "cert")), key: readIfThere(pathOf(own, "key")) };
+}
+
+function isValid({ cert, key }: KeyPair): boolean {
+  const pair = readKeyPair(cert, key);
+  return !("fault" in pair) && Date.parse(new X509Certificate(pair.cert).validTo) > Date.now();
+}
+
+function pathOf({ folder }: OwnCertificate, name: keyof KeyPair): string {
+  return resolve(folder, `${name}.pem`);
 }
 
 function readIfThere(path: string): string {

@@ -4,6 +4,7 @@
  * written, or a certificate is replaced before its key.
  */
 
+import { assert } from "@quorate/base";
 import { findTlsFault, NO_TEXTS, type OwnCertificate, type TlsConfig, type TlsTexts } from "@quorate/flags";
 import type { StructuredLogger } from "@quorate/telemetry";
 import {
@@ -14,7 +15,7 @@ import {
   type RevokedSerials,
   revokedSerials,
 } from "@quorate/tls";
-import { autoCertificate } from "./node-auto-tls.ts";
+import { readAutoCertificate } from "./node-auto-tls.ts";
 
 /** The credentials with which a member accepts connections, and those with which it dials. */
 export type RenewedTls = {
@@ -25,7 +26,7 @@ export type RenewedTls = {
 };
 
 export function renewedTls(config: TlsConfig, logger: StructuredLogger): RenewedTls {
-  if (config.own !== undefined) return autoTls(config.own, logger);
+  if (config.own !== undefined) return autoTls(config.own);
   const own = renewed(config, ["cert", "key"], logger);
   const dialling = config.clientCert === undefined ? own : renewed(config, ["clientCert", "clientKey"], logger);
   const authorities = renewed(config, ["ca"], logger);
@@ -36,16 +37,14 @@ export function renewedTls(config: TlsConfig, logger: StructuredLogger): Renewed
   };
 }
 
-/**
- * Serves a self-signed certificate. It is generated on first use, when the data directory is already locked. Outgoing
- * connections present no certificate, because the peers do not ask for one.
- */
-function autoTls(own: OwnCertificate, logger: StructuredLogger): RenewedTls {
-  let made: Credentials | undefined;
+/** Serves the stored self-signed certificate. Outgoing connections present none, because peers do not ask for it. */
+function autoTls(own: OwnCertificate): RenewedTls {
+  let stored: Credentials | undefined;
   return {
     serving: () => {
-      made ??= autoCertificate(own, logger);
-      return made;
+      stored ??= readAutoCertificate(own);
+      assert(stored.cert !== "", "ensureAutoCertificate runs before a port is created");
+      return stored;
     },
     dialling: () => TRUSTS_NOBODY,
     rules: undefined,

@@ -4,7 +4,7 @@ import { type ClientCore, parseEndpoint, translationsInto } from "@quorate/clien
 import { type MemberUrl, parseEndpoints } from "@quorate/flags";
 import { route } from "@quorate/fronts";
 import { Turn } from "@quorate/grpc";
-import { type Handler, nodeProfiler, profileHandlers } from "@quorate/http";
+import { ensureAutoCertificate, type Handler, nodeProfiler, profileHandlers } from "@quorate/http";
 import { encodeUtf8 } from "@quorate/proto";
 import { GrpcMetrics, ProcessReader, type StructuredLogger } from "@quorate/telemetry";
 import { newSrvLookup } from "@quorate/tls";
@@ -33,6 +33,7 @@ export async function startProxy(request: ProxyRequest, logger: StructuredLogger
   const endpoints = await endpointsFor(request, logger);
   const own = await findOwnAddress(endpoints, request.clients.listen).catch(() => undefined);
   if (own !== undefined) throw new Error(`the endpoint ${own.text} is the address that the proxy listens on`);
+  await ensureAutoCertificate(request.clients.tls?.own, logger);
   const turn = new Turn();
   const credentials = memberCredentials(request.members, logger);
   const client = connectMembers(endpoints, request, { credentials, turn, logger });

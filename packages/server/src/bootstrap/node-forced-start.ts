@@ -2,7 +2,8 @@
  * Runs control's checks of --force-new-cluster on a data directory, without changing it. Owns `member/forced-index`,
  * which exists while the latest start had the flag, and so tells a flag that was left in place from a new one.
  */
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { messageOf, StartError, silentLogger } from "@quorate/base";
 import {
   checkForcedStart,
@@ -14,10 +15,11 @@ import {
   LEARNING,
   membersInLog,
 } from "@quorate/control";
+import { replaceFile, syncPath } from "@quorate/files";
 import { textsOf } from "@quorate/flags";
 import type { ClusterMember } from "@quorate/machine";
 import { decodeWalMetadata } from "@quorate/proto";
-import { createNodeDisk, type DataDir, readStoredLog } from "@quorate/storage";
+import { type DataDir, readStoredLog } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { Config } from "../config/config.ts";
 import { findEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
@@ -107,12 +109,16 @@ function showClaim(options: Config, { clusterId, memberId: id }: HistoryLabel, d
 }
 
 /** @param forcedIndex The end of the forced log, 0 if the flag was ignored, and undefined without the flag. */
-export function recordStart(dir: DataDir, forcedIndex: number | undefined, logger: StructuredLogger): void {
+export async function recordStart(
+  dir: DataDir,
+  forcedIndex: number | undefined,
+  logger: StructuredLogger,
+): Promise<void> {
   if (forcedIndex === readForcedIndex(dir)) return;
   try {
-    if (forcedIndex === undefined) rmSync(pathOf(dir));
-    else writeFileSync(pathOf(dir), `${forcedIndex}\n`, { mode: 0o600, flush: true });
-    createNodeDisk().syncDir(`${dir.root}/member`);
+    if (forcedIndex !== undefined) return await replaceFile(pathOf(dir), `${forcedIndex}\n`, 0o600);
+    await rm(pathOf(dir));
+    await syncPath(`${dir.root}/member`);
   } catch (error) {
     logger.warn("cannot record whether --force-new-cluster is set", { error: messageOf(error) });
   }

@@ -4,8 +4,8 @@
  */
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
-import { mkdir, readFile, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { hasCode, type Logger, StartError, silentLogger } from "@quorate/base";
 import {
   describeHistory,
@@ -15,7 +15,8 @@ import {
   parseHistoryFile,
   UNMARKED,
 } from "@quorate/control";
-import { type DataDir, dataDir, renameDurably } from "@quorate/storage";
+import { replaceFile } from "@quorate/files";
+import { type DataDir, dataDir } from "@quorate/storage";
 
 const NAME = "history.json";
 
@@ -39,11 +40,8 @@ export async function checkWalHistory(dir: DataDir): Promise<void> {
 
 /** Replaces the record atomically and durably. */
 export async function writeHistoryRecord(dir: DataDir, record: HistoryRecord): Promise<void> {
-  for (const path of pathsOf(dir).slice(0, record.kind === "known" ? 2 : 1)) {
-    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    await writeFile(`${path}.tmp`, formatHistoryFile(record), { mode: 0o600 });
-    await renameDurably(`${path}.tmp`, path, dirname(path));
-  }
+  for (const path of pathsOf(dir).slice(0, record.kind === "known" ? 2 : 1))
+    await replaceFile(path, formatHistoryFile(record), 0o600);
 }
 
 /** Only for a directory without data. */

@@ -97,7 +97,7 @@ export async function planStart(
     }
     // Foreign files do not prevent a start.
     mkdirSync(`${dir.root}/member`, { recursive: true, mode: 0o700 });
-    if (ignoresFlag) recordStart(dir, 0, deps.logger);
+    if (ignoresFlag) await recordStart(dir, 0, deps.logger);
     if (plan.first !== undefined && !hasLogIn(dir)) await beginHistory(dir, plan.first);
     else if (forced === undefined) await checkWalHistory(dir);
     return { ...plan, ...(forced && { forced }), lock: locks };

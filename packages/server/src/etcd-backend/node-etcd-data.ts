@@ -3,7 +3,7 @@
  * start imports the file if there is no backend of ours, or if etcd has run on the copy that a member left there.
  */
 
-import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import {
@@ -16,6 +16,7 @@ import {
   StartError,
 } from "@quorate/base";
 import { votersInLog } from "@quorate/control";
+import { replaceFile } from "@quorate/files";
 import { Cluster, type ClusterMember, formatConfState, memberRow } from "@quorate/machine";
 import { type ConfState, newConfState, newSnapshotMetadata, type SnapshotMetadata } from "@quorate/proto";
 import {
@@ -168,8 +169,7 @@ export async function importEtcdBackend(
     rows: promoted.map((member) => memberRow({ ...member, isLearner: false })),
     onProgress: ({ readBytes, totalBytes }) => progress.report("importing", readBytes, totalBytes),
   });
-  await rm(importNoteOf(file), { force: true });
-  writeFileSync(importNoteOf(file), `${etcd.txid}`, { mode: 0o600 });
+  await replaceFile(importNoteOf(file), `${etcd.txid}`, 0o600);
   logger.info("imported the backend of an etcd", { path, rows, "size-bytes": sizeBytes });
   return file;
 }

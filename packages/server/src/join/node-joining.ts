@@ -14,7 +14,7 @@ import {
   withoutNeighbours,
 } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
-import { listenOn, rejectionLog, uniqueUrls } from "@quorate/http";
+import { ensureAutoCertificate, listenOn, rejectionLog, uniqueUrls } from "@quorate/http";
 import { createPeerServer, type TlsOptions as PeerTls } from "@quorate/rafthttp";
 import type { DataDir } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
@@ -114,7 +114,7 @@ function decideFounding(
  * `serve` returns the body of a 200, or undefined for a 503.
  */
 export async function servingPeers<T>(
-  { listenPeerUrls }: Config,
+  { listenPeerUrls, peerTls: tlsConfig }: Config,
   { logger, peerTls }: JoiningDeps,
   { id, serve }: { readonly id: bigint; readonly serve: (path: string) => string | undefined },
   decide: () => Promise<T>,
@@ -123,6 +123,7 @@ export async function servingPeers<T>(
   const servers: Server[] = [];
   try {
     for (const url of uniqueUrls(listenPeerUrls)) {
+      if (url.secure) await ensureAutoCertificate(tlsConfig?.own, logger);
       const server = createPeerServer(
         url.secure ? peerTls : undefined,
         (request, response) => {

@@ -30,6 +30,7 @@ import {
   createHttpHandler,
   createHttpStreams,
   createPeerListener,
+  ensureAutoCertificate,
   grpcPeerOf,
   type Handler,
   type HandlerOptions,
@@ -86,6 +87,12 @@ type HttpEndpoints = { readonly handler: Handler; readonly streams: StreamedPath
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 /** A member that lags still forwards renewals, so a client that renews leases keeps its connection. */
 const LEASE_PATHS = ["/etcdserverpb.Lease/LeaseGrant", "/etcdserverpb.Lease/LeaseKeepAlive"];
+
+/** Stores the certificates of --auto-tls and --peer-auto-tls. Call it on a locked directory, before `new Ports`. */
+export async function ensureAutoCertificates(config: Config, logger: StructuredLogger): Promise<void> {
+  await ensureAutoCertificate(config.clientTls?.own, logger);
+  if (config.listenPeerUrls.some(({ secure }) => secure)) await ensureAutoCertificate(config.peerTls?.own, logger);
+}
 
 export class Ports {
   readonly #options: Config;

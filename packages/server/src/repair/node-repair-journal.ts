@@ -1,5 +1,5 @@
 /** Keeps a member's record of its repairs in `member/repair.json`. The file exists only after a repair has begun. */
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import {
   NO_REPAIRS,
@@ -12,11 +12,13 @@ import {
   withFinished,
   withPending,
 } from "@quorate/control";
-import { createNodeDisk, type DataDir } from "@quorate/storage";
+import { replaceFile } from "@quorate/files";
+import type { DataDir } from "@quorate/storage";
 
 export class RepairJournal {
   readonly #path: string;
   #record: RepairRecord;
+  #lastWrite: Promise<void> = Promise.resolve();
 
   constructor(dir: DataDir) {
     this.#path = join(dirname(dir.snap), "repair.json");
@@ -36,23 +38,28 @@ export class RepairJournal {
   }
 
   /** From now on a start repairs the backend instead of using it. Returns the repair that is pending. */
-  begin(request: RepairRequest): PendingRepair {
-    this.#save(withPending(this.#record, request, Date.now()));
-    return this.#record.pending!;
+  async begin(request: RepairRequest): Promise<PendingRepair> {
+    const record = withPending(this.#record, request, Date.now());
+    await this.#save(record);
+    return record.pending!;
   }
 
-  finish({ cause }: RepairRequest): void {
-    this.#save(withFinished(this.#record, cause, Date.now()));
+  finish({ cause }: RepairRequest): Promise<void> {
+    return this.#save(withFinished(this.#record, cause, Date.now()));
   }
 
-  cancel(): void {
-    if (this.#record.pending !== undefined) this.#save({ ...this.#record, pending: undefined });
+  async cancel(): Promise<void> {
+    if (this.#record.pending !== undefined) await this.#save({ ...this.#record, pending: undefined });
   }
 
-  #save(record: RepairRecord): void {
+  /** Resolves once the writes so far have succeeded or failed. */
+  settled(): Promise<void> {
+    return this.#lastWrite.catch(() => {});
+  }
+
+  #save(record: RepairRecord): Promise<void> {
     this.#record = record;
-    writeFileSync(`${this.#path}.tmp`, `${JSON.stringify(record)}\n`, { mode: 0o600, flush: true });
-    renameSync(`${this.#path}.tmp`, this.#path);
-    createNodeDisk().syncDir(dirname(this.#path));
+    this.#lastWrite = this.settled().then(() => replaceFile(this.#path, `${JSON.stringify(record)}\n`, 0o600));
+    return this.#lastWrite;
   }
 }

@@ -33,7 +33,7 @@ import type { Config } from "../config/config.ts";
 import { positionOf } from "../etcd-backend/node-etcd-data.ts";
 import { dataDirOf, peerTlsOf } from "../node-server-options.ts";
 import { PeerClient } from "../peers/node-peer-client.ts";
-import { Ports } from "../ports/node-ports.ts";
+import { ensureAutoCertificates, Ports } from "../ports/node-ports.ts";
 import type { ServerDeps } from "../running-server.ts";
 import { damagedPath, makeRoom, setAside } from "./node-damaged-backend.ts";
 import type { RepairJournal } from "./node-repair-journal.ts";
@@ -73,16 +73,16 @@ class RepairRun {
     const storage = await this.#openLog();
     const { nodeId: id, clusterId } = decodeWalMetadata(storage.restored.metadata);
     if (peerUrlsInLog(storage.restored, id) === undefined) {
-      journal.cancel();
+      await journal.cancel();
       return false;
     }
     const history = await readHistoryRecord(this.#dir, logger);
-    const pending = journal.begin(request);
+    const pending = await journal.begin(request);
     logger.error("repairing the backend from a healthy member", { cause: pending.cause, reason: pending.reason });
     const end = await this.#repair(storage, { id, clusterId, history }, pending);
-    if (end?.kind === "failed") throw this.#giveUp(pending, end.why);
+    if (end?.kind === "failed") throw await this.#giveUp(pending, end.why);
     if (end === undefined) return true;
-    journal.finish(pending);
+    await journal.finish(pending);
     logRepaired(logger, end, { recent: journal.status.recent, pending, dir: this.#dir });
     return true;
   }
@@ -108,8 +108,8 @@ class RepairRun {
   }
 
   /** The next start finds damage again, unless it was passing. It may not find a divergence, so that stays pending. */
-  #giveUp({ cause, reason }: PendingRepair, why: string): StartError {
-    if (cause === "damage") this.#deps.journal.cancel();
+  async #giveUp({ cause, reason }: PendingRepair, why: string): Promise<StartError> {
+    if (cause === "damage") await this.#deps.journal.cancel();
     const advice =
       cause === "damage" ? "" : "; the next start tries again, and --auto-repair=false uses the data as it is";
     return new StartError("BadData", `${reason}; the automatic repair failed: ${why}${advice}`);
@@ -152,6 +152,7 @@ class RepairRun {
   async #connect({ id, clusterId, history }: Identity): Promise<{ client: PeerClient; receiver: SnapshotReceiver }> {
     const config = this.#config;
     const { logger, journal, wrapDialer } = this.#deps;
+    await ensureAutoCertificates(config, logger);
     const peerTls = peerTlsOf(config, logger);
     const client = new PeerClient(peerTls, logger, { electionTimeoutMs: config.electionTimeoutMs, wrapDialer });
     client.historyHeader = () => formatLabel({ clusterId, memberId: id, history });

@@ -7,7 +7,7 @@ import { describe, it } from "node:test";
 import { connect } from "node:tls";
 import type { OwnCertificate } from "@quorate/flags";
 import { get, LabClient, LabMember, newPlace, put, startEtcd } from "@quorate/harness";
-import { autoCertificate } from "@quorate/http";
+import { ensureAutoCertificate, readAutoCertificate } from "@quorate/http";
 import { ClusterService, KVService, newMemberListRequest } from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
 import { freePort, skipWithoutEtcd, tempFolder } from "@quorate/testkit";
@@ -27,16 +27,18 @@ describe("server/node-own-certificate", () => {
     names: [HOST],
     validYears,
   });
+  const ensured = (terms: OwnCertificate) =>
+    ensureAutoCertificate(terms, logger).then(() => readAutoCertificate(terms));
 
-  it("reuses a generated certificate while it is valid, and replaces it otherwise", () => {
+  it("reuses a generated certificate while it is valid, and replaces it otherwise", async () => {
     const terms = own("kept/fixtures/peer", 3);
-    const made = autoCertificate(terms, logger);
+    const made = await ensured(terms);
     const paths = { cert: join(terms.folder, "cert.pem"), key: join(terms.folder, "key.pem") };
     assert.equal(statSync(paths.key).mode & 0o777, 0o600);
     const years = (Date.parse(new X509Certificate(made.cert).validTo) - Date.now()) / YEAR_MS;
     assert.ok(years > 2.99 && years <= 3, `${years}`);
     const said = lines.length;
-    assert.deepEqual(autoCertificate(terms, logger), made);
+    assert.deepEqual(await ensured(terms), made);
     assert.equal(lines.length, said);
     const expired = selfSignedPair("quorate", [], Date.now() - 1_000);
     for (const spoil of [
@@ -48,16 +50,16 @@ describe("server/node-own-certificate", () => {
         writeFileSync(paths.key, expired.key);
       },
     ]) {
-      const before = autoCertificate(terms, logger).cert;
+      const before = (await ensured(terms)).cert;
       spoil();
-      const again = autoCertificate(terms, logger);
+      const again = await ensured(terms);
       assert.notEqual(again.cert, before);
       assert.equal(readFileSync(paths.cert, "utf8"), again.cert);
     }
   });
 
-  it("refuses a validity that X.509 cannot represent", () => {
-    const { cert } = autoCertificate(own("long", Number.MAX_SAFE_INTEGER), logger);
+  it("refuses a validity that X.509 cannot represent", async () => {
+    const { cert } = await ensured(own("long", Number.MAX_SAFE_INTEGER));
     assert.equal(new X509Certificate(cert).validTo, "Dec 31 00:00:00 9999 GMT");
   });
 

@@ -63,6 +63,18 @@ describe("telemetry/log/node-rotating-file", () => {
     for (const name of names) assert.equal(statSync(join(folder, name)).mode & 0o777, 0o640);
   });
 
+  it("removes what an interrupted compression has left, whether its backup is kept or not", async () => {
+    const { file, folder } = open({ compresses: true, maxBackups: 2 });
+    await file.cleaned();
+    for (const year of [1968, 1969])
+      for (const end of ["log", "log.gz.tmp"]) writeFileSync(join(folder, `a-${year}-01-01T00-00-00.000.${end}`), "x");
+    for (const text of ["first....", "second..."]) file.write(bytes(text));
+    await file.cleaned();
+    file.close();
+    const names = readdirSync(folder).sort();
+    assert.deepEqual(names, ["a-1969-01-01T00-00-00.000.log.gz", "a-1970-01-01T00-00-00.000.log.gz", "a.log"]);
+  });
+
   it("keeps writing if rotation fails, and reports the failure", async () => {
     const { file, folder, failures } = open();
     file.write(bytes("1234567890"));

@@ -6,7 +6,6 @@ import {
   chownSync,
   closeSync,
   createReadStream,
-  createWriteStream,
   existsSync,
   fstatSync,
   mkdirSync,
@@ -19,6 +18,7 @@ import { basename, dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
 import { messageOf } from "@quorate/base";
+import { removeUnfinished, replaceFile } from "@quorate/files";
 import { BackupNames, compressedName, type LogRotation, planCleanup } from "./rotation.ts";
 
 /** The mode of a log that lumberjack creates. An existing file keeps its mode. */
@@ -126,7 +126,10 @@ export class RotatingFile {
     const folder = dirname(this.#path);
     const backups = this.#names.among(await readdir(folder));
     const { remove, compress } = planCleanup(backups, this.#rotation, this.#deps.wallMs());
-    for (const name of remove) await rm(join(folder, name), { force: true });
+    for (const name of remove) {
+      await removeUnfinished(join(folder, compressedName(name)));
+      await rm(join(folder, name), { force: true });
+    }
     for (const name of compress) await compressFile(join(folder, name));
   }
 }
@@ -140,12 +143,12 @@ function keepOwner(path: string, uid: number, gid: number): void {
   }
 }
 
-/** Replaces the output of an earlier attempt, which may have another owner. */
+/** The original is removed only when its copy is durable, because it may hold the records of a strict audit log. */
 async function compressFile(path: string): Promise<void> {
   const target = compressedName(path);
   const { mode } = await stat(path);
-  await rm(target, { force: true });
-  await pipeline(createReadStream(path), createGzip(), createWriteStream(target, { mode: OWNER_ONLY }));
+  await pipeline(createReadStream(path), createGzip(), (gzipped) => replaceFile(target, gzipped, mode & 0o777));
+  // The umask may have narrowed the mode.
   await chmod(target, mode & 0o777);
   await rm(path);
 }
