@@ -12,7 +12,7 @@ export {
   minLeaseTtl,
   requestTimeoutMs,
 } from "./member-options.ts";
-export { confStateOf, type FoundLog, hardStateOf, lastIndexOf, memberStart } from "./member-start.ts";
+export { commitInLog, confStateOf, type FoundLog, hardStateOf, lastIndexOf, memberStart } from "./member-start.ts";
 export { RETRY_READ_INDEX_MS } from "./reads.ts";
 export { RequestIds } from "./request-ids.ts";
 export { Succession } from "./succession.ts";

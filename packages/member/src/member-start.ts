@@ -6,6 +6,7 @@ import { assert } from "@quorate/base";
 import {
   type ConfState,
   type Entry,
+  EntryType,
   type HardState,
   newConfState,
   newSnapshot,
@@ -39,9 +40,19 @@ export function confStateOf({ snapshot }: FoundLog, { backend, machine }: Replic
   return stored ?? snapshot?.confState ?? newConfState();
 }
 
+/**
+ * The commit index that the log proves. A bootstrap commits its entries in the write that appends them, so the WAL
+ * holds that index back. After a crash before the first election, no member would know the voters, and none would ever
+ * campaign. Term 1 is stored after all of those entries, and no leader has it, so it shows that they are complete.
+ */
+export function commitInLog({ hardState, entries }: Pick<FoundLog, "hardState" | "entries">): number {
+  const isBootstrap = hardState.term === 1 && entries.every(({ type }) => type === EntryType.EntryConfChange);
+  return (isBootstrap ? entries.at(-1)?.index : undefined) ?? hardState.commit;
+}
+
 /** Applied entries were committed, even if the log's commit index is older. */
-export function hardStateOf({ hardState, snapshot }: FoundLog, { backend }: ReplicatedState): HardState {
-  return { ...hardState, commit: Math.max(hardState.commit, backend.committed.index, snapshot?.index ?? 0) };
+export function hardStateOf(log: FoundLog, { backend }: ReplicatedState): HardState {
+  return { ...log.hardState, commit: Math.max(commitInLog(log), backend.committed.index, log.snapshot?.index ?? 0) };
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Starts or restarts a member's raft node from its storage, and holds raft's settings. */
 import { assert, type Logger, Prng, type TracePoints } from "@quorate/base";
+import { commitInLog } from "@quorate/member";
 import { type HardState, newHardState, type Snapshot } from "@quorate/proto";
 import { type Config, type MemoryStorage, type Node, type NodeDeps, restartNode, startNode } from "@quorate/raft";
 import type { Restored } from "./ports.ts";
@@ -39,7 +40,7 @@ export function replayLog({ snapshot, hardState, entries }: Restored): SizedLog 
   log.save({
     // The state machine has its data.
     snapshot: snapshot && { ...snapshot, data: undefined },
-    hardState: withKnownCommit(hardState, snapshot),
+    hardState: withKnownCommit({ ...hardState, commit: commitInLog({ hardState, entries }) }, snapshot),
     entries,
   });
   return log;
