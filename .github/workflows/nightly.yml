@@ -33,6 +33,7 @@ jobs:
           - suite -- mixed
           - suite -- mutants
           - suite -- overload
+          - suite -- power
           - suite -- repair
           - suite -- restores
           - suite -- schedules --seed=random
@@ -52,8 +53,8 @@ jobs:
       - uses: ./.github/actions/setup
       - run: .ci/install
       - run: npm ci
-      - if: matrix.script != 'suite -- artifacts'
+      - if: matrix.script != 'suite -- artifacts' && matrix.script != 'suite -- power'
         run: npm run ${{ matrix.script }}
-      # Building and running the images needs root.
-      - if: matrix.script == 'suite -- artifacts'
-        run: sudo env "PATH=$PATH" "QUORATE_PROGRAMS=$HOME/.cache/quorate-tests" npm run suite -- artifacts
+      # Building and running the images needs root, and so do power cuts.
+      - if: matrix.script == 'suite -- artifacts' || matrix.script == 'suite -- power'
+        run: sudo env "PATH=$PATH" "QUORATE_PROGRAMS=$HOME/.cache/quorate-tests" npm run ${{ matrix.script }}

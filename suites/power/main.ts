@@ -25,7 +25,6 @@ import {
 import { auditRotation, autoTls, dev } from "./scenarios/small-files.ts";
 import { control, oneMember, oneOfThree, survivor, threeMembers } from "./scenarios/writes.ts";
 
-/** The short procedures come first, because a small count gives only the first scenarios a second cut. */
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "one-member": oneMember,
   snapshots: localSnapshots,

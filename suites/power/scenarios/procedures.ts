@@ -107,7 +107,7 @@ async function maintain(round: Round, work: (member: LabMember) => Promise<unkno
   const working = work(member).then(() => true);
   // A failure before the cut fails the round below. The cut itself may make the call fail too.
   working.catch(() => {});
-  await cluster.cut([member], () => Promise.race([working, false]));
+  await cluster.cut([member], () => Promise.race([working, Promise.resolve(false)]));
   await cluster.recover([member]);
   await work(member);
   assert.deepEqual(await read(), before);

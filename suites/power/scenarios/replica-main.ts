@@ -26,6 +26,9 @@ const replica = await startReplica({
   codec: jsonCodec<Pair>(),
   storage: fileStorage(values["data-dir"]),
   transport: httpTransport(),
+  logger: { ...console, debug() {} },
+  // Otherwise a command that a new leader has dropped holds up the round for seven seconds.
+  timeoutMs: 2_000,
   snapshotEvery: Number(values["snapshot-count"]),
 });
 
