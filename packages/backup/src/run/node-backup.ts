@@ -23,6 +23,14 @@ import { describeDoubt } from "../folder/describe.ts";
 import { type HistoryFolder, historyFolder, historyFolders, scanHistories } from "../folder/node-histories.ts";
 import { openStore } from "../store/node-open-store.ts";
 import { type OpenStore, REFUSED } from "../store/store.ts";
+import {
+  type BackupState,
+  conflictOf,
+  type Dependency,
+  exitsIfDenied,
+  type Milestone,
+  waitsForOtherWriter,
+} from "./backup-state.ts";
 import { NEVER } from "./clock.ts";
 import { TaskFailures } from "./failures.ts";
 import { addCounters, type BackupStatus, NOT_STARTED } from "./metrics.ts";
@@ -135,17 +143,14 @@ class Backup implements RunningBackup {
   readonly #events = new EventEmitter().setMaxListeners(0);
   /** Tracks the failures of the steps that precede a history's own tasks. */
   readonly #opening = new TaskFailures(MAX_RETRY_MS);
-  #current: HistoryBackup | undefined;
+  #state: BackupState<HistoryBackup> = { kind: "deciding" };
+  #milestone: Milestone = "started";
   /** Has the counters of the histories before `#current`. */
   #earlier = NOT_STARTED;
   readonly #beginnings = new TaskFailures(MAX_HISTORY_PAUSE_MS);
   #begunMs = NEVER;
-  /** Holds the lock of the history that the process continues, or waits to continue. */
-  #lock: WriterLock | undefined;
-  #hasJudged = false;
   /** Says why the last history could not continue. */
   #ending: string | undefined;
-  #conflict: BackupStatus["conflict"];
   /** A warning about a lasting state is logged once. */
   #warning: string | undefined;
 
@@ -190,8 +195,9 @@ class Backup implements RunningBackup {
     const failingTasks = status.failingTasks + Number(this.#opening.isFailing);
     const failures = { ...status.failures, changes: status.failures.changes + this.#opening.total };
     // A process that cannot reach the cluster could not take over, so it must not silence the alerts.
-    const isStandby = this.#lock?.isWaiting === true && !this.#opening.isFailing;
-    return { ...status, failingTasks, failures, conflict: this.#conflict, verify: this.#test?.status, isStandby };
+    const isStandby = waitsForOtherWriter(this.#state) && !this.#opening.isFailing;
+    const conflict = conflictOf(this.#state);
+    return { ...status, failingTasks, failures, conflict, verify: this.#test?.status, isStandby };
   }
 
   async saved(revision: number): Promise<void> {
@@ -201,6 +207,16 @@ class Backup implements RunningBackup {
     if (this.status().revision >= revision) return;
     await this.done;
     if (this.status().revision < revision) throw new Error(`the backup stopped before revision ${revision}`);
+  }
+
+  get #current(): HistoryBackup | undefined {
+    return this.#state.kind === "saving" ? this.#state.history : undefined;
+  }
+
+  /** Keeps the counters of the history that the backup leaves. */
+  #enter(state: BackupState<HistoryBackup>): void {
+    if (this.#state.kind === "saving") this.#earlier = addCounters(this.#state.history.status(), this.#earlier);
+    this.#state = state;
   }
 
   async #run(): Promise<void> {
@@ -227,7 +243,7 @@ class Backup implements RunningBackup {
     const cluster = await this.#retry(() => observeFor(histories, this.#options.client, this.#stop.signal), "cluster");
     // The listing is stale after a wait for the cluster.
     if (this.#opening.total > failures) return this.#decide();
-    this.#hasJudged = true;
+    if (this.#milestone === "started") this.#milestone = "reachedCluster";
     const verdict = this.#admission.judge(cluster, histories, now().wallMs);
     const named = (name: string | undefined): Found | undefined =>
       found.find(({ catalog }) => catalog.history === name);
@@ -275,8 +291,8 @@ class Backup implements RunningBackup {
   /** Returns after a stop, or when the next step must be decided. */
   async #carryOut(step: Step): Promise<void> {
     const { signal } = this.#stop;
-    this.#conflict = step.kind === "wait" ? step.conflict : undefined;
     if (step.kind === "wait") {
+      this.#enter({ kind: "waiting", conflict: step.conflict });
       this.#warnOnce(step.reason);
       return sleep(CONFLICT_POLL_MS, undefined, { signal });
     }
@@ -285,7 +301,7 @@ class Backup implements RunningBackup {
     } catch (error) {
       // A copy waits for the writer of its original, also in a folder, to see whether it is a fork.
       if (!hasCode(error, "Locked") || (this.#root.kind === "folder" && step.kind !== "begin")) throw error;
-      this.#leaveHistory();
+      this.#enter({ kind: "deciding" });
       this.#warnOnce(error.message);
       if (this.#root.kind === "folder") await sleep(FOLDER_POLL_MS, undefined, { signal });
     }
@@ -294,7 +310,7 @@ class Backup implements RunningBackup {
   /** The location may change until the locks are held, so the step is decided again then. */
   async #carryOutLocked(step: Exclude<Step, { readonly kind: "wait" }>): Promise<void> {
     const own = this.#lockOf(step.folder, step.kind === "continue" ? step.catalog : undefined);
-    this.#lock = own;
+    this.#enter({ kind: "opening", lock: own });
     const awaited = step.kind === "begin" ? step.awaited : undefined;
     const locks = awaited === undefined ? [own] : [this.#lockOf(awaited, awaited.catalog), own];
     const isSame = ({ kind, folder }: Step): boolean => kind === step.kind && folder?.number === step.folder.number;
@@ -341,7 +357,8 @@ class Backup implements RunningBackup {
     const removeEarlier = number === 1 ? undefined : () => this.#removeHistoriesBefore(number);
     const options = { ...this.#options, removeEarlier, mayDelete: () => this.#review(writer) };
     const backup = await this.#retry(() => HistoryBackup.start(options, writer, this.#stop.signal));
-    this.#current = backup;
+    this.#enter({ kind: "saving", history: backup, isInDoubt: false });
+    this.#milestone = "openedHistory";
     this.#events.emit("change");
     try {
       await backup.done;
@@ -351,7 +368,7 @@ class Backup implements RunningBackup {
       if (hasCode(error, "OtherHistory")) this.#admission.diverged(history);
       else if (!hasCode(error, "Replaced")) throw error;
       this.#ending = messageOf(error);
-      this.#leaveHistory();
+      this.#enter({ kind: "deciding" });
     }
   }
 
@@ -364,13 +381,13 @@ class Backup implements RunningBackup {
     const histories = found.map(({ catalog }) => catalog);
     const standing = standingOf(own?.history ?? "", histories);
     if (standing === "ended") throw new BackupError("Replaced", `a later series has replaced ${dir}`);
-    if (standing === "contested" && this.#conflict !== "doubt") {
+    if (standing === "contested" && conflictOf(this.#state) !== "doubt") {
       const current = currentHistories(histories);
       const rivals = histories.filter((one) => one.history === own?.history || current.includes(one));
       const remedy = `nothing is deleted until the right cluster's backup runs with --take-over ${histories[0]?.history}`;
       this.#options.report(`Warning: ${describeDoubt(rivals, remedy)}; this cluster's is ${own?.history}`);
     }
-    this.#conflict = standing === "contested" ? "doubt" : undefined;
+    if (this.#state.kind === "saving") this.#state = { ...this.#state, isInDoubt: standing === "contested" };
     return standing === "sole";
   }
 
@@ -378,12 +395,6 @@ class Backup implements RunningBackup {
     if (message !== this.#warning) this.#options.report(`Warning: ${message}`);
     this.#warning = message;
     this.#events.emit("change");
-  }
-
-  #leaveHistory(): void {
-    if (this.#current === undefined) return;
-    this.#earlier = addCounters(this.#current.status(), this.#earlier);
-    this.#current = undefined;
   }
 
   /** One history has one set of keys. Returns how the writer's differ. @throws BackupError `BadKey` */
@@ -402,8 +413,8 @@ class Backup implements RunningBackup {
     }
   }
 
-  /** Waits for a bucket or the cluster. A refusal ends the backup only at its start, when somebody is watching. */
-  async #retry<T>(work: () => Promise<T>, what: "cluster" | "bucket" | "folder" = this.#root.kind): Promise<T> {
+  /** Waits for a bucket or the cluster. */
+  async #retry<T>(work: () => Promise<T>, what: Dependency = this.#root.kind): Promise<T> {
     const { signal } = this.#stop;
     for (;;) {
       try {
@@ -411,8 +422,7 @@ class Backup implements RunningBackup {
         if (this.#opening.isFailing) this.#opening.worked();
         return result;
       } catch (error) {
-        const isAtStart =
-          this.#current === undefined && this.#earlier === NOT_STARTED && !(what === "cluster" && this.#hasJudged);
+        const isAtStart = exitsIfDenied(this.#milestone, what);
         const isRefusal = what === "folder" || REFUSALS.some((code) => hasCode(error, code));
         const isFatal = error instanceof BackupError || error instanceof InvariantViolation || (isAtStart && isRefusal);
         if (isFatal || signal.aborted) throw error;
