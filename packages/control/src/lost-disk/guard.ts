@@ -7,7 +7,7 @@
  * less. If no peer responds, as in a new cluster or after all members were down, the member starts.
  */
 import { idToHex, REPLACE_MEMBER, StartError } from "@quorate/base";
-import { parseMembers } from "@quorate/machine";
+import { type ClusterMember, parseMembers } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
 import { decodeUtf8 } from "@quorate/proto";
 import type { Storage as RaftStorage } from "@quorate/raft";
@@ -40,6 +40,8 @@ export type RestartedLog = Pick<MemberStart, "confState"> & {
 
 type Verdict = (refusal: StartError | undefined) => void;
 type Reports = ReadonlyMap<bigint, PeerProgressReport>;
+/** The members that each responder lists. */
+type Lists = ReadonlyMap<bigint, readonly ClusterMember[]>;
 
 /**
  * Checks a member that has no log. If it has run before, its votes and acknowledgements are lost, and it must not
@@ -50,16 +52,17 @@ type Reports = ReadonlyMap<bigint, PeerProgressReport>;
  */
 export function checkFirstStart(deps: LostDiskDeps, isFounder: boolean, done: Verdict): void {
   const empty: LogPosition = { id: deps.id, term: 0, vote: 0n, lastIndex: 0, voters: [] };
-  askPeers(deps, true, (isPublished, reports) => {
-    if (isPublished || checkLogRegression(empty, reports) !== undefined) return done(alreadyBootstrapped(deps.id));
-    done(isFounder ? checkNotRestored([...reports.values()]) : undefined);
+  askPeers(deps, true, (lists, reports) => {
+    if (isPublished(deps.id, lists) || checkLogRegression(empty, reports) !== undefined)
+      return done(alreadyBootstrapped(deps.id));
+    done(isFounder ? checkNotRestored(deps, lists, reports) : undefined);
   });
 }
 
 /** Checks a member that has a log, which may be an old copy. @param dataDir For the message. */
 export function checkRestart(deps: LostDiskDeps, start: RestartedLog, dataDir: string, done: Verdict): void {
-  askPeers(deps, isBlankLog(start.log), (isPublished, reports) => {
-    if (isPublished) return done(alreadyBootstrapped(deps.id));
+  askPeers(deps, isBlankLog(start.log), (lists, reports) => {
+    if (isPublished(deps.id, lists)) return done(alreadyBootstrapped(deps.id));
     const lost = findRegression(deps.id, start, reports);
     done(lost === undefined ? undefined : olderThanLastState(dataDir, lost));
   });
@@ -80,11 +83,12 @@ export function blankLogGateOf(
   if (!isBlankLog(log)) return undefined;
   const check = (sender: bigint, done: Verdict): void => {
     const one = { ...deps, members: deps.members.filter(({ id }) => id === sender) };
-    askIsPublished(one, (isPublished) => {
-      if (isPublished) return done(alreadyBootstrapped(deps.id));
+    askLists(one, (lists) => {
+      if (isPublished(deps.id, lists)) return done(alreadyBootstrapped(deps.id));
       // A running founder has its own first entries. A member that joins has none until it receives some.
       const isFounder = log.firstIndex() === 1 && log.lastIndex() > 0;
-      if (isFounder) askReports(one, (reports) => done(checkNotRestored([reports.get(sender)])));
+      if (isFounder)
+        askReports(one, (reports) => done(reports.get(sender)?.isRestored ? othersWereRestored() : undefined));
       else done(undefined);
     });
   };
@@ -117,9 +121,31 @@ function findRegression(id: bigint, { log, confState, backend }: RestartedLog, r
   return lost;
 }
 
-/** The first entries of a restored log and of a new one are equal, so raft would never notice the missing data. */
-function checkNotRestored(reports: readonly (PeerProgressReport | undefined)[]): StartError | undefined {
-  return reports.some((report) => report?.isRestored) ? othersWereRestored() : undefined;
+/**
+ * The first entries of a restored log and of a new one are equal, so raft would never notice the missing data. A
+ * restore can change all IDs, so founders are recognized by their peer URLs too. A restored cluster that has none of
+ * them is unrelated, and has only been given a founder's address.
+ */
+function checkNotRestored({ id, members }: LostDiskDeps, lists: Lists, reports: Reports): StartError | undefined {
+  const responders = [...reports].flatMap(([responder, { isRestored }]) => (isRestored ? responder : []));
+  // A founder whose list has not arrived probably has the same members as this one.
+  if (members.some((one) => responders.includes(one.id) && !lists.has(one.id))) return othersWereRestored();
+  const listed = responders.flatMap((responder) => lists.get(responder) ?? []);
+  const restored = members.filter((founder) => listed.some((one) => sharesIdOrUrl(one, founder)));
+  if (restored.some((founder) => founder.id === id)) return othersWereRestored();
+  return restored[0] && restoredWithoutThisMember(restored[0]);
+}
+
+function sharesIdOrUrl(a: PeerAddress, b: PeerAddress): boolean {
+  return a.id === b.id || a.peerUrls.some((url) => b.peerUrls.includes(url));
+}
+
+function restoredWithoutThisMember({ peerUrls }: PeerAddress): StartError {
+  return new StartError(
+    "Forgetful",
+    `${peerUrls.join(", ")} belongs to a restored cluster that does not list this member: to enter that cluster, ` +
+      "start with --join ENDPOINTS; to start a separate one, correct that URL in --initial-cluster",
+  );
 }
 
 export function othersWereRestored(): StartError {
@@ -147,19 +173,15 @@ function olderThanLastState(dataDir: string, lost: string): StartError {
 }
 
 /** Sends both kinds of request at once, so that the start is delayed by one round trip. */
-function askPeers(
-  deps: LostDiskDeps,
-  asksMembers: boolean,
-  done: (isPublished: boolean, reports: Reports) => void,
-): void {
-  let isPublished = asksMembers ? undefined : false;
+function askPeers(deps: LostDiskDeps, asksMembers: boolean, done: (lists: Lists, reports: Reports) => void): void {
+  let lists: Lists | undefined = asksMembers ? undefined : new Map();
   let reports: Reports | undefined;
   const finish = (): void => {
-    if (isPublished !== undefined && reports !== undefined) done(isPublished, reports);
+    if (lists !== undefined && reports !== undefined) done(lists, reports);
   };
   if (asksMembers) {
-    askIsPublished(deps, (result) => {
-      isPublished = result;
+    askLists(deps, (result) => {
+      lists = result;
       finish();
     });
   }
@@ -169,11 +191,13 @@ function askPeers(
   });
 }
 
-/** Calls back with true if a peer lists this member with client URLs, which means that it has served before. */
-function askIsPublished(deps: LostDiskDeps, done: (isPublished: boolean) => void): void {
-  askAll(deps, "/members", parseMembers, (lists) =>
-    done([...lists.values()].flat().some(({ id, clientUrls }) => id === deps.id && clientUrls.length > 0)),
-  );
+/** Whether a peer lists the member with client URLs, which means that it has served before. */
+function isPublished(memberId: bigint, lists: Lists): boolean {
+  return [...lists.values()].flat().some(({ id, clientUrls }) => id === memberId && clientUrls.length > 0);
+}
+
+function askLists(deps: LostDiskDeps, done: (lists: Lists) => void): void {
+  askAll(deps, "/members", parseMembers, done);
 }
 
 function askReports(deps: LostDiskDeps, done: (reports: Reports) => void): void {
