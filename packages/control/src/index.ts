@@ -116,7 +116,7 @@ export {
   type ClusterVersion,
   claimVersion,
   maySkipVersions,
-  runningClusterVersion,
   skipsVersion,
   type VersionResponse,
+  versionToJoin,
 } from "./version-claim.ts";

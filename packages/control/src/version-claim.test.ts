@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { claimVersion, runningClusterVersion } from "./version-claim.ts";
+import { claimVersion, runningClusterVersion, versionToJoin } from "./version-claim.ts";
 
 const speaks = (version) => ({ version, by: "the cluster" });
 
@@ -70,5 +70,20 @@ describe("control/version-claim", () => {
     assert.equal(said(["3.7.1", "3.0.0"], ["3.6.14", "3.0.0"]), "3.6.14");
     assert.equal(said(["3.6.14", "not_decided"]), undefined);
     assert.equal(said(), undefined);
+  });
+
+  it("joins with the oldest claim only if a member rules out a downgrade", () => {
+    const claim = (given, ...members) => {
+      const responses = members.map(([server, isDowngrading]) => ({ server, cluster: "3.5.0", isDowngrading }));
+      return claimVersion(given, versionToJoin(responses, "the cluster"));
+    };
+    assert.equal(claim(undefined, ["3.7.1", false], ["3.6.2"]), "3.6.14");
+    assert.equal(claim(undefined, ["3.6.2", false], ["3.5.1"]), "3.5.30");
+    assert.equal(claim(undefined, ["3.6.2", false], ["3.6.2", true]), "3.5.30");
+    assert.equal(claim(undefined, ["3.6.2"]), "3.5.30");
+    assert.equal(claim(undefined, ["3.8.0", false]), "3.7.1");
+    assert.equal(claim("3.5.1", ["3.6.2", false]), "3.5.1");
+    assert.equal(claim("3.7.1", ["3.7.0"]), "3.7.1");
+    assert.throws(() => claim("3.7.1", ["3.7.1", false], ["3.6.2", false]), /more than one minor version/);
   });
 });

@@ -3,6 +3,10 @@
  * may lower it, and a higher one raises it when the last older member leaves, which locks the older members out. So by
  * default a member claims the cluster version. An operator who wants another one sets it member by member, as if the
  * binaries were replaced.
+ *
+ * The cluster version can be below all claims: it rises only while every member responds, and only every few seconds. A
+ * new member that claimed it then would keep it low for good. So a new member claims what the oldest responding member
+ * does, except during a downgrade. That cannot lock a silent member out, because the leader still waits for its claim.
  */
 import { StartError } from "@quorate/base";
 import { compareMinor, formatVersion, isOlder, mayServe, parseVersion, type Version } from "@quorate/machine";
@@ -24,6 +28,10 @@ export type ClusterVersion = {
   readonly version: string;
   /** Names the cluster in a message, after "incompatible with". */
   readonly by: string;
+  /** A new member without the flag claims this version, if it is higher. */
+  readonly risesTo?: string | undefined;
+  /** The claims of the members that respond. A member may skip to a version that all of them have reached. */
+  readonly peerClaims?: readonly string[];
   /** The result of `maySkipVersions`. */
   readonly maySkip?: boolean;
 };
@@ -44,12 +52,12 @@ export function claimVersion(given: string | undefined, cluster: ClusterVersion 
     throw new StartError("Incompatible", `${text}; without the flag a member claims what its cluster speaks`);
   }
   if (cluster === undefined || theirs === undefined || !isAgreed(theirs)) return given ?? newestOf(OF_NEW_CLUSTER);
-  if (given === undefined || own === undefined) return newestOf(theirs.minor);
+  if (given === undefined || own === undefined) return newestOf(defaultMinor(theirs, cluster));
   if (!mayServe(own, theirs)) {
     const way = `leave the flag out, or lower the cluster first: etcdctl downgrade enable ${own.major}.${own.minor}`;
     throw incompatible(cluster, `--advertise-version=${given} is older; ${way}`);
   }
-  if (skipsVersion(given, cluster.version) && cluster.maySkip !== true) {
+  if (skipsVersion(given, cluster.version) && cluster.maySkip !== true && !isReachedByPeers(given, cluster)) {
     const next = newestOf(theirs.minor + 1);
     throw incompatible(
       cluster,
@@ -57,6 +65,15 @@ export function claimVersion(given: string | undefined, cluster: ClusterVersion 
     );
   }
   return given;
+}
+
+function defaultMinor(current: Version, { risesTo = "" }: ClusterVersion): number {
+  return Math.min(NEWEST, Math.max(current.minor, parseVersion(risesTo)?.minor ?? 0));
+}
+
+function isReachedByPeers(claim: string, { peerClaims = [] }: ClusterVersion): boolean {
+  const [oldest] = ascending(peerClaims);
+  return oldest !== undefined && !isOlder(formatVersion(oldest), claim);
 }
 
 /** Whether a claim is more than one minor version above another version. */
@@ -86,7 +103,23 @@ export function maySkipVersions({ claim, isFreshRestore, earlierClaim, peerClaim
 }
 
 /** A member's response to /version. */
-export type VersionResponse = { readonly server: string; readonly cluster: string };
+export type VersionResponse = {
+  readonly server: string;
+  readonly cluster: string;
+  /** Its response to /downgrade/enabled, if there is one. It matters only if `server` is newer than `cluster`. */
+  readonly isDowngrading?: boolean | undefined;
+};
+
+/** Describes a running cluster for a member that has stored no version. Returns undefined if no member reports one. */
+export function versionToJoin(responses: readonly VersionResponse[], by: string): ClusterVersion | undefined {
+  const version = runningClusterVersion(responses);
+  if (version === undefined) return undefined;
+  const peerClaims = responses.map(({ server }) => server);
+  const [oldest] = ascending(peerClaims);
+  const downgrades = responses.map(({ isDowngrading }) => isDowngrading);
+  const mayRise = downgrades.includes(false) && !downgrades.includes(true);
+  return { version, by, peerClaims, risesTo: mayRise && oldest ? formatVersion(oldest) : undefined };
+}
 
 /**
  * Returns the version of a running cluster, or undefined if no member reports one. A leader that could not reach all

@@ -20,7 +20,7 @@ import { assert, type Cancel, idToHex, runTask, StartError, type Task, wait } fr
 import { type ClusterMember, newMember } from "@quorate/machine";
 import { ClusterService, type Member } from "@quorate/proto";
 import { waitForAll } from "../gather.ts";
-import { claimVersion, runningClusterVersion, type VersionResponse } from "../version-claim.ts";
+import { type ClusterVersion, claimVersion, type VersionResponse, versionToJoin } from "../version-claim.ts";
 import { askIdleMs, grantLearnerLease, type HeldLease, holdLearnerLease, revokeLearnerLease } from "./learner-lease.ts";
 import { type ClusterView, isPredecessor, type Joiner, type JoinStep, nextStep } from "./next-step.ts";
 import { type CallError, callCluster, isDenied, type JoinRuntime } from "./ports.ts";
@@ -108,7 +108,8 @@ class Join {
     const responses = yield* waitForAll(members, this.#deps.askVersion);
     const responding = new Set(members.filter((_, i) => responses[i] !== undefined).map(({ id }) => id));
     const step = nextStep(this.#options, yield* this.#viewOf(members, responding));
-    return yield* this.#take(step, runningClusterVersion(responses.filter((response) => response !== undefined)));
+    const versions = responses.filter((response) => response !== undefined);
+    return yield* this.#take(step, versionToJoin(versions, "the running cluster"));
   }
 
   /** Finds out for how long each member has been silent, and each learner has not renewed its lease. */
@@ -128,14 +129,14 @@ class Join {
     return { members, responding, idleMs, silentMs: (id) => now() - (this.#probedSinceMs.get(id) ?? now()) };
   }
 
-  *#take(step: JoinStep, clusterVersion: string | undefined): Attempt {
+  *#take(step: JoinStep, clusterVersion: ClusterVersion | undefined): Attempt {
     if (step.kind === "refuse") return refusal(step.reason);
     if (step.kind === "wait") return yield* this.#pause(step.reason);
     if (clusterVersion === undefined) return yield* this.#pause("the cluster has not decided on its version");
     let version: string;
     try {
       // This comes before any change, so that a member that cannot run removes nobody.
-      version = claimVersion(this.#options.advertiseVersion, { version: clusterVersion, by: "the running cluster" });
+      version = claimVersion(this.#options.advertiseVersion, clusterVersion);
     } catch (error) {
       return { error };
     }

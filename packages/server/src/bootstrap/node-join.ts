@@ -1,11 +1,13 @@
 /** Asks running members for their member list and their versions, before a new member joins them. */
 import { idFromHex, StartError } from "@quorate/base";
-import { type Addressee, runningClusterVersion, type VersionResponse } from "@quorate/control";
-import { type ClusterMember, parseMembers } from "@quorate/machine";
+import { type Addressee, type ClusterVersion, type VersionResponse, versionToJoin } from "@quorate/control";
+import { type ClusterMember, isOlder, parseMembers } from "@quorate/machine";
 import type { PeerClient } from "../peers/node-peer-client.ts";
 
 /** How long one member may take to answer. */
 const ASK_TIMEOUT_MS = 10_000;
+/** A member without a quorum cannot say whether a downgrade is in progress, and may be waiting for this one. */
+const DOWNGRADE_TIMEOUT_MS = 3_000;
 
 export type RunningCluster = { readonly clusterId: bigint; readonly members: readonly ClusterMember[] };
 
@@ -50,12 +52,28 @@ export async function askVersion(
   return undefined;
 }
 
-/** The version of a running cluster, or undefined if no member reports it. */
+/** Fetches a member's /version. If it claims more than the cluster version, also asks whether a downgrade is why. */
+export async function askVersionAndDowngrade(
+  client: PeerClient,
+  peer: Addressee,
+  timeoutMs: number,
+  connectMs: number = timeoutMs,
+): Promise<VersionResponse | undefined> {
+  const versions = await askVersion(client, peer, timeoutMs, connectMs);
+  if (versions === undefined || !isOlder(versions.cluster, versions.server)) return versions;
+  const reply = await client.askPeer(peer, { path: "/downgrade/enabled", timeoutMs: DOWNGRADE_TIMEOUT_MS, connectMs });
+  if (reply?.status !== 200) return versions;
+  return { ...versions, isDowngrading: new TextDecoder().decode(reply.body).trim() !== "false" };
+}
+
+/** The version of a running cluster, or undefined if no member reports it. @param by Names it in messages. */
 export async function askClusterVersion(
   client: PeerClient,
   others: readonly Addressee[],
+  by: string,
   connectMs: number = ASK_TIMEOUT_MS,
-): Promise<string | undefined> {
-  const answers = await Promise.all(others.map((peer) => askVersion(client, peer, ASK_TIMEOUT_MS, connectMs)));
-  return runningClusterVersion(answers.filter((answer) => answer !== undefined));
+): Promise<ClusterVersion | undefined> {
+  const all = await Promise.all(others.map((peer) => askVersionAndDowngrade(client, peer, ASK_TIMEOUT_MS, connectMs)));
+  const responses = all.filter((response) => response !== undefined);
+  return versionToJoin(responses, by);
 }

@@ -53,7 +53,8 @@ export async function checkOpened(
 async function claim(config: Config, stored: string | undefined, deps: Deps): Promise<string> {
   const others = [...config.initialCluster].filter(([name]) => name !== config.name);
   const peers = others.map(([, urls]) => ({ peerUrls: textsOf(urls) }));
-  const version = stored ?? (await askClusterVersion(deps.peerClient, peers, CONNECT_MS));
   const by = `the cluster of ${deps.dir.root}`;
-  return claimInDirectory(config.advertiseVersion, version === undefined ? undefined : { version, by }, deps);
+  const cluster =
+    stored === undefined ? await askClusterVersion(deps.peerClient, peers, by, CONNECT_MS) : { version: stored, by };
+  return claimInDirectory(config.advertiseVersion, cluster, deps);
 }

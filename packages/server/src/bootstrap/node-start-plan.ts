@@ -5,7 +5,7 @@
 
 import { existsSync, mkdirSync } from "node:fs";
 import { StartError } from "@quorate/base";
-import { type Admission, claimVersion, LEARNING } from "@quorate/control";
+import { type Admission, type ClusterVersion, claimVersion, LEARNING } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import type { OnUnknownHost } from "@quorate/http";
 import { type ClusterMember, encodeMember } from "@quorate/machine";
@@ -156,7 +156,7 @@ async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<St
   if (options.initialClusterState === "existing") {
     if (hasLog) return { first: undefined, peers: [], version };
     const { plan, clusterVersion } = await joinPlan(options, deps);
-    const claimed = claimVersion(given.advertiseVersion, { version: clusterVersion, by: "current running cluster" });
+    const claimed = claimVersion(given.advertiseVersion, clusterVersion);
     await verifyFirstStart({ client, id: plan.id, others: plan.members }, false);
     const first = { id: plan.id, clusterId: plan.clusterId, bootstrap: undefined };
     return { first, peers: plan.members, version: claimed };
@@ -211,8 +211,8 @@ function planAdmitted({ id, clusterId, members, version }: Admission, dir: DataD
 async function resumeJoin(options: Config, dir: DataDir, { client }: StartDeps): Promise<StartPlan | undefined> {
   const peers = readJoinRecord(dir);
   if (peers === undefined) return undefined;
-  const running = await askClusterVersion(client, peers, CONNECT_MS);
-  const version = running && claimVersion(options.advertiseVersion, { version: running, by: "the running cluster" });
+  const running = await askClusterVersion(client, peers, "the running cluster", CONNECT_MS);
+  const version = running && claimVersion(options.advertiseVersion, running);
   return { first: undefined, peers, version };
 }
 
@@ -228,13 +228,13 @@ function tryPlan(options: Config): ClusterPlan | undefined {
 async function joinPlan(
   options: Config,
   { client, logger }: StartDeps,
-): Promise<{ readonly plan: ClusterPlan; readonly clusterVersion: string }> {
+): Promise<{ readonly plan: ClusterPlan; readonly clusterVersion: ClusterVersion }> {
   const others = [...options.initialCluster]
     .filter(([name]) => name !== options.name)
     .flatMap(([, urls]) => textsOf(urls));
   const plan = await planJoining(options, await askMembers(client, others), warnUnknownHost(logger));
   const known = plan.members.filter(({ id }) => id !== plan.id);
-  const clusterVersion = await askClusterVersion(client, known);
+  const clusterVersion = await askClusterVersion(client, known, "current running cluster");
   if (clusterVersion !== undefined) return { plan, clusterVersion };
   throw new StartError("Incompatible", "incompatible with current running cluster: no member said its version");
 }

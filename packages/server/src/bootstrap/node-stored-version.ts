@@ -1,8 +1,8 @@
 /**
  * Decides the version that a member with data claims. Owns `member/restored-version`, which has the claim of a restored
- * member that has skipped a version.
+ * member that has skipped a version. Only a start reads that file, and the first start that skips none removes it.
  */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import {
   type ClusterVersion,
   claimVersion,
@@ -21,9 +21,13 @@ export async function claimInDirectory(
   cluster: ClusterVersion | undefined,
   { dir, peerClient }: { readonly dir: DataDir; readonly peerClient: PeerClient },
 ): Promise<string> {
-  if (given === undefined || cluster === undefined || !skipsVersion(given, cluster.version))
-    return claimVersion(given, cluster);
+  if (cluster === undefined) return claimVersion(given, cluster);
   const path = `${dir.root}/member/restored-version`;
+  if (given === undefined || !skipsVersion(given, cluster.version)) {
+    const claim = claimVersion(given, cluster);
+    rmSync(path, { force: true });
+    return claim;
+  }
   const earlierClaim = (existsSync(path) && readFileSync(path, "latin1").trim()) || undefined;
   const log = readStoredLog(dir);
   const isFreshRestore = log.snapshot?.metadata.term === 1 && log.entries.length === 0;
@@ -33,7 +37,7 @@ export async function claimInDirectory(
   );
   const peerClaims = responses.flatMap((response) => response?.server ?? []);
   const maySkip = maySkipVersions({ claim: given, isFreshRestore, earlierClaim, peerClaims });
-  const claim = claimVersion(given, { ...cluster, maySkip });
+  const claim = claimVersion(given, { peerClaims, ...cluster, maySkip });
   if (isFreshRestore) {
     writeFileSync(path, `${claim}\n`, { mode: 0o600, flush: true });
     createNodeDisk().syncDir(`${dir.root}/member`);

@@ -18,7 +18,7 @@ import { ensureAutoCertificate, listenOn, rejectionLog, uniqueUrls } from "@quor
 import { createPeerServer, type TlsOptions as PeerTls } from "@quorate/rafthttp";
 import type { DataDir } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { askVersion } from "../bootstrap/node-join.ts";
+import { askVersionAndDowngrade } from "../bootstrap/node-join.ts";
 import { lostDiskDeps } from "../bootstrap/node-lost-disk.ts";
 import type { ClusterPlan } from "../bootstrap/plan.ts";
 import type { Config, JoinConfig } from "../config/config.ts";
@@ -89,7 +89,7 @@ export async function joinWith(
   const assumeDistance = (): void => deps.client.distances.assume(runtime.roundTripMs());
   const probe: JoinDeps["askVersion"] = (peer, done) => {
     assumeDistance();
-    askVersion(deps.client, peer, PROBE_MS).then(done, () => done(undefined));
+    askVersionAndDowngrade(deps.client, peer, PROBE_MS).then(done, () => done(undefined));
   };
   const admission = await new Promise<Admission>((done, failed) =>
     join(own, { ...runtime, askVersion: probe }, done, failed),

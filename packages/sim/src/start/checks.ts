@@ -1,5 +1,5 @@
 /** Shared by the checkers of this folder: which peers are reachable, and how a violation ends the run. */
-import type { PeerAddress, PeerReply } from "@quorate/control";
+import type { PeerAddress, PeerReply, VersionResponse } from "@quorate/control";
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import { type PeerRequest, receiveAs } from "../member/peer-request.ts";
 import type { Running, SimMember } from "../member/sim-member.ts";
@@ -44,8 +44,9 @@ export function addressOf(id: bigint): PeerAddress {
   return { id, peerUrls: [String(id)] };
 }
 
-export function versionResponseOf({ host, server }: Running): { readonly server: string; readonly cluster: string } {
-  return { server: server.version, cluster: host.machine.parts.cluster.version ?? "not_decided" };
+export function versionResponseOf({ host, server }: Running): VersionResponse {
+  const { version = "not_decided", downgradeTo } = host.machine.parts.cluster;
+  return { server: server.version, cluster: version, isDowngrading: downgradeTo !== undefined };
 }
 
 /** Ends the run. It throws from an event of its own, so that the error is not taken for the failure of a member. */

@@ -5,15 +5,21 @@ import { drawPlan } from "../run/draw-plan.ts";
 import type { Fault } from "../run/plan.ts";
 import { runPlan } from "../run/simulation.ts";
 
-/** Returns what was traced about the members' changes and kills. */
-function run(seed: number, what: Extract<Fault, { kind: "replace" }>["what"], kills: number): string {
+/** Returns what was traced about the members' changes and kills. With `versions`, the first member is replaced. */
+function run(
+  seed: number,
+  what: Extract<Fault, { kind: "replace" }>["what"],
+  kills: number,
+  versions?: string[],
+): string {
   const plan = drawPlan(seed, {
     ...{ only: [], voters: 3, spares: 0, durationMs: 25_000, network: { loss: 0 } },
-    member: { tickMs: 100, electionTicks: 10, memoryBytes: undefined },
+    member: { tickMs: 100, electionTicks: 10, memoryBytes: undefined, ...(versions && { versions }) },
     workload: { profile: "bank", rate: 2, watchers: 0 },
   });
   const lines: string[] = [];
-  const faults = [{ atMs: 6_000, kind: "replace", target: { who: "leader", nth: 0 }, what, kills }] as const;
+  const target = { who: versions === undefined ? "leader" : "slot", nth: 0 } as const;
+  const faults = [{ atMs: 6_000, kind: "replace", target, what, kills }] as const;
   const emit = ({ kind, text }: { kind: string; text: string }): void => {
     if (["member", "crash", "stop"].includes(kind)) lines.push(text);
   };
@@ -38,5 +44,9 @@ describe("sim/replacement", () => {
 
   it("leaves a running member alone", () => {
     assert.match(run(1, "duplicate", 0), /its replacement exits: .* is running/);
+  });
+
+  it("claims the version of the others when it replaces the only older member", () => {
+    assert.match(run(1, "sameUrl", 0, ["3.5.0", "3.6.0", "3.6.0"]), /promote m\d: 3 voters/);
   });
 });

@@ -5,7 +5,15 @@
  * new URL.
  */
 import { messageOf, type Prng, type Timers } from "@quorate/base";
-import { type Admission, Founding, finishJoin, type JoinDeps, type JoinRuntime, join } from "@quorate/control";
+import {
+  type Admission,
+  Founding,
+  finishJoin,
+  type JoinDeps,
+  type JoinRuntime,
+  join,
+  type VersionResponse,
+} from "@quorate/control";
 import { ClusterService, LeaseService, type MemberRemoveRequest } from "@quorate/proto";
 import { MAX_LEARNERS } from "../member/open-state.ts";
 import { getRequest } from "../member/peer-request.ts";
@@ -16,6 +24,7 @@ import type { Fault } from "../run/plan.ts";
 import { callThrough } from "./call-through.ts";
 import { addressOf, processReached, replyOf, responder, versionResponseOf, violate } from "./checks.ts";
 import { isRefusedForOldMember } from "./replicas.ts";
+import { checkJoinClaim } from "./version-claims.ts";
 
 type ReplaceFault = Extract<Fault, { readonly kind: "replace" }>;
 type Options = Pick<ReplaceFault, "what" | "kills"> & { readonly peerUrls: readonly string[] };
@@ -68,8 +77,8 @@ export class Replacement {
   #isToBeAbandoned: boolean;
   /** The learner of the abandoned process. */
   #abandonedId: bigint | undefined;
-  /** The members that responded to their latest probe. */
-  readonly #responding = new Set<bigint>();
+  /** The members that responded to their latest probe, with that response. */
+  readonly #responding = new Map<bigint, VersionResponse>();
 
   constructor(cluster: Cluster, operator: Operator, old: SimMember, options: Options, finish: () => void) {
     this.#cluster = cluster;
@@ -118,8 +127,8 @@ export class Replacement {
     const askVersion: JoinDeps["askVersion"] = ({ id }, done) =>
       this.#requestPeer(runtime, id, (peer) => {
         if (peer === undefined) this.#responding.delete(id);
-        else this.#responding.add(id);
-        done(peer && versionResponseOf(peer));
+        else this.#responding.set(id, versionResponseOf(peer));
+        done(this.#responding.get(id));
       });
     const refused = (error: unknown): void => {
       this.#cluster.trace(this.#old, "stop", `its replacement exits: ${messageOf(error)}`);
@@ -130,8 +139,9 @@ export class Replacement {
     join(options, { ...runtime, askVersion }, (admission) => this.#admit(admission), refused);
   }
 
-  #admit({ id }: Admission): void {
+  #admit({ id, version }: Admission): void {
     const cluster = this.#cluster;
+    checkJoinClaim(cluster, version, [...this.#responding.values()]);
     if (cluster.roster.byId(id) !== undefined) return violate(cluster, "C24 id reused", `${id.toString(16)} has run`);
     if (this.#isToBeAbandoned) return this.#abandon(id);
     cluster.dismiss(this.#old.id);

@@ -3,11 +3,11 @@
  * the cluster version that it knows, and the cluster version ends at the lowest claim.
  */
 import { hasCode, messageOf } from "@quorate/base";
-import { claimVersion, runningClusterVersion } from "@quorate/control";
+import { claimVersion, type VersionResponse, versionToJoin } from "@quorate/control";
 import type { MemberStart } from "@quorate/member";
 import type { SimMember } from "../member/sim-member.ts";
 import type { ClusterOps } from "../run/cluster-ops.ts";
-import { responder, violate } from "./checks.ts";
+import { responder, versionResponseOf, violate } from "./checks.ts";
 
 /** Minor versions of etcd 3. */
 const OLDEST = 4;
@@ -26,17 +26,20 @@ export class VersionClaims {
   /** Returns the version that a starting member claims. If it is refused, the operator removes the flag and retries. */
   claim(member: SimMember, start: MemberStart, isFirst: boolean): string {
     const isFounder = member.options.bootstrap !== undefined;
-    const known =
-      start.machine.parts.cluster.version ?? (isFirst && isFounder ? undefined : this.#peersClusterVersion(member));
+    const stored = start.machine.parts.cluster.version;
+    const peers = stored !== undefined || (isFirst && isFounder) ? [] : this.#peerVersions(member);
+    const by = "the cluster";
+    const cluster = stored === undefined ? versionToJoin(peers, by) : { version: stored, by };
+    const known = cluster?.version;
     const given = member.advertiseVersion;
     let claimed: string | undefined;
     try {
-      claimed = claimVersion(given, known === undefined ? undefined : { version: known, by: "the cluster" });
+      claimed = claimVersion(given, cluster);
     } catch (error) {
       if (!hasCode(error, "Incompatible") || given === undefined) throw error;
       this.#cluster.trace(member, "stop", `is refused, and starts again without its flag: ${messageOf(error)}`);
     }
-    if ((claimed && minorOf(claimed)) !== expectedMinor(given, known)) {
+    if ((claimed && minorOf(claimed)) !== expectedMinor(given, known, peers)) {
       const outcome = claimed === undefined ? "is refused" : `claims ${claimed}`;
       const sentence = `${member.lane} ${outcome} with the flag ${given ?? "unset"}, in a cluster of ${known ?? "no version"}`;
       violate(this.#cluster, "C21 version claim", sentence);
@@ -67,24 +70,33 @@ export class VersionClaims {
       : undefined;
   }
 
-  #peersClusterVersion(member: SimMember): string | undefined {
-    const peers = this.#cluster.current.flatMap(({ id }) => responder(this.#cluster, member, id)?.server ?? []);
-    return runningClusterVersion(
-      peers.map(({ version, machine }) => ({
-        server: version,
-        cluster: machine.parts.cluster.version ?? "not_decided",
-      })),
-    );
+  #peerVersions(member: SimMember): VersionResponse[] {
+    return this.#cluster.current.flatMap(({ id }) => responder(this.#cluster, member, id) ?? []).map(versionResponseOf);
   }
 }
 
+/** Checks the claim of a --join without the flag against the responses to its last probes. */
+export function checkJoinClaim(cluster: ClusterOps, claimed: string, peers: readonly VersionResponse[]): void {
+  const oldest = oldestMinor(peers);
+  if (minorOf(claimed) < oldest)
+    violate(cluster, "C21 version claim", `a member joins as ${claimed}, but all others claim 3.${oldest} or more`);
+}
+
 /** The checker's own statement of the rule. Returns undefined if the member must be refused. */
-function expectedMinor(given: string | undefined, known: string | undefined): number | undefined {
+function expectedMinor(
+  given: string | undefined,
+  known: string | undefined,
+  peers: readonly VersionResponse[],
+): number | undefined {
   const agreed = known !== undefined && minorOf(known) >= OLDEST ? minorOf(known) : undefined;
-  if (given === undefined) return agreed ?? DEFAULT;
+  if (given === undefined) return agreed === undefined ? DEFAULT : Math.max(agreed, oldestMinor(peers));
   const own = minorOf(given);
-  const fits = agreed === undefined || own === agreed || own === agreed + 1;
+  const fits = agreed === undefined || (agreed <= own && own <= Math.max(agreed + 1, oldestMinor(peers)));
   return fits && own <= NEWEST ? own : undefined;
+}
+
+function oldestMinor(peers: readonly VersionResponse[]): number {
+  return peers.length === 0 ? 0 : Math.min(...peers.map(({ server }) => minorOf(server)));
 }
 
 function minorOf(version: string): number {

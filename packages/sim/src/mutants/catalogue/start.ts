@@ -104,7 +104,7 @@ export const START_MUTANTS: readonly Mutant[] = [
     bug: "A member without --advertise-version claimed the version of a new cluster, whatever its own cluster had.",
     expects: "C21 version claim",
     module: "control/dist/version-claim.js",
-    find: "return newestOf(theirs.minor);",
+    find: "return newestOf(defaultMinor(theirs, cluster));",
     replace: "return newestOf(OF_NEW_CLUSTER);",
     hint: { favour: ["restart"], member: { versions: ["3.6.0"] } },
   },
