@@ -341,7 +341,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: The cluster is a copy of the one that the backup belongs to, and is not saved. Give it another location, or use --take-over.
+              summary: The cluster is a copy of the one that the backup belongs to, and is not saved. Give it another location, or use --take-over, which deletes the saved data after the retention.
   - interval: 1m
     input_series:
       - { series: "quorate_backup_refused", values: 0x4 1x5 }
@@ -352,7 +352,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: The cluster has started without its data, or is another one, and is not saved. Restore it from the backup, or use --take-over.
+              summary: The cluster has started without its data, or is another one, and is not saved. Restore it from the backup, or use --take-over, which deletes the saved data after the retention.
   - interval: 1m
     input_series:
       - { series: "quorate_backup_in_doubt", values: 0x4 1x5 }

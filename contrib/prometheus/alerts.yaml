@@ -296,12 +296,12 @@ groups:
         expr: quorate_backup_fork == 1
         labels: { severity: critical }
         annotations:
-          summary: The cluster is a copy of the one that the backup belongs to, and is not saved. Give it another location, or use --take-over.
+          summary: The cluster is a copy of the one that the backup belongs to, and is not saved. Give it another location, or use --take-over, which deletes the saved data after the retention.
       - alert: QuorateBackupRefused
         expr: quorate_backup_refused == 1
         labels: { severity: critical }
         annotations:
-          summary: The cluster has started without its data, or is another one, and is not saved. Restore it from the backup, or use --take-over.
+          summary: The cluster has started without its data, or is another one, and is not saved. Restore it from the backup, or use --take-over, which deletes the saved data after the retention.
       - alert: QuorateBackupInDoubt
         expr: quorate_backup_in_doubt == 1
         labels: { severity: critical }

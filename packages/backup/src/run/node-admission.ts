@@ -1,9 +1,10 @@
 /** Gathers the facts for control's verdict on a writer, and explains that verdict. It only reads. */
 import { hasCode, idToHex } from "@quorate/base";
 import type { Client } from "@quorate/client";
-import type { ObservedCluster, WriterVerdict } from "@quorate/control";
+import { currentHistories, type ObservedCluster, type WriterVerdict } from "@quorate/control";
 import { fingerprintOf, NO_FINGERPRINT, shapeFingerprintOf } from "../folder/block.ts";
 import type { Catalog } from "../folder/catalog.ts";
+import { describeDoubt } from "../folder/describe.ts";
 import { changesOf } from "./node-follower.ts";
 import { findLogEnd } from "./node-log-end.ts";
 import { isCompacted, observeCluster } from "./probe.ts";
@@ -12,8 +13,10 @@ type Refusal = Exclude<WriterVerdict, { readonly kind: "continue" | "begin" }>;
 
 /** A comparison that takes longer is tried again. */
 const COMPARE_MS = 60_000;
+const IF_STALE =
+  "If this cluster was restored from an old copy of the backup, it lacks the later writes: restore it from the current files";
 
-/** Observes the cluster, and compares it with the histories that do not say whose they are. */
+/** Observes the cluster, and looks in it for the last saved change of each of these histories. */
 export async function observeFor(
   histories: readonly Catalog[],
   client: Client,
@@ -21,7 +24,9 @@ export async function observeFor(
 ): Promise<ObservedCluster> {
   const cluster = await observeCluster(client, signal);
   for (const catalog of histories) {
-    const isPossible = catalog.isAnonymous === true && catalog.lastRevision <= cluster.revision;
+    // An encrypted history has only the lengths of its last change, which a cluster that started empty can repeat.
+    const isComparable = catalog.isAnonymous === true || catalog.recipients === undefined;
+    const isPossible = isComparable && catalog.lastRevision <= cluster.revision;
     if (isPossible && (await hasLastChange(catalog, client, signal))) return { ...cluster, matches: catalog.history };
   }
   return cluster;
@@ -59,15 +64,32 @@ export function describeMismatch(cluster: ObservedCluster, saved: Catalog): stri
 }
 
 export function describeRefusal(refusal: Refusal, newest: Catalog): string {
-  const advice = `back it up to a new location, or give this one to it with --take-over ${newest.history}`;
+  const advice = `back it up to a new location, or give this one to it with ${describeTakeOver(newest)}`;
   switch (refusal.kind) {
     case "fork":
-      return `this cluster is a fork, and is not saved: the cluster of series ${refusal.original} has answered since this copy was made; ${advice}`;
+      return `this cluster is a fork, and is not saved: the cluster of series ${refusal.original} has answered since this copy was made. ${IF_STALE}. To keep it as it is, ${advice}`;
     case "dismissed":
-      return `this cluster is a fork, and is not saved: the backup was given to another cluster; ${advice}`;
+      return `this cluster is a fork, and is not saved: the backup was given to another cluster. ${IF_STALE}. To keep it as it is, ${advice}`;
     case "unrelated":
       return `Check the endpoints. If the cluster has moved, ${advice}.`;
     case "empty":
       return `The cluster seems to have started without its data. Restore it. To keep it as it is, ${advice}.`;
   }
+}
+
+/** Tells the writer of the history `own` about both ways out of a doubt. Its own history may be the stale one. */
+export function describeContest(own: string | undefined, histories: readonly Catalog[]): string {
+  const current = currentHistories(histories);
+  const rivals = histories.filter((one) => one.history === own || current.includes(one));
+  const others = rivals.flatMap(({ history }) => (history === own ? [] : history)).join(" or ");
+  return (
+    `${describeDoubt(rivals, "nothing is deleted until you choose one")}; this cluster's is ${own}. ` +
+    `${IF_STALE}, with --restore-history ${others}. ` +
+    `Once the right cluster runs, start its backup with ${describeTakeOver(histories[0]!)}`
+  );
+}
+
+/** Every message that advises the flag says what it costs. */
+function describeTakeOver({ history }: Catalog): string {
+  return `--take-over ${history}, which deletes all existing series after the retention, even if they have newer data`;
 }

@@ -8,18 +8,10 @@ import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, InvariantViolation, messageOf } from "@quorate/base";
 import type { Client } from "@quorate/client";
-import {
-  beginAfter,
-  currentHistories,
-  type ObservedCluster,
-  standingOf,
-  WriterAdmission,
-  type WriterVerdict,
-} from "@quorate/control";
+import { beginAfter, type ObservedCluster, standingOf, WriterAdmission, type WriterVerdict } from "@quorate/control";
 import { type Encryption, encryptionFor } from "../age/node-keys.ts";
 import { BackupError } from "../errors.ts";
 import type { Catalog } from "../folder/catalog.ts";
-import { describeDoubt } from "../folder/describe.ts";
 import { type HistoryFolder, historyFolder, historyFolders, scanHistories } from "../folder/node-histories.ts";
 import { openStore } from "../store/node-open-store.ts";
 import { type OpenStore, REFUSED } from "../store/store.ts";
@@ -34,7 +26,7 @@ import {
 import { NEVER } from "./clock.ts";
 import { TaskFailures } from "./failures.ts";
 import { addCounters, type BackupStatus, NOT_STARTED } from "./metrics.ts";
-import { describeMismatch, describeRefusal, observeFor } from "./node-admission.ts";
+import { describeContest, describeMismatch, describeRefusal, observeFor } from "./node-admission.ts";
 import { FolderWriter } from "./node-folder-writer.ts";
 import { HistoryBackup, type HistoryOptions } from "./node-history-backup.ts";
 import { removeHistory } from "./node-remove.ts";
@@ -240,7 +232,8 @@ class Backup implements RunningBackup {
     if (newest === undefined) return { kind: "continue", folder: historyFolder(this.#root, 1) };
     const histories = found.map(({ catalog }) => catalog);
     const failures = this.#opening.total;
-    const cluster = await this.#retry(() => observeFor(histories, this.#options.client, this.#stop.signal), "cluster");
+    const compared = histories.filter((one) => this.#admission.needsComparison(one));
+    const cluster = await this.#retry(() => observeFor(compared, this.#options.client, this.#stop.signal), "cluster");
     // The listing is stale after a wait for the cluster.
     if (this.#opening.total > failures) return this.#decide();
     if (this.#milestone === "started") this.#milestone = "reachedCluster";
@@ -381,12 +374,8 @@ class Backup implements RunningBackup {
     const histories = found.map(({ catalog }) => catalog);
     const standing = standingOf(own?.history ?? "", histories);
     if (standing === "ended") throw new BackupError("Replaced", `a later series has replaced ${dir}`);
-    if (standing === "contested" && conflictOf(this.#state) !== "doubt") {
-      const current = currentHistories(histories);
-      const rivals = histories.filter((one) => one.history === own?.history || current.includes(one));
-      const remedy = `nothing is deleted until the right cluster's backup runs with --take-over ${histories[0]?.history}`;
-      this.#options.report(`Warning: ${describeDoubt(rivals, remedy)}; this cluster's is ${own?.history}`);
-    }
+    if (standing === "contested" && conflictOf(this.#state) !== "doubt")
+      this.#options.report(`Warning: ${describeContest(own?.history, histories)}`);
     if (this.#state.kind === "saving") this.#state = { ...this.#state, isInDoubt: standing === "contested" };
     return standing === "sole";
   }

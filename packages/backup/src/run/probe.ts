@@ -2,7 +2,14 @@
 import { hasCode, idToHex } from "@quorate/base";
 import type { CallOptions, Client } from "@quorate/client";
 import type { ObservedCluster } from "@quorate/control";
-import { ClusterService, KVService, LeaseService, MaintenanceService, newRangeRequest } from "@quorate/proto";
+import {
+  ClusterService,
+  KVService,
+  LeaseService,
+  MaintenanceService,
+  newRangeRequest,
+  type StatusResponse,
+} from "@quorate/proto";
 import { BackupError } from "../errors.ts";
 import type { Mark } from "../folder/block.ts";
 import { now } from "./now.ts";
@@ -73,9 +80,14 @@ export async function observeCluster(client: Client, signal: AbortSignal): Promi
   const status = await client.call(MaintenanceService.status, { history: { knownId: 1n } }, { signal });
   const cluster = { clusterId, revision, peerUrls: (await peerUrlsOf(client, signal)) ?? [] };
   const { historyId, hasStartedEmpty, historyCopy: copy } = status;
-  if (historyId === 0n) return cluster;
+  if (historyId === 0n) return { ...cluster, minStartRevision: minStartRevisionOf(status) };
   const copiedMs = copy && Date.parse(copy.since);
   return { ...cluster, historyId, hasStartedEmpty, copiedMs, source: copy?.history ? copy : undefined };
+}
+
+/** Each revision takes an entry of the raft log, and a restore begins a new log. A proxy may leave out the index. */
+function minStartRevisionOf({ header, raftIndex }: StatusResponse): number {
+  return raftIndex > 0 ? Math.max(0, (header?.revision ?? 0) - raftIndex) : 0;
 }
 
 /** What the folder had when a probe was sent. */

@@ -50,7 +50,11 @@ export const run: Command = command({
       writeInterval,
     ),
     verifyInterval: option("DURATION", "test a restore this often; default 24h, and 0 for never", intervalOrNever),
-    takeOver: option("SERIES", "give the location to this cluster, if SERIES is still its newest series", text),
+    takeOver: option(
+      "SERIES",
+      "give the location to this cluster, if SERIES is its newest series; the existing series are deleted after --retention",
+      text,
+    ),
     waitIfRefused: toggle("wait instead of exiting if the cluster has lost its data, or is another one"),
     listenMetrics: option("HOST:PORT", "serve /metrics and /livez there", address),
   },

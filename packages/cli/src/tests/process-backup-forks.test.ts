@@ -1,6 +1,6 @@
 /** Drills, moved clusters and lost files, with the installed commands and clusters of one member. */
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { openAccess, openBackups } from "@quorate/backup";
@@ -88,7 +88,7 @@ describe("cli/process-backup-forks", () => {
     await writer.stop("SIGTERM");
     const files = readdirSync(place.dir);
     const copy = await runWriter(t, drill, [...SHORT_RETENTION, `--listen-metrics=127.0.0.1:${port}`]);
-    await copy.shows(/this cluster is a fork.*--take-over \w{8}/);
+    await copy.shows(/this cluster is a fork.*old copy.*--take-over \w{8}, which deletes/);
     await copy.shows(/Connecting to/);
     assert.match(await metrics(port), /^quorate_backup_fork 1$/m);
     assert.deepEqual(readdirSync(place.dir), files);
@@ -128,6 +128,18 @@ describe("cli/process-backup-forks", () => {
     await assertServes(await start(t, place), "after");
   });
 
+  it("says what --take-over deletes, and how to return, if an old copy of the backup is restored", async (t) => {
+    const [place, copy] = [folder(), folder()];
+    await saveOnce(t, await start(t, place), "old");
+    cpSync(place.dir, copy.dir, { recursive: true });
+    const good = await saveOnce(t, { ...(await start(t, copy)), place }, "new");
+    const writer = await runWriter(t, { ...(await start(t, copy)), place });
+    await writer.shows(/in doubt/);
+    const { err } = await writer.stop("SIGTERM");
+    assert.match(err, new RegExp(`old copy.*--restore-history ${good}.*--take-over \\w+, which deletes.*newer data`));
+    await assertServes(await start(t, place, undefined, `--restore-history=${good}`), "new");
+  });
+
   it("waits beside an empty cluster that has overtaken it only if asked to, and continues after a restore", async (t) => {
     const [place, port] = [folder(), await freePort()];
     const production = await start(t, place);
@@ -142,7 +154,9 @@ describe("cli/process-backup-forks", () => {
 
     const flags = ["--wait-if-refused", ...SHORT_RETENTION, `--listen-metrics=127.0.0.1:${port}`];
     const writer = await runWriter(t, production, flags);
-    await writer.shows(new RegExp(`started without its data.*--take-over ${history}.*Connecting to`, "s"));
+    await writer.shows(
+      new RegExp(`started without its data.*--take-over ${history}, which deletes.*Connecting to`, "s"),
+    );
     assert.match(await metrics(port), /^quorate_backup_refused 1$/m);
     assert.deepEqual(readdirSync(place.dir), files);
     await loseVolumes([member]);

@@ -60,6 +60,34 @@ describe("control/backup/writer-admission", () => {
     assert.deepEqual(outcomes, ["empty", "empty", "empty", "new"]);
   });
 
+  /** Returns the outcomes of one writer for successive states of an etcd with the saved cluster ID. */
+  function outcomesOfEtcd(states: Partial<ObservedCluster>[], saved = SAVED): string[] {
+    const admission = writer();
+    return states.map((state) => outcome({ clusterId: 1n, ...state }, [saved], admission));
+  }
+
+  it("accepts an empty etcd once it has been restored, but not once it has been emptied again", () => {
+    const empty = [1, 500, 60].map((revision) => ({ revision, minStartRevision: 0 }));
+    for (const evidence of [{ minStartRevision: 3 }, { matches: "a" }]) {
+      const states = [...empty, { revision: 90, ...evidence }, { revision: 95 }, ...empty];
+      assert.equal(outcomesOfEtcd(states).join(), "empty,empty,empty,new,new,empty,empty,empty");
+    }
+  });
+
+  it("refuses an etcd that was restored to before the whole backup, until it is restored again", () => {
+    const states = [
+      { revision: 40, minStartRevision: 30 },
+      { revision: 500, minStartRevision: 35 },
+      { revision: 90, minStartRevision: 85 },
+    ];
+    assert.deepEqual(outcomesOfEtcd(states), ["empty", "empty", "new"]);
+  });
+
+  it("refuses an empty etcd although the first snapshot is empty too", () => {
+    const states = [{ revision: 1 }, { revision: 500 }];
+    assert.deepEqual(outcomesOfEtcd(states, { ...SAVED, firstRevision: 1 }), ["empty", "empty"]);
+  });
+
   it("compares no clocks for a restore at the endpoints that it has followed", () => {
     for (const cluster of [{ ...RESTORED, revision: 5, copiedMs: 1 }, from(895_000, 899_000)]) {
       const admission = writer();

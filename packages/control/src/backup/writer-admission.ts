@@ -50,7 +50,9 @@ export type ObservedCluster = {
   readonly copiedMs?: number | undefined;
   /** A cluster that was restored from a backup has this. */
   readonly source?: LogObservation | undefined;
-  /** Names an anonymous history (one whose IDs are lost) whose last saved change the cluster has. */
+  /** An etcd began with at least this revision. Writes never raise it above 0 in one that started empty. */
+  readonly minStartRevision?: number | undefined;
+  /** Names a history whose last saved change the cluster has. Only those of `needsComparison` are compared. */
   readonly matches?: string | undefined;
 };
 
@@ -68,6 +70,8 @@ export type WriterAdmissionOptions = {
   readonly takeOver?: string | undefined;
 };
 
+/** A cluster in which nothing has been written has this revision. */
+const EMPTY_REVISION = 1;
 /** A history inherits at most this many records of replaced ones. */
 const MAX_INHERITED = 64;
 /** Such a history replaces nothing, so the cluster is saved and the location is in doubt. */
@@ -78,6 +82,9 @@ type Situation = {
   readonly histories: readonly SavedHistory[];
   readonly nowMs: number;
 };
+
+/** A cluster lacks the backup's data. Only a restore can raise its `minStartRevision` above this bound. */
+type DataLoss = { readonly maxStartRevision: number };
 
 /** Holds what one writer process has learned about the cluster at its endpoints. */
 export class WriterAdmission {
@@ -90,8 +97,8 @@ export class WriterAdmission {
   #firstObservation: LogObservation | undefined;
   /** The history to which this process has last saved changes. Its cluster was at these endpoints then. */
   #followed: string | undefined;
-  /** The cluster was refused as empty. Its writes will raise its revision, but that does not bring its data back. */
-  #wasEmpty = false;
+  /** It is present while the cluster is refused as empty. */
+  #loss: DataLoss | undefined;
 
   constructor(options: WriterAdmissionOptions) {
     this.#options = options;
@@ -108,12 +115,17 @@ export class WriterAdmission {
     this.#diverged.add(history);
   }
 
+  /** Whether the verdict needs `matches`: the history has lost its IDs, or an empty etcd may have been restored. */
+  needsComparison({ isAnonymous }: SavedHistory): boolean {
+    return isAnonymous === true || (this.#loss !== undefined && this.#cluster?.hasStartedEmpty === undefined);
+  }
+
   /** @param histories The newest comes first, and there is at least one. */
   judge(cluster: ObservedCluster, histories: readonly SavedHistory[], nowMs: number): WriterVerdict {
     // The endpoints now lead to another cluster, so the findings about the last one no longer apply.
     if (this.#cluster !== undefined && !hasSameIds(cluster, this.#cluster)) {
       this.#diverged.clear();
-      this.#wasEmpty = false;
+      this.#loss = undefined;
       this.#firstObservation = undefined;
     }
     this.#cluster = cluster;
@@ -157,8 +169,8 @@ export class WriterAdmission {
     if (original.isAnonymous === true && cluster.revision >= original.lastRevision) return BEGIN_BESIDE;
     // A cluster that shares no ID, peer URL or endpoint with the backup was probably reached by mistake.
     if (this.#followed === undefined && !histories.some(related)) return { kind: "unrelated" };
-    this.#wasEmpty = hasLostItsData(situation, this.#wasEmpty);
-    if (this.#wasEmpty) return { kind: "empty" };
+    this.#loss = dataLossOf(situation, this.#loss);
+    if (this.#loss !== undefined) return { kind: "empty" };
     // If the original still ran after this copy was made, the copy is a drill and not a recovery. That compares two
     // clocks, which a process can avoid if it has itself seen the copy take the original's place.
     const originalRanAfterCopy = cluster.copiedMs !== undefined && original.answeredMs > cluster.copiedMs;
@@ -235,9 +247,18 @@ function isRelated({ clusterId, peerUrls }: ObservedCluster, saved: SavedHistory
 
 /**
  * etcd does not report how it began. If its revision is below all that the backup can restore, it has neither kept its
- * data nor been restored from this backup.
+ * data nor been restored from this backup. Writes raise that revision, and a restore may keep all IDs. So the finding
+ * stays until the cluster has the last saved change, or has more revisions than its own writes can explain.
  */
-function hasLostItsData({ cluster, histories }: Situation, wasEmpty: boolean): boolean {
+function dataLossOf({ cluster, histories }: Situation, earlier: DataLoss | undefined): DataLoss | undefined {
+  const { revision, hasStartedEmpty, matches, minStartRevision = 0 } = cluster;
   const firsts = histories.flatMap(({ firstRevision }) => firstRevision ?? []);
-  return firsts.length > 0 && (cluster.hasStartedEmpty ?? (wasEmpty || cluster.revision < Math.min(...firsts)));
+  if (firsts.length === 0 || hasStartedEmpty === false) return undefined;
+  // A backup that is as old as its cluster can restore the empty state too.
+  const lacksAllWrites = revision === EMPTY_REVISION && histories.some(({ lastRevision }) => lastRevision > revision);
+  if (hasStartedEmpty === true || lacksAllWrites) return { maxStartRevision: 0 };
+  // It may come from a snapshot that is too old, and that restore must not count later.
+  if (revision < Math.min(...firsts)) return { maxStartRevision: minStartRevision > 0 ? revision : 0 };
+  if (earlier === undefined || matches !== undefined) return undefined;
+  return minStartRevision > earlier.maxStartRevision ? undefined : earlier;
 }
