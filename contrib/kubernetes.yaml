@@ -174,8 +174,6 @@ spec:
   replicas: 3
   # No member becomes ready alone.
   podManagementPolicy: Parallel
-  # The next pod restarts only after DNS caches have dropped this one's old address.
-  minReadySeconds: 30
   selector: { matchLabels: { app.kubernetes.io/name: quorate } }
   template:
     metadata:
@@ -261,6 +259,8 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet: { path: /readyz, port: metrics }
+            # The next pod restarts only after DNS caches have dropped this one's old address.
+            initialDelaySeconds: 30
             periodSeconds: 5
             timeoutSeconds: 5
           resources:

@@ -4,7 +4,8 @@
 replicas: 3
 # This many more members serve clients at NAME-replica-client, but never vote. They share the members' other values.
 readReplicas: 0
-# An upgrade waits this long after each member. It must cover the time for which the cluster's DNS caches a name.
+# A voter is ready no sooner than this after its start, so an upgrade waits this long after each one.
+# It must cover the time for which the cluster's DNS caches a name.
 minReadySeconds: 30
 
 # The manual's steps for a recovery set this to `restore` or `force-new-cluster`, for one installation.
@@ -104,6 +105,7 @@ backup:
   restoreRequired: false
   retention: 7d
   # This gives a backup to the cluster that it refuses. Use the name after --take-over in its log, in quotes.
+  # The data that was saved before is then deleted after the retention.
   takeOver: ""
   # `quorate backup run` gets these flags too.
   extraArgs: []

@@ -87,7 +87,8 @@ describe("suites/contrib/chart-releases", { skip: skipWithoutKubernetes() }, () 
   const skip = RELEASED_CHART === undefined && notInstalled("release 0.2.1", "releases");
   it("upgrades the chart of 0.2.1 with --reuse-values, which hides the new defaults", { skip }, async () => {
     await plane.shell(`helm install quorate '${RELEASED_CHART}'; ${DEPLOY} --reuse-values`);
-    assert.equal(await field("statefulset/quorate", ".spec.minReadySeconds"), "30");
+    const delay = ".spec.template.spec.containers[0].readinessProbe.initialDelaySeconds";
+    assert.equal(await field("statefulset/quorate", delay), "30");
   });
 
   it("is not misled by a failed rollback or upgrade", async () => {

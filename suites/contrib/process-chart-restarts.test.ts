@@ -33,7 +33,7 @@ async function run(lab: ChartLab): Promise<void> {
     await lab.wait("all pods are gone", () => runner.pods.size === 0);
   };
   await assert.rejects(install("--take-ownership", "--set=tls.enabled=true"), /set tls.peers=false/);
-  const current = readFileSync(KUBERNETES_FILE, "utf8").replace(/(?<=minReadySeconds: )30/, `${CACHE_SECONDS}`);
+  const current = readFileSync(KUBERNETES_FILE, "utf8").replace(/(?<=initialDelaySeconds: )30/, `${CACHE_SECONDS}`);
   for (const object of kubernetesObjects(current)) await plane.apply(object);
   await unchanged("a rolling upgrade");
   await install("--take-ownership");

@@ -3,7 +3,7 @@
  * Runs alone: it limits the longest time between two writes.
  */
 import assert from "node:assert/strict";
-import { type ChartLab, inChartLab } from "./testing/chart-lab.ts";
+import { type ChartLab, inChartLab, SHORT_WAIT } from "./testing/chart-lab.ts";
 import { CHART } from "./testing/containers.ts";
 
 const MAX_PAUSE_MS = 3_000;
@@ -12,13 +12,13 @@ const behaviour = "keeps its quorum through a rolling upgrade behind a DNS cache
 await inChartLab({ main: import.meta.filename, name: "chart-rolling", behaviour }, run);
 
 async function run(lab: ChartLab): Promise<void> {
-  await lab.helm("install", "quorate", CHART, "--set=backup.enabled=false");
+  await lab.helm("install", "quorate", CHART, SHORT_WAIT, "--set=backup.enabled=false");
   const founders = await lab.check("installed", 3);
   // The leader restarts last, so the others can become ready through it without reaching each other.
   await lab.exec("quorate-0", "move-leader", "quorate-0");
   lab.runner.dns.cacheSeconds = 30;
   const startMs = performance.now();
-  await lab.upgrade("podAnnotations.restarted=once");
+  await lab.helm("upgrade", "quorate", CHART, "--reset-values", "--set=backup.enabled=false");
   await lab.plane.shell("kubectl rollout status statefulset/quorate --timeout 5m");
   // The check reads each member by its name, and would wait another 30 s for the last one.
   lab.runner.dns.flush();

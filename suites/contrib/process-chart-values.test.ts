@@ -105,11 +105,12 @@ describe("suites/contrib/chart-values", { skip: HELM === undefined && notInstall
     );
   });
 
-  it("delays the voters' readiness where Kubernetes ignores minReadySeconds", async () => {
+  it("delays the voters' readiness on every version, so that a ready pod is also available", async () => {
     const waits = async (settings: string, version: string) =>
       (await render(settings, "shop", `--kube-version=${version}`)).match(/(minReady|initialDelay)Seconds: \d+/g);
-    assert.deepEqual(await waits("readReplicas=1", "1.34.0-gke.1"), ["minReadySeconds: 30"]);
-    assert.deepEqual(await waits("readReplicas=1", "1.33.4-gke.1"), ["initialDelaySeconds: 30"]);
+    for (const version of ["1.33.4-gke.1", "1.34.0", "1.37.1"])
+      assert.deepEqual(await waits("readReplicas=1", version), ["initialDelaySeconds: 30"]);
+    assert.deepEqual(await waits("minReadySeconds=45", "1.37.1"), ["initialDelaySeconds: 45"]);
     assert.equal(await waits("replicas=1", "1.33.4"), null);
   });
 

@@ -10,7 +10,6 @@
 {{- if and (not .isReplica) (gt (int $size) 1) }}
   {{- $wait = hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 30 | int }}
 {{- end }}
-{{- $ignoresMinReady := semverCompare "<1.34.0-0" .Capabilities.KubeVersion.Version }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -37,10 +36,6 @@ spec:
   replicas: {{ $size }}
   # No member becomes ready alone.
   podManagementPolicy: Parallel
-  {{- if and $wait (not $ignoresMinReady) }}
-  # The next pod restarts only after DNS caches have dropped this one's old address.
-  minReadySeconds: {{ $wait }}
-  {{- end }}
   selector: {{ $selector }}
   template:
     metadata:
@@ -114,8 +109,8 @@ spec:
           {{- include "quorate.livenessProbe" . | nindent 10 }}
           readinessProbe:
             httpGet: { path: /readyz, port: metrics }
-            {{- if and $wait $ignoresMinReady }}
-            # Before 1.34, Kubernetes ignores minReadySeconds for pods that start in parallel.
+            {{- if $wait }}
+            # The next pod restarts only after DNS caches have dropped this one's old address.
             initialDelaySeconds: {{ $wait }}
             {{- end }}
             periodSeconds: 5
