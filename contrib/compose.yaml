@@ -16,6 +16,8 @@
 #     QUORATE_BACKUP_ENCRYPT_TO=age1...
 #     QUORATE_BACKUP_IDENTITY=/ABSOLUTE/PATH/identity.txt
 #
+# To restore all members from the backup's volume, see "With Compose" in docs/guides/recover.md.
+#
 # To put deleted keys back (with a bucket, give its URL in place of the last `backup`):
 #
 #     docker compose --file contrib/compose.yaml exec backup \

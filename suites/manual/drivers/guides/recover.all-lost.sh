@@ -15,9 +15,9 @@ substitute https://s3.example.com "$AWS_ENDPOINT_URL_S3"
 lose
 symptom logs status "No member responds"
 for name in m1 m2 m3; do
-  on "$name" "$OUTAGE" 1
+  on "$name" "From a bucket" 1
   echo ETCD_RESTORE_IDENTITY=key.txt >> "$name.env"
-  AWS_ACCESS_KEY_ID= AWS_SECRET_ACCESS_KEY= on "$name" "$OUTAGE" 2
+  AWS_ACCESS_KEY_ID= AWS_SECRET_ACCESS_KEY= on "$name" "From a bucket" 2
 done
 await quorate status
 test "$(quorate get config/mode)" = wrong
