@@ -8,6 +8,7 @@ import { preparePatroni, testPatroni } from "./applications/patroni.ts";
 import { testClientSuite } from "./client-suite.ts";
 import { prepareClientv3, testClientv3 } from "./clientv3/clientv3.ts";
 import { testReturning } from "./clientv3/returning.ts";
+import { testStreams } from "./clientv3/streams.ts";
 import { testDifferential } from "./differential/differential.ts";
 import { testEtcd3 } from "./etcd3/etcd3.ts";
 import { testEtcdctl } from "./etcdctl/etcdctl.ts";
@@ -43,6 +44,7 @@ const PARTS: readonly Entry[] = [
   { name: "grpc-js-many", lane: "computes", test: testGrpcJsMany },
   { name: "clientv3", lane: "alone", test: testClientv3, prepare: prepareClientv3 },
   { name: "returning", lane: "alone", test: testReturning, prepare: prepareClientv3 },
+  { name: "streams", lane: "alone", test: testStreams },
   { name: "python", lane: "waits", test: testPython, prepare: preparePython },
   { name: "patroni", lane: "waits", test: testPatroni, prepare: preparePatroni },
   { name: "kubernetes", lane: "alone", test: testKubernetes },

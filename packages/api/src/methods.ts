@@ -40,6 +40,7 @@ import {
   rangeAction,
   txnAction,
 } from "./account/action.ts";
+import type { Client } from "./call/call.ts";
 import {
   type KeyAccess,
   PUT_ACCESS,
@@ -81,7 +82,7 @@ export type Needs<Req> = {
    */
   readonly withoutData?: "always" | "whileWaiting";
   /** Which calls a member still serves after it has closed because it lags. A stream has no request yet. */
-  readonly whileBehind?: (request: Req | undefined) => boolean;
+  readonly whileBehind?: (request: Req | undefined, client: Client) => boolean;
   /** The bytes that a request adds to the database, which must fit into the quota. */
   readonly growth?: (request: Req) => number;
   /** Which requests are refused while memory is low; without it none. */
@@ -142,7 +143,13 @@ export const METHODS: {
       isSmall: ({ rangeEnd }) => rangeEnd === undefined,
       onLearner: ({ serializable }) => serializable,
     },
-    rangeStream: { permission: "keys", keys: RANGE_ACCESS, describe: rangeAction },
+    rangeStream: {
+      permission: "keys",
+      keys: RANGE_ACCESS,
+      describe: rangeAction,
+      // etcd's client would not retry a refusal. The service makes the call wait until the member has caught up.
+      whileBehind: (_, { origin }) => origin?.front === "grpc",
+    },
     put: {
       permission: "keys",
       keys: PUT_ACCESS,

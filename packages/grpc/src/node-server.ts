@@ -83,8 +83,8 @@ export class GrpcServer {
   #admission: Admission = "accept";
   /** For each connection on hold, a function that retries its admission. `maxConnections` bounds this set. */
   readonly #held = new Set<() => void>();
-  /** The connections that `suspend` has left open, each with the grace period in milliseconds for closing it later. */
-  readonly #retained = new Map<ServerLink, number>();
+  /** The connections that a suspension has left open, each with a function that dismisses it later. */
+  readonly #retained = new Map<ServerLink, () => void>();
   #onEmpty: (() => void) | undefined;
 
   constructor(options: GrpcServerOptions) {
@@ -146,12 +146,13 @@ export class GrpcServer {
    * Closes HTTP/2 connections within `graceMs` and accepts none until `resume`. HTTP/1.1 is still served.
    * @param keptPaths methods whose calls may continue. If there are any, a connection on which a handler has called
    *   `retainConnection` stays open until that time has passed, and only its calls of other methods are ended.
+   * @param movedPaths methods without an effect, whose waiting calls are moved off a connection that is being closed.
    */
-  async suspend(graceMs: number, keptPaths: readonly string[] = []): Promise<void> {
+  async suspend(graceMs: number, keptPaths: readonly string[] = [], movedPaths: readonly string[] = []): Promise<void> {
     this.#admit("refuse");
     const ends = [...this.#links].map((entry) => {
-      if (keptPaths.length === 0 || !entry.core.isRetained) return dismiss(entry);
-      this.#retained.set(entry, graceMs);
+      if (keptPaths.length === 0 || !entry.core.isRetained) return dismiss(entry, movedPaths);
+      this.#retained.set(entry, () => setTimeout(dismiss(entry, movedPaths), graceMs, SUSPENDED).unref());
       return entry.core.prepareEnd(keptPaths);
     });
     if (ends.length === 0) return;
@@ -314,10 +315,10 @@ export class GrpcServer {
       core.tick(nowMs);
       if (core.connection.reason !== undefined) link.schedule();
     }
-    for (const [entry, graceMs] of this.#retained) {
+    for (const [entry, dismissNow] of this.#retained) {
       if (entry.core.isRetained) continue;
       this.#retained.delete(entry);
-      setTimeout(dismiss(entry), graceMs, SUSPENDED).unref();
+      dismissNow();
     }
   }
 
@@ -333,7 +334,7 @@ export class GrpcServer {
 }
 
 /** Sends a GOAWAY. Returns a function that closes the connection, whether or not its calls have ended. */
-function dismiss({ core, link }: ServerLink): (why: string) => void {
-  core.connection.drain();
+function dismiss({ core, link }: ServerLink, movedPaths: readonly string[]): (why: string) => void {
+  core.dismiss(movedPaths);
   return (why) => link.destroy(why);
 }

@@ -40,6 +40,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   onDrain: (() => void) | undefined = undefined;
   /** The caller's identity. The handler sets it, and nothing here reads it. */
   client: unknown = undefined;
+  isHeadSent = false;
   readonly #head: RequestHead<unknown>;
   readonly #method: MethodOf<ServerCall>;
   readonly #stream: Stream<Exchange>;
@@ -56,7 +57,6 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   #observed = false;
   /** Returned by the observer at the start, and passed back at the end. */
   #started = 0;
-  #headSent = false;
   #finished = false;
   #cancelled = false;
   #trailers: readonly HeaderField[] = NO_FIELDS;
@@ -251,7 +251,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   /** Sends the response headers now, with metadata. By default they are sent with the first message. */
   sendHead(metadata: Metadata = NO_METADATA): void {
     if (this.#finished) return;
-    assert(!this.#headSent, "the head is sent once");
+    assert(!this.isHeadSent, "the head is sent once");
     this.#putHead(metadata.fields);
   }
 
@@ -454,17 +454,17 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
 
   #sendStatus(status: Status): void {
     if (this.#stream.isClosed || this.#stream.isLocalClosed) return;
-    if (this.#headSent) this.#end(trailersOf(status, this.#trailers));
+    if (this.isHeadSent) this.#end(trailersOf(status, this.#trailers));
     else this.#context.connection.sender.headers(this.#stream, trailersOnly(200, status, this.#trailers), true);
   }
 
   #sendHead(): void {
-    if (!this.#headSent) this.#putHead(NO_FIELDS);
+    if (!this.isHeadSent) this.#putHead(NO_FIELDS);
   }
 
   #putHead(more: readonly HeaderField[]): void {
     const { connection, gzip } = this.#context;
-    this.#headSent = true;
+    this.isHeadSent = true;
     const isGzip = this.#head.encoding === GZIP;
     if (isGzip) this.#gzipResponses = new GzipResponses(gzip, connection.sender, this.#stream);
     const fields = isGzip ? GZIP_RESPONSE_HEAD : RESPONSE_HEAD;

@@ -56,6 +56,8 @@ export class ServerConnection implements Role<Exchange, Head> {
   readonly connection: Connection<Exchange, Head>;
   readonly #options: ServerConnectionOptions;
   readonly #context: CallContext;
+  /** The methods whose calls must move to another connection. It is undefined until `dismiss`. */
+  #movedPaths: readonly string[] | undefined = undefined;
 
   constructor(options: ServerConnectionOptions, deps: ServerConnectionDeps) {
     const { limits, keepalive, maxReceiveBytes } = options;
@@ -90,6 +92,21 @@ export class ServerConnection implements Role<Exchange, Head> {
   /** Whether a call has retained the connection with `retainConnection`, and that period has not yet ended. */
   get isRetained(): boolean {
     return this.#context.now() < this.#context.retainedUntilMs;
+  }
+
+  /**
+   * Sends a GOAWAY. Calls of `movedPaths` that have sent nothing get REFUSED_STREAM, as do those that still arrive.
+   * gRPC itself then repeats them once on another connection, so these methods must have no effect.
+   */
+  dismiss(movedPaths: readonly string[]): void {
+    this.#movedPaths = movedPaths;
+    this.connection.drain();
+    for (const stream of [...this.connection.streams.values()]) {
+      const { owner } = stream;
+      if (!(owner instanceof ServerCall) || owner.isHeadSent || !movedPaths.includes(owner.path)) continue;
+      this.connection.cancel(stream, ErrorCode.RefusedStream);
+      owner.onReset(ErrorCode.RefusedStream, false);
+    }
   }
 
   /** Returns a function that fails the calls which are open now, except for calls of the methods in `keptPaths`. */
@@ -127,6 +144,8 @@ export class ServerConnection implements Role<Exchange, Head> {
     } else if (head.refusal !== undefined || head.method === undefined) {
       const { httpStatus, status } = head.refusal ?? { httpStatus: 200, status: NO_METHOD };
       return this.connection.sender.headers(stream, trailersOnly(httpStatus, status, []), true);
+    } else if (this.#movedPaths?.includes(head.path) === true) {
+      return this.connection.cancel(stream, ErrorCode.RefusedStream);
     } else {
       const call = new ServerCall(head, head.method, stream, this.#context);
       stream.owner = call;

@@ -55,13 +55,14 @@ export function prepareClientv3(): Promise<string | undefined> {
 }
 
 /** @returns the reason if the program is unavailable. @throws if it does not compile. */
-export async function buildClientv3(program: string): Promise<string | undefined> {
+export async function buildClientv3(program: string, client: "3.5" | "3.7" = "3.5"): Promise<string | undefined> {
+  const [modules, tags] = client === "3.5" ? [[], []] : [["-modfile=client37.mod"], ["-tags=client37"]];
   try {
-    await commandOutput("go", ["mod", "download"], { cwd: SOURCE, timeoutMs: DOWNLOAD_MS });
+    await commandOutput("go", ["mod", "download", ...modules], { cwd: SOURCE, timeoutMs: DOWNLOAD_MS });
   } catch (error) {
     return `no Go here, or no modules for it (${messageOf(error).split("\n")[0]})`;
   }
-  await commandOutput("go", ["build", "-o", program, "."], { cwd: SOURCE, timeoutMs: 0 });
+  await commandOutput("go", ["build", ...modules, ...tags, "-o", program, "."], { cwd: SOURCE, timeoutMs: 0 });
   return undefined;
 }
 

@@ -12,7 +12,8 @@ import type { Part, PartResult } from "../../common/part.ts";
 import { buildClientv3 } from "./clientv3.ts";
 import { runProgram } from "./program.ts";
 
-const FLAGS = ["--snapshot-count=100", "--snapshot-catchup-entries=10", "--quota-backend-bytes=8589934592"];
+export const FEW_ENTRIES: readonly string[] = ["--snapshot-count=100", "--snapshot-catchup-entries=10"];
+const FLAGS = [...FEW_ENTRIES, "--quota-backend-bytes=8589934592"];
 const VALUE = "v".repeat(100_000);
 const [KEYS, QUICK_KEYS] = [20_000, 1_000];
 const WRITERS = 8;
@@ -32,7 +33,7 @@ export async function testReturning({ recipes: [, { binary }], isQuick }: Part):
 }
 
 /** Fills the cluster, and returns a stopped member whose next entries no other member has in its log. */
-async function leaveBehind(cluster: LabCluster, keys: number): Promise<LabMember> {
+export async function leaveBehind(cluster: LabCluster, keys: number): Promise<LabMember> {
   const db = await cluster.connect();
   for (let i = 0; i < keys; i++) await db.put(`data/${i}`, VALUE);
   const absent = (await cluster.followers())[0]!;

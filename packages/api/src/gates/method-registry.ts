@@ -8,7 +8,7 @@ import type { Method } from "@quorate/proto";
 import { AccountedCall } from "../account/accounted-call.ts";
 import type { CallDeps } from "../account/forwarding-call.ts";
 import type { AccountUsers } from "../account/ports.ts";
-import type { Call } from "../call/call.ts";
+import type { Call, Client } from "../call/call.ts";
 import { failCall, failCallAs } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { Needs } from "../methods.ts";
@@ -94,7 +94,7 @@ export class MethodRegistry {
     const hold: RequestHandler<Req, Res> = (request, call) =>
       this.#servingGate.hold(call, withoutData, () => onRequest(request, call));
     const onRequest: RequestHandler<Req, Res> = (request, received) => {
-      if (!this.#isServed(needs, request)) return hold(request, received);
+      if (!this.#isServed(needs, request, received.client)) return hold(request, received);
       const account = gates.openAccount(request, received);
       const call = account === undefined ? received : new AccountedCall(received, account, deps);
       if (isPlainLearner(this.#server) && !(onLearner?.(request) ?? false))
@@ -124,7 +124,7 @@ export class MethodRegistry {
       else start();
     };
     const onCall: CallHandler<Req, Res> = (call) => {
-      const passes = this.#isServed(needs, undefined);
+      const passes = this.#isServed(needs, undefined, call.client);
       if (passes && !call.client.wantsLeader) return admit(call, () => open(call));
       // The requests of a call that may be held wait until the service is there to take them.
       call.pause();
@@ -163,9 +163,9 @@ export class MethodRegistry {
   /** A hook for fronts, called for each registered method. @param index in `methods`. */
   protected added(_method: ServedMethod, _index: number): void {}
 
-  #isServed<Req>({ withoutData, whileBehind }: Needs<Req>, request: Req | undefined): boolean {
+  #isServed<Req>({ withoutData, whileBehind }: Needs<Req>, request: Req | undefined, client: Client): boolean {
     const gate = this.#servingGate;
-    return gate.passes(withoutData) || (gate.forwardsRenewals && whileBehind?.(request) === true);
+    return gate.passes(withoutData) || (gate.forwardsRenewals && whileBehind?.(request, client) === true);
   }
 
   #endStreams(code: "NoLeader" | "CatchingUp" | "Stopped"): void {

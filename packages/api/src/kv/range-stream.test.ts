@@ -123,7 +123,49 @@ describe("api/kv-range-stream", () => {
     );
   });
 
-  it("sends every key once, in the order of keys, for a sort target without an order", async (t) => {
+  it("sorts a result of one piece by a target without an order, as Range does", async (t) => {
+    const { lab, server } = await start(t, 1);
+    await server.put("k0001", "z");
+    const intervals = [{ rangeEnd: bytes("k0010") }, { rangeEnd: bytes("k0005"), keysOnly: true }, { limit: 10 }];
+    for (const sortTarget of [SortTarget.MOD, SortTarget.VERSION, SortTarget.VALUE]) {
+      for (const interval of intervals) {
+        const request = { ...ALL, ...interval, sortTarget };
+        const stream = open(lab, request);
+        await stream.ended;
+        assert.notDeepEqual(merge(stream).kvs[1].key, bytes("k0001"));
+        assert.deepEqual(merge(stream), await lab.ok(Methods.range, newRangeRequest(request)));
+      }
+    }
+  });
+
+  for (const serializable of [false, true]) {
+    it(`waits for a read index while the member is behind, with serializable=${serializable}`, async (t) => {
+      const { lab, server } = await start(t, 1);
+      const reads = [];
+      server.serving = { state: "behind", forwardsRenewals: true };
+      server.confirmRead = (confirmed) => reads.push(confirmed);
+      const request = newRangeRequest({ key: bytes("new"), serializable });
+      const send = (front) => lab.send(Methods.rangeStream, request, { origin: { front, address: "", port: 0 } });
+      const [waiting, cancelled] = [send("grpc"), send("grpc")];
+      assert.match((await send("json").ended).message, /catching up/);
+      assert.equal(reads.length, 2);
+      cancelled.cancel();
+      for (const confirmed of reads.splice(0)) confirmed("Timeout");
+      assert.deepEqual([reads.length, waiting.messages], [1, []]);
+      await server.put("new", "v");
+      reads.pop()(undefined);
+      await waiting.ended;
+      assert.equal(merge(waiting).count, 1);
+
+      // A member that is cut off opens again, and then its reads time out as usual.
+      const cutOff = send("grpc");
+      server.serving = { state: "serving" };
+      reads.pop()("Timeout");
+      assert.match((await cutOff.ended).message, /timed out/);
+    });
+  }
+
+  it("sends several pieces in the order of keys, for a sort target without an order", async (t) => {
     const { lab, server } = await start(t, 1);
     await server.put("k0001", "newest");
     const streams = [open(lab, ALL), open(lab, { ...ALL, sortTarget: SortTarget.MOD })];

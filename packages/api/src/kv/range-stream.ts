@@ -50,14 +50,23 @@ export class RangeStreams {
     if (code !== undefined) return failCall(call, code);
     call.onCancel = () => {};
     const left = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
-    // Each piece continues after the last key of the one before, so a sort target without an order is ignored.
-    const byKey = { ...request, sortTarget: SortTarget.KEY };
-    const progress: Progress = { request: byKey, key: request.key, left, ask: FIRST_KEYS, first: undefined };
+    const progress: Progress = { request, key: request.key, left, ask: FIRST_KEYS, first: undefined };
     call.onDrain = () => this.#send(progress, call);
-    if (request.serializable) return this.#send(progress, call);
+    if (request.serializable && !this.#isLagging) this.#send(progress, call);
+    else this.#sendWhenCurrent(progress, call);
+  }
+
+  /** The member has closed because it lags. It accepts this method anyway, but must return no old data. */
+  get #isLagging(): boolean {
+    return this.#server.serving?.forwardsRenewals === true;
+  }
+
+  /** As in etcd, only the client's deadline limits the wait for a member that is catching up. */
+  #sendWhenCurrent(progress: Progress, call: StreamCall): void {
     this.#server.confirmRead((failure) => {
-      if (failure !== undefined) failCall(call, failure);
-      else this.#send(progress, call);
+      if (failure === undefined) this.#send(progress, call);
+      else if (failure === "Timeout" && this.#isLagging && !call.isFinished) this.#sendWhenCurrent(progress, call);
+      else failCall(call, failure);
     });
   }
 
@@ -90,8 +99,13 @@ export class RangeStreams {
     const { request, first, key } = progress;
     const revision = first === undefined || request.revision > 0 ? request.revision : first.revision;
     const limit = Math.min(progress.ask, progress.left);
-    const query = { ...request, key, revision, limit, maxBytes: MAX_PIECE_BYTES, uncounted: first !== undefined };
-    const piece = yield* readingRange(store, query, { budget: this.#reads.budget, newBuffer: newPlainRows });
+    const query = { ...request, key, revision, limit, uncounted: first !== undefined };
+    const [host, view] = [{ budget: this.#reads.budget, newBuffer: newPlainRows }, store.now()];
+    // Each piece continues after the last key of the one before, so only a result of one piece can have another order.
+    const byKey = { ...query, sortTarget: SortTarget.KEY, maxBytes: MAX_PIECE_BYTES };
+    let piece = yield* readingRange(store, byKey, host, view);
+    const isWhole = first === undefined && (!piece.more || piece.rows.length === progress.left);
+    if (isWhole && request.sortTarget !== SortTarget.KEY) piece = yield* readingRange(store, query, host, view);
     progress.first ??= piece;
     const { rows } = piece;
     progress.left -= rows.length;

@@ -87,6 +87,8 @@ type HttpEndpoints = { readonly handler: Handler; readonly streams: StreamedPath
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 /** A member that lags still forwards renewals, so a client that renews leases keeps its connection. */
 const LEASE_PATHS = ["/etcdserverpb.Lease/LeaseGrant", "/etcdserverpb.Lease/LeaseKeepAlive"];
+/** etcd's client never retries these reads, so they wait on a connection that stays, and are moved off any other. */
+const UNRETRIED_PATHS = ["/etcdserverpb.KV/RangeStream"];
 
 /** Stores the certificates of --auto-tls and --peer-auto-tls. Call it on a locked directory, before `new Ports`. */
 export async function ensureAutoCertificates(config: Config, logger: StructuredLogger): Promise<void> {
@@ -171,8 +173,8 @@ export class Ports {
   /** Redirects clients to other members: refuses new calls and gives open ones `graceMs`. HTTP is still served. */
   async suspend(why: Suspension, graceMs: number): Promise<void> {
     this.#suspensions.add(why);
-    const keptPaths = why === "behind" ? LEASE_PATHS : [];
-    await Promise.all(this.#grpcServers.map((server) => server.suspend(graceMs, keptPaths)));
+    const keptPaths = why === "behind" ? [...LEASE_PATHS, ...UNRETRIED_PATHS] : [];
+    await Promise.all(this.#grpcServers.map((server) => server.suspend(graceMs, keptPaths, UNRETRIED_PATHS)));
   }
 
   resume(why: Suspension): void {
