@@ -93,6 +93,12 @@ export const SUITES: Catalogue = {
       takes: "7 min",
       run: ["restores/main.js"],
     },
+    robustness: {
+      does: "has etcd's robustness checker validate 50 clusters under faults",
+      needs: "amd64, .ci/install etcd robustness, and root for the power cuts",
+      takes: "15 min",
+      run: ["robustness/main.js"],
+    },
     schedules: {
       does: "runs 5,000 random schedules of quorate/replicate",
       takes: "10 min",

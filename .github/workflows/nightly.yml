@@ -36,6 +36,7 @@ jobs:
           - suite -- power
           - suite -- repair
           - suite -- restores
+          - suite -- robustness
           - suite -- schedules --seed=random
           - suite -- services
           - suite -- windows
