@@ -1,8 +1,8 @@
 /**
  * `npm run suite -- install [[--quick] NODE...]` installs the last commit with npm 10, 11 and 12, from a tarball and from
- * git, and has each installation serve a write. It also tries the manual's commands, Bun, Deno, pnpm, esbuild and
+ * git, and has each installation serve a write. It also tries the manual's commands, musl, Bun, Deno, pnpm, esbuild and
  * TypeScript 5. `--quick` compiles only once, and runs only the Dockerfile's commands, the global installs and the alias.
- * It needs a registry, skips nothing, and prints a line for each step. The exit code is 1 if a step failed.
+ * It needs a registry, can skip only musl, and prints a line for each step. The exit code is 1 if a step failed.
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -36,6 +36,7 @@ import {
   tryLocalInstall,
 } from "./installs.ts";
 import { trySetupExamples } from "./manual-setup.ts";
+import { tryMusl, whyNoMusl } from "./musl.ts";
 import { compileAgainst, runRaftExample, serveOneKey } from "./trial.ts";
 
 /** These versions of npm are tried with each version of Node. */
@@ -108,6 +109,9 @@ async function tryCheckout(): Promise<void> {
   await trySetupExamples({ clone, tarball: tarballIn(folder), folder }, tell);
   await tryConsumers(tarballIn(folder), folder, tell);
   await tell("the installed dashboard in Chromium", tryDashboard);
+  const noMusl = whyNoMusl();
+  if (noMusl === undefined) await tell("musl, in a root without glibc", () => tryMusl(tarballIn(folder), folder));
+  else process.stdout.write(`skipped: ${noMusl}\n`);
 }
 
 async function tryToolchain(toolchain: Toolchain, nodeVersion: string): Promise<void> {

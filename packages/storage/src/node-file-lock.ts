@@ -31,7 +31,7 @@ export const lockByAddon: FileLock = (fd) => {
 };
 
 /**
- * The fallback for systems without the addon, such as Alpine: the command `flock` locks the open file that it inherits,
+ * The fallback for systems that cannot load the addon: the command `flock` locks the open file that it inherits,
  * and the lock stays after the command exits.
  */
 export const lockByCommand: FileLock = (fd) => {
