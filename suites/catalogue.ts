@@ -50,7 +50,7 @@ export const SUITES: Catalogue = {
     },
     install: {
       does: "installs the last commit with each Node and npm, and tries other runtimes and bundlers",
-      needs: "a registry, and .ci/install system",
+      needs: "a registry, and .ci/install system musl",
       takes: "25 min",
       run: ["install/main.js"],
     },
@@ -95,7 +95,7 @@ export const SUITES: Catalogue = {
     },
     robustness: {
       does: "has etcd's robustness checker validate 50 clusters under faults",
-      needs: "amd64, .ci/install etcd robustness, and root for the power cuts",
+      needs: "an idle machine with amd64, .ci/install etcd robustness, and root for the power cuts",
       takes: "15 min",
       run: ["robustness/main.js"],
     },

@@ -50,6 +50,7 @@ export class FaultyCluster {
       if (faults.includes("partition")) await this.#network.add(member);
     }
     await this.#boot(members);
+    await Promise.all(members.map((member) => member.loggedReady()));
   }
 
   /** Causes one of the plan's faults, and returns its description. */

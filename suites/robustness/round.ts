@@ -28,7 +28,8 @@ export async function runRound(plan: Plan, prng: Prng): Promise<RoundResult> {
     const { traffic, successes, problems } = verdictOf(output, await validate(lab));
     return {
       summary: `${successes} requests of ${traffic} traffic; ${faults.join(", ")}`,
-      problems: faults.length > 0 ? problems : [...problems, "the traffic ended before the first fault"],
+      problems:
+        faults.length > 0 ? problems : [...problems, "the traffic ended before the first fault; is the machine busy?"],
       folder: lab.root,
     };
   } catch (error) {
