@@ -144,6 +144,23 @@ describe("grpc/at-work", () => {
     assert.equal(client.calls.length, 2);
   });
 
+  it("moves the named calls off a dismissed connection, unless their response has begun", () => {
+    const client = new RawClient();
+    for (const id of [1, 3]) client.call(id, SERVER.path);
+    client.call(5);
+    client.calls[0]!.write(new Uint8Array(1));
+    client.frames();
+    client.core.dismiss([SERVER.path]);
+    client.call(7, SERVER.path);
+    const frames = client.frames();
+    assert.equal(frames[0]!.type, FrameType.Goaway);
+    assert.deepEqual(resets(frames), [`3:${ErrorCode.RefusedStream}`, `7:${ErrorCode.RefusedStream}`]);
+    assert.deepEqual(
+      client.calls.map(({ isCancelled }) => isCancelled),
+      [false, true, false],
+    );
+  });
+
   it("refuses calls when the queue is full, and loses none that are queued", () => {
     const client = new RawClient({ maxRunningCalls: 2, maxWaitingCalls: 3 });
     for (let id = 1; id < 15; id += 2) client.call(id);
