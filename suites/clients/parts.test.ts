@@ -39,7 +39,18 @@ describe("suites/clients/parts", () => {
     const leftOut = partsNamed([]).filter((entry) => !quick.includes(entry));
     assert.deepEqual(
       leftOut.map(({ name }) => name),
-      ["grpc-js-many", "clientv3", "returning", "python", "patroni", "kubernetes", "jetcd", "manual", "client"],
+      [
+        "grpc-js-many",
+        "clientv3",
+        "returning",
+        "streams",
+        "python",
+        "patroni",
+        "kubernetes",
+        "jetcd",
+        "manual",
+        "client",
+      ],
     );
     assert.equal(partsNamed(["python"], true)[0]?.name, "python");
   });
