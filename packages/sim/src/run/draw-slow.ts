@@ -10,12 +10,45 @@ import type { PlanHint } from "./plan-hint.ts";
 const CALM_SHARE = 0.35;
 const KIND_SHARE = 0.2;
 const REPLICAS_SHARE = 0.25;
-/** The checks of the other kinds have time limits of their own, or run on another timeline. */
-const KINDS: readonly FaultKind[] = [
+/** These kinds share the plan's random stream. Never change the list, because that would change every slow seed. */
+const SHARED_STREAM_KINDS = [
   ...(["crash", "pause", "clockJump", "diskStall", "restart", "transfer"] as const),
   ...(["partition", "isolate", "refuse", "clog", "reset", "resetClients"] as const),
   ...(["addMember", "promote", "removeMember", "wipe", "oldCopy", "damageBackend", "diverge"] as const),
-];
+] as const;
+
+type OtherKind = Exclude<FaultKind, (typeof SHARED_STREAM_KINDS)[number]>;
+
+/**
+ * Says for every other kind whether slow seeds draw it, so a new kind does not compile until it is listed here. Each
+ * has a random stream of its own, so it changes only the plans that draw it. Leave a kind out if its checks have time
+ * limits of their own, or run on another timeline.
+ */
+const IS_DRAWN: Readonly<Record<OtherKind, boolean>> = {
+  move: true,
+  dropLarge: true,
+  forget: true,
+  forgetClients: true,
+  crashInDisk: false,
+  diskError: false,
+  diskFull: false,
+  damage: false,
+  defragment: false,
+  replace: false,
+  scale: false,
+  upgrade: false,
+  forceNewCluster: false,
+  emptyStart: false,
+  restore: false,
+  restoreFrom: false,
+  firstStart: false,
+  slowDisk: false,
+  starve: false,
+  slowAll: false,
+  slowLeaders: false,
+  cutLink: false,
+  star: false,
+};
 const VOTERS = [
   [2, 5],
   [3, 75],
@@ -44,9 +77,7 @@ export function drawSlow(prng: Prng, hint: PlanHint): PlanHint {
     distantBytesPerSecond: rateFor(between(prng, 500, 5_000)),
     valueBytes,
   };
-  const only = prng.chance(CALM_SHARE) ? [] : KINDS.filter(() => prng.chance(KIND_SHARE));
-  for (const kind of ["move", "dropLarge", "forget", "forgetClients"] as const)
-    if (only.length > 0 && prng.fork(kind).chance(KIND_SHARE)) only.push(kind);
+  const only = drawKinds(prng);
   const timeoutMs = electionMs * prng.pick([1, 2, 5]);
   const unlimited = { quotaBytes: undefined, memoryBytes: undefined, sliceUnits: undefined };
   const network = { minDelayMs: delayMs, meanDelayMs: logBetween(prng, 0.1, delayMs / 20, 2), loss: 0, slow };
@@ -68,4 +99,11 @@ export function drawSlow(prng: Prng, hint: PlanHint): PlanHint {
       ...hint.workload,
     },
   };
+}
+
+function drawKinds(prng: Prng): FaultKind[] {
+  const shared = prng.chance(CALM_SHARE) ? [] : SHARED_STREAM_KINDS.filter(() => prng.chance(KIND_SHARE));
+  if (shared.length === 0) return [];
+  const others = Object.keys(IS_DRAWN) as OtherKind[];
+  return [...shared, ...others.filter((kind) => IS_DRAWN[kind] && prng.fork(kind).chance(KIND_SHARE))];
 }
