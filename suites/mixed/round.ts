@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { messageOf, Prng } from "@quorate/base";
 import { encodeUtf8, newRangeRequest } from "@quorate/proto";
-import { createWorkload, explain, Recorder, type SimOptions, validateHistory } from "@quorate/sim";
+import { createWorkload, describeRule, explain, Recorder, type SimOptions, validateHistory } from "@quorate/sim";
 import { MixedCluster } from "./cluster.ts";
 import { CommittedLog } from "./committed-log.ts";
 import { describeHistory } from "./describe-history.ts";
@@ -176,7 +176,7 @@ class Round {
     const explained = explain(history, log.entries(), history.now());
     const options = { workload: this.#workload, leases: LEASES };
     return validateHistory(explained.history, explained.replay, options).map(
-      ({ rule, sentence }) => `${rule}: ${sentence}`,
+      ({ rule, sentence }) => `${describeRule(rule)}: ${sentence}`,
     );
   }
 

@@ -6,7 +6,7 @@ import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { messageOf } from "@quorate/base";
 import type { Mutant } from "@quorate/sim";
-import { MUTANTS, type MutantResult, processOutput, runMutant } from "@quorate/sim";
+import { describeRule, MUTANTS, type MutantResult, processOutput, runMutant } from "@quorate/sim";
 
 const HELP = `npm run suite -- mutants                        runs all mutants
 npm run suite -- mutants wal-cut-unsynced       runs the named ones
@@ -90,7 +90,8 @@ function describe({ name, expects }: Mutant, { verdict, seconds }: MutantResult)
   switch (verdict.kind) {
     case "found": {
       const { seed, rule, sentence } = verdict.finding;
-      return `${head}  seed ${`${seed}`.padEnd(6)} ${`${verdict.seeds}`.padStart(4)} seeds  ${rule}: ${firstLine(sentence)}`;
+      const violation = `${describeRule(rule)}: ${firstLine(sentence)}`;
+      return `${head}  seed ${`${seed}`.padEnd(6)} ${`${verdict.seeds}`.padStart(4)} seeds  ${violation}`;
     }
     case "survived":
       return `${head}  all ${verdict.seeds} seeds; expected: ${expects}`;

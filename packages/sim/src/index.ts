@@ -4,6 +4,7 @@
  * members do not report, and check the history.
  */
 export { LogBook } from "./check/raft-log-book.ts";
+export { describeRule } from "./check/rules.ts";
 export type {
   ClientWorld,
   Connection,

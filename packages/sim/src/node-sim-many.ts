@@ -5,6 +5,7 @@ import { availableParallelism } from "node:os";
 import { dirname } from "node:path";
 import process from "node:process";
 import { messageOf } from "@quorate/base";
+import { describeRule } from "./check/rules.ts";
 import type { CommandDeps } from "./command-deps.ts";
 import type { ManyCommand } from "./node-cli-options.ts";
 import { drawnSeed } from "./node-drawn-seed.ts";
@@ -111,7 +112,8 @@ function jsonLines({ print }: CommandDeps): PoolEvents {
 function plainLines({ hint }: ManyCommand, { print }: CommandDeps): PoolEvents {
   const again = ({ seed }: Failure): string => `npm run sim -- --seed ${seed}${hintArgument(hint)}`;
   return {
-    onFailure: (failure) => print(`seed ${failure.seed}: ${failure.rule}: ${failure.sentence}\n  ${again(failure)}\n`),
+    onFailure: (failure) =>
+      print(`seed ${failure.seed}: ${describeRule(failure.rule)}: ${failure.sentence}\n  ${again(failure)}\n`),
     onShrunk: ({ seed }, files: FailureFiles) => {
       print(`seed ${seed}: ${files.faultsBefore} faults became ${files.faults} in ${files.runs} runs\n`);
       print(`  page ${files.page}\n  plan ${files.plan}\n`);

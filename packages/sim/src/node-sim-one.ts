@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { messageOf } from "@quorate/base";
+import { describeRule } from "./check/rules.ts";
 import type { CommandDeps } from "./command-deps.ts";
 import { type OneCommand, UNNAMED, UsageError } from "./node-cli-options.ts";
 import { keepFailure } from "./node-failure-files.ts";
@@ -93,7 +94,7 @@ function verdict(plan: Plan, { violations, result }: Attempt): string[] {
   if (violations.length === 0) return [`seed ${plan.seed}: all promises kept`, ...did];
   const broken = violations.map(({ rule, sentence, at }) => {
     const when = at === undefined ? "" : ` at ${(at.ms / 1000).toFixed(3)} s`;
-    return `seed ${plan.seed}: ${rule}${when}: ${sentence}`;
+    return `seed ${plan.seed}: ${describeRule(rule)}${when}: ${sentence}`;
   });
   return [...broken, ...did];
 }

@@ -1,6 +1,7 @@
 /** `npm run sim -- --regressions`: reruns the recorded failures. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { describeRule } from "./check/rules.ts";
 import type { CommandDeps } from "./command-deps.ts";
 import { sealed } from "./node-sealed-world.ts";
 import { drawPlan } from "./run/draw-plan.ts";
@@ -34,7 +35,8 @@ export function runRegressions({ regressionsFolder, runPlan, print }: CommandDep
     const [first] = violations;
     if (first !== undefined) failed++;
     const name = what.kind === "seed" ? `seed ${what.seed}` : what.file;
-    print(first === undefined ? `ok    ${name}  ${story}\n` : `FAIL  ${name}  ${first.rule}: ${first.sentence}\n`);
+    if (first === undefined) print(`ok    ${name}  ${story}\n`);
+    else print(`FAIL  ${name}  ${describeRule(first.rule)}: ${first.sentence}\n`);
   }
   print(`${stored.length} regressions, ${failed} failed\n`);
   return failed === 0 ? 0 : 1;

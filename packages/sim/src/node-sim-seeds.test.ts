@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Prng } from "@quorate/base";
 import { drawSeed, rerun, rounds } from "@quorate/testkit";
+import { describeRule } from "./check/rules.ts";
 import { sealed } from "./node-sealed-world.ts";
 import { runSeed } from "./run/run-seed.ts";
 import { runPlan } from "./run/simulation.ts";
@@ -24,7 +25,7 @@ describe("sim/seeds", () => {
       assert.equal(
         failure,
         undefined,
-        `${failure?.rule}: ${failure?.sentence}\n  npm run sim -- --seed ${failure?.seed}\n  all of them: ${rerun("sim-seeds --long", seed)}`,
+        `${describeRule(failure?.rule ?? "")}: ${failure?.sentence}\n  npm run sim -- --seed ${failure?.seed}\n  all of them: ${rerun("sim-seeds --long", seed)}`,
       );
       if (counts === undefined) continue;
       totals.operations += counts.answered;

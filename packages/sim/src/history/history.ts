@@ -170,7 +170,7 @@ export type LogEntry = {
 
 /** A violated rule. `sentence` explains it, and `at` is when it became visible. */
 export type Violation = {
-  /** The rule's short name, as in docs/internals/simulator.md: "C1 stale read". */
+  /** The rule and the case, as in "C1 stale read". `describeRule` adds the name of a numbered rule. */
   readonly rule: string;
   readonly sentence: string;
   readonly at: Moment | undefined;

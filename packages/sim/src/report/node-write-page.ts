@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { assert } from "@quorate/base";
 import { buildSync } from "esbuild";
+import { describeRule } from "../check/rules.ts";
 import type { Plan } from "../run/plan.ts";
 import type { Attempt } from "../run/run-plan.ts";
 import type { TraceRecorder } from "../trace/recorder.ts";
@@ -23,7 +24,7 @@ export function writePage({ file, plan, run, recorder, replay }: RunPage): void 
   const { violations, result } = run;
   const [first] = violations;
   const input = {
-    title: first === undefined ? `Seed ${plan.seed}` : `Seed ${plan.seed}: ${first.rule}`,
+    title: first === undefined ? `Seed ${plan.seed}` : `Seed ${plan.seed}: ${describeRule(first.rule)}`,
     plan,
     events: recorder.events(),
     violations,

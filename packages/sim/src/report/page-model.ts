@@ -2,6 +2,7 @@
  * Turns a run into the page's data. Pure, and the only place that knows both the trace and the page: the script in the
  * browser sees nothing but `PageData`.
  */
+import { describeRule } from "../check/rules.ts";
 import type { Violation } from "../history/history.ts";
 import type { Lane, TraceEvent, TraceKind } from "../trace/trace-event.ts";
 import { lanesOfIds, requestItems, watchItems } from "./client-items.ts";
@@ -105,7 +106,14 @@ function violationNote(
 }
 
 function violationItem({ ms, rule, sentence }: ViolationNote): Item {
-  return { shape: "line", kind: "violation", lane: -1, fromMs: ms, toMs: ms, text: `${rule}: ${sentence}` };
+  return {
+    shape: "line",
+    kind: "violation",
+    lane: -1,
+    fromMs: ms,
+    toMs: ms,
+    text: `${describeRule(rule)}: ${sentence}`,
+  };
 }
 
 /** All of a healthy run; of a failure the seconds around it. */

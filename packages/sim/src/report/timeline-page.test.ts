@@ -32,7 +32,12 @@ describe("sim/timeline-page", () => {
 
   it("summarizes a failure, and how to replay it", () => {
     const page = timelinePage(failing, SCRIPT);
-    for (const part of ["C1 stale read", "1 promise broken", "npm run sim", "agrees with real time"])
+    for (const part of [
+      "C1 (strict serializability) stale read",
+      "1 promise broken",
+      "npm run sim",
+      "agrees with real time",
+    ])
       assert.ok(page.includes(part), part);
     assert.match(page, /client \d+ asked m\d, called \d+\.\d+ s/);
     assert.match(page, /\d m?s after that had returned/);

@@ -3,6 +3,7 @@
  * a run is escaped, and the page's policy lets no other script run.
  */
 import { assert } from "@quorate/base";
+import { describeRule, guaranteeOf } from "../check/rules.ts";
 import { describeFault } from "../run/faults.ts";
 import type { Fault } from "../run/plan.ts";
 import { clock, duration } from "../trace/describe-time.ts";
@@ -12,7 +13,7 @@ import { covers, type Item, type ItemOf, type PageData } from "./page-data.ts";
 import type { PageInput } from "./page-input.ts";
 import { pageModel } from "./page-model.ts";
 import { PAGE_STYLE } from "./page-style.ts";
-import { clusterAt, guaranteeOf } from "./story.ts";
+import { clusterAt } from "./story.ts";
 
 /** The script of the page, and its SHA-256 in base64, for the Content-Security-Policy. */
 export type PageScript = { readonly text: string; readonly sha256: string };
@@ -89,7 +90,7 @@ function stories(data: PageData): string {
   const more = others.length + 1 - MAX_STORIES;
   const around = clusterAt(data, first.ms).map((line) => `<li>${escapeHtml(line)}</li>`);
   return `<section class="story" aria-label="What went wrong"><article>
-<h2>${escapeHtml(first.rule)}<button type="button" data-ms="${first.ms}">show ${clock(first.ms)}</button></h2>
+<h2>${escapeHtml(describeRule(first.rule))}<button type="button" data-ms="${first.ms}">show ${clock(first.ms)}</button></h2>
 <div><h3>What was promised</h3><p>${escapeHtml(guaranteeOf(first.rule))}</p>
 <h3>What happened</h3><p>${escapeHtml(first.sentence)}</p>
 <h3>The cluster at that moment</h3><ul>${around.join("")}</ul></div>
@@ -98,7 +99,8 @@ ${evidenceList(data)}
 ${others
   .slice(0, MAX_STORIES - 1)
   .map(
-    ({ rule, sentence }) => `<details><summary>${escapeHtml(rule)}</summary><p>${escapeHtml(sentence)}</p></details>`,
+    ({ rule, sentence }) =>
+      `<details><summary>${escapeHtml(describeRule(rule))}</summary><p>${escapeHtml(sentence)}</p></details>`,
   )
   .join("\n")}
 ${more > 0 ? `<p>and ${more} more</p>` : ""}</section>`;

@@ -6,6 +6,7 @@
 import { Prng } from "@quorate/base";
 import type { TraceEvent as RaftTraceEvent } from "@quorate/raft";
 import { RuleBroken } from "../check/raft-rule-broken.ts";
+import { describeRule } from "../check/rules.ts";
 import { createWorkload } from "../client/workload.ts";
 import type { Violation } from "../history/history.ts";
 import { superviseReplica } from "../start/replicas.ts";
@@ -114,7 +115,7 @@ class Simulation {
           ms: at?.ms ?? this.#queue.nowMs,
           lane: "sim",
           kind: "violation",
-          text: `${rule}: ${sentence}`,
+          text: `${describeRule(rule)}: ${sentence}`,
           what: rule,
         });
     }
