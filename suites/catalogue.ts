@@ -112,7 +112,7 @@ export const SUITES: Catalogue = {
     },
     upstream: {
       does: "runs etcd's own end-to-end suite against Quorate",
-      needs: "QUORATE_ETCD_REFERENCE and QUORATE_E2E_BASELINE",
+      needs: "apt-get, Debian's keyring, a Debian mirror (apt's or DEBIAN_MIRROR), and 3 GB of disk space",
       takes: "15 min",
       run: ["upstream/main.js"],
     },

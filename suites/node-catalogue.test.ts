@@ -48,10 +48,18 @@ describe("suites/catalogue", () => {
   it("has every script, suite and benchmark that CI and the pages name", () => {
     const { scripts } = JSON.parse(read("package.json"));
     const docs = readdirSync(join(ROOT, "docs"), { recursive: true }).filter((name) => name.endsWith(".md"));
+    const readmes = [
+      "packages",
+      "packages/sim",
+      "tools",
+      ...Object.keys(SUITES.entries).map((name) => `suites/${name}`),
+    ]
+      .map((folder) => `${folder}/README.md`)
+      .filter((path) => existsSync(join(ROOT, path)));
     const texts = [
       read(".ci/run").replace(/(^ +|part=\w+ )dose /gm, "npm run suite -- "),
       ...jobsOf("nightly").suite.strategy.matrix.script.map((script) => `npm run ${script}`),
-      ...["README.md", "CONTRIBUTING.md", ...docs.map((name) => `docs/${name}`)].map(read),
+      ...["README.md", "CONTRIBUTING.md", ...readmes, ...docs.map((name) => `docs/${name}`)].map(read),
     ];
     const commands = [...texts.join("\n").matchAll(/npm run (?:-s |--silent )?([\w:]+)(?: -- ([a-z][\w-]*))?/g)];
     assert.ok(commands.length > 50);
