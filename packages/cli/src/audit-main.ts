@@ -3,7 +3,7 @@ import { readAuditCommand } from "./audit/command.ts";
 import { searchLogs } from "./audit/node-search.ts";
 import { runCommand } from "./node-command.ts";
 
-// The reader, such as `head`, has seen enough.
+// EPIPE means that the program reading our output, such as `head`, has exited. That is not a failure.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code === "EPIPE") process.exit();
   throw error;

@@ -17,27 +17,28 @@ export const PROGRAMS: readonly string[] = [
 const SWITCH = /^--(json|hex|debug|insecure-(transport|discovery|skip-tls-verify))(=|$)/;
 const VALUE_FLAG =
   /^(-[dw]|--(endpoints|user|password|auth-jwt-token|cacert|cert|key|write-out|(dial|command|keepalive)-timeout|keepalive-time|discovery-srv(-name)?)(?==|$))/;
-/** A member has these too, or had them in an older etcd. */
+/** These client flags are also server flags, or were in an older etcd, so they do not imply a client command. */
 const SHARED = /^(--discovery-srv|--debug)/;
 
 type Start = { readonly command?: string | undefined; readonly writeOut?: string | undefined };
 export type Dispatch = { readonly program: string; readonly words: readonly string[] };
 
-/** Whether the program was started through a link of that name. `command` is its path, as in `argv`. */
+/** Whether the program was started through a link named etcdctl. `command` is its path, as in `argv`. */
 export function isEtcdctl(command = ""): boolean {
   return /(^|[\\/])etcdctl$/.test(command);
 }
 
 /**
- * `program` is `server` for a member, `ctl` for a client command, `etcdctl` for one that may have to print as etcdctl
- * does, `etcdutl` for that tool's own commands, or one of `PROGRAMS`. `writeOut` is ETCDCTL_WRITE_OUT.
+ * Chooses the program: `server` for a member, `ctl` for a client command, `etcdctl` for a client command that may need
+ * etcdctl's output, `etcdutl` for that tool's commands, or one of `PROGRAMS`. `writeOut` is the value of
+ * ETCDCTL_WRITE_OUT.
  */
 export function dispatch(given: readonly string[], { command, writeOut = "" }: Start = {}): Dispatch {
   if (/(^|[\\/])etcdutl$/.test(command ?? "")) return dispatchEtcdutl(given);
   if (isEtcdctl(command) && isOffline(given)) return dispatchEtcdutl(given);
   const { program, words } = dispatchQuorate(given);
   if (!isEtcdctl(command)) {
-    // That program has all of ctl, so a key named "fields" does no harm.
+    // A false match, such as a key named "fields", is harmless, because the etcdctl program can run every ctl command.
     const isFields = [...words, writeOut].some((word) => /fields\W*$/i.test(word));
     const isOther = program === "ctl" && (isFields || words.includes("endpoint") || words.includes("check"));
     return { program: isOther ? "etcdctl" : program, words };
@@ -75,14 +76,14 @@ function commandFirst(words: readonly string[]): string[] {
   return [name, ...(name === "snapshot" ? commandFirst(rest) : rest)];
 }
 
-/** etcdctl accepts them for `snapshot restore` and `status`, and runbooks give them. */
+/** Removes the connection flags. etcdctl accepts them for `snapshot restore` and `status`, and runbooks pass them. */
 function withoutConnectionFlags(words: readonly string[]): string[] {
   const [word, ...rest] = words;
   if (word === undefined || word === "--") return [...words];
   if (!isClientFlag(word)) return [word, ...withoutConnectionFlags(rest)];
   const length = lengthOfFlag(word);
   const kept = /^(-w|--write-out)/.test(word) ? words.slice(0, length) : [];
-  // The flag may have come before the subcommand.
+  // Move -w to the end, because it may have come before the subcommand.
   return [...withoutConnectionFlags(words.slice(length)), ...kept];
 }
 
@@ -108,7 +109,7 @@ export function skipClientFlags(words: readonly string[], start: number): number
   return at;
 }
 
-/** In words, with its value. */
+/** Returns 2 if the flag's value is the next word, and otherwise 1. */
 function lengthOfFlag(word: string): number {
   return VALUE_FLAG.exec(word)?.[0] === word ? 2 : 1;
 }

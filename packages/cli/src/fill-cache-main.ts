@@ -19,7 +19,7 @@ const MEMBER_FLAGS = [
   ...["--listen-peer-urls", PEER_URL, "--initial-advertise-peer-urls", PEER_URL],
   `--initial-cluster=default=${PEER_URL}`,
 ];
-/** Both programs of the client commands run: the output format `fields` needs the one with etcdctl's printers. */
+/** These commands run both client programs: `put` runs ctl, and `--write-out=fields` selects the etcdctl program. */
 const COMMANDS = [
   ["put", "key", "value"],
   ["get", "key", "--write-out=fields"],
@@ -62,7 +62,7 @@ function keepCaches(saved: string): void {
 
 const folder = mkdtempSync(join(tmpdir(), "quorate-cache-"));
 try {
-  // A program that finds a shipped cache saves none.
+  // Delete the shipped caches first, because a program that finds one does not save a new cache.
   rmSync(SHIPPED, { recursive: true, force: true });
   await runPrograms(folder);
   keepCaches(join(folder, "quorate"));

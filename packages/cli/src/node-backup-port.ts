@@ -1,12 +1,12 @@
 /**
- * Gives a member the backups of --restore-from. Each call is a child process, so the member loads none of that code,
- * keeps none of its memory, and responds to its peers meanwhile.
+ * Lets a member read the backups of --restore-from. Each call runs in a child process, so the member neither loads the
+ * backup code nor retains its memory, and keeps responding to its peers.
  */
 import { fork } from "node:child_process";
 import { join } from "node:path";
 import type { BackupAccess, BackupCall, BackupPort, MemberRestore } from "@quorate/server";
 
-/** The only argument of the child, which is the program of `quorate backup`. */
+/** This argument makes backup-main.ts serve a member's request instead of a command line. */
 export const FOR_MEMBER = "--for-member";
 
 export type ChildRequest =
@@ -28,7 +28,7 @@ function runChild<T>(request: ChildRequest, { signal, logger }: BackupCall): Pro
     signal.throwIfAborted();
     const child = fork(join(import.meta.dirname, "backup-main.js"), [FOR_MEMBER], {
       execArgv: [],
-      // Windows reads TEMP.
+      // Windows takes the temporary directory from TEMP instead of TMPDIR.
       env: { ...process.env, TMPDIR: request.request.tempDir, TEMP: request.request.tempDir },
       serialization: "advanced",
       stdio: ["ignore", "ignore", "inherit", "ipc"],

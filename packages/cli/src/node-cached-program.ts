@@ -11,30 +11,31 @@ import { pathToFileURL } from "node:url";
 import { Script } from "node:vm";
 import { readCodeCache, SHIPPED_CACHE_FOLDER, userCacheFolder, writeCodeCache } from "./node-code-cache.ts";
 
-/** What the script evaluates to. A script has no `import.meta` and cannot import, so it is given both. */
+/** The bundled script evaluates to this function. Its parameters replace `import.meta` and `import()`. */
 type Program = (
   meta: { readonly dirname: string; readonly url: string },
   load: (specifier: string) => Promise<unknown>,
 ) => Promise<void> | undefined;
 
 /**
- * A member saves its cache when it is ready. A client command saves it at its exit: a complete one if a typical command
- * has succeeded, and otherwise a provisional one, which the next success replaces.
+ * Determines when the code cache is saved. A member saves it on becoming ready, and a client command on exit. The cache
+ * of a failed or untypical command is marked as incomplete, and the next successful typical command replaces it.
  */
 export type RunKind = "member" | "typical command" | "other command";
 
-/** The launcher and the member's program each have a copy of this module, so they meet at an event of the process. */
+/** The launcher and the server bundle each have a copy of this module, so they communicate by a process event. */
 const MEMBER_READY = "quorate:member-ready";
 
 export async function runCached(file: string, kind: RunKind): Promise<void> {
   const source = { text: readFileSync(file), ownerId: statSync(file).uid };
   const name = `${basename(file, ".script.js")}-${process.version}-${process.arch}.cache`;
   const folder = userCacheFolder();
-  // The user's cache comes first. It exists beside a shipped one only if V8 rejects that, as it does under other flags.
+  // Prefer the user's cache. If there is also a shipped cache, the user's was saved because V8 rejected the shipped
+  // one, for example under different flags.
   const found =
     (folder === undefined ? undefined : readCodeCache(join(folder, name), source)) ??
     readCodeCache(join(dirname(file), SHIPPED_CACHE_FOLDER, name), source);
-  // The bundler writes ASCII, which is decoded fastest this way.
+  // The bundler writes only ASCII, for which latin1 is the fastest decoding.
   const script = new Script(source.text.toString("latin1"), { filename: file, cachedData: found?.data });
   const used = script.cachedDataRejected === false ? found : undefined;
   if (folder !== undefined && used?.isComplete !== true) {
@@ -55,7 +56,8 @@ export function reportMemberReady(dataDir: string): void {
 function whenWorthSaving(kind: RunKind, folder: string, save: (isComplete: boolean) => void): void {
   if (kind !== "member") return void process.once("exit", (code) => save(code === 0 && kind === "typical command"));
   process.once(MEMBER_READY, (dataDir: string) => {
-    // A service's home is often its data directory, which operators copy, move and expect to find empty.
+    // Never save the cache inside the data directory, which is often a service's home. Operators copy and move that
+    // directory, and sometimes need it to be empty.
     if (!isInside(folder, dataDir)) save(true);
   });
 }
@@ -66,7 +68,7 @@ function isInside(path: string, folder: string): boolean {
     const [one, other] = [statSync(path), statSync(folder)];
     if (one.dev === other.dev && one.ino === other.ino) return true;
   } catch {
-    // It is missing or unreadable, but its parent may not be.
+    // The path is missing or unreadable, so continue with its parent.
   }
   return path !== dirname(path) && isInside(dirname(path), folder);
 }

@@ -1,7 +1,7 @@
 /**
- * Reads and writes the files of V8's code cache. A cache is code, and V8 checks neither its bytes nor the text of its
- * source. So a file has checksums of both, and is read only if no stranger could have written it. No failure here is
- * reported, because a program without a cache only starts more slowly.
+ * Reads and writes the files of V8's code cache. A cache is executable code, and V8 verifies neither the cache's bytes
+ * nor the source text. So each file has checksums of both, and is read only if no untrusted user could have written it.
+ * Failures are not reported, because a program without a cache only starts more slowly. The layout is:
  *
  *     CRC-32 of the source | CRC-32 of the rest | 1 if it is complete, or 0 | V8's data
  */
@@ -21,14 +21,14 @@ import { dirname, isAbsolute, join } from "node:path";
 
 export type CodeCache = {
   readonly data: Buffer;
-  /** It comes from a typical run. Other runs compile only a part of what most runs need. */
+  /** True if the cache comes from a typical run. Other runs, such as --help, compile only part of the usual code. */
   readonly isComplete: boolean;
 };
 
 /** The program that a cache belongs to. */
 export type CachedSource = { readonly text: Uint8Array; readonly ownerId: number };
 
-/** The folder beside the programs that has the caches of an archive or an image. Only `fill-cache` writes it. */
+/** The folder, next to the bundles, with the caches shipped in an archive or image. Only `fill-cache` writes to it. */
 export const SHIPPED_CACHE_FOLDER = "cache";
 
 const CHECKSUMS_BYTES = 8;
@@ -37,14 +37,14 @@ const ROOT_ID = 0;
 
 export function userCacheFolder({ XDG_CACHE_HOME, HOME = "" }: NodeJS.ProcessEnv = process.env): string | undefined {
   const base = XDG_CACHE_HOME || join(HOME, ".cache");
-  // Windows has no owners and modes by which a file could be trusted.
+  // Windows gets no cache, because it lacks the file owners and modes that show whether a cache can be trusted.
   return isAbsolute(base) && process.geteuid !== undefined ? join(base, "quorate") : undefined;
 }
 
 export function readCodeCache(path: string, source: CachedSource): CodeCache | undefined {
   const isTrusted = (stats: Stats): boolean => isWritableOnlyBy([process.geteuid?.(), ROOT_ID, source.ownerId], stats);
   try {
-    // Under sudo, HOME may be another user's.
+    // Check the folder's owner too, because under sudo HOME may belong to another user.
     const bytes = isTrusted(statSync(dirname(path))) ? readIf(isTrusted, path) : undefined;
     if (bytes === undefined) return undefined;
     const body = bytes.subarray(CHECKSUMS_BYTES);
@@ -76,7 +76,7 @@ export function writeCodeCache(path: string, source: CachedSource, create: () =>
 }
 
 function checksumsOf({ text }: CachedSource, body: Uint8Array): Buffer {
-  // The launcher loads no module of Node before it has reset V8's flags.
+  // This is not a static import, because the launcher must reset V8's flags before it loads further Node modules.
   const { crc32 } = process.getBuiltinModule("node:zlib");
   const checksums = Buffer.alloc(CHECKSUMS_BYTES);
   checksums.writeUInt32LE(crc32(body), checksums.writeUInt32LE(crc32(text)));
@@ -93,7 +93,10 @@ function readIf(isTrusted: (stats: Stats) => boolean, path: string): Buffer | un
   }
 }
 
-/** Creates folders only inside this user's own. */
+/**
+ * Creates the folder and missing parents. Returns false unless the nearest existing folder is writable only by this
+ * user.
+ */
 function makePrivateFolder(path: string): boolean {
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats !== undefined) return isWritableOnlyBy([process.geteuid?.()], stats);

@@ -1,4 +1,4 @@
-/** The process around a command that runs to completion: help, errors, progress output and the exit code. */
+/** Runs a one-shot command in this process, and handles its help, errors, progress output and exit code. */
 import { messageOf } from "@quorate/base";
 import { type EarlyExit, errorText, refuse } from "@quorate/flags";
 import { Progress } from "@quorate/telemetry";

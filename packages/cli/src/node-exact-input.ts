@@ -1,6 +1,7 @@
 /**
- * Node replaces the bytes of arguments and variables that are not UTF-8 with U+FFFD. Linux keeps the originals, which
- * tell that from a real U+FFFD. They are read only if there is such a character.
+ * Detects arguments and environment variables that are not UTF-8. Node replaces their invalid bytes with U+FFFD, which
+ * would silently change a key or a value. If a text contains U+FFFD, its original bytes are read from Linux's /proc, to
+ * see whether the user really passed that character.
  */
 import { readFileSync } from "node:fs";
 import { platformOf } from "@quorate/base";
@@ -9,8 +10,8 @@ const REPLACEMENT = "\ufffd";
 const ADVICE = String.raw`Give a binary value on standard input, and a binary key to txn, as in "\xff", or to load.`;
 
 /**
- * Says why the arguments, or the variables with this prefix, cannot be used. It does not show them: one may be a
- * password. Call it before `process.title` is set, which overwrites the original arguments.
+ * Returns an error message if an argument, or a variable with this prefix, is not UTF-8. The message leaves out the
+ * value, which may be a password. Call this before setting `process.title`, which overwrites the original arguments.
  */
 export function findChangedInput(variablePrefix: string): string | undefined {
   if (!platformOf(process.platform).hasByteArguments) return undefined;
@@ -26,7 +27,7 @@ export function findChangedInput(variablePrefix: string): string | undefined {
   return undefined;
 }
 
-/** The original values that are not UTF-8, of the variables that a shell can name. */
+/** Returns the original bytes of each environment variable that is not UTF-8, if its name is valid in a shell. */
 export function binaryVariables(): (readonly [name: string, value: Uint8Array])[] {
   return Object.entries(process.env).flatMap(([name, text = ""]) => {
     const bytes = text.includes(REPLACEMENT) && /^[A-Za-z_]\w*$/.test(name) ? originalVariable(name) : undefined;
@@ -36,7 +37,7 @@ export function binaryVariables(): (readonly [name: string, value: Uint8Array])[
 
 function problemOf(text: string, original: () => Buffer | undefined): string | undefined {
   if (!text.includes(REPLACEMENT)) return undefined;
-  // npx runs on Node, so it has replaced the bytes itself.
+  // npx runs on Node too, so the original bytes were lost before this process started.
   const bytes = process.env["npm_lifecycle_event"] === "npx" ? undefined : original();
   if (bytes?.toString() !== text) return "may not be UTF-8: it contains U+FFFD, and its original bytes are unknown";
   return bytes.equals(Buffer.from(text)) ? undefined : "is not UTF-8";
@@ -54,7 +55,7 @@ function originals(file: "cmdline" | "environ"): Buffer[] | undefined {
     const entries = readFileSync(`/proc/self/${file}`, "latin1").split("\0").slice(0, -1);
     return entries.map((entry) => Buffer.from(entry, "latin1"));
   } catch {
-    // Only Linux has it.
+    // Only Linux has these files.
     return undefined;
   }
 }

@@ -10,12 +10,12 @@ import { nameProcess } from "./node-process-name.ts";
 import { relaunchWith } from "./node-relaunch.ts";
 import { exitOnUnhandledSignals } from "./node-termination.ts";
 
-/** These do not connect. */
+/** These commands never connect to a cluster, so a code cache saved after them would lack the client's code. */
 const LOCAL = /^(--help|-h|help|version|completion|dev)$/;
 const EXIT_FAILED = 1;
 const EXIT_USAGE = 2;
 
-/** `nodeFlags` gives the flags that any program but a client command should run with. */
+/** Starts the program. Unless it is a client command, the process may first be relaunched with `nodeFlags`. */
 export function launch(nodeFlags?: () => readonly string[]): void {
   resetHeapFlags();
   const { program, words } = dispatch(process.argv.slice(2), {
@@ -29,7 +29,7 @@ export function launch(nodeFlags?: () => readonly string[]): void {
     return;
   }
   const main = join(import.meta.dirname, `${program}-main`);
-  // A client command names its process itself, without passwords.
+  // A client command sets its own process title, with passwords removed.
   if (program !== "ctl" && program !== "etcdctl") {
     if (nodeFlags !== undefined) relaunchWith(nodeFlags());
     nameProcess();
@@ -48,7 +48,9 @@ function runKindOf(program: string, words: readonly string[]): RunKind {
   return words.some((word) => LOCAL.test(word)) ? "other command" : "typical command";
 }
 
-/** A stack trace would hide what the system lacks. Any other error ends the process as an unhandled rejection. */
+/**
+ * Reports a native addon that cannot be loaded, without a stack trace that would bury the cause. Rethrows other errors.
+ */
 function reportUnloadableAddon(error: NodeJS.ErrnoException): void {
   if (error.code !== "ERR_DLOPEN_FAILED") throw error;
   process.stderr.write(`Error: ${error.message}\n`);

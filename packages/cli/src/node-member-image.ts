@@ -14,13 +14,13 @@ import {
 type Image = Pick<ImageExport, "byteLength" | "chunks" | "close">;
 
 export type MemberImage = Image & {
-  /** The last entry that it holds. */
+  /** The index of the last raft entry that has been applied to the image. */
   readonly index: number;
 };
 
 /**
- * The backend, or a received snapshot that is not installed yet. Undefined if there is neither. In a damaged directory
- * the result ends before `logStart`.
+ * Opens the backend, or a received snapshot that is not installed yet. Returns undefined if there is neither. If the
+ * directory is damaged, the image's index may be lower than `logStart`.
  * @param logStart the index of the snapshot that the WAL begins with, or 0.
  */
 export async function openMemberImage(dir: DataDir, logStart: number): Promise<MemberImage | undefined> {

@@ -8,7 +8,7 @@ export function nameProcess(): void {
   if (command.endsWith(".js")) return;
   process.title = [command, ...args].join(" ");
   try {
-    // The title has also set the short name, to its first 15 bytes.
+    // Setting the title has also set the kernel's short process name to the title's first 15 bytes, so correct it.
     writeFileSync("/proc/self/comm", basename(command));
   } catch {
     // Only Linux has this file, and a sandbox may protect it. The first word of the title is the name then.

@@ -1,12 +1,12 @@
 /**
- * Replaces the process with one that has more of Node's flags. Its arguments and environment stay the same. The flags
- * only make a member faster, so it continues without them if the replacement would lose anything.
+ * Re-executes the process with additional Node flags, and with the same arguments and environment. The flags only make
+ * a member faster, so this is skipped if it would lose something, such as an inherited file descriptor.
  */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { platformOf } from "@quorate/base";
 import { relaunchFlags } from "./relaunch.ts";
 
-/** Node 22.15 and later have it. */
+/** The type of `process.execve`, which exists in Node 22.15 and later. */
 type Execve = (file: string, args: readonly string[], env: NodeJS.ProcessEnv) => never;
 
 const O_CLOEXEC = 0o2000000;
@@ -22,17 +22,20 @@ export function relaunchWith(wanted: readonly string[]): void {
       nodeOptions: env["NODE_OPTIONS"] ?? "",
       descriptors: descriptors(),
     });
-    // The path that the command was called with names the process. By default, early versions pass no environment.
+    // `argv0` preserves the process's name. `env` is explicit, because early versions of `execve` default to none.
     if (flags !== undefined) execve(execPath, [argv0, ...flags, "--", ...argv.slice(1)], env);
   } catch {
-    // Node's permission model does not allow it.
+    // Node's permission model forbids `execve`, so continue in this process.
   }
 }
 
-/** Node marks inherited descriptors, such as the 3 of `--config-file /dev/fd/3`, to be closed by `execve`. */
+/**
+ * Lists the open files that `execve` would close. Node sets close-on-exec even on inherited descriptors, such as
+ * descriptor 3 in `--config-file /dev/fd/3`.
+ */
 function descriptors(): string[] {
   if (platformOf(process.platform).isLinux) return readdirSync("/proc/self/fd").flatMap(targetIfClosed);
-  // Other systems do not tell them from Node's own, so only those count that the configuration names.
+  // Other systems cannot tell inherited descriptors from Node's own, so look for /dev/fd/N in the configuration.
   return [...process.argv, ...Object.values(process.env)].flatMap((text) => text?.match(/\/dev\/fd\/\d+/g) ?? []);
 }
 
@@ -42,7 +45,7 @@ function targetIfClosed(descriptor: string): string[] {
     const flags = /^flags:\s+(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, "latin1"))?.[1] ?? "";
     return Number.parseInt(flags, 8) & O_CLOEXEC ? [readlinkSync(`/proc/self/fd/${descriptor}`)] : [];
   } catch {
-    // It was the descriptor of the listing.
+    // This was the descriptor that listed /proc/self/fd, which is closed by now.
     return [];
   }
 }

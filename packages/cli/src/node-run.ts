@@ -1,4 +1,4 @@
-/** The process around a running member: signals, uncaught errors and the exit code. */
+/** Handles the signals, uncaught errors and exit code of a member's process. */
 import { messageOf } from "@quorate/base";
 import type { RunningServer } from "@quorate/server";
 import { endBySignal, type NodeLog, StopSignals } from "@quorate/telemetry";
@@ -9,7 +9,7 @@ const CALLER = "server/node-run.ts";
 /** The process's log, and `exit`, which only a main file may implement. */
 export type ProcessHost = { readonly log: NodeLog; readonly exit: (code: number) => never };
 
-/** As Go prints them. */
+/** Go's names for these signals, as they appear in etcd's log. */
 const SIGNAL_WORDS = { SIGINT: "interrupt", SIGTERM: "terminated" } as const;
 
 /**

@@ -62,7 +62,7 @@ function prepareUndo(path: string): () => void {
   return () => {
     const [own, ...parents] = missing;
     if (own !== undefined) removeTree(own);
-    // Another process may have put something there meanwhile.
+    // Remove a parent only if it is empty, because another process may have put files there meanwhile.
     for (const parent of parents) if (existsSync(parent) && readdirSync(parent).length === 0) rmdirSync(parent);
   };
 }

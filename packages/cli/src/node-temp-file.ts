@@ -9,8 +9,8 @@ export function tempDirs(): string[] {
 }
 
 /**
- * Gives `use` a folder in the first of `tempDirs` that allows it, or in `lastResort`, and removes it afterwards.
- * @throws the error of the first
+ * Creates a folder in the first writable directory of `tempDirs` and `lastResort`, calls `use`, and removes the folder.
+ * @throws the first directory's error, if no folder can be created.
  */
 export async function inTempFolder<T>(lastResort: string, use: (folder: string) => Promise<T>): Promise<T> {
   let folder: string | undefined;
@@ -21,14 +21,14 @@ export async function inTempFolder<T>(lastResort: string, use: (folder: string) 
   });
 }
 
-/** A thread may still be creating files in it. */
+/** Removes a folder recursively. It retries, because a worker thread may still be creating files there. */
 export function removeTree(path: string): void {
   rmSync(path, { recursive: true, force: true, maxRetries: 3 });
 }
 
 /**
- * The file is deleted while it is open, so that not even a crash leaves its values behind. Returns its descriptor. It
- * has no folder of its own, which Windows could not remove before the file is closed.
+ * Creates a temporary file, and returns its descriptor. The file is unlinked at once, so that even a crash leaves no
+ * data behind. It gets no folder of its own, because Windows could not remove the folder while the file is open.
  */
 export function openTempFile(dirs: readonly string[] = tempDirs()): number {
   return inFirst(dirs, (prefix) => {

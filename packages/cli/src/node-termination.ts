@@ -1,20 +1,21 @@
 /**
- * Ends a program on a signal where the default action is not enough: process 1 of a container has none, and a program
- * that writes files must remove the unfinished ones. Elsewhere the default stays, because it also ends a busy process.
+ * Exits on a signal in the two cases where the signal's default action is not enough. Process 1 of a container has no
+ * default action, and a program that writes files must first remove unfinished files. Other programs keep the default
+ * action, because it works even while the event loop is blocked.
  */
 export const SIGNAL_NUMBERS = { SIGHUP: 1, SIGINT: 2, SIGTERM: 15 } as const;
 export type Signal = keyof typeof SIGNAL_NUMBERS;
 
-/** Returns a function that ends the handling. A program that has its own listener for a signal stops by itself. */
+/** Exits on SIGINT or SIGTERM, unless the program has its own listener. Returns a function that undoes this. */
 export function exitOnUnhandledSignals(): () => void {
   const exit = (signal: NodeJS.Signals): void => {
     if (process.listeners(signal).every((other) => "isFallback" in other))
       process.exit(128 + (signal === "SIGINT" ? SIGNAL_NUMBERS.SIGINT : SIGNAL_NUMBERS.SIGTERM));
   };
-  // The launcher and each program have their own copy of this module.
+  // Fallback listeners are marked by a property, because the launcher and each bundle have a copy of this module.
   const listener = Object.assign(exit, { isFallback: true });
   const signals = ["SIGINT", "SIGTERM"] as const;
-  // It comes first, because a listener that was added with `once` is gone when it has run.
+  // This listener must run first. Otherwise a `once` listener of the program would be gone before the check.
   for (const signal of signals) process.prependListener(signal, listener);
   return () => {
     for (const signal of signals) process.off(signal, listener);

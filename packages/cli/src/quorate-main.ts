@@ -1,4 +1,4 @@
-/** `bin/quorate`. */
+/** The entry point of `bin/quorate`. */
 import { launch } from "./node-launch.ts";
 
 launch();

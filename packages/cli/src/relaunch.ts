@@ -3,7 +3,7 @@
 export type Launched = {
   readonly execArgv: readonly string[];
   readonly nodeOptions: string;
-  /** What each descriptor after standard error refers to, if `execve` would close it. */
+  /** The targets, such as file paths, of the descriptors above 2 that `execve` would close. */
   readonly descriptors: readonly string[];
 };
 
@@ -21,7 +21,7 @@ function nameOf(flag: string): string {
   return flag.replace(/=.*|"/gs, "").replaceAll("_", "-");
 }
 
-/** Node's own descriptors are its event queues, /dev/null, and pipes of which it has both ends. */
+/** Whether any descriptor was inherited. Node itself opens only event queues, /dev/null and both ends of pipes. */
 function hasInherited(descriptors: readonly string[]): boolean {
   return descriptors.some((target) => {
     if (target.startsWith("pipe:")) return descriptors.indexOf(target) === descriptors.lastIndexOf(target);

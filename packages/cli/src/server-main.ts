@@ -44,7 +44,7 @@ async function main(): Promise<void> {
   const host: ProcessHost = { log, exit: (code) => process.exit(code) };
   failOnUncaught(host);
   const signals = exitOnSignals(host);
-  // A listener keeps Node from opening its inspector for anyone who may send signals.
+  // By default SIGUSR1 opens Node's inspector, for anyone who can signal this process. A listener prevents that.
   process.on("SIGUSR1", () => {});
   const logNotice = ({ level, line, fields }: Notice): void => logger[level](line, fields);
   warnings.forEach(logNotice);
@@ -58,7 +58,7 @@ async function main(): Promise<void> {
   tuneMemory();
   try {
     const starting = startServer(config, { logger: log.logger, claimed, backups: backupPort }).then((running) => {
-      // The log says that the member is ready before systemd is notified.
+      // Flush the log, so that its "ready" line is written before systemd is notified.
       void running.ready.then(log.flush);
       return running;
     });

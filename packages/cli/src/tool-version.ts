@@ -1,7 +1,7 @@
 /** The output of `etcdctl version` and `etcdutl version`, which installers compare with that of `etcd --version`. */
 import type { Environment } from "@quorate/flags";
 
-/** The tools print as this release does, and report it unless an image stands for another one. */
+/** The etcd release whose tools we imitate. A container image can make the tools report another version. */
 const DEFAULT_VERSION = "3.5.30";
 
 export function toolVersionLines(tool: "etcdctl" | "etcdutl", env: Environment): string[] {

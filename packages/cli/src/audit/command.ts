@@ -93,7 +93,7 @@ function keysOf(values: FlagValues): KeyRange | undefined {
   return from === "" ? undefined : { from, to: `${from}\0`, single: true };
 }
 
-/** In the format of the records. */
+/** Parses a time flag, and returns it as an ISO 8601 string that can be compared with the times of records. */
 function timeOf(values: FlagValues, name: string, clock: LocalClock): Parsed<string | undefined> {
   if (!values.isGiven(name)) return { value: undefined };
   const given = values.text(name).trim();

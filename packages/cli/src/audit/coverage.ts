@@ -5,7 +5,7 @@
 import type { AuditRecord } from "@quorate/api";
 import { isInPeriod, type Period } from "./search.ts";
 
-/** A file that was filtered has a gap after nearly every line, so a run with more gaps gets one report. */
+/** A filtered file has a gap after nearly every line. If a run has more gaps than this, they are reported as one. */
 const MAX_GAPS_OF_RUN = 20;
 /** These records explain why a member's revision has jumped. */
 const JUMPS: readonly string[] = ["Member.Restore", "Member.ForceNewCluster", "Member.Repair"];
@@ -37,7 +37,7 @@ export class Coverage {
       .sort((a, b) => a.time.localeCompare(b.time, "en"));
   }
 
-  /** Says what else the files cannot show, although nothing may be wrong with them. */
+  /** Returns notes on records that even intact files may lack: filtered changes, and records after a log's end. */
   notes({ until }: Period): string[] {
     return [...this.#members].flatMap(([member, byId]) => {
       const runs = [...byId.values()];

@@ -13,12 +13,14 @@ const PROGRAMS = [
   ["425a68", "bzip2"],
 ] as const;
 
-/** @param path "-" is standard input. */
+/**
+ * @param path "-" is standard input.
+ */
 export async function* readText(path: string): AsyncGenerator<string> {
   const { magic, bytes } = await peek(path === "-" ? process.stdin : createReadStream(path));
   const program = PROGRAMS.find(([start]) => magic.startsWith(start))?.[1];
   if (program !== undefined) yield* decompress(program, bytes);
-  // An error of either stream ends the iteration of the last.
+  // The callback can ignore errors, because an error of either stream also makes the iteration throw.
   else yield* (magic.startsWith(GZIP) ? pipeline(bytes, createGunzip(), () => {}) : bytes).setEncoding("utf8");
 }
 

@@ -4,7 +4,7 @@ import { hasCode, messageOf } from "@quorate/base";
 import { readText } from "./node-file-text.ts";
 import { parseRecord } from "./record-text.ts";
 
-/** No record is this long, so the file is something else. */
+/** No audit record is this long, so a file with a longer line is not an audit log. */
 const MAX_LINE = 64 * 1024 * 1024;
 
 export type Entry = { readonly record: AuditRecord; readonly line: string };
@@ -14,7 +14,7 @@ export class LogFile {
   /** Says why the file could not be read to its end. */
   failure: string | undefined = undefined;
   readonly #chunks: AsyncGenerator<string>;
-  /** Newest first. */
+  /** The parsed records that have not been consumed yet, in reverse order, so that the next record is last. */
   #entries: Entry[] = [];
   /** The beginning of a line that the next chunk continues. */
   #rest = "";
@@ -29,12 +29,12 @@ export class LogFile {
     this.#chunks = readText(path);
   }
 
-  /** The next record; undefined if `fill` must be called, or after it at the end of the file. */
+  /** The next record. If it is undefined, call `fill`. If it is still undefined then, the file has ended. */
   get next(): Entry | undefined {
     return this.#entries.at(-1);
   }
 
-  /** What was skipped, for the operator. */
+  /** A warning about the lines that were skipped, if any. */
   get note(): string | undefined {
     if (this.#skipped === 0 || this.failure !== undefined) return undefined;
     if (this.#skipped === 1) return `${this.path}:${this.#firstSkipped}: skipped a line that is torn, or no record`;

@@ -5,7 +5,10 @@ import { basename, dirname, extname, join, resolve } from "node:path";
 const COMPRESSED = /\.(gz|zst|xz|bz2)$/;
 /** logrotate appends a number or a date to the name. */
 const SUFFIX = /^([.-]\d[\d_.T-]*)?$/;
-/** A member puts the time before the extension. A mere number there may name the log of another member. */
+/**
+ * A member inserts a timestamp before the extension. A plain number must not match, because a name such as audit-2.log
+ * may be the log of another member.
+ */
 const STAMP = /^-\d{4}-?\d\d-?\d\d[\d_.T-]*$/;
 
 /** Returns the given paths and their rotated files, each once. */

@@ -8,7 +8,10 @@ import { mayBeIncomplete, withRotated } from "./node-rotated-files.ts";
 import { formatRecord } from "./record-text.ts";
 import { type Match, Search } from "./search.ts";
 
-/** @throws if a file cannot be read to its end, after it has printed what the others have. */
+/**
+ * Prints the matching records, and then the gaps in the logs.
+ * @throws if a file cannot be read to its end. The records of the other files are printed first.
+ */
 export async function searchLogs({ files: given, query, isJson }: SearchCommand): Promise<void> {
   const { stdout, stderr } = process;
   const paths = withRotated(given);
@@ -63,7 +66,7 @@ function warningsOf(files: readonly LogFile[], { undecidedRevocations }: Search)
   return warnings;
 }
 
-/** Keeps the file with the earliest record last. A file that has ended is left out. */
+/** Inserts a file into `waiting`, which is sorted with the earliest next record last. Skips a file that has ended. */
 function insert(waiting: LogFile[], file: LogFile): void {
   const record = file.next?.record;
   if (record === undefined) return;

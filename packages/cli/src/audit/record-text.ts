@@ -3,10 +3,10 @@ import type { AuditKey, AuditRecord } from "@quorate/api";
 import { printable } from "@quorate/flags";
 import type { Match } from "./search.ts";
 
-/** The keys that a line shows. `--json` has all of them. */
+/** A line of output shows at most this many keys. `--json` shows all keys. */
 const MAX_SHOWN_KEYS = 10;
 
-/** Undefined for anything else, such as a torn line or a line of the member's log. */
+/** Returns undefined if the line is not an audit record, such as a torn line or a line of the member's own log. */
 export function parseRecord(line: string): AuditRecord | undefined {
   let value: unknown;
   try {
@@ -73,7 +73,7 @@ function describeKey({ op, key, end, cut, lease, deleted, in: branch }: AuditKey
   return notes.length === 0 ? `${op} ${range}` : `${op} ${range} (${notes.join(", ")})`;
 }
 
-/** Quoted if it could be taken for several words. What is between the quotes can be given to `--key`. */
+/** Quotes a text that could be mistaken for several words. The text between the quotes is valid for `--key`. */
 function word(text: string): string {
   return /^[^ ",]+$/.test(text) && text !== "-" ? text : `"${text.replaceAll('"', "\\x22")}"`;
 }

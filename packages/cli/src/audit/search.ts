@@ -16,7 +16,7 @@ export type Query = {
 
 export type Period = Pick<Query, "since" | "until">;
 
-/** `keys` are those of the record that were asked for. `maybe` says why the record does not prove the match. */
+/** `keys` are the record's keys that match the query. If the match is uncertain, `maybe` gives the reason. */
 export type Match = { readonly keys: readonly AuditKey[]; readonly maybe?: string | undefined };
 
 /** These methods can change any key without naming it. */
@@ -28,10 +28,13 @@ const INCOMPLETE = "its keys are not recorded in full";
 const REVOCATIONS: readonly string[] = ["Lease.LeaseRevoke", "Member.ExpireLease"];
 
 export class Search {
-  /** Revocations that do not list all their keys, and came before any put of the wanted ones. */
+  /**
+   * Counts the lease revocations that may have deleted a queried key. They do not list all their keys, and no earlier
+   * put showed which lease the key had.
+   */
   undecidedRevocations = 0;
   readonly #query: Query;
-  /** The leases that the wanted keys were put with, until they are revoked. */
+  /** The leases to which queried keys were attached. A lease is removed when it is revoked. */
   readonly #leases = new Set<string>();
   #hasSeenPut = false;
 
@@ -94,7 +97,7 @@ export class Search {
     for (const key of touched) {
       const { op, lease } = key;
       if (op === "put") this.#hasSeenPut = true;
-      // A put without a lease may have kept the key's lease.
+      // Only a deletion or a put with a lease surely ends the key's old attachment. Another put may use ignore_lease.
       const endsLease = (op === "delete" || lease !== undefined) && this.#touchOf(key) === "yes";
       if (endsLease && this.#query.keys?.single && record.outcome === "ok") this.#leases.clear();
       if (lease !== undefined) this.#leases.add(lease);

@@ -14,7 +14,10 @@ export function touchOf(entry: AuditKey, wanted: KeyRange): Touch {
   return isTooShort ? "no" : "maybe";
 }
 
-/** The deletion of a range lists the first keys that it deleted, in byte order. Format 1 lists none. */
+/**
+ * Decides whether a range deletion removed a wanted key. The record lists only the first deleted keys, in byte order. A
+ * record in version 1 of the log format lists no deleted keys.
+ */
 function deletionTouch({ deleted, deletedKeys = [] }: AuditKey, wanted: KeyRange): Touch {
   const keys = deletedKeys.map(keyFromText);
   if (keys.some((key) => wanted.from <= key && key < wanted.to)) return "yes";

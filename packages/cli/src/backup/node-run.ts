@@ -19,7 +19,7 @@ import { type Command, command } from "../ctl/command.ts";
 import { Failure, usageError } from "../ctl/failure.ts";
 import { duration, list, option, text, toggle } from "../ctl/values.ts";
 import { identityFileOf, READ_FLAGS, variable } from "./flags.ts";
-import { testRestoreApart } from "./node-test-restore.ts";
+import { testRestoreInChild } from "./node-test-restore.ts";
 
 type Address = { readonly host: string; readonly port: number };
 
@@ -68,7 +68,7 @@ export const run: Command = command({
     tuneMemory();
     const options = await connectOptions();
     const tls = typeof options.tls === "object" ? renewing(options.tls, readTls) : options.tls;
-    // Like other commands that keep running, it also uses the other members of the cluster.
+    // Like other long-running commands, the backup discovers and uses all members, not only the given endpoints.
     const client = createClient({ ...options, tls, sync: undefined });
     const signal = interruption();
     const report = (message: string): void => out.note(`${formatTime(Date.now())} ${message}`);
@@ -94,7 +94,7 @@ export const run: Command = command({
       if (!signal.aborted) await Promise.race([backup.done, once(signal, "abort")]);
     } finally {
       server?.close().closeAllConnections();
-      // Its error is reported below, unless there is an earlier one.
+      // If stopping fails, `backup.done` throws that error below. Throwing it here would hide an earlier error.
       await backup?.stop().catch(() => {});
       await client.close({ force: true });
     }
@@ -109,25 +109,28 @@ async function verifyOptions(
 ): Promise<BackupOptions["verify"]> {
   const [identityFile, intervalMs] = [identityFileOf(flags), flags.verifyInterval ?? DAY_MS];
   if (intervalMs === 0) return undefined;
-  // A wrong file is reported now, and not at the first test.
+  // Read the identity file now, so that a mistake is reported at startup and not at the first test restore.
   if (identityFile !== undefined) await readIdentityFile(identityFile);
   const identity = identityFile === undefined ? [] : [`--identity=${identityFile}`];
   return {
     intervalMs,
     method: isEncrypted && identityFile === undefined ? "checksums" : "restore",
     run: (history, revision, signal) =>
-      testRestoreApart(location, [`--history=${history}`, `--revision=${revision}`, ...identity], signal),
+      testRestoreInChild(location, [`--history=${history}`, `--revision=${revision}`, ...identity], signal),
   };
 }
 
-/** Each connection uses the current files. If they cannot be read, as in the middle of a renewal, it uses the last. */
+/**
+ * Returns a function that reads the TLS files again for each connection. If the files cannot be read, as in the middle
+ * of a certificate renewal, it returns their previous contents.
+ */
 function renewing(first: TlsOptions, read: () => TlsOptions | undefined): () => TlsOptions {
   let last = first;
   return () => {
     try {
       last = { ...first, ...read() };
     } catch {
-      // The connection reports it if these are no longer valid.
+      // Keep the previous certificates. If they have expired, the connection reports the error.
     }
     return last;
   };
@@ -148,7 +151,7 @@ async function serveMetrics({ host, port }: Address, backup: RunningBackup): Pro
   return server;
 }
 
-/** Go's syntax has no days. */
+/** Parses a Go duration, or a number of days such as `7d`, which Go's syntax lacks. */
 function longDuration(given: string, name: string): number {
   return /^[1-9]\d{0,4}d$/.test(given) ? Number.parseInt(given, 10) * DAY_MS : duration(given, name);
 }
@@ -157,7 +160,7 @@ function intervalOrNever(given: string, name: string): number {
   return /^0[smhd]?$/.test(given) ? 0 : longDuration(given, name);
 }
 
-/** Changes wait in memory for that long. */
+/** Parses --write-interval. It has a maximum because changes are buffered in memory until the next write. */
 function writeInterval(given: string, name: string): number {
   const intervalMs = duration(given, name);
   if (intervalMs > MAX_WRITE_INTERVAL_MS) throw usageError(`${name} must be at most 5m, not ${quote(given)}`);

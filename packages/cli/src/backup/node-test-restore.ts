@@ -1,6 +1,6 @@
 /**
- * Tests a restore without writing a data directory. `backup run` does that in a process of its own, whose sorting and
- * memory then cannot delay or end the backup.
+ * Tests a restore without writing a data directory. `backup run` runs the test in a child process, so that the test's
+ * CPU and memory use cannot delay or crash the backup.
  */
 import { execFile } from "node:child_process";
 import { constants, setPriority } from "node:os";
@@ -10,7 +10,10 @@ import { CurrentRows } from "./restore/node-current-rows.ts";
 import { type Row, visitChanges, visitSnapshot } from "./restore/node-rows.ts";
 import type { Source } from "./restore/node-source.ts";
 
-/** Resolves to the keys of the source's revision; to undefined if they are encrypted, after checking the checksums. */
+/**
+ * Resolves to a digest of the keys at the source's revision. If the backup cannot be decrypted, it verifies only the
+ * checksums and resolves to undefined.
+ */
 export async function testRestore(source: Source): Promise<Digest | undefined> {
   const { access, snapshot, segments } = source.plan;
   if (!source.isReadable) {
@@ -34,7 +37,7 @@ export async function testRestore(source: Source): Promise<Digest | undefined> {
 }
 
 /** Runs `backup verify --revision`. `flags` name the history and the revision. */
-export function testRestoreApart(
+export function testRestoreInChild(
   location: string,
   flags: readonly string[],
   signal: AbortSignal,
@@ -49,7 +52,7 @@ export function testRestoreApart(
     try {
       if (pid !== undefined) setPriority(pid, constants.priority.PRIORITY_BELOW_NORMAL);
     } catch {
-      // The backup itself has a lower priority already.
+      // This fails if the child has inherited an even lower priority, which is fine.
     }
   });
 }

@@ -1,4 +1,4 @@
-/** The rows of the command table, from which parsing, help and completion are generated, and what a command gets. */
+/** Defines commands and the context in which they run. Parsing, help and completion are generated from commands. */
 import type { Client, ConnectOptions, TlsOptions } from "@quorate/client";
 import type { Globals } from "./global-flags.ts";
 import type { Output } from "./output.ts";
@@ -8,7 +8,7 @@ export type Context = {
   readonly out: Output;
   /** Connects and logs in, once. With `follow`, the client also uses the other members of the cluster. */
   connect(options?: { readonly follow?: boolean }): Promise<Client>;
-  /** What the connection flags say, for a command that makes its own clients. */
+  /** Returns the options from the connection flags, for a command that creates its own clients. */
   connectOptions(): Promise<ConnectOptions & { readonly endpoints: readonly string[] }>;
   /** Reads the files of the TLS flags again, for a command that outlives its certificates. */
   readTls(): TlsOptions | undefined;
@@ -37,7 +37,7 @@ type Named = {
   readonly aliases?: readonly string[];
   /** Lower case, without a period. For a top-level command at most 25 characters, to fit `quorate help`. */
   readonly summary: string;
-  /** For its own help: what it does, in sentences. */
+  /** The description in the command's own help, in full sentences. */
   readonly about?: string;
   readonly examples?: readonly string[];
 };
@@ -46,9 +46,9 @@ type Runnable<F extends Flags> = Named & {
   /** In commander's syntax: `<key> [end]`, `[command...]`. */
   readonly args?: string;
   readonly flags?: F;
-  /** An argument may be a password, so `ps` must not show any. */
+  /** True if an argument may be a password. All arguments are then hidden from `ps`. */
   readonly hasSecretArgs?: boolean;
-  /** It has only etcdctl's output, exit codes and timeouts. */
+  /** True if the command always uses etcdctl's output, exit codes and timeouts. */
   readonly isEtcdctl?: boolean;
   /** Resolves to the exit code, or to nothing for 0. Required arguments are present. */
   run(context: Context, args: readonly string[], flags: ValuesOf<F>): Promise<number | undefined> | Promise<void>;

@@ -1,11 +1,11 @@
-/** Shell completion. Each shell's script only passes the typed words back, and the command table gives the answer. */
+/** Shell completion. Each shell's script passes the typed words to this program, which prints the candidates. */
 import { type Command, command, findCommand } from "./command.ts";
 import { GLOBAL_FLAGS } from "./global-flags.ts";
 import { choice, type Flag, type Flags, flagName, toggle } from "./values.ts";
 
 type Candidate = readonly [word: string, about: string];
 
-/** Without candidates, each completes file names. */
+/** The completion script for each shell. If there are no candidates, the scripts complete file names. */
 const SCRIPTS = {
   bash: `_quorate() {
   local word about words

@@ -15,7 +15,7 @@ type GlobalFlags = Record<"user" | "password" | "authJwtToken" | "cacert" | "cer
     readonly writeOut: Flag<"simple" | "table" | "json" | "fields" | undefined>;
   };
 
-/** The client probes its endpoints on its own schedule. */
+/** etcdctl's keepalive flags are ignored, because our client probes its endpoints on its own schedule. */
 const NO_EFFECT = option("DURATION", "accepted for compatibility with etcdctl", text, { isHidden: true });
 
 export const GLOBAL_FLAGS: GlobalFlags = {
@@ -43,7 +43,7 @@ export const GLOBAL_FLAGS: GlobalFlags = {
 
 export type Globals = ValuesOf<GlobalFlags>;
 
-/** The values that variables set. An empty variable is not set. */
+/** Reads the global flags from the ETCDCTL_* environment variables. An empty variable counts as unset. */
 export function globalsOfEnvironment(env: Environment): Partial<Globals> {
   const entries = Object.entries(GLOBAL_FLAGS).flatMap(([key, { parse }]) => {
     const variable = environmentName("ETCDCTL", flagName(key));
@@ -55,7 +55,7 @@ export function globalsOfEnvironment(env: Environment): Partial<Globals> {
   return Object.fromEntries(entries) as Partial<Globals>;
 }
 
-/** Flags win over variables, also over those that would contradict them. */
+/** Combines flags and environment variables. A flag overrides its own variable and any that conflict with it. */
 export function mergeGlobals(flags: Partial<Globals>, variables: Partial<Globals>): Globals {
   const initial = Object.fromEntries(Object.entries(GLOBAL_FLAGS).map(([key, flag]) => [key, flag.initial]));
   const overridden = overriddenBy(flags);

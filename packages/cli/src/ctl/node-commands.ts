@@ -60,7 +60,7 @@ const version = command({
   run: async ({ out }) => out.result({ version: VERSION, node: process.versions.node }, `quorate ${VERSION}`),
 });
 
-/** Separate programs, which are here for suggestions and completion. */
+/** Placeholders for the commands that are separate programs, so that suggestions and completion know their names. */
 const programs = PROGRAMS.filter((name) => findCommand(LISTED, name) === undefined).map((name) =>
   command({
     name,

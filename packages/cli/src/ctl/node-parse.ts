@@ -13,7 +13,7 @@ export type Invocation = {
   readonly path: string;
   readonly args: readonly string[];
   readonly flags: Readonly<Record<string, unknown>>;
-  /** Only those that were given. */
+  /** The global flags that were given on the command line. */
   readonly globals: Partial<Globals>;
 };
 export type CommandLine = Invocation | { readonly kind: "help"; readonly text: string };
@@ -44,7 +44,7 @@ export function parseCommandLine(commands: readonly Command[], given: readonly s
   });
   try {
     const flags = { ...GLOBAL_FLAGS, ...(last !== undefined && "run" in last ? last.flags : {}) };
-    // A mistyped command gets a suggestion, not the help of all.
+    // If the command is unknown, drop --help, so that the user gets a spelling suggestion instead of the general help.
     const meant = last === undefined ? words.filter((word) => word !== "--help" && word !== "-h") : words;
     root.parse(withPlainSwitches(meant, flags), { from: "user" });
   } catch (error) {
@@ -58,7 +58,7 @@ export function parseCommandLine(commands: readonly Command[], given: readonly s
   return result ?? { kind: "help", text: help.trimEnd() };
 }
 
-/** etcdctl takes `--cluster` anywhere, and runbooks have it before `endpoint` or before `health`. */
+/** Moves `--cluster` to the end. etcdctl accepts it anywhere, and runbooks put it before `endpoint` or `health`. */
 function withClusterLast(words: readonly string[]): readonly string[] {
   const at = words.findIndex((word) => /^--cluster(=|$)/.test(word));
   if (at < 0 || words.includes("--")) return words;
@@ -66,7 +66,7 @@ function withClusterLast(words: readonly string[]): readonly string[] {
   return /^(endpoint|defrag)$/.test(others[skipClientFlags(others, 0)] ?? "") ? [...others, words[at]!] : words;
 }
 
-/** The commands that the words name, as far as they exist. */
+/** Returns the command and subcommands that the words name, up to the first word that is not a command. */
 function pathOf(commands: readonly Command[], words: readonly string[], start = 0): Command[] {
   const at = skipClientFlags(words, start);
   const found = findCommand(commands, words[at]);
@@ -78,7 +78,7 @@ function namesOf(path: readonly Command[]): string {
   return path.map(({ name }) => name).join(" ");
 }
 
-/** Sets up only what this command line can reach: the others are needed just for help and suggestions. */
+/** Registers only the command that the user named. If there is none, all are registered for help and suggestions. */
 function addCommands(
   parent: commander.Command,
   commands: readonly Command[],
@@ -123,7 +123,7 @@ function addFlags(target: commander.Command, flags: Flags): Record<string, unkno
 /** commander's switches take no value, so `--prefix=false` goes to a hidden flag with this suffix. */
 const WITH_VALUE = ":bool";
 
-/** Also accepts `-w=json`, as etcdctl does. */
+/** Rewrites the forms that etcdctl accepts but commander does not, such as `--prefix=false` and `-w=json`. */
 function withPlainSwitches(words: readonly string[], flags: Flags): string[] {
   const rows = Object.entries(flags);
   const end = words.includes("--") ? words.indexOf("--") : words.length;

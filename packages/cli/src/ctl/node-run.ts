@@ -9,13 +9,13 @@ import { type CommandLine, type Invocation, parseCommandLine } from "./node-pars
 import { abortOnSignals, ask, StdioSink } from "./node-stdio.ts";
 import { Output } from "./output.ts";
 
-/** Another way to run the same command lines: etcdctl's. */
+/** Hooks that make the client commands behave like another tool. The only dialect is etcdctl's. */
 export type Dialect = {
-  /** For `ps`. */
+  /** The program name that `ps` shows. */
   readonly name: string;
   /** The exit code for a command line that cannot be parsed. */
   usageCode(failure: Failure): number;
-  /** What replaces the command's `run` and its connection flags, if anything does. */
+  /** Returns replacements for the command's `run` and connection flags, or undefined to run the command unchanged. */
   variantOf(
     line: Invocation,
     globals: Globals,
@@ -53,7 +53,7 @@ type Process = Readonly<{ stdout: StdioSink; stderr: StdioSink; stop: AbortContr
 async function run(line: Invocation, words: readonly string[], host: Process): Promise<number> {
   const { stdout, stderr, stop, dialect } = host;
   const { leaf, path, args, flags } = line;
-  // Replaces the command line that `ps` shows.
+  // Replace the command line that `ps` shows, because it may contain passwords.
   const name = dialect?.name ?? "quorate";
   process.title = [name, ...(leaf.hasSecretArgs === true ? [path] : redactCommandLine(words))].join(" ");
   const globals = mergeGlobals(line.globals, globalsOfEnvironment(process.env));

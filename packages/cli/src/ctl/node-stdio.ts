@@ -4,7 +4,7 @@ import { SIGNAL_NUMBERS, type Signal } from "../node-termination.ts";
 import { Failure } from "./failure.ts";
 import type { Sink } from "./output.ts";
 
-/** A signal has ended the command, which exits as a shell would report it. */
+/** A signal has ended the command. As in a shell, the exit code is 128 plus the signal's number. */
 export class Interruption extends Failure {
   readonly signal: Signal;
 
@@ -20,7 +20,7 @@ export function abortOnSignals(controller: AbortController): void {
     process.once(signal, () => controller.abort(new Interruption(signal)));
 }
 
-/** Joins the writes of one turn. The stream is opened on first use, because that takes milliseconds. */
+/** Combines consecutive writes into one. The stream is opened on first use, because opening it takes milliseconds. */
 export class StdioSink implements Sink {
   readonly #name: "stdout" | "stderr";
   readonly #onFailure: (failure: Failure) => void;
@@ -75,7 +75,7 @@ export class StdioSink implements Sink {
   }
 
   #fail(error: NodeJS.ErrnoException): void {
-    // A reader such as `head` has all that it wants.
+    // EPIPE means that the program reading our output, such as `head`, has exited. That is not a failure.
     const isClosed = error.code === "EPIPE";
     this.#failure ??= isClosed ? new Failure("", 0) : new Failure(`cannot write the output: ${messageOf(error)}`);
     this.#onFailure(this.#failure);

@@ -16,22 +16,22 @@ export type Sink = {
 };
 
 export type OutputOptions = {
-  /** Undefined: tables on a terminal, and otherwise plain lines. */
+  /** If the format is undefined, a terminal gets tables and a pipe gets plain lines. */
   readonly format: "simple" | "table" | "json" | "fields" | undefined;
   readonly isHex: boolean;
   readonly now: () => number;
 };
 
-/** Bytes are a key or a value, and follow `--hex`. */
+/** A value to print. A byte array is a key or a value, which `--hex` prints in hexadecimal. */
 export type Cell = string | number | Uint8Array;
 
 /** Progress appears only after this long, and is updated this often. */
 const PROGRESS_MS = { terminal: 250, log: 5_000 };
-/** A longer cell does not widen its column. */
+/** A table's column grows to at most this width. Longer cells overflow it. */
 const MAX_COLUMN = 80;
 const GAP = 2;
 const DEFAULT_ROWS = 24;
-/** The alternate screen, without a cursor and without wrapping; and back. */
+/** These escape sequences enter and leave the terminal's alternate screen, with the cursor and line wrapping off. */
 const ENTER_SCREEN = "\x1b[?1049h\x1b[?25l\x1b[?7l";
 const LEAVE_SCREEN = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 
@@ -85,7 +85,7 @@ export class Output {
     this.line(jsonOf(value));
   }
 
-  /** `json` with --json, and otherwise the lines. */
+  /** Prints `json` if the output format is JSON, and otherwise prints `lines`. */
   result(json: unknown, ...lines: readonly Cell[]): void {
     if (this.isJson) this.json(json);
     else for (const line of lines) this.line(line);
@@ -105,7 +105,7 @@ export class Output {
     };
   }
 
-  /** A message for the person, which is not part of the result. */
+  /** Prints a message for the user to standard error. */
   note(message: string): void {
     this.endProgress();
     this.#stderr.write(`${printableLines(message)}\n`);
@@ -149,7 +149,10 @@ export class Output {
     this.#hasScreen = false;
   }
 
-  /** Await it in a loop that prints much, so that a slow reader bounds the memory. Throws if the reader is gone. */
+  /**
+   * Waits until the output is written. A loop that prints a lot must await this, or a slow reader would make the output
+   * pile up in memory. Rejects if the reader has closed the pipe.
+   */
   flush(): Promise<void> {
     return this.#stdout.flush();
   }

@@ -33,7 +33,7 @@ export function columnsOf(text: string): number {
   return /^[ -~]*$/.test(text) ? text.length : [...text.replaceAll(WIDE, "  ")].length;
 }
 
-/** A string if the bytes are UTF-8. */
+/** Returns bytes in their JSON form: a string if they are UTF-8, and otherwise an object with their base64. */
 export function jsonBytes(bytes: Uint8Array): string | { readonly base64: string } {
   return utf8Of(bytes) ?? { base64: base64Of(bytes) };
 }
@@ -44,7 +44,7 @@ export function base64Of(bytes: Uint8Array): string {
 
 /** Bytes are written as `jsonBytes`, and ids as hexadecimal strings. */
 export function jsonOf(value: unknown): string {
-  // The holder has the value as it was before its own `toJSON`.
+  // Read the original value from `this`, because `converted` has already been through `toJSON`, as for a Buffer.
   return JSON.stringify(value, function (this: Record<string, unknown>, name: string, converted: unknown) {
     const field = this[name];
     if (field instanceof Uint8Array) return jsonBytes(field);

@@ -18,7 +18,7 @@ export type Flag<T = unknown> = {
   readonly isHidden?: boolean;
 };
 
-/** By name in camel case: `fromKey` is `--from-key`. */
+/** Flags keyed by their names in camel case, such as `fromKey` for `--from-key`. */
 export type Flags = Readonly<Record<string, Flag>>;
 export type ValuesOf<F extends Flags> = { readonly [Name in keyof F]: F[Name]["initial"] };
 
@@ -29,12 +29,12 @@ export function flagName(key: string): string {
   return key.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
-/** `--name`, or as in etcdctl `--name=false`. */
+/** Defines a boolean flag, which is given as `--name` or, as in etcdctl, `--name=false`. */
 export function toggle(about: string, extras: Extras & { readonly initial?: boolean } = {}): Flag<boolean> {
   return { about, value: undefined, parse: bool, initial: false, ...extras };
 }
 
-/** `--name VALUE`; undefined if it is not given. */
+/** Defines a flag of the form `--name VALUE`. Its value is undefined if it is not given. */
 export function option<T>(value: string, about: string, parse: Parse<T>, extras: Extras = {}): Flag<T | undefined> {
   return { about, value, parse, initial: undefined, ...extras };
 }
@@ -62,13 +62,13 @@ export function list(given: string): string[] {
   return given.split(",").flatMap((item) => item.trim() || []);
 }
 
-/** Zero or more. */
+/** Parses a non-negative integer. */
 export function whole(given: string, name: string): number {
   if (!/^\d+$/.test(given) || !Number.isSafeInteger(Number(given))) throw mustBe(name, "a whole number", given);
   return Number(given);
 }
 
-/** In Go's syntax. Returns milliseconds. */
+/** Parses a positive duration in Go's syntax, and returns milliseconds. */
 export function duration(given: string, name: string): number {
   const parsed = parseGoDuration(given);
   if ("problem" in parsed || parsed.value <= 0) throw mustBe(name, "a duration such as 500ms, 5s or 1m30s", given);
@@ -83,7 +83,7 @@ export function seconds(given: string, name: string): number {
   return parsed.value / 1000;
 }
 
-/** The id of a member. */
+/** Parses a hexadecimal member ID or lease ID. */
 export function hexId(given: string, name: string): bigint {
   const id = idFromHex(given);
   if (id === undefined) throw mustBe(name, "a hexadecimal id such as 694d77aa9e38260f", given);

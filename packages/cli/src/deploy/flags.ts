@@ -13,7 +13,7 @@ export const days: Flag<number | undefined> = option(
   },
 );
 
-/** An unset shell variable must not select the working directory, or a prefix that covers all keys. */
+/** Rejects an empty value, as from an unset shell variable. It would mean the working directory, or all keys. */
 export function notEmpty(given: string, name: string): string {
   if (given === "") throw usageError(`${name} is empty`);
   return given;

@@ -36,7 +36,7 @@ export const CRL = "revoked.crl";
 const DAY_MS = 86_400_000;
 const CA_DAYS = 3_650;
 const DEFAULT_DAYS = 365;
-/** Each rank adds this share of the lifetime, which is a week for a certificate of one year. */
+/** Each rank lengthens a certificate's lifetime by this fraction, which is a week for a one-year certificate. */
 const LIFETIME_PER_RANK = 7 / 365;
 
 export class Certificates {

@@ -19,7 +19,7 @@ import { MEMBER_USER, membersLackingAddresses, type Plan, parseName, parsePlan, 
 import { adminShell, BACKUP_UNIT, backupSettings, memberSettings, prometheusConfig } from "./settings.ts";
 
 const PLAN = "cluster.json";
-/** Applications share this many expiry dates, so that their lifetimes stay bounded however many there are. */
+/** Applications rotate through this many ranks. With a rank each, certificate lifetimes would grow without bound. */
 const APPLICATION_RANKS = 4;
 
 export class ClusterFolder {
@@ -74,8 +74,8 @@ export class ClusterFolder {
   }
 
   /**
-   * Lists everyone who has a certificate. The members come first, and so expire first, because only their certificates
-   * raise alerts.
+   * Lists the owners of all certificates. Members get the lowest ranks, so that their certificates expire first. Only
+   * the members' certificates raise expiry alerts.
    */
   identities(plan: Plan, applications: readonly string[] = this.applications()): Identity[] {
     const client = (name: string, folder: string, offset: number): Identity => {

@@ -33,7 +33,7 @@ export function requirePair(stem: string): KeyPair {
   return pair;
 }
 
-/** A missing list revokes nothing. */
+/** Reads the serial numbers in a certificate revocation list. Returns an empty set if the file is missing. */
 export function readRevoked(path: string): RevokedSerials {
   const text = unlessMissing(() => readFileSync(path, "latin1"));
   try {
@@ -58,7 +58,7 @@ export type EditableFile = {
   readonly merge: Merge;
 };
 
-/** The base is written last, so that the next run completes an update that was interrupted. */
+/** Merges newly generated text into a file. `basePath` is written last, so a rerun completes an interrupted update. */
 export async function update({ path, basePath, mode, merge }: EditableFile, next: string, out: Output): Promise<void> {
   const current = readText(path);
   const { text, conflicts } =

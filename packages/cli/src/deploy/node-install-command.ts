@@ -84,9 +84,9 @@ async function installFiles(
   await editable(join(paths.etc, "ca.crt"), folder.ca, mergeWhole, PUBLIC);
   await write(join(paths.etc, `${name}.key`), pair.key, keyMode);
   await write(join(paths.etc, `${name}.crt`), `${pair.cert}\n`, PUBLIC);
-  // The list may revoke the certificate that was just replaced, so it comes after the new one.
+  // Write the revocation list after the new certificate, because the list may revoke the old certificate.
   if (crl !== undefined) await write(join(paths.etc, CRL), crl, PUBLIC);
-  // Operators add secrets to the settings, such as the credentials of a bucket.
+  // The settings file is private, because operators add secrets to it, such as the credentials of a bucket.
   await editable(paths.settings, folder.settings, mergeVariables, PRIVATE);
   await editable(paths.unit, folder.unit, mergeWhole, PUBLIC);
   const changed = changedVariables(oldSettings, requireText(paths.settings));

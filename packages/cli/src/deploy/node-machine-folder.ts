@@ -62,7 +62,7 @@ export function checkInstallable(folder: MachineFolder, paths: InstalledPaths): 
   if (problem !== undefined) throw usageError(`${problem}\nNothing was changed.`);
 }
 
-/** While a CA is being replaced, the installed file and the new file always have one CA in common. */
+/** Detects the folder of another cluster. Even during a CA rotation, the old and new ca.crt have a CA in common. */
 function caProblem({ dir, ca }: MachineFolder, { etc }: InstalledPaths): string | undefined {
   const [installed, given] = [parseCertificates(readText(join(etc, "ca.crt")) ?? ""), parseCertificates(ca)];
   if (given.length === 0) return `${join(dir, "ca.crt")} holds no certificate`;

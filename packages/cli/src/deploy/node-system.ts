@@ -68,7 +68,7 @@ export async function ensureProgram(account: Account): Promise<void> {
   await link(existsSync(linked) && realpathSync(linked) === program ? linked : own, COMMAND_LINK);
 }
 
-/** The caller has checked that `path` is missing, or is a link to something that is missing. */
+/** Creates a symbolic link. The caller has checked that `path` does not exist, or is a dangling link. */
 async function link(target: string, path: string): Promise<void> {
   mkdirSync(dirname(path), { recursive: true });
   rmSync(path, { force: true });

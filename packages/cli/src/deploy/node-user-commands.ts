@@ -10,7 +10,7 @@ import { ClusterFolder } from "./node-cluster-folder.ts";
 import { requirePair, requireText } from "./node-files.ts";
 import { endpointsOf, parseName, SYSTEM_USERS } from "./plan.ts";
 
-/** The members may have been started only a moment ago. */
+/** This timeout is long, because the members may still be starting. */
 const CONNECT_TIMEOUT_MS = 30_000;
 
 export const auth: Command = command({

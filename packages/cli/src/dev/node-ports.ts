@@ -11,7 +11,7 @@ export type Ports = {
   readonly replicas?: number;
 };
 
-/** What the user has asked for. */
+/** The cluster size and base port that the user gave on the command line. */
 export type Layout = {
   readonly members?: number | undefined;
   readonly replicas?: number | undefined;
@@ -31,7 +31,7 @@ export function memberName(ports: Ports, i: number): string {
   return i < voters ? `member-${i + 1}` : `replica-${i - voters + 1}`;
 }
 
-/** The ports of an earlier start, or new ones. All are free. */
+/** Returns the ports saved by an earlier start, or chooses new ports. Throws if a needed port is in use. */
 export async function portsFor(dataDir: string, layout: Layout, preferred: Ports): Promise<Ports> {
   const file = join(dataDir, "cluster.json");
   const { members = DEFAULT_MEMBERS, replicas = 0, basePort } = layout;
@@ -62,7 +62,7 @@ function readPorts(file: string): Ports {
     const hasVoters = Number.isInteger(replicas) && replicas >= 0 && replicas < client.length;
     if (isList(client) && isList(peer) && client.length === peer.length && hasVoters) return ports;
   } catch {
-    // Reported below.
+    // Invalid JSON gets the same error as invalid contents, below.
   }
   throw new Error(`${file} does not list the ports of a local cluster: use another directory`);
 }
@@ -90,7 +90,7 @@ function consecutive(basePort: number, members: number): Ports {
   return { client, peer: client.map((port) => port + 1) };
 }
 
-/** The preferred ports; for one that is in use, and for further members, the next free one. */
+/** Picks the preferred ports. If a port is in use, or a member has no preferred port, it picks the next free port. */
 async function findFree(preferred: Ports, members: number): Promise<Ports> {
   const ports = { client: [] as number[], peer: [] as number[] };
   for (let i = 0; i < members; i++) {
@@ -108,7 +108,7 @@ async function requireFree({ client, peer }: Ports, advice: string): Promise<voi
     if (!(await isFree(port))) throw new Error(`port ${port} is in use: ${advice}`);
 }
 
-/** Rejects for other failures, such as a privileged port. */
+/** Resolves to false if the port is in use. Rejects if binding fails for another reason, such as a privileged port. */
 function isFree(port: number): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => socket.destroy());

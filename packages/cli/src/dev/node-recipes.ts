@@ -1,4 +1,4 @@
-/** What can run as a local cluster: the server, and the example service. `root` is the package's directory. */
+/** Recipes for running the server or the raft example as a local cluster. `root` is the package's directory. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { assert, parseMemberUrl, platformOf } from "@quorate/base";
@@ -44,7 +44,7 @@ try, in another terminal:
   ${examples(command, endpoints.join(",")).join("\n  ")}`;
 }
 
-/** On Windows, cmd.exe and PowerShell have no common way to set a variable. */
+/** Returns example commands. On Windows they use --endpoints, as cmd.exe and PowerShell set variables differently. */
 function examples(command: string, endpoints: string): string[] {
   const lines = ['put greeting "hello, quorum"', "get greeting", "status"].map((words) => `${command} ${words}`);
   if (platformOf(process.platform).shell === "sh") return [`export ETCDCTL_ENDPOINTS=${endpoints}`, ...lines];
@@ -70,7 +70,7 @@ export function exampleRecipe(root: string): Recipe {
   };
 }
 
-/** bin/quorate with the Node flags of its first line: not every system can start a file by that line. */
+/** Returns a command that runs bin/quorate with the Node flags of its shebang line, which some systems ignore. */
 function serverProgram(root: string): string[] {
   const path = join(root, "bin/quorate");
   const [, , , ...flags] = readFileSync(path, "utf8").split(/\r?\n/, 1).join().split(" ");
@@ -81,7 +81,7 @@ function urls(ports: readonly number[]): string[] {
   return ports.map((port) => `http://127.0.0.1:${port}`);
 }
 
-/** Not with `fetch`, which refuses ports such as 6000. */
+/** This does not use `fetch`, which refuses to connect to certain ports, such as 6000. */
 async function getJson(port: number, path: string): Promise<{ health?: string; leader?: string }> {
   const url = parseMemberUrl(`http://127.0.0.1:${port}`);
   assert("value" in url, "a loopback URL is valid");

@@ -1,6 +1,6 @@
 /**
- * Runs a cluster on loopback: starts the members as processes, says how to try them, and stops them gracefully. A
- * recipe says what a member is.
+ * Runs a cluster on loopback: starts the members as processes, prints example commands, and stops the members
+ * gracefully. A `Recipe` says which program to run and how.
  */
 import type { ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
@@ -13,12 +13,13 @@ const SLOW_START_MS = 30_000;
 const POLL_MS = 50;
 /** A member that does not stop within this time after SIGTERM is killed. */
 const STOP_WITHIN_MS = 10_000;
-/** SIGHUP comes from a closed terminal. The members have process groups of their own, and would keep running. */
+/** SIGHUP is handled too. The members have their own process groups, and would outlive a closed terminal. */
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const { hasSignals } = platformOf(process.platform);
 /**
- * Where SIGTERM would kill, a member gets a channel and this preload, which raises SIGTERM inside it when the channel
- * is closed. The member's threads run it too, but have no channel.
+ * On Windows, SIGTERM kills a process at once. To stop gracefully there, a member preloads this script, which emits
+ * SIGTERM inside the process when the supervisor closes the IPC channel. Worker threads run the script too, but they
+ * have no channel, so it does nothing in them.
  */
 const STOP_ON_DISCONNECT = `--import=data:text/javascript,${encodeURIComponent(`
   const stop = () => process.emit("SIGTERM", "SIGTERM") || process.kill(process.pid);
@@ -32,7 +33,7 @@ export type Recipe = {
   readonly command: (i: number, ports: Ports, dataDir: string) => string[];
   /** Whether the member with this client port serves and knows a leader. Rejects while it does not listen. */
   readonly isReady: (port: number) => Promise<boolean>;
-  /** What to try. */
+  /** Returns the example commands that are printed when the cluster is ready. */
   readonly welcome: (ports: Ports) => string;
 };
 
@@ -53,7 +54,7 @@ export async function runCluster(recipe: Recipe, directory: string, { say, ...la
   const interrupted = new Promise<undefined>((done) => {
     for (const signal of SIGNALS) process.on(signal, () => done(undefined));
   });
-  // This process can also end abruptly, as when its output is closed.
+  // Stop the members even if this process exits abruptly, as when its output is closed.
   process.once("exit", () => {
     for (const { child } of members) askToStop(child);
   });

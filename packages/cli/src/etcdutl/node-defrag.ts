@@ -28,15 +28,19 @@ import { checkCopy } from "../snapshot/node-saved-file.ts";
 /** The names under which the new LMDB file and the new bbolt file are written. */
 const UNFINISHED = /\.tmp-defragment|^tmp\d+-\d+-db$/;
 
-/** Returns a line that says what was done. @throws if a member uses the directory, or if it has no database. */
+/**
+ * Returns a line that says what was done.
+ * @throws if a member uses the directory, or if the directory has no database.
+ */
 export async function defragmentDirectory(root: string): Promise<string> {
   const dir = dataDir(root);
-  // Taking the lock would create a mistyped directory.
+  // Check this first, because taking the lock would create the directory if its name is mistyped.
   if (!existsSync(dir.snap)) throw new Error(`${root} is not a member's data directory`);
   const lock = await lockDataDir(root);
   try {
     const [ours, etcds] = [findBackend(dir), findEtcdBackend(dir)?.path];
-    // A rewritten file would no longer show that etcd has changed it, and a start would prefer the older backend.
+    // etcd has run after Quorate, so etcd's file has the newer data. Rewriting that file would hide that etcd has
+    // changed it, and the next start would use our older backend.
     if (ours !== undefined && etcds !== undefined)
       return `left ${etcds} unchanged: etcd has run after Quorate, whose next start imports it without its free space`;
     if (ours !== undefined) return await replaceFile(ours, () => defragmentLmdb(ours));
@@ -47,7 +51,9 @@ export async function defragmentDirectory(root: string): Promise<string> {
   }
 }
 
-/** Root gives the new files to the owner of the old one, or the member could not open them. */
+/**
+ * Rewrites a database. When run as root, it gives the new files to the old file's owner, so the member can open them.
+ */
 async function replaceFile(file: string, rewrite: () => Promise<void>): Promise<string> {
   const { size, uid, gid } = statSync(file);
   const folder = dirname(file);

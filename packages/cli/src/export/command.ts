@@ -5,7 +5,7 @@ export type ExportRequest = {
   /** The directory to create. */
   readonly to: string;
   readonly dataDir: string;
-  /** Undefined: inside the data directory. */
+  /** Undefined if the WAL is inside the data directory. */
   readonly walDir: string | undefined;
 };
 

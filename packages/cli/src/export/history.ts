@@ -7,10 +7,10 @@ import type { Pair } from "@quorate/storage";
 type History = { readonly revision: number; readonly keys: number };
 
 /**
- * Holds the keys of at most one revision in memory. After the last compaction all rows exist: a put with version 1
- * creates a key, and a tombstone deletes one. Before it, one row remains for each key that existed then. The compacted
- * revision itself keeps all its changes.
- * @param compactedAt the revision of a finished compaction, or 0
+ * Counts the live keys while holding at most one revision's keys in memory. Before the compacted revision, one row
+ * remains for each key. The compacted revision itself keeps all its changes. After it, all rows exist: a put with
+ * version 1 creates a key, and a tombstone deletes a key.
+ * @param compactedAt the revision of a finished compaction, or 0.
  */
 export function historyOf(rows: Iterable<Pair>, compactedAt: number): History {
   // An empty store is at revision 1.
@@ -20,7 +20,7 @@ export function historyOf(rows: Iterable<Pair>, compactedAt: number): History {
   for (const { key, value } of rows) {
     const { main } = decodeRevision(key);
     revision = Math.max(revision, main);
-    // A bumped revision has an empty row.
+    // --bump-revision leaves an empty row, which is not a key.
     if (value.length === 0) continue;
     if (main < compactedAt) {
       keys++;

@@ -4,8 +4,8 @@ import { type ClusterMember, decodeMembershipEntry, isV2Request, openMachine } f
 import { decodeInternalRaftRequest, type Entry, EntryType } from "@quorate/proto";
 
 /**
- * Returns why etcd cannot start from these rows and the entries after the last raft snapshot, if the reason is a read
- * replica. A removal that only the log has does not count, because it may never be committed.
+ * Returns an error message if the backend, or the log after the last raft snapshot, mentions a read replica. etcd
+ * cannot start from such data. A removal that is only in the log does not help, because it may never be committed.
  */
 export function replicaObstacle(rows: MemoryBackend, entries: readonly Entry[]): string | undefined {
   const hasReplicas = clusterAfter(rows, []).members.some(({ isReplica }) => isReplica);
@@ -20,7 +20,11 @@ export function replicaObstacle(rows: MemoryBackend, entries: readonly Entry[]):
 
 export type Membership = { readonly members: readonly ClusterMember[]; readonly version: string | undefined };
 
-/** @param rows the backend's buckets about the cluster, which this changes. @param entries those that it lacks. */
+/**
+ * Returns the members and the cluster version after applying `entries`.
+ * @param rows the backend's buckets that describe the cluster. They are modified.
+ * @param entries the log entries that the backend has not applied yet.
+ */
 export function clusterAfter(rows: MemoryBackend, entries: readonly Entry[]): Membership {
   const machine = openMachine(rows, { maxLearners: Number.MAX_SAFE_INTEGER });
   const options = { isWanted: () => false, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };

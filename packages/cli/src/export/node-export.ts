@@ -56,7 +56,10 @@ export type Exported = {
   readonly behind: number;
 };
 
-/** @throws StartError or StorageError, and then leaves nothing behind. */
+/**
+ * Creates the etcd data directory.
+ * @throws StartError or StorageError. No partial output is left behind.
+ */
 export async function exportMember(request: ExportRequest, progress: Progress): Promise<Exported> {
   const { to, walDir } = request;
   const own = dataDir(request.dataDir);
@@ -141,7 +144,7 @@ function describe(dir: DataDir, log: LogSource, progress: Progress): Exported {
     rows,
     entries.filter(({ index }) => index > applied.index),
   );
-  // A removal that only the WAL has may never be committed.
+  // Search the backend's members too, because a removal that is only in the WAL may never be committed.
   const member = [...members, ...backend.members].find(({ id }) => id === nodeId);
   if (member === undefined) {
     throw badData(

@@ -68,7 +68,7 @@ function checkSize(cluster: ClusterView): Finding[] {
   return findings.length > 0 ? findings : [ok(`${formatBytes(bytesInUse(cluster))} in use`)];
 }
 
-/** A client cannot see how full a disk is. */
+/** Asks the operator to check the free disk space, which a client cannot see. */
 export function checkDisk(cluster: ClusterView): Finding {
   const space = formatBytes(spaceNeeded(bytesInUse(cluster)));
   return about("disk").look(`each member needs ${space} free for its data directory: run df there`);

@@ -12,7 +12,7 @@ export type HttpInfo = {
   /** "3.5.0", or "not_decided". */
   readonly clusterVersion: string | undefined;
   readonly clock: ClockRange | undefined;
-  /** A member of Quorate, not of etcd. */
+  /** True if the member runs Quorate and not etcd. */
   readonly isQuorate: boolean | undefined;
   readonly quotaBytes: number | undefined;
   /** Its command line, without the program name. */
@@ -25,7 +25,7 @@ export type MemberState = {
   /** The URL at which it responded. */
   readonly url: string;
   readonly status: StatusResponse;
-  /** A linearizable read. "refused": there is a quorum, but this client may not read. */
+  /** The result of a linearizable read. "refused" means that there is a quorum, but this client lacks permission. */
   readonly read: Result<"done" | "refused">;
   readonly http: HttpInfo;
 };

@@ -26,7 +26,7 @@ import { flagName } from "../ctl/values.ts";
 
 /** How to connect to members. */
 export type Connection = {
-  /** Undefined: https endpoints are verified with the system's CAs. */
+  /** If it is undefined, https endpoints are verified with the system's CAs. */
   readonly tls: TlsConfig | undefined;
   readonly skipsVerification: boolean;
   /** If it is set, the members' certificates must have this name instead of their hosts' names. */
@@ -47,7 +47,7 @@ export type CheckRequest = {
   readonly token: string | undefined;
   readonly format: "simple" | "json";
   readonly isBack: boolean;
-  /** The variables that etcdctl still needs for the same connection. They never include a password or a token. */
+  /** The variables to export so that the printed etcdctl commands connect the same way. They never include a secret. */
   readonly variables: ReadonlyMap<string, string>;
 };
 

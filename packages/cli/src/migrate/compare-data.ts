@@ -13,7 +13,7 @@ import type { MemberClient } from "./node-member-client.ts";
 /** Hashing more than this can block writes on an etcd member for seconds. */
 const MAX_BYTES = 1024 * 1024 * 1024;
 const TIMEOUT_MS = 60_000;
-/** A compaction may happen between two requests. */
+/** The comparison is retried, because a compaction between two requests makes the hashes incomparable. */
 const TRIES = 3;
 /** From the first key to the end. */
 const ALL_KEYS = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
@@ -50,7 +50,7 @@ async function compareOnce(members: readonly MemberClient[]): Promise<Comparison
   return { kind: "compared", revision, hashes };
 }
 
-/** The hash of a store without keys depends on how far each member has compacted. */
+/** Whether the store has no keys. The hashes of empty stores may differ, depending on how far each has compacted. */
 async function isEmpty([first]: readonly MemberClient[], revision: number): Promise<boolean> {
   const request = newRangeRequest({ ...ALL_KEYS, revision, limit: 1, keysOnly: true });
   const result = await first?.call(KVService.range, request);

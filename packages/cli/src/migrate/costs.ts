@@ -1,18 +1,18 @@
 /** Estimates the time and disk space to migrate a member. Measured with databases of a few hundred megabytes. */
 import { type ClusterView, reachableIn } from "./cluster-view.ts";
 
-/** Up to this size a member that stops leaves a copy in etcd's format, from which etcd can start. */
+/** If its database is at most this large, a stopping member writes a copy in etcd's format, which etcd can use. */
 export const MAX_COPIED_BYTES: number = 256 * 1024 * 1024;
 /** The size of our backend relative to etcd's, for the same rows. */
 const BACKEND_FACTOR = 1.25;
 /** The WAL, and the space that a member keeps free. */
 const SPARE_BYTES = 256 * 1024 * 1024;
-/** To stop, start and rejoin. */
+/** The time that a member needs to stop, start and rejoin the cluster. */
 const RESTART_SECONDS = 5;
 /** The import rate on a busy machine; others are faster. */
 const BYTES_PER_SECOND = 15_000_000;
 
-/** The size in use of the largest database. */
+/** Returns the largest `dbSizeInUse` among the reachable members. */
 export function bytesInUse(cluster: ClusterView): number {
   return Math.max(0, ...reachableIn(cluster).map(({ status }) => status.dbSizeInUse || status.dbSize));
 }

@@ -31,7 +31,7 @@ export function nameOf({ name, ID }: Pick<Member, "name" | "ID">): string {
   return name === "" ? idToHex(ID) : sanitize(name);
 }
 
-/** "m1, m2 and m3" */
+/** Joins texts as in "m1, m2 and m3". */
 export function listed(texts: readonly string[]): string {
   return texts.length < 2 ? texts.join("") : `${texts.slice(0, -1).join(", ")} and ${texts.at(-1)}`;
 }

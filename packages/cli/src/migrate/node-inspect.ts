@@ -1,4 +1,4 @@
-/** Inspects a cluster as a client: finds its members and queries them concurrently. Changes nothing but for a login. */
+/** Inspects a cluster as a client: finds its members and queries them concurrently. It only logs in and reads. */
 import { idToHex } from "@quorate/base";
 import { type Credentials, resolveSrv } from "@quorate/client";
 import { type MemberUrl, parseEndpoints, parseUrls } from "@quorate/flags";
@@ -26,7 +26,9 @@ import { MemberClient } from "./node-member-client.ts";
 
 const ANONYMOUS: Credentials = { kind: "none" };
 
-/** @throws if the cluster cannot be inspected, with a line for each endpoint. */
+/**
+ * @throws if the cluster cannot be inspected. If no endpoint responds, the message has a line for each endpoint.
+ */
 export async function inspectCluster(request: CheckRequest): Promise<ClusterView> {
   const { endpoints, connection, user } = await withDiscoveredEndpoints(request);
   const token = user === undefined ? request.token : await login(endpoints, connection, user);
@@ -81,7 +83,10 @@ class Inspector {
     return { members: views, alarms, downgrade, data: await compareData(reachable) };
   }
 
-  /** Returns the endpoints that respond. @throws if none does, or if they belong to different clusters. */
+  /**
+   * Returns the endpoints that respond.
+   * @throws if none does, or if they belong to different clusters.
+   */
   async #contactAll(endpoints: readonly MemberUrl[]): Promise<readonly [Contacted, ...Contacted[]]> {
     const results = await Promise.all(endpoints.map((url) => this.#contact(url)));
     const [first, ...others] = results.flatMap((result) => ("value" in result ? [result.value] : []));
@@ -125,7 +130,7 @@ class Inspector {
   }
 }
 
-/** A JWT has three parts. */
+/** Infers the auth state from the login, or from refused reads. A token with three dot-separated parts is a JWT. */
 function authStateOf(members: readonly MemberView[], user: User | undefined, token: string | undefined): AuthState {
   if (token !== undefined) {
     const name = user?.name ?? "the owner of the token";
@@ -147,7 +152,10 @@ const WRONG_USER = /authentication failed/;
 const DOWNGRADE_IN_PROGRESS = /ongoing downgrade/;
 const LAST_WITH_V2 = /^3\.[0-5]\./;
 
-/** The token from the first member that issues one; undefined if auth is disabled. @throws */
+/**
+ * Returns the token from the first member that issues one, or undefined if auth is disabled.
+ * @throws if the password is wrong, or no endpoint responds.
+ */
 async function login(
   endpoints: readonly MemberUrl[],
   connection: Connection,
@@ -166,7 +174,10 @@ async function login(
   throw new Error(`no endpoint responds\n${errors.join("\n")}`);
 }
 
-/** Sorted by name. Without a leader, falls back to the member's local list. @throws */
+/**
+ * Returns the members sorted by name. Without a leader, it falls back to the contacted member's local list.
+ * @throws if the call fails, or the endpoint is a proxy.
+ */
 async function listMembers(client: MemberClient): Promise<readonly Member[]> {
   const call = (linearizable: boolean): Promise<Result<{ readonly members: readonly Member[] }>> =>
     client.call(ClusterService.memberList, newMemberListRequest({ linearizable }));
@@ -207,7 +218,10 @@ async function alarmsAt(client: MemberClient): Promise<ClusterView["alarms"]> {
   return "value" in result ? { value: result.value.alarms } : result;
 }
 
-/** etcd 3.5 does not report a downgrade in its status, but does when asked to validate another one. */
+/**
+ * Returns the target version of a downgrade in progress. etcd 3.5 does not report a downgrade in its status, so we ask
+ * it to validate a new downgrade, which fails if one is in progress.
+ */
 async function downgradeAt({ client, status }: Contacted): Promise<string | undefined> {
   if (status.downgradeInfo?.enabled === true) return status.downgradeInfo.targetVersion;
   const request = newDowngradeRequest({ action: DowngradeAction.VALIDATE, version: "3.4.0" });

@@ -17,7 +17,7 @@ export type HttpResponse = { readonly status: number; readonly text: string; rea
 
 /** The resolution of the Date header. */
 const DATE_STEP_MS = 1_000;
-/** Adds this command's flags to the client's explanations. */
+/** Text replacements that make the client's error messages mention this command's flags. */
 const FLAG_HINTS: readonly (readonly [from: string, to: string])[] = [
   ["a trusted client certificate", "a trusted certificate: see --cert and --key"],
   ["a trusted CA", "a CA in --cacert"],
@@ -65,7 +65,7 @@ export class MemberClient {
     this.#core.pool.close();
   }
 
-  /** The report names the member itself, so the error need not. */
+  /** Describes a failed call. The text leaves out the endpoint, because the report already names the member. */
   #explain({ code, reason, message, cause }: ClientError, timeoutMs: number): string {
     const [endpoint] = this.#core.pool.statuses;
     if (endpoint?.state === "down")
@@ -85,7 +85,10 @@ function tlsOf({ tls, skipsVerification, serverName }: Connection): ConnectionOp
   return tls === undefined ? checks : { cert: tls.cert, key: tls.key, ca: tls.ca, ...checks };
 }
 
-/** At some time during the request, the member's clock was within the second of its Date header. */
+/**
+ * Returns bounds on how far the member's clock is ahead of ours. The member wrote the Date header at some time between
+ * `sentMs` and `receivedMs`, and rounded it down to a whole second.
+ */
 export function clockOf(
   date: string | undefined,
   { sentMs, receivedMs }: { readonly sentMs: number; readonly receivedMs: number },

@@ -13,7 +13,7 @@ import { type Direction, directionOf, type Step, stepsFor } from "./steps.ts";
 export type Report = {
   readonly canGo: boolean;
   readonly direction: Direction;
-  /** "3 members. etcd: m1 and m2; Quorate: m3" */
+  /** A summary of the members, such as "3 members. etcd: m1 and m2; Quorate: m3". */
   readonly members: string;
   readonly findings: readonly Finding[];
   /** Empty if something must be fixed first. */
@@ -44,7 +44,7 @@ function describeMembers(cluster: ClusterView): string {
   return `${counted(cluster.members.length, "member")}. ${groups.join("; ")}`;
 }
 
-/** Only the HTTP endpoints identify the program, and they may be served on another port. */
+/** The program may be unknown, because only HTTP endpoints identify it, and they may be served on another port. */
 function programOf({ http: { isQuorate } }: MemberState): string {
   if (isQuorate === undefined) return "etcd or Quorate";
   return isQuorate ? "Quorate" : "etcd";

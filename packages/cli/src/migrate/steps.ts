@@ -9,9 +9,8 @@ import { nameOf, sanitize } from "./finding.ts";
 export type Direction = "to-quorate" | "to-etcd";
 
 export type Step = {
-  /** One line. */
+  /** A single line, which is printed as a shell comment above the commands. */
   readonly title: string;
-  /** One shell command each. */
   readonly commands: readonly string[];
 };
 
@@ -95,7 +94,10 @@ function toQuorate({ http: { flags = [] } }: ReachableMember): string[] {
   return [`df -h ${dirsOf(flags).map(shellWord).join(" ")}`, "systemctl stop etcd", commandOf("quorate", flags)];
 }
 
-/** A large database has no copy in etcd's format, so it is exported together with its WAL. */
+/**
+ * Returns the commands that switch a member back to etcd. A stopping member leaves a copy in etcd's format only if its
+ * database is small, so a large database needs `quorate export`.
+ */
 function toEtcd({ http: { flags = [] }, status }: ReachableMember): string[] {
   const stop = "systemctl stop quorate";
   const own = without(flags, (name) => flagNamed(name)?.group === "Quorate");

@@ -1,20 +1,20 @@
-/** Chooses what --restore-from restores. Nobody is watching, so it fails rather than pass over data. Does no I/O. */
+/** Chooses what --restore-from restores. It runs unattended, so it fails rather than skip newer data. Does no I/O. */
 import { type Catalog, describeCurrent, describeDoubt, planRestore } from "@quorate/backup";
 import { chooseForRestore } from "@quorate/control";
 import type { BackupPort } from "@quorate/server";
 
 export type BackupPoint = NonNullable<Awaited<ReturnType<BackupPort["findLatest"]>>>;
 
-/** A history begins with a snapshot. One that has run this long without any has probably lost its files. */
+/** A backup history begins with a snapshot. If its changes span this long without one, the file is probably lost. */
 const FIRST_SNAPSHOT_MS = 60 * 60_000;
 /** A cluster in which nothing has been written has this revision. */
 const FIRST_REVISION = 1;
 
 /**
- * Returns undefined if nothing has ever been saved.
- * @param histories Newest first.
- * @param name The value of --restore-history.
- * @throws if the backup is in doubt, or the newest revision cannot be restored.
+ * Returns the newest point of the backup, or undefined if nothing has ever been saved.
+ * @param histories the backup's histories, newest first.
+ * @param name the value of --restore-history.
+ * @throws if it is unclear which history is current, or if the newest revision cannot be restored.
  */
 export function choosePoint(
   histories: readonly Catalog[],
@@ -37,7 +37,7 @@ export function choosePoint(
   throw new Error(`${histories[0]!.dir} has changes but no snapshot; to start an empty cluster, use a new location`);
 }
 
-/** A history without files of its own is included, because they may have been lost. */
+/** Returns the chosen history and its ancestors. Empty histories are included, as their files may have been lost. */
 function candidatesOf(histories: readonly Catalog[], name: string | undefined): Catalog[] {
   const choice = chooseForRestore(histories, name);
   if (choice.kind === "chosen")

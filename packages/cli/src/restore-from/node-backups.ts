@@ -1,4 +1,4 @@
-/** The two calls of the server's backup port, on the code of `quorate backup restore`. */
+/** Implements the two calls of the server's `BackupPort` with the code of `quorate backup restore`. */
 import { type Catalog, formatTime, needsIdentity, openAccess, openBackups, scanHistories } from "@quorate/backup";
 import { sourceOf } from "@quorate/control";
 import type { BackupAccess, ClusterPlan, MemberRestore } from "@quorate/server";
@@ -21,7 +21,7 @@ export async function findLatest(
   const histories = scans.map(({ catalog }) => catalog);
   const point = choosePoint(histories, (line) => log("warn", line), history);
   const chosen = scans.find(({ catalog }) => catalog.history === point?.history);
-  // The catalog ends before the damage.
+  // The catalog stops before a damaged file, so restoring from it would silently drop the later revisions.
   if (chosen?.damage[0] !== undefined) throw chosen.damage[0];
   if (chosen?.catalog.recipients !== undefined && access.decrypt === undefined)
     throw new Error(`${needsIdentity(location).message}; give it as --restore-identity`);
@@ -36,7 +36,7 @@ export async function restorePlan(request: MemberRestore, log: Log): Promise<Ids
   const snapshot = catalog?.snapshots.find(({ name }) => name === plan.snapshot);
   if (catalog === undefined || snapshot === undefined) throw new Error(`${location} lacks ${plan.snapshot}`);
   const out = loggedOutput(log);
-  // In what was saved after the plan was made, members would find different users and TTLs.
+  // Ignore files saved after the plan was made. Otherwise members could restore different users and lease TTLs.
   const source = Source.pinned(catalog, snapshot, { revision: plan.revision, observation }, out);
   const savedMs = savedMsOf(catalog, source);
   log("warn", `restoring the state of ${formatTime(savedMs)}, which is ${formatAge(savedMs, Date.now())} old`);
@@ -47,7 +47,10 @@ export async function restorePlan(request: MemberRestore, log: Log): Promise<Ids
   return { id, clusterId };
 }
 
-/** Returns when the backup last saw the restored revision or, if it has grown since the plan, the end of its file. */
+/**
+ * Returns the last time at which the backup saw the restored revision as current. If the backup has grown since the
+ * plan was made, it returns the end time of the file that holds that revision.
+ */
 function savedMsOf({ ranges }: Catalog, { plan }: Source): number {
   return (ranges.findLast(({ last }) => last === plan.revision) ?? plan.segments.at(-1))?.toMs ?? plan.snapshot.timeMs;
 }

@@ -3,7 +3,7 @@ import { messageOf } from "@quorate/base";
 import type { ChildMessage, ChildRequest } from "../node-backup-port.ts";
 import { findLatest, type Log, restorePlan } from "./node-backups.ts";
 
-/** Resolves to the exit code once the member is gone. A member that has its result kills the process. */
+/** Serves the member's request, and resolves if the member exits. Normally the member kills this process first. */
 export function serveMember(): Promise<number> {
   process.once("message", (request: ChildRequest) => {
     serve(request).then(

@@ -1,6 +1,6 @@
 /**
- * Judges --bump-revision against the revisions that clients may have seen. The clock affects only the advice, so a
- * number that is accepted for one member is accepted for the others. Does no I/O.
+ * Checks --bump-revision against the revisions that clients may have seen. The current time affects only the advice, so
+ * a bump that is accepted for one member is also accepted for the others. Does no I/O.
  */
 import { startRevisionOf } from "@quorate/control";
 
@@ -14,12 +14,16 @@ export type Bump = {
   readonly nowMs: number;
 };
 
-/** A number that was advised this recently is not questioned, so that the other members can be given it too. */
+/** The suggested bump grows with time. It causes no warning for this long, so that all members can use one value. */
 const ADVICE_LASTS_MS = 24 * 60 * 60_000;
 
-/** Returns the warnings. @throws Error if the bump is too small. */
+/**
+ * Returns the warnings.
+ * @throws Error if the bump is too small.
+ */
 export function checkBump({ bump, base, highestRevision, nowMs }: Bump): string[] {
-  // The clock's revision also exceeds those of a cluster that --restore-from began, and that no backup has seen.
+  // --restore-from derives its start revision from the clock. Using the same formula makes the suggested bump large
+  // enough even for a cluster that was restored that way and never backed up.
   const enough = startRevisionOf({ highestRevision }, nowMs) - base;
   const remedy = `give all members the same bump, such as --bump-revision ${enough} --mark-compacted`;
   if (bump === 0) {

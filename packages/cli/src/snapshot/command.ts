@@ -20,17 +20,17 @@ import { STATUS_FORMATS, type StatusFormat } from "./status.ts";
 export type RestoreRequest = {
   readonly file: string;
   readonly dataDir: string;
-  /** Undefined: inside the data directory. */
+  /** Undefined if the WAL is inside the data directory. */
   readonly walDir: string | undefined;
   readonly cluster: ClusterFlags;
   readonly skipHashCheck: boolean;
-  /** Added to the revision; everything up to the result is marked as compacted. 0 does neither. */
+  /** This is added to the revision, and all earlier revisions are marked as compacted. With 0, neither happens. */
   readonly bumpRevision: number;
   /** Throws to refuse the restore. `base` is what the bump is added to, and `saved` is the revision of the data. */
   readonly checkRevision?: (base: number, saved: number) => void;
   /** The time of the restored state, for the history record. */
   readonly savedMs?: number;
-  /** A cluster that is restored from a backup remembers this. */
+  /** Describes the backup that the data comes from. It is stored in the new cluster's history record. */
   readonly source?: LogObservation | undefined;
 };
 
@@ -42,7 +42,7 @@ export type SnapshotCommand =
 const EXIT_BAD_FORMAT = 4;
 const EXIT_BAD_ARGUMENTS = 128;
 
-/** Global in etcdutl, so every command accepts it. */
+/** This flag is global in etcdutl, so every command accepts it. */
 export const WRITE_OUT: Flag = {
   ...flag("string", "write-out", "simple", "output format: simple, fields, json or table"),
   short: "w",

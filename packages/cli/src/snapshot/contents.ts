@@ -6,7 +6,10 @@ import { AlarmType, decodeAlarmMember } from "@quorate/proto";
 import type { Pair } from "@quorate/storage";
 
 const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
-/** Values of a few kilobytes take whole pages here, but share them in etcd's file. Less growth gets no warning. */
+/**
+ * A restored database can be larger than its snapshot: values of a few kilobytes take whole pages in our backend, but
+ * share pages in etcd's. The restore warns only if the growth exceeds both of these thresholds.
+ */
 const GROWTH_SHARE = 0.1;
 const MIN_GROWTH_BYTES = 1024 * 1024;
 
@@ -41,7 +44,10 @@ export function describeAuth(isEnabled: boolean): string {
   return isEnabled ? "Auth is enabled." : "Auth is disabled: every client can read and write all keys.";
 }
 
-/** No snapshot records the quota. `savedBytes` is the size of the same rows in the saved files. */
+/**
+ * Reports the database's size, so that the operator can compare it with the quota, which snapshots do not record.
+ * `savedBytes` is the size of the same rows in the saved files.
+ */
 export function describeSize(sizeBytes: number, savedBytes: number): string {
   const size = formatBytes(sizeBytes);
   const remedy = "set --quota-backend-bytes above that.";

@@ -20,16 +20,19 @@ import { openMemberImage, saveImage } from "../node-member-image.ts";
 import { replayOf, type Source } from "./node-replay.ts";
 import { BadFileError, type Reporter } from "./node-saved-file.ts";
 
-/** Concurrent restores briefly see each other's probe of the lock; a running member holds it permanently. */
+/** The lock is tried several times. A concurrent restore holds it only briefly, but a running member keeps it. */
 const LOCK_PROBES = 10;
 const LOCK_PROBE_PAUSE_MS = 50;
-/** A running member may reuse pages while they are read, which their checksums and the digests reveal. */
+/** A running member may reuse pages while we read them. Checksums detect that, and the read is tried this often. */
 const RUNNING_ATTEMPTS = 3;
 
 /** `file` is the path that the user gave. */
 export type MemberSource = { readonly file: string; readonly dir: DataDir; readonly backend: string };
 
-/** Undefined if the file itself is the data: it is outside our data directory, is a snapshot, or etcd wrote it last. */
+/**
+ * Returns the member whose backend should be read instead of `file`. Returns undefined if `file` itself should be read,
+ * because it is outside a Quorate data directory, is a saved snapshot, or has newer data written by etcd.
+ */
 export function findMemberSource(file: string): MemberSource | undefined {
   const path = realPathOf(file);
   const snap = dirname(path);
@@ -43,7 +46,7 @@ export function findMemberSource(file: string): MemberSource | undefined {
   return etcd === undefined || hasMoreThan(member, etcd.applied.index) ? member : undefined;
 }
 
-/** A missing file has none, and neither has the descriptor of a deleted one. */
+/** Resolves symbolic links. That fails for a missing file, and for the descriptor path of a deleted file. */
 function realPathOf(file: string): string {
   try {
     return realpathSync(file);
@@ -52,7 +55,10 @@ function realPathOf(file: string): string {
   }
 }
 
-/** An etcd that was started after a crash may have exited before it caught up with the WAL. */
+/**
+ * Whether our backend and the WAL reach beyond etcd's applied index. That happens if etcd was started after a crash,
+ * and exited before it had replayed the WAL.
+ */
 function hasMoreThan({ dir, backend }: MemberSource, etcdIndex: number): boolean {
   const own = appliedIndexOf(backend);
   const log = tryReadLog(dir);
@@ -60,7 +66,7 @@ function hasMoreThan({ dir, backend }: MemberSource, etcdIndex: number): boolean
   return (log.entries.at(-1)?.index ?? own) > etcdIndex;
 }
 
-/** -1 if it is damaged: etcd's file is then all there is. */
+/** Returns -1 if the backend is damaged, so that etcd's file is preferred. */
 function appliedIndexOf(backend: string): number {
   try {
     const pages = new PinnedPages(backend, undefined);
@@ -96,7 +102,7 @@ export async function readMember(member: MemberSource, staging: DataDir, progres
 }
 
 async function readOnce(dir: DataDir, staging: DataDir, progress: Reporter): Promise<Source> {
-  // First, so that the backend of a running member is not behind the start of the log.
+  // Read the log before the backend. Otherwise a running member's log could start after our copy of its backend.
   const log = tryReadLog(dir);
   const logStart = typeof log === "string" ? 0 : logStartOf(log);
   const state = await openMemberImage(dir, logStart);
@@ -133,7 +139,7 @@ async function isRunning({ backend }: MemberSource): Promise<boolean> {
       await (await lockDataDir(dirname(backend))).release();
       return false;
     } catch (error) {
-      // A backup may be read-only.
+      // Other errors do not indicate a running member. The directory may be a read-only copy, for example.
       if (!hasCode(error, "Locked")) return false;
     }
     await sleep(LOCK_PROBE_PAUSE_MS);

@@ -15,11 +15,11 @@ export const NO_POSITION: BackendOrigin["position"] = { index: 0, term: 0, confS
 
 /** Changes that are applied on top of a snapshot. */
 export type Replay = {
-  /** About how much they add to the backend. */
+  /** An estimate of the bytes that the changes add to the backend. */
   readonly bytes: number;
-  /** It also writes the snapshot's keys that are to be kept, so none are imported. */
+  /** True if `run` also writes the snapshot's keys that are to be kept. The key bucket is then not imported. */
   readonly writesAllKeys?: boolean;
-  /** Awaits `pace` after each change, which bounds the memory. Resolves to the revision after them. */
+  /** Applies the changes, and resolves to the resulting revision. It must await `pace` regularly to bound memory. */
   run(backend: HostBackend, pace: () => Promise<void> | undefined): Promise<number>;
 };
 
@@ -50,7 +50,7 @@ export async function withReplayed<T>(
   }
 }
 
-/** Commits without changing the imported position. */
+/** Commits the buffered writes, and leaves the backend's applied index as it is. */
 export async function commit(backend: LmdbBackend): Promise<void> {
   const isStarted = backend.startCommit(backend.committed);
   assert(isStarted, "no other commit is running");

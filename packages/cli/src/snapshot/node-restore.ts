@@ -64,7 +64,10 @@ export type Restored = {
   readonly isAuthEnabled: boolean;
 };
 
-/** @throws StartError, BadFileError or StorageError, and then leaves nothing behind. */
+/**
+ * Creates the member's data directory.
+ * @throws StartError, BadFileError or StorageError. No partial output is left behind.
+ */
 export async function restoreSnapshot(request: RestoreRequest, progress: Reporter, replay?: Replay): Promise<Restored> {
   const { file, dataDir, walDir, skipHashCheck } = request;
   const plan = await planFirstStart(request.cluster, sha1, (host, { message }) =>
@@ -102,7 +105,10 @@ export function checkDirs({ dataDir: root, walDir }: RestoreRequest): void {
 
 type Work = { readonly request: RestoreRequest; readonly progress: Reporter };
 
-/** Writes everything under `member`. The WAL is last: it may be elsewhere, and it implies that the rest exists. */
+/**
+ * Writes the member's files. The WAL comes last, because it may be outside the staging directory, and a WAL tells a
+ * starting member that its data is complete.
+ */
 async function fill(dir: DataDir, plan: ClusterPlan, source: Source, { request, progress }: Work): Promise<Restored> {
   const voters = plan.members.map(({ id }) => id);
   const metadata = newSnapshotMetadata({ index: voters.length, term: TERM, confState: newConfState({ voters }) });
@@ -131,14 +137,14 @@ async function fill(dir: DataDir, plan: ClusterPlan, source: Source, { request, 
   });
 }
 
-/** For small buckets. */
+/** Reads a whole bucket into memory, so it is only for small buckets. */
 function rowsOf(backend: HostBackend, bucket: BucketName): Pair[] {
   const rows: Pair[] = [];
   backend.range(bucket, EMPTY_BYTES, undefined, (key, value) => rows.push({ key, value }) > 0);
   return rows;
 }
 
-/** Alarms refer to old members, even if a new one gets the same ID. A new member over its quota raises its own. */
+/** Drops all alarms, because they describe the old members. A new member over its quota raises NOSPACE again. */
 function disarmAlarms(backend: HostBackend, progress: Reporter): void {
   const alarms = new Alarms(backend);
   for (const { memberID, alarm } of alarms.list()) {
@@ -151,7 +157,7 @@ function disarmAlarms(backend: HostBackend, progress: Reporter): void {
 /** Adds the new members, and returns the membership in the format of a raft snapshot. */
 function addMembers(backend: HostBackend, plan: ClusterPlan, file: string): Uint8Array {
   const cluster = new Cluster(backend, 0);
-  // The cluster keeps its version, so reject now a version with which no member could start.
+  // The restored cluster keeps the snapshot's cluster version. Fail now if no member could start with that version.
   claimVersion(undefined, { version: cluster.version ?? "", by: `the cluster of ${file}` });
   for (const member of plan.members) {
     const context = encodeMember(member);
@@ -164,8 +170,9 @@ function addMembers(backend: HostBackend, plan: ClusterPlan, file: string): Uint
 }
 
 /**
- * Raises the revision and marks everything up to it as compacted, so that clients never see a lost revision reused.
- * These are etcd's rows: the empty one is a put of the empty key, which no request can name.
+ * Raises the revision to `main` and marks all earlier revisions as compacted, so that clients never see a lost revision
+ * reused. As in etcd, the new revision is an empty row. It decodes as a put of the empty key, which no request can
+ * access.
  */
 function compactTo(backend: HostBackend, main: number): void {
   const revision = encodeRevision({ main, sub: 0 });

@@ -26,7 +26,10 @@ export function withFile<T>(path: string, read: (source: FileSource) => T): T {
   }
 }
 
-/** Verifies the image and, unless skipped, its trailing SHA-256. @throws BadFileError */
+/**
+ * Verifies the image and, unless skipped, its trailing SHA-256.
+ * @throws BadFileError
+ */
 export function checkSavedFile(path: string, skipHashCheck: boolean, progress: Reporter): void {
   withFile(path, (source) => {
     if (skipHashCheck) return checkCopy(path, source, progress);

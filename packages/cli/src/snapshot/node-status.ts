@@ -1,4 +1,4 @@
-/** Finds the figures of `snapshot status`: those of the file, or of the member that the file is only a copy of. */
+/** Computes the figures of `snapshot status`. For a member's snap/db, it reads the backend and the WAL instead. */
 import { existsSync } from "node:fs";
 import { BboltImage, type DataDir, dataDir } from "@quorate/storage";
 import { saveImage } from "../node-member-image.ts";
@@ -8,7 +8,9 @@ import { commit, NO_POSITION, type Source, withReplayed } from "./node-replay.ts
 import { checkCopy, type Reporter, withFile } from "./node-saved-file.ts";
 import { type SnapshotStatus, statusOf } from "./status.ts";
 
-/** @throws BadFileError or StorageError */
+/**
+ * @throws BadFileError or StorageError
+ */
 export async function readStatus(file: string, progress: Reporter): Promise<SnapshotStatus> {
   const member = findMemberSource(file);
   if (member !== undefined) return statusOfMember(member, progress);

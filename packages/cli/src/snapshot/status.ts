@@ -20,7 +20,9 @@ export type SnapshotStatus = {
   readonly version: string | undefined;
 };
 
-/** @throws BboltError if the image is damaged. */
+/**
+ * @throws BboltError if the image is damaged.
+ */
 export function statusOf(image: BboltImage): SnapshotStatus {
   const version = versionOf(image);
   const keys = version === undefined ? undefined : new Set<string>();

@@ -6,9 +6,7 @@ import { endWithTest, tempFolder, until } from "@quorate/testkit";
 
 export const INSTALLED: string = join(import.meta.dirname, "../../../../bin/installed.cjs");
 const { PATH, NODE_COMPILE_CACHE } = process.env;
-/**
- * The client commands keep their compiled code below HOME. With both caches, a command starts as it does for a user.
- */
+/** Commands get both Node's compile cache and our code cache below HOME, so they start as they do for a user. */
 const INHERITED = { PATH, NODE_COMPILE_CACHE, HOME: tempFolder() };
 
 export type Ended = { readonly code: number | null; readonly out: string; readonly err: string };
@@ -21,7 +19,7 @@ export class Running {
   readonly #err: Buffer[] = [];
 
   constructor([program = "", ...args]: readonly string[], env: Environment) {
-    // Its own session, so that it cannot reach the terminal of the person who runs the tests.
+    // The child gets its own session, so that it cannot reach the terminal of the person who runs the tests.
     this.child = spawn(program, args, { env: { ...INHERITED, ...env }, detached: true });
     endWithTest(this.child);
     this.child.stdout.on("data", (chunk: Buffer) => this.#out.push(chunk));
@@ -86,7 +84,7 @@ export class Ctl {
     return running.ended;
   }
 
-  /** `out` has all that the terminal gets. */
+  /** Runs the command on a pseudo-terminal. Both of its output streams then appear in `out`. */
   onTerminal(...words: string[]): Running {
     const line = [process.execPath, INSTALLED, ...words].map(shellWord).join(" ");
     return new Running(["script", "-qefc", `exec ${line}`, "/dev/null"], { ...this.#env, SHELL: "/bin/sh" });

@@ -5,10 +5,10 @@ import { get, LabCluster, LabMember, newPlace, pairs, put, spawnMember } from "@
 import { KVService } from "@quorate/proto";
 import { findLatest } from "../restore-from/node-backups.ts";
 
-/** A restore starts four processes one after the other, and the usual deadline is for one. */
+/** This is longer than the usual deadline, because a restore starts four processes one after the other. */
 const WITHIN_MS = 240_000;
 
-/** Its members have not started. It is stopped after the test. */
+/** Creates a cluster without starting its members. The cluster is stopped after the test. */
 export async function placeCluster(t: TestContext, size: number): Promise<LabCluster> {
   const cluster = new LabCluster({ mode: "spawned", size });
   t.after(() => cluster.stop());

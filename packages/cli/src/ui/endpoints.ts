@@ -1,4 +1,4 @@
-/** What `quorate ui` serves: a member's /ui/ and /v3/, after the checks of `guard.ts`. It has no WebSockets. */
+/** The HTTP endpoints of `quorate ui`: /ui/ and /v3/, behind the checks of `guard.ts`. WebSockets are not served. */
 import { dashboardHandler, JsonGateway, ResponseBudget } from "@quorate/fronts";
 import {
   getOnly,
@@ -21,7 +21,7 @@ export type UiDeps = RelayDeps & {
   readonly files: () => Promise<ReadonlyMap<string, Uint8Array>>;
 };
 
-/** Far above a member's default, so that the member's own limit decides. */
+/** This is far above a member's default request limit, so that the member's own limit is the effective one. */
 const MAX_REQUEST_BYTES = 64 * 1024 * 1024;
 const MAX_CALLS = 256;
 const NO_CODE = textLine(401, "the request lacks the access code that quorate ui has printed");
@@ -31,7 +31,7 @@ const PRIVATE: readonly Header[] = [["Cache-Control", "no-store"], NO_SNIFF];
 
 export function uiEndpoints(deps: UiDeps): { readonly handler: Handler; readonly streams: StreamedPaths } {
   const hasCode = ({ header }: RequestHead): boolean => deps.isCode(header(CODE_HEADER) ?? "");
-  // The settings that it would serve are replaced.
+  // These values are placeholders, because /ui/settings.json is served by our own handler below.
   const unused = { isReadOnly: true, hasGateway: true, isAuthEnabled: () => false, hasLeader: () => true };
   const files = dashboardHandler({ ...unused, files: deps.files });
   const settings = getOnly((request, respond) => void settingsOf(deps, hasCode(request)).then(respond));
@@ -60,7 +60,7 @@ export function uiEndpoints(deps: UiDeps): { readonly handler: Handler; readonly
   };
 }
 
-/** Without the code, they say nothing about the cluster. */
+/** Builds /ui/settings.json. Without the access code, the response reveals nothing about the cluster. */
 async function settingsOf({ upstream, isReadOnly }: UiDeps, hasCode: boolean): Promise<HandlerResponse> {
   if (!hasCode) return json(200, JSON.stringify({ needsCode: true }), PRIVATE);
   try {

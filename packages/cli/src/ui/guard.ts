@@ -1,15 +1,19 @@
 /**
- * Who may use `quorate ui`. It acts with the user's rights, and every process and web page on the machine can reach its
- * port. So each request for data must carry the access code. That is in a header, because a browser would send a cookie
- * to other ports too, and with the requests of other pages. No response has CORS headers.
+ * Access control for `quorate ui`. The command acts with the user's permissions, and every process and web page on the
+ * machine can reach its port. So each request for data must carry the access code. The code is sent in a header,
+ * because a browser would also send a cookie to other ports, and with other pages' requests. No response has CORS
+ * headers.
  */
 import { type HandlerResponse, type RequestHead, textLine } from "@quorate/http";
 
 export const CODE_HEADER = "quorate-access-code";
-/** With any port, for an SSH tunnel. Another name could be one that a foreign page resolves to this machine. */
+/** The allowed Host headers. Other names could be DNS rebinding. Any port is allowed, so that SSH tunnels work. */
 const LOOPBACK = /^(127\.0\.0\.1|localhost)(:\d+)?$/i;
 
-/** For any request. The files are public, so that a link on another page may lead to the dashboard. */
+/**
+ * Returns an error response for a request with a foreign host or from another site. Following a link from another site
+ * is allowed, because the dashboard's static files are public.
+ */
 export function refusalOf({ host, header, method }: RequestHead): HandlerResponse | undefined {
   if (!LOOPBACK.test(host)) return textLine(421, "quorate ui answers only as 127.0.0.1 or localhost");
   const origin = header("origin")?.toLowerCase();

@@ -33,11 +33,11 @@ export const ui: Command = command({
   async run({ out, connectOptions, interruption, timeoutMs }, _args, { port = 0, readOnly }) {
     if (port > MAX_PORT) throw usageError(`--port must be at most ${MAX_PORT}`);
     const options = await connectOptions();
-    // The page repeats its requests itself, and then reaches another member.
+    // Fail fast, because the dashboard retries its requests itself, and a retry goes to another member.
     const client = await connectOrExplain({ ...options, failFast: true });
     const upstream = new Upstream(client, userNameOf(options));
     try {
-      // Fails if the cluster wants a login that the flags do not have.
+      // This fails early if the cluster requires a login and the flags provide none.
       await upstream.user();
       const code = randomBytes(CODE_BYTES).toString("hex");
       const deps = { upstream, isReadOnly: readOnly, timeoutMs, isCode: comparerOf(code), files: dashboardFiles };
@@ -45,7 +45,8 @@ export const ui: Command = command({
       const server = createHandlerPort(handler, undefined, { streams, maxConnections: MAX_CONNECTIONS });
       const stopped = once(interruption(), "abort");
       const url = `http://${HOST}:${await listen(server, port)}/ui/`;
-      // The code is not in the address: opening a link puts it into a command line, which other users can read.
+      // The access code is not part of the URL. Opening a link puts the URL on the browser's command line, which other
+      // users can read.
       out.result({ url, code }, `Dashboard:   ${url}`, `Access code: ${code}`);
       out.hint("Open the address, and paste the code there. Ctrl-C stops it.");
       await out.flush();

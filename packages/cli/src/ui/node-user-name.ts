@@ -1,4 +1,7 @@
-/** Whom the connection flags name. The page looks up that user's roles; the cluster checks every request itself. */
+/**
+ * Finds the user name in the connection flags, so that the dashboard can look up that user's roles. The name is not
+ * trusted for access control: the cluster checks every request itself.
+ */
 import { X509Certificate } from "node:crypto";
 import type { ConnectOptions } from "@quorate/client";
 import { commonNameOf } from "@quorate/tls";

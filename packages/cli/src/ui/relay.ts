@@ -12,7 +12,7 @@ import type { Upstream } from "./upstream.ts";
 export type RelayDeps = {
   readonly upstream: Upstream;
   readonly isReadOnly: boolean;
-  /** Default: for as long as the page waits. */
+  /** The timeout of each call. By default a call runs until the dashboard cancels it, for at most a day. */
   readonly timeoutMs: number | undefined;
 };
 
@@ -21,12 +21,15 @@ type Call = Parameters<NonNullable<Served["onCall"]>>[0];
 type AnyMethod = Method<unknown, unknown>;
 type Status = { readonly code: Parameters<Call["fail"]>[0]; readonly message: string };
 
-/** Finite, because only then does a call fail as soon as its member is gone. */
+/** The default timeout must be finite, because only a call with a deadline fails as soon as its member is down. */
 const LONGEST_CALL_MS = 24 * 3_600_000;
-/** A page cannot ask for progress, so this asks for it. That ends a search through the history early. */
+/**
+ * The dashboard cannot send watch progress requests, so the relay sends them at this interval. Their responses let the
+ * dashboard finish reading a key's history sooner.
+ */
 const PROGRESS_INTERVAL_MS = 250;
 const READ_ONLY = "quorate ui runs with --read-only";
-/** The client knows this text of a proxy, and concludes that a write had no effect. */
+/** The dashboard's client recognizes this proxy error text, and concludes that a write was not applied. */
 const NOT_SENT = "there is no connection available";
 
 export function relayedMethods(deps: RelayDeps): GatewayMethods {
@@ -36,7 +39,7 @@ export function relayedMethods(deps: RelayDeps): GatewayMethods {
     if (definition === undefined) return undefined;
     if (path === WatchService.watch.path)
       return { definition, onRequest: undefined, onCall: (call) => relayWatch(deps.upstream.member.core, call) };
-    // The page renews no lease.
+    // The other client-streaming method is LeaseKeepAlive, which the dashboard never calls.
     if (definition.isClientStreaming) return undefined;
     return { definition, onCall: undefined, onRequest: (request, call) => relay(deps, definition, request, call) };
   };
@@ -62,7 +65,7 @@ function relay({ upstream, isReadOnly, timeoutMs }: RelayDeps, method: AnyMethod
   call.onCancel = () => stream.close();
 }
 
-/** A page sends one request for each watch. */
+/** Relays one watch. The dashboard opens a separate call for each watch, so only the first create request counts. */
 function relayWatch(core: ClientCore, call: Call): void {
   call.onCancel = () => {};
   call.onMessage = (message) => {
@@ -74,7 +77,8 @@ function relayWatch(core: ClientCore, call: Call): void {
       onEvents: () => {},
       onError: (error) => fail(call, error),
       onResponse: (response) => {
-        // The watch is resumed, as after an expired token, or ends with `onError`.
+        // Forward a cancellation only after a compaction. In other cases, such as an expired token, the client either
+        // resumes the watch or calls `onError`.
         const isInterrupted = response.canceled && response.compactRevision === 0;
         if (!isInterrupted && !call.write(response)) watch.pause();
       },
@@ -89,11 +93,14 @@ function fail(call: Call, error: unknown): void {
   call.fail(code, message);
 }
 
-/** The member's own status, if it sent one. The page must draw the same conclusions as from a member. */
+/**
+ * Converts a client error to a gRPC status. The member's original status is used if there is one, so that the dashboard
+ * behaves as if it were connected directly.
+ */
 export function statusOf(error: unknown): Status {
   const message = messageOf(error);
   if (!(error instanceof ClientError)) return { code: StatusCode.Internal, message };
-  // To the page, Unauthenticated means that its access code is wrong.
+  // Use another code, because the dashboard takes Unauthenticated to mean that its access code is wrong.
   if (error.code === "Unauthenticated" || error.code === "AuthFailed")
     return { code: StatusCode.FailedPrecondition, message: `start quorate ui again, with a valid login (${message})` };
   let { cause } = error;

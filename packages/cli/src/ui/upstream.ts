@@ -1,6 +1,6 @@
 /**
- * The cluster behind `quorate ui`. The page expects one member, whose revision never goes back, so all requests go to
- * the same endpoint for as long as it responds.
+ * The connection from `quorate ui` to the cluster. The dashboard expects a single member whose revision never
+ * decreases, so all requests go to the same endpoint for as long as it responds.
  */
 import { type Client, ClientError } from "@quorate/client";
 import { DashboardService } from "@quorate/proto";
@@ -9,7 +9,7 @@ import { DashboardService } from "@quorate/proto";
 export type MemberFacts = {
   readonly endpoint: string;
   readonly hasLeader: boolean;
-  /** Whether it has the service behind the Cluster and Raft views, which etcd lacks. */
+  /** Whether the member has the report service that the dashboard's Cluster and Raft views need. etcd does not. */
   readonly hasReports: boolean;
   /** Undefined while auth is disabled, or if the name is not known. */
   readonly user: string | undefined;
@@ -25,7 +25,10 @@ export class Upstream {
   #url: string;
   #isAuthEnabled: boolean | undefined;
 
-  /** Owns `cluster`, which has all endpoints. `name` is that of its user. */
+  /**
+   * @param cluster a client with all endpoints, which this object closes.
+   * @param name the name of that client's user.
+   */
   constructor(cluster: Client, name: string | undefined) {
     this.#cluster = cluster;
     this.#name = name;
@@ -41,23 +44,28 @@ export class Upstream {
     return member;
   }
 
-  /** @throws ClientError if the member does not respond. */
+  /**
+   * @throws ClientError if the member does not respond.
+   */
   async facts(): Promise<MemberFacts> {
     const { member } = this;
     const endpoint = this.#url;
     const hasLeader = await member.maintenance.status(TIMEOUT).then(({ leader }) => Boolean(leader), ifDenied(true));
-    const hasReports = this.#hasReports.get(endpoint) ?? (await asksForReport(member));
+    const hasReports = this.#hasReports.get(endpoint) ?? (await servesReports(member));
     this.#hasReports.set(endpoint, hasReports);
     const user = hasLeader || this.#isAuthEnabled !== undefined ? await this.user() : undefined;
     return { endpoint, hasLeader, hasReports, user };
   }
 
-  /** The question goes through the log, so it is asked only until it is answered. @throws ClientError */
+  /**
+   * Returns the user's name if auth is enabled. AuthStatus goes through the raft log, so its first answer is cached.
+   * @throws ClientError
+   */
   async user(): Promise<string | undefined> {
     try {
       this.#isAuthEnabled ??= await this.member.auth.status(TIMEOUT).then(({ enabled }) => enabled, ifDenied(true));
     } catch (error) {
-      // Without a quorum, the dashboard is needed most.
+      // Tolerate a lost quorum, because that is when the dashboard is needed most.
       if (!(error instanceof ClientError) || !["Unavailable", "Timeout"].includes(error.code)) throw error;
     }
     return this.#isAuthEnabled === true ? this.#name : undefined;
@@ -68,7 +76,9 @@ export class Upstream {
   }
 }
 
-/** Some versions answer only root. */
+/**
+ * Returns a handler that turns "permission denied" into `value`. Some etcd versions allow these calls only for root.
+ */
 function ifDenied<T>(value: T): (error: unknown) => T {
   return (error) => {
     if (error instanceof ClientError && error.code === "PermissionDenied") return value;
@@ -76,7 +86,7 @@ function ifDenied<T>(value: T): (error: unknown) => T {
   };
 }
 
-async function asksForReport(member: Client): Promise<boolean> {
+async function servesReports(member: Client): Promise<boolean> {
   try {
     await member.call(DashboardService.report, {}, TIMEOUT);
     return true;

@@ -1,9 +1,12 @@
-/** Chooses the history of a restore, where a backup has several. They come newest first. Does no I/O. */
+/** Chooses which history (series of files) of a backup to restore. Histories are listed newest first. Does no I/O. */
 import { type Catalog, describeDoubt, describeSpan, formatTime } from "@quorate/backup";
 import { ancestryOf, chooseForRestore } from "@quorate/control";
 import { Failure } from "../../ctl/failure.ts";
 
-/** The one that the cluster had at that time, or else the newest that can be restored. @throws Failure in doubt. */
+/**
+ * Returns the history that the cluster had at `timeMs`, or without a time the newest restorable history.
+ * @throws Failure if the choice is ambiguous.
+ */
 export function defaultHistory(histories: readonly Catalog[], timeMs: number | undefined): string | undefined {
   const choice = chooseForRestore(histories);
   if (choice.kind !== "chosen") throw new Failure(describeDoubt(choice.current, "choose with --history"));

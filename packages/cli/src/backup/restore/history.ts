@@ -1,15 +1,17 @@
 /**
- * Decides whether a restored member keeps the history before its revision. A backup has every change, but knows neither
- * the source's quota nor its compactions since the snapshot. The source certainly held the snapshot, and the current
- * keys, so the history is kept if the result is hardly larger than one of these. All members must decide alike, so
- * nothing that depends on the machine or on later files counts.
+ * Decides whether a restored member keeps the revisions before the restored one. Keeping them could exceed the quota: a
+ * backup has every change, but records neither the source cluster's quota nor its compactions since the snapshot. We
+ * only know that the snapshot fitted the quota, and that the current keys did. So old revisions are kept if the result
+ * is hardly larger than either of these two sizes.
+ *
+ * All members must reach the same decision, so it must not depend on the machine or on later backup files.
  */
 import { formatBytes } from "@quorate/base";
 
-/** A result may exceed what the source certainly held by this much. */
+/** The restored database may be this much larger than the snapshot or the current keys without being compacted. */
 const SLACK_BYTES = 1024 * 1024;
 
-/** The sizes of rows. */
+/** The total sizes of the backend rows that a restore would write. */
 export type HistorySizes = {
   readonly snapshotBytes: number;
   readonly changeBytes: number;
@@ -21,7 +23,7 @@ export type HistoryOptions = {
   readonly keepHistory: boolean;
   /** With --mark-compacted, nobody can read the history. */
   readonly isMarkedCompacted: boolean;
-  /** The source did not accept writes at the size of the snapshot. */
+  /** The snapshot has a NOSPACE alarm, so the source cluster had already exceeded its quota. */
   readonly hadNoSpace: boolean;
 };
 

@@ -11,14 +11,14 @@ export type MemberOptions = {
 
 export type MemberReport = {
   readonly plan: RestorePlan;
-  /** All snapshots with the revision of the plan's, oldest first. */
+  /** All snapshots that have the same revision as `plan.snapshot`, oldest first. */
   readonly peers: readonly Snapshot[];
   /** The value of --time. */
   readonly timeMs: number | undefined;
   /** See `Source.seriesFlag`. */
   readonly seriesFlag: string;
   readonly contents: Contents;
-  /** The snapshot after the plan's. */
+  /** The snapshot that follows `plan.snapshot`, with its auth state. */
   readonly next: { readonly snapshot: Snapshot; readonly auth: AuthState | undefined } | undefined;
   readonly sizes: HistorySizes;
   readonly isCompacted: boolean;
@@ -44,7 +44,10 @@ export function notesOf(
   ];
 }
 
-/** Changes of auth have no revision, so they may be from before the restored one. */
+/**
+ * Warns if the auth state differs in the next snapshot. Auth changes do not create a revision, so the change may have
+ * happened before the restored revision.
+ */
 function laterAuth({ contents, next }: MemberReport): string[] {
   if (next?.auth === undefined) return [];
   const { enabled: isAuthEnabled, revision: authRevision } = next.auth;
@@ -76,7 +79,10 @@ function savedBytes({ plan: { snapshot }, sizes, isCompacted }: MemberReport): n
   return isCompacted ? Math.max(snapshot.bytes, sizes.currentBytes) : snapshot.bytes + sizes.changeBytes;
 }
 
-/** A revision alone chooses the last snapshot up to it, which --time may have excluded. */
+/**
+ * Returns the flags that restore the same state on the other members. --revision selects the last snapshot up to that
+ * revision. If --time may have excluded that snapshot, the other members need --time too.
+ */
 function sameFlags({ plan, timeMs, seriesFlag, next, options }: MemberReport): string {
   const needsTime = timeMs !== undefined && (next === undefined || next.snapshot.revision <= plan.revision);
   const target = needsTime ? `--time ${formatTime(timeMs)}` : `--revision ${plan.revision}`;

@@ -13,7 +13,7 @@ import { restorePrefix } from "./node-prefix.ts";
 import { Source, type Target } from "./node-source.ts";
 import { type Moment, parseTime } from "./time.ts";
 
-/** The flags of `snapshot restore`, whose own parser gets their values. */
+/** The flags that are shared with `snapshot restore`. Their values are passed to that command's parser. */
 const MEMBER_FLAGS: Readonly<Record<string, Flag>> = Object.fromEntries(
   RESTORE_FLAGS.map(({ name, form, initial, help }) => [
     name.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase()),
@@ -99,7 +99,7 @@ function requestOf(values: Values): RestoreRequest {
   const words = givenOf(MEMBER_FLAGS, values).map((key) => `--${flagName(key)}=${String(values[key])}`);
   const read = readSnapshotCommand(["restore", "FILE", ...words]);
   if (read.kind === "restore") return read.request;
-  // Its hint at the help would name the other command.
+  // Keep only the first line, because the rest refers to the help of `snapshot restore`.
   throw usageError(read.kind === "refuse" ? read.problem.split("\n")[0]! : "the flags are invalid");
 }
 

@@ -10,15 +10,17 @@ import { KeySorter } from "./node-key-sorter.ts";
 import { type Row, visitChanges, visitSnapshot } from "./node-rows.ts";
 import type { Source } from "./node-source.ts";
 
-/** What a row takes in a backend besides its key and value: revision, checksum and node header. */
+/** The bytes that a backend row needs besides its key and value: revision, checksum and node header. */
 const ROW_OVERHEAD_BYTES = 32;
 
 export class CurrentRows {
   readonly #dirs: readonly string[];
-  /** Keyed by the encoded revision. */
+  /** The rows that a compaction keeps, sorted by their encoded revision. */
   readonly #byRevision: KeySorter;
 
-  /** @param dirs for temporary files, which hold all keys but no values. */
+  /**
+   * @param dirs for temporary files, which hold all keys but no values.
+   */
   constructor(dirs: readonly string[]) {
     this.#dirs = dirs;
     this.#byRevision = new KeySorter({ dirs });
@@ -31,7 +33,7 @@ export class CurrentRows {
       const length = ROW_OVERHEAD_BYTES + sizeKeyValue(kv);
       sizes[stored === undefined ? "changeBytes" : "snapshotBytes"] += length;
       if (isDelete && main === source.plan.revision) sizes.currentBytes += length;
-      // The span is the row's place in its revision, and its size.
+      // No value is stored here, so the `value` field carries the row's sub revision and size instead.
       const value = isDelete ? undefined : { at: sub, length };
       byKey.add({ key: latin1FromBytes(kv.key), value, lease: 0n, modRevision: main });
     };
@@ -49,7 +51,10 @@ export class CurrentRows {
     }
   }
 
-  /** Returns a function that tells whether a row is the last one of an existing key. Ask in the order of revisions. */
+  /**
+   * Returns a function that tells whether a row is the latest version of a key that still exists. The function must be
+   * called in ascending revision order.
+   */
   matcher(): (revision: Revision) => boolean {
     const rows = this.#byRevision.keys();
     let next = rows.next().value;

@@ -10,7 +10,7 @@ type Records = Generator<KeyRecord, void>;
 export class KeySorter {
   readonly #runBytes: number;
   readonly #spool: Spool;
-  /** Oldest first. Each is sorted, and has the last of its changes to each key. */
+  /** The sorted runs in the temporary file, oldest first. Within a run, only the last change of each key is kept. */
   readonly #runs: Span[] = [];
   #pending: KeyRecord[] = [];
   #pendingBytes = 0;

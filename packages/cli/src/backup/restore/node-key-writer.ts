@@ -10,9 +10,12 @@ import { isRestored } from "./node-plan.ts";
 import type { PrefixLeases } from "./node-prefix-leases.ts";
 import type { KeyRecord, Spool } from "./node-spool.ts";
 
-/** The default --max-txn-ops is 128, of which a nested transaction gets what the outer one leaves. */
+/**
+ * --max-txn-ops defaults to 128. A nested transaction may have that many operations minus those of the outer
+ * transaction, and each step is a nested transaction of one operation.
+ */
 const BATCH_STEPS = 127;
-/** For a transaction whose outcome is unknown, or whose lease has just expired. */
+/** A transaction is tried at most this many times if its outcome is unknown or one of its leases has expired. */
 const MAX_ATTEMPTS = 5;
 
 export type Outcome = "written" | "changed after the preview" | "too large for the cluster";
@@ -52,7 +55,7 @@ export class KeyWriter {
     await this.#write(batch);
   }
 
-  /** Halves a batch that exceeds a limit, which the cluster does not tell in advance. */
+  /** Writes a batch. The cluster does not publish its request limits, so a batch that exceeds one is split in half. */
   async #write(batch: readonly KeyRecord[], attempt = 1): Promise<void> {
     if (batch.length === 0) return;
     try {
@@ -84,7 +87,7 @@ export class KeyWriter {
     });
     const { results } = await this.#db.txn({ success, failure: [] as typeof success });
     for (const [i, result] of results.entries()) {
-      // An earlier attempt may have written it.
+      // The comparison also fails if an earlier attempt has written the key, so check the key's current value.
       const isWritten = result.succeeded || isRestored(result.results[0], batch[i]!, values);
       onOutcome(batch[i]!, isWritten ? "written" : "changed after the preview");
     }

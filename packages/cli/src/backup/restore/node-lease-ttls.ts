@@ -1,4 +1,7 @@
-/** Searches a backup for the TTLs of leases whose puts were saved without one, and reports those that it lacks. */
+/**
+ * A backup may have saved a put without the TTL of its lease. This file searches the rest of the backup for such TTLs,
+ * and reports the leases whose TTL remains unknown.
+ */
 import { BackupError } from "@quorate/backup";
 import { idToHex } from "@quorate/base";
 import { decodeLease } from "@quorate/proto";
@@ -7,11 +10,14 @@ import { counted } from "../../ctl/text.ts";
 import { bucketRows } from "./node-rows.ts";
 import type { Source } from "./node-source.ts";
 
-/** The default of --unknown-ttl. Most such leases were short: they had ended before the backup could ask. */
+/** The default of --unknown-ttl. It is short, because most such leases ended before the backup read their TTL. */
 export const UNKNOWN_TTL_SECONDS = 60;
 const LISTED_LEASES = 10;
 
-/** A lease's TTL never changes, so any put up to the next snapshot may have it, and so may that snapshot. */
+/**
+ * Searches the puts up to the next snapshot, and then that snapshot. A lease's granted TTL never changes, so any record
+ * of the lease will do.
+ */
 export async function findTtls(source: Source, leases: ReadonlySet<bigint>): Promise<Map<bigint, number>> {
   const found = new Map<bigint, number>();
   const add = (lease: bigint, ttl: number | undefined): void => {
@@ -42,7 +48,7 @@ export async function findTtls(source: Source, leases: ReadonlySet<bigint>): Pro
   return found;
 }
 
-/** The restore does not need later files. */
+/** The search reads files that the restore itself does not need, so damage in them must not fail the restore. */
 function ignoreDamage(error: unknown): void {
   if (!(error instanceof BackupError || error instanceof Failure)) throw error;
 }

@@ -46,7 +46,7 @@ export class MemberRows implements Replay {
     return main;
   }
 
-  /** A checkpoint in the snapshot is outdated: the backup does not see renewals. */
+  /** Gives each lease its full TTL. The snapshot's lease checkpoints are stale, as a backup records no renewals. */
   async #resetRemainingTtls(backend: Backend, pace: Pace): Promise<void> {
     for (const { value } of bucketRows(this.#source.snapshotFile, "lease")) {
       const { ID, TTL, RemainingTTL } = decodeLease(value);
@@ -64,7 +64,8 @@ export class MemberRows implements Replay {
       // As in a compaction, the revision itself keeps all its events, so that a watch can start there.
       if (isCurrent || !isCompacted || revision.main === this.#source.plan.revision)
         backend.put("key", encodeRevision(revision, isDelete), stored ?? encodeKeyValue(kv));
-      // A later lease without keys has most likely ended, and its owner must not be able to renew it.
+      // A lease granted after the snapshot is restored only if it still has a key. Otherwise it has most likely ended,
+      // and its owner must not be able to renew it.
       if (isCurrent && stored === undefined && kv.lease !== 0n) this.#addLease(backend, kv.lease, ttl);
     };
     if (isCompacted) await visitSnapshot(this.#source, { visit, pace });
@@ -78,7 +79,7 @@ export class MemberRows implements Replay {
     if (row === undefined || decodeLease(row).TTL !== ttl) putLease(backend, lease, ttl);
   }
 
-  /** Without its lease a key would never expire. */
+  /** Writes the leases whose puts were saved without a TTL. If they were left out, their keys would never expire. */
   async #putLeasesWithoutTtl(backend: Backend, pace: Pace): Promise<void> {
     const found = await findTtls(this.#source, this.withoutTtl);
     for (const lease of this.withoutTtl) {

@@ -26,7 +26,8 @@ type Printer = Pick<Output, "note" | "result">;
 export async function restoreMember(source: Source, request: Request, out: Printer): Promise<Restored> {
   checkDirs(request);
   const current = new CurrentRows([nearestExisting(request.dataDir), ...tempDirs()]);
-  // Except on Linux, a copy of the snapshot has a name, and the data directory must stay empty.
+  // The data directory must stay empty. On Linux the temporary copy of the snapshot has no file name, so it can be in
+  // that directory. On other systems it goes into the parent directory.
   const volume = nearestExisting(
     platformOf(process.platform).isLinux ? request.dataDir : dirname(resolve(request.dataDir)),
   );
@@ -109,7 +110,7 @@ function print(
   if (leasesWithoutTtl.length > 0) out.note(describeUnknownTtls(leasesWithoutTtl, unknownTtl));
 }
 
-/** The restore does not need that snapshot, which may be damaged or just removed. */
+/** Reads the auth state of the next snapshot. Errors are ignored, because the restore does not need that file. */
 async function readNext({ plan, nextSnapshot: snapshot }: Source): Promise<MemberReport["next"]> {
   const auth = snapshot && (await readSnapshotAuth(plan.access.store, snapshot).catch(() => undefined));
   return snapshot && { snapshot, auth };

@@ -7,7 +7,10 @@ import type { KeyRecord, Spool } from "./node-spool.ts";
 /** `keep` is for a key that differs from the backup, and is left as it is. */
 export type Action = "create" | "change" | "delete" | "keep" | "unchanged";
 
-/** `modRevision` is the key's in the cluster, 0 if it is missing. The value and the lease are the backup's. */
+/**
+ * The planned action for one key. The value and the lease come from the backup. `modRevision` comes from the cluster,
+ * and is 0 if the key does not exist there.
+ */
 export type Step = KeyRecord & {
   readonly action: Action;
   /** The key's lease in the cluster. */
@@ -47,14 +50,20 @@ function creation(saved: KeyRecord): Step {
   return { ...saved, modRevision: 0, action: "create" };
 }
 
-/** Whether a key is as the backup has it. Any lease will do for one that had a lease, which may have been replaced. */
+/**
+ * Whether a key in the cluster matches the backup. Lease IDs are not compared, only whether the key has a lease,
+ * because a restore may have replaced the lease.
+ */
 export function isRestored(entry: Entry | undefined, { value, lease }: KeyRecord, values: Spool): boolean {
   if (entry === undefined || value === undefined) return entry === undefined && value === undefined;
   if ((entry.lease === undefined) !== (lease === 0n) || entry.value.length !== value.length) return false;
   return equalBytes(entry.value, values.read(value));
 }
 
-/** Continues at a newer revision after a compaction: each key is guarded by its own revision when it is written. */
+/**
+ * Lists the cluster's keys with the prefix. After a compaction the listing continues at a newer revision. That is safe,
+ * because each later write compares the mod revision of its own key.
+ */
 export async function* currentKeys(db: Client, prefix: Uint8Array): AsyncGenerator<Entry, void> {
   const end = prefixEnd(prefix);
   const to = end.length === 1 && end[0] === 0 ? undefined : end;

@@ -1,14 +1,14 @@
 /**
- * Chooses, for each lease of a backup, the one lease in the cluster that its keys are written with: itself if it still
- * exists, and otherwise a replacement. An ID is not reused: its owner could renew it, and believe that it still holds
- * its locks.
+ * Maps each lease of a backup to the lease that its restored keys get in the cluster. A lease that still exists is
+ * kept. A lease that has ended gets a replacement with a new ID. If the old ID were reused, its owner could renew the
+ * lease, and believe that it still holds its locks.
  */
 import type { Client } from "@quorate/client";
 import { hasCode } from "../../ctl/failure.ts";
 import type { Step } from "./node-plan.ts";
 import type { KeyRecord } from "./node-spool.ts";
 
-/** A replacement is renewed after this share of its TTL, while it has keys to come. */
+/** A replacement lease is renewed after this fraction of its TTL, until all its keys are written. */
 const RENEW_SHARE = 1 / 3;
 /** The number of concurrent lease calls. */
 const MAX_CALLS = 128;
@@ -16,23 +16,23 @@ const MAX_CALLS = 128;
 type Group = {
   /** Keys that are still to be written. */
   pending: number;
-  /** Another lease that an unchanged key has, such as the replacement of an interrupted restore. */
+  /** A different lease found on one of the group's unchanged keys. An interrupted restore may have granted it. */
   candidate: bigint | undefined;
-  /** Undefined while a new lease is needed. */
+  /** The lease in the cluster that the keys are written with. Undefined if a new lease must be granted. */
   target: bigint | undefined;
 };
 
 export class PrefixLeases {
-  /** Unchanged keys that have another lease than in the backup. */
+  /** The number of unchanged keys whose lease in the cluster differs from their lease in the backup. */
   movedKeys = 0;
   /** Leases that ended while their keys were being written. */
   lost = 0;
   readonly #db: Client;
   readonly #ttlOf: (lease: bigint) => number;
   readonly #now: () => number;
-  /** By the lease in the backup. */
+  /** The keys of one lease form a group. The map is keyed by the lease's ID in the backup. */
   readonly #groups = new Map<bigint, Group>();
-  /** When the replacements with pending keys are due, by the lease in the backup. */
+  /** The next renewal time of each replacement lease that has unwritten keys, keyed by the lease ID in the backup. */
   readonly #renewalsMs = new Map<bigint, number>();
   #nextRenewalMs = Number.POSITIVE_INFINITY;
 
@@ -54,7 +54,7 @@ export class PrefixLeases {
     }
   }
 
-  /** Looks up the leases of the keys to write, and changes nothing. Returns those that need a new one. */
+  /** Looks up the leases of the keys to write, and returns the leases that need a replacement. It writes nothing. */
   async plan(): Promise<bigint[]> {
     const needed = [...this.#groups.keys()].filter((lease) => this.#group(lease).pending > 0);
     const taken = new Set<bigint>();
@@ -66,7 +66,7 @@ export class PrefixLeases {
     return needed.filter((lease) => this.#group(lease).target === undefined);
   }
 
-  /** Grants and renews what a transaction needs. Returns a function from a lease of the backup to the cluster's. */
+  /** Grants or renews the leases of a batch. Returns a function that maps backup lease IDs to cluster lease IDs. */
   async prepare(batch: readonly KeyRecord[]): Promise<(lease: bigint) => bigint | undefined> {
     await this.#renewDue();
     await inBatches(leasesOf(batch), async (lease) => {
@@ -92,7 +92,7 @@ export class PrefixLeases {
     if (lease !== 0n && --this.#group(lease).pending === 0) this.#renewalsMs.delete(lease);
   }
 
-  /** A replacement has the old TTL, and stands for one lease only. */
+  /** Uses `candidate` as the replacement of `lease`, if it has the same TTL and serves no other lease of the backup. */
   async #adopt(lease: bigint, candidate: bigint, taken: Set<bigint>): Promise<void> {
     const ttl = (await this.#db.leases.get(candidate))?.grantedTtl;
     if (ttl !== this.#ttlOf(lease) || taken.has(candidate) || this.#groups.has(candidate)) return;

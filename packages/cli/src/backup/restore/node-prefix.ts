@@ -1,4 +1,7 @@
-/** Puts the keys of a prefix back into a running cluster: previews the differences, asks, and writes exactly those. */
+/**
+ * Restores the keys of a prefix into a running cluster. It previews the differences, asks for confirmation, and writes
+ * exactly the previewed changes.
+ */
 import { bytesFromLatin1 } from "@quorate/base";
 import type { Client } from "@quorate/client";
 import { quote } from "@quorate/flags";
@@ -153,7 +156,8 @@ async function write(work: Work, total: number, { out, interruption }: Context):
   } catch (error) {
     const { message, exitCode } = failureOf(error);
     const advice = `Wrote ${state()}. Running the command again with --revision ${revision}${source.seriesFlag} completes it.`;
-    // A closed output has the code 0, and no failure may look as if nothing had changed.
+    // Keys may have been written, so never exit with a code that means success or "nothing changed". A closed standard
+    // output, for example, would otherwise give code 0.
     throw new Failure(`${message || "interrupted"}\n${advice}`, exitCode <= EXIT.usage ? EXIT.failed : exitCode);
   }
   out.result({ written, skipped }, `Wrote ${state()}.`);

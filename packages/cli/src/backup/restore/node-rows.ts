@@ -1,4 +1,4 @@
-/** Reads a backup as the rows that a backend has for it: the snapshot's, then one for each event of the changes. */
+/** Reads a backup as backend rows: first the rows of the snapshot, then one row for each later event. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { type BucketName, bytesFromLatin1 } from "@quorate/base";
 import { decodeRevision, isTombstone, type Revision } from "@quorate/mvcc";
@@ -7,10 +7,10 @@ import { BboltError, BboltImage, openFileSource, type Pair } from "@quorate/stor
 import { Failure } from "../../ctl/failure.ts";
 import type { Source } from "./node-source.ts";
 
-/** After this much of the snapshot, progress is shown and a connection can respond to probes. */
+/** After this many bytes, the reader shows progress and yields, so that connections can answer keepalive pings. */
 const TURN_BYTES = 4 * 1024 * 1024;
 
-/** Its bytes are valid only during the visit. */
+/** A row of the backend's key bucket. Its byte arrays are valid only during the call of `visit`. */
 export type Row = {
   readonly revision: Revision;
   readonly isDelete: boolean;

@@ -15,7 +15,9 @@ export class SavedPrefix {
   readonly #sorter: KeySorter;
   readonly #ttls = new Map<bigint, number | undefined>();
 
-  /** @param dirs for temporary files. */
+  /**
+   * @param dirs for temporary files.
+   */
   constructor(prefix: Uint8Array, dirs: readonly string[]) {
     this.values = new Spool(dirs);
     this.#prefix = prefix;
@@ -36,7 +38,7 @@ export class SavedPrefix {
     for (const [lease, ttl] of await findTtls(source, unknown)) this.#ttls.set(lease, ttl);
   }
 
-  /** In key order. */
+  /** Returns the saved keys in key order. */
   keys(): Iterator<KeyRecord, void> {
     return this.#sorter.keys();
   }
@@ -59,7 +61,7 @@ export class SavedPrefix {
     else if (lease !== 0n) this.#ttls.set(lease, ttl ?? this.#ttls.get(lease));
   }
 
-  /** --bump-revision leaves a row with an empty key, which is not a key. */
+  /** Whether the key has the prefix. The placeholder row of --bump-revision has an empty key, and never matches. */
   #matches(key: Uint8Array): boolean {
     return key.length > 0 && equalBytes(key.subarray(0, this.#prefix.length), this.#prefix);
   }

@@ -1,4 +1,4 @@
-/** Chooses the revision to restore, and reads the files that lead to it with progress. */
+/** Chooses the revision to restore, reads the backup files that it needs, and reports progress. */
 
 import {
   type Catalog,
@@ -26,7 +26,7 @@ import type { Moment } from "./time.ts";
 
 export type Notes = Pick<Output, "note" | "progress">;
 
-/** With neither, the newest revision. */
+/** The point to restore. If both fields are undefined, the newest revision is restored. */
 export type Target = { readonly revision: number | undefined; readonly time: Moment | undefined };
 
 export type FetchOptions = { readonly tempDirs: readonly string[]; readonly skipHashCheck?: boolean };
@@ -44,11 +44,13 @@ export class Source {
   readonly plan: RestorePlan;
   /** The value of --time. */
   readonly timeMs: number | undefined;
-  /** A restored cluster remembers this, so that the backup can tell whether it is a fork. */
+  /**
+   * The restored cluster stores this record of its origin, so that a backup can later tell if the cluster is a fork.
+   */
   readonly observation: LogObservation | undefined;
   /**
-   * Advice appends this to `--revision N`, which alone could choose other data from a later series of the backup.
-   * It is empty for the default series.
+   * The --history flag that messages append when they suggest `--revision N`. Without it, that revision could be taken
+   * from a later series of the backup. It is empty for the default series.
    */
   readonly seriesFlag: string;
   readonly #catalog: Catalog;
@@ -71,7 +73,7 @@ export class Source {
     this.#out = out;
   }
 
-  /** `use` is what the restore takes from the snapshot. */
+  /** Opens a backup. `use` says whether the restore needs only the keys, or also users, leases and alarms. */
   static async open(location: string, flags: Target & ReadFlags, use: "keys" | "all", out: Notes): Promise<Source> {
     const { revision, time } = flags;
     if (revision !== undefined && time !== undefined) throw usageError("give only one of --revision and --time");
@@ -97,7 +99,7 @@ export class Source {
     return new Source(catalog, plan, out, { observation, timeMs: time.ms, seriesFlag });
   }
 
-  /** Sees nothing after the revision and the snapshot, so it is the same however the backup has grown. */
+  /** Creates a source that ignores later snapshots and revisions, so its data stays the same as the backup grows. */
   static pinned(catalog: Catalog, snapshot: Snapshot, { revision, observation }: Pin, out: Notes): Source {
     const earlier = withoutSnapshots(catalog, catalog.snapshots.slice(catalog.snapshots.indexOf(snapshot) + 1));
     return new Source(earlier, planRestore(earlier, revision), out, { observation, endsAtRevision: true });
@@ -107,7 +109,10 @@ export class Source {
     return canRestore(this.#catalog, revision);
   }
 
-  /** The snapshots with the revision of the plan's, oldest first. Users, roles and leases change without a revision. */
+  /**
+   * The snapshots with the same revision as `plan.snapshot`, oldest first. There can be several, because changes of
+   * users, roles and leases do not create a revision.
+   */
   get peers(): Snapshot[] {
     return this.#catalog.snapshots.filter(({ revision }) => revision === this.plan.snapshot.revision);
   }
@@ -116,12 +121,12 @@ export class Source {
     return this.#laterSnapshots[0];
   }
 
-  /** False if it is encrypted, and there is no identity. */
+  /** False if the backup is encrypted and no age identity was given. */
   get isReadable(): boolean {
     return this.#catalog.recipients === undefined || this.plan.access.decrypt !== undefined;
   }
 
-  /** The backup's folder, as a last resort for temporary files, unless it must hold nothing in the clear. */
+  /** The backup's folder, as a last resort for temporary files. An encrypted backup's folder must get no plaintext. */
   get localDirs(): string[] {
     return this.plan.access.store.kind === "folder" && this.#catalog.recipients === undefined ? [this.plan.dir] : [];
   }
@@ -132,7 +137,7 @@ export class Source {
     return this.#fetched.file.path;
   }
 
-  /** Downloads, decrypts and checks the plan's snapshot, as far as it needs that. */
+  /** Makes the plan's snapshot available as a local file, downloading, decrypting and verifying it as needed. */
   async fetch(options: FetchOptions): Promise<void> {
     if (!this.isReadable) throw needsIdentity(this.plan.dir);
     try {
@@ -143,7 +148,10 @@ export class Source {
     }
   }
 
-  /** Another snapshot, checked. The caller closes it. @throws BackupError */
+  /**
+   * Fetches and verifies another snapshot of the backup. The caller must close the file.
+   * @throws BackupError
+   */
   fetchOther(snapshot: Snapshot): Promise<LocalFile> {
     return this.#fetch(snapshot, { tempDirs: this.#fetched?.tempDirs ?? [] });
   }
@@ -200,7 +208,10 @@ export class Source {
   }
 }
 
-/** A later snapshot may have the same revision, but later users, leases and alarms. */
+/**
+ * Plans a restore from a snapshot taken no later than `timeMs`. A later snapshot may have the same revision, but newer
+ * users, leases and alarms.
+ */
 function planAsOf(catalog: Catalog, revision: number, timeMs: number, seriesFlag: string): RestorePlan {
   const { snapshot } = planRestore(catalog, revision);
   const earlier = withoutSnapshots(
@@ -225,7 +236,10 @@ function canRestore({ ranges }: Catalog, revision: number): boolean {
   return ranges.some(({ first, last }) => first <= revision && revision <= last);
 }
 
-/** The newest that any file has, even if it cannot be restored: an older one must not take its place unnoticed. */
+/**
+ * Returns the newest revision in any file, even if it cannot be restored. The restore then fails instead of silently
+ * using an older revision.
+ */
 function newestRevision({ lastRevision }: Catalog): number {
   return Math.max(lastRevision, 1);
 }

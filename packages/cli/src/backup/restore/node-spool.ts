@@ -8,17 +8,17 @@ import { openTempFile } from "../../node-temp-file.ts";
 export type Span = { readonly at: number; readonly length: number };
 
 export type KeyRecord = {
-  /** In latin1, which sorts like the bytes. */
+  /** The key as a latin1 string, which sorts in the same order as its bytes. */
   readonly key: string;
   /** Undefined for a deletion. */
   readonly value: Span | undefined;
-  /** 0n for none. */
+  /** The lease ID, or 0n if the key has no lease. */
   readonly lease: bigint;
   readonly modRevision: number;
 };
 
 const WRITE_BYTES = 1024 * 1024;
-/** A merge reads hundreds of runs at once, each with such a buffer. */
+/** The read buffer is small, because a merge reads hundreds of sorted runs at once and each has its own buffer. */
 const READ_BYTES = 32 * 1024;
 /** Key length (4 bytes), value length or -1 (4), value position (8), lease (8), mod revision (8). */
 const HEAD_BYTES = 32;
@@ -30,7 +30,9 @@ export class Spool {
   #buffered = 0;
   #size = 0;
 
-  /** @param dirs where to try to create it. */
+  /**
+   * @param dirs the directories in which to try to create the file.
+   */
   constructor(dirs?: readonly string[]) {
     this.#fd = explained(() => openTempFile(dirs));
   }

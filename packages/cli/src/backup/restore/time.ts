@@ -1,10 +1,10 @@
-/** Reads the value of `--time`. A text that could mean two moments is refused, with both. */
+/** Parses the value of `--time`. An ambiguous time is rejected, and the message says how to write it exactly. */
 import { formatTime } from "@quorate/backup";
 import { type Parsed, parseGoDuration, quote } from "@quorate/flags";
 
 export type Moment = {
   readonly ms: number;
-  /** It depends on when the command runs. */
+  /** True for a time such as "10m ago", which depends on when the command runs. */
   readonly isRelative: boolean;
 };
 
@@ -34,7 +34,7 @@ function relative(text: string, { nowMs }: LocalClock): Parsed<Moment> {
   return isWhole && ms >= 0 ? { value: { ms, isRelative: true } } : { problem: `is not a time: ${EXAMPLES}` };
 }
 
-/** Go's units, and names such as `min`, `hours` and `d`. NaN for others. */
+/** Returns the milliseconds of a Go duration unit or of a name such as `min`, `hours` or `d`. NaN if unknown. */
 function unitMs(unit: string): number {
   const go = parseGoDuration(`1${unit}`);
   if ("value" in go) return go.value;
@@ -65,7 +65,10 @@ function parseOffset(zone: string): Parsed<number> {
   return { problem };
 }
 
-/** Backups show UTC and people read local clocks, so a time without a zone is clear only where both agree. */
+/**
+ * Accepts a time without a zone only if local time is UTC. Otherwise the user could mean either the local clock or UTC,
+ * which backups show.
+ */
 function impliedOffset(wall: string, wallMs: number, { offsetAt }: LocalClock): Parsed<number> {
   const near = new Set([offsetAt(wallMs - DAY_MS), offsetAt(wallMs + DAY_MS)]);
   const local = [...near].filter((offset) => offsetAt(wallMs - offset * MINUTE_MS) === offset);

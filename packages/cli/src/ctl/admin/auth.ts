@@ -1,4 +1,4 @@
-/** `user` and `role`. */
+/** The `user` and `role` commands. */
 import { concatBytes } from "@quorate/base";
 import type { Access, Auth, KeyRange, Permission } from "@quorate/client";
 import { quote } from "@quorate/flags";
@@ -73,7 +73,8 @@ export async function newUserOf(
   if (noPassword && newUserPassword !== undefined) throw usageError("--no-password does not go with a password");
   const colon = noPassword || newUserPassword !== undefined ? -1 : given.indexOf(":");
   const [name, inline] = colon < 0 ? [given, newUserPassword] : [given.slice(0, colon), given.slice(colon + 1)];
-  // Nobody types a password for a cluster that is down, and the password of --user is asked for first.
+  // Connect before asking for the new password, so that an unreachable cluster is reported at once, and so that the
+  // prompt for the password of --user comes first.
   await context.connect();
   return { name, password: noPassword ? null : (inline ?? (await readPassword(context, name, interactive))) };
 }

@@ -1,4 +1,7 @@
-/** `check`, for parsing, help and completion. It runs in etcdctl-main.ts, because it has only etcdctl's output. */
+/**
+ * Declares the `check` command for parsing, help and completion. It always prints etcdctl's output, so it runs in
+ * etcdctl-main.ts.
+ */
 import type { Command } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { duration, option, text, toggle } from "../values.ts";

@@ -1,4 +1,7 @@
-/** `endpoint`, for parsing, help and completion. It runs in etcdctl-main.ts, because it has only etcdctl's output. */
+/**
+ * Declares the `endpoint` command for parsing, help and completion. It always prints etcdctl's output, so it runs in
+ * etcdctl-main.ts.
+ */
 import type { Command, Leaf } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { option, toggle, whole } from "../values.ts";

@@ -67,7 +67,7 @@ export async function compactTo(
   physical: boolean,
 ): Promise<void> {
   const db = await connect();
-  // With the usual timeout, so that a lost quorum is reported.
+  // A physical compaction has no timeout by default. First detect a lost quorum with a call that does time out.
   if (physical) await db.cluster.members();
   const options = physical ? { physical, timeoutMs: timeoutMs ?? Number.POSITIVE_INFINITY } : {};
   await withProgress(out, "compacting", db.compact(revision, options));
@@ -92,7 +92,7 @@ export const defrag: Command = command({
     const reached = found.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
     const targets = [...new Map(reached.map((target) => [target.status.memberId, target])).values()];
     const rank = ({ status }: Located): number => Number(status.leader === status.memberId);
-    // A failure ends the loop: that member may still be busy, and a second one could cost the quorum.
+    // Stop at the first failure. That member may still be busy, and blocking a second member could lose the quorum.
     for (const target of targets.sort((a, b) => rank(a) - rank(b))) {
       const name = members.find(({ id }) => id === target.status.memberId)?.name || target.url;
       if (target.status.isLearner && !target.status.isReplica)

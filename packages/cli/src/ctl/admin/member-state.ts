@@ -1,4 +1,7 @@
-/** Reads facts from a member's Status response and metrics, and the state of one that has no report. Does no I/O. */
+/**
+ * Reads facts from a member's Status response and metrics. It also derives the state of members that serve no state
+ * report, such as etcd. Does no I/O.
+ */
 import { idFromHex, idToHex } from "@quorate/base";
 import type { Alarm, MemberState, MemberStatus } from "@quorate/client";
 import type { Survivor } from "@quorate/control";
@@ -13,10 +16,10 @@ export type Identified = {
   readonly state: MemberState;
 };
 
-/** What a member knows that matters when the cluster has no leader. */
+/** The facts about a member that are needed to plan a recovery when the cluster has no leader. */
 export type RaftFacts = {
   readonly lastEntry: Survivor["lastEntry"];
-  /** All members, learners included. Empty if it does not report them. */
+  /** The IDs of all members that this member knows, learners included. Empty if its metrics do not list them. */
   readonly memberIds: readonly bigint[];
   readonly replicaIds: readonly bigint[];
   /** The peers to which it has a connection. */
@@ -25,10 +28,13 @@ export type RaftFacts = {
   readonly corruptIds: readonly bigint[];
 };
 
-/** Metrics need no login, so they replace a status that the member refuses. Undefined if both are missing. */
+/**
+ * Derives a member's state from its status and metrics. Metrics need no login, so they are used alone if the member
+ * refused the Status call. Returns undefined if both are missing.
+ */
 export function stateOf(status: MemberStatus | undefined, metrics: string): Identified | undefined {
   const gauge = (name: string): number => gaugeIn(metrics, name) ?? 0;
-  // etcd 3.5 has its quota only in the metrics. A negative one means that there is none.
+  // etcd 3.5 reports its quota only in the metrics. A negative value disables the quota.
   const quota = status?.dbSizeQuota ?? quotaIn(metrics) ?? 0;
   const cause = activeSeriesIn(metrics, "quorate_server_slow")[0]?.["cause"];
   const auditLog = (["refusing", "blocked"] as const).find((state) => gauge(`quorate_audit_${state}`) === 1);
@@ -86,7 +92,10 @@ export function raftFactsOf(status: MemberStatus | undefined, metrics: string): 
   };
 }
 
-/** Returns a leader's commit index if its log has further entries. @param vars the body of its /debug/vars. */
+/**
+ * Returns a leader's commit index if its log has uncommitted entries, and otherwise undefined.
+ * @param vars the body of the leader's /debug/vars.
+ */
 export function uncommittedAfter(vars: string): number | undefined {
   const [, commit, progress = ""] = /^"raft\.status": .*?"commit":(\d+).*"progress":(.*)$/m.exec(vars) ?? [];
   const ends = Array.from(progress.matchAll(/"match":(\d+)/g), ([, index]) => Number(index));
@@ -99,7 +108,7 @@ export function silentBetween(before: string, after: string): bigint[] {
   return [...lines].flatMap(([line, id = ""]) => (after.includes(line) ? (idFromHex(id) ?? []) : []));
 }
 
-/** Only the leader's metrics have it. */
+/** Returns a read replica's lag in entries. Only the leader exports this metric. */
 export function replicaLagIn(metrics: string, id: bigint): number | undefined {
   const found = new RegExp(`^quorate_replica_lag_entries\\{.*replica_id="${idToHex(id)}"\\} (\\S+)$`, "m").exec(
     metrics,
@@ -134,7 +143,7 @@ function repairIn(metrics: string): MemberState["repair"] {
     : { isInProgress: gaugeIn(metrics, "quorate_repair_in_progress") === 1, recent };
 }
 
-/** The alarms among the errors of a status. Unlike the Alarm call, these need no quorum. */
+/** Parses the alarms in the `errors` of a Status response. Unlike the Alarm call, Status needs no quorum. */
 export function alarmsIn({ errors }: MemberStatus): Alarm[] {
   return errors.flatMap((error) => {
     const [, id = "0", type] = /^(?:memberID:\s*(\d+)\s+)?alarm:\s*(\w+)/.exec(error) ?? [];

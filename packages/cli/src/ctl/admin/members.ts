@@ -19,7 +19,10 @@ export function findMember(members: readonly Member[], word: string): Member {
   throw usageError(`there is no member ${quote(word)}; the members are ${members.map(memberLabel).join(", ")}`);
 }
 
-/** The member's client URLs. A user who gave only TLS endpoints never has a token sent in plain text. */
+/**
+ * Returns the member's usable client URLs. If the user gave only TLS endpoints, URLs without TLS are left out, so that
+ * the auth token is never sent in plain text.
+ */
 export function advertisedUrls(db: Client, { clientUrls }: Pick<Member, "clientUrls">): string[] {
   const isSecure = (url: string): boolean => /^(https|unixs):/.test(url);
   const needsTls = db.endpoints.every(({ url }) => isSecure(url));
@@ -57,8 +60,8 @@ export function healthyEndpoint(db: Client, except?: bigint): Promise<string | u
 }
 
 /**
- * Where `member` responds. Behind a port mapping, its advertised URLs lead nowhere or to another member, so the given
- * endpoints are tried too. They come second, because they may be load balancers.
+ * Finds a URL at which `member` responds. Behind a port mapping, its advertised URLs may be unreachable or lead to
+ * another member, so the user's endpoints are tried too. They are tried last, because they may be load balancers.
  */
 export async function locate(db: Client, member: Member): Promise<Located> {
   const objection = ({ memberId }: MemberStatus): string | undefined =>
@@ -77,7 +80,7 @@ export function givenUrls(db: Client): string[] {
   return db.endpoints.map(({ url }) => url);
 }
 
-/** The first of the endpoints to respond with a status against which there is no objection. */
+/** Asks all URLs for their status, and returns the first response for which `objection` returns undefined. */
 async function firstOf(
   db: Client,
   urls: readonly string[],
@@ -122,7 +125,7 @@ export async function transferLeadership(db: Client, word: string): Promise<Reco
   const from = members.find(({ id }) => id === leader);
   if (from === undefined) throw new Failure("the cluster has no leader", EXIT.unavailable);
   if (from === to) return { from, to };
-  // A leader accepts no writes while it waits for its successor, so a dead one is refused here.
+  // A leader accepts no writes during a transfer, so first check that the target is reachable.
   await locate(db, to);
   await via(db, (await locate(db, from)).url, (client) => client.maintenance.moveLeader(to.id));
   return { from, to };

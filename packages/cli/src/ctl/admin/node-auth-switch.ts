@@ -1,4 +1,7 @@
-/** `auth` turns auth on and off. An installer can repeat `auth enable` to keep root's password as it is in a file. */
+/**
+ * The `auth` command enables and disables auth. `auth enable --root-password-file` is idempotent, so an installer can
+ * repeat it to keep root's password in sync with a file.
+ */
 import { readFileSync } from "node:fs";
 import { messageOf } from "@quorate/base";
 import type { Auth } from "@quorate/client";
@@ -22,7 +25,8 @@ export const auth: Command = {
       flags: ENABLE_FLAGS,
       async run({ connect, out }, _, { rootPasswordFile: password }) {
         const api = (await connect()).auth;
-        // A new password ends this command's own login, so nothing may follow it while auth is enabled.
+        // Changing root's password invalidates this command's own token. If auth is enabled, that must be the last
+        // call.
         const isDone = password !== undefined && (await api.status()).enabled;
         if (password !== undefined) await setRootPassword(api, password);
         if (!isDone) await enable(api);
@@ -45,7 +49,7 @@ export const auth: Command = {
   ],
 };
 
-/** As etcdctl does, gives the user root the role root if it lacks it. */
+/** Enables auth. Like etcdctl, it grants the root role to the root user if necessary. */
 async function enable(api: Auth): Promise<void> {
   try {
     await api.enable();

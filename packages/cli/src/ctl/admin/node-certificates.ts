@@ -1,4 +1,4 @@
-/** Reads the validity of certificates: of those that a TLS port presents, and of the user's own. */
+/** Reads the validity periods of the certificates that a TLS port presents, and of the user's client certificate. */
 import type { ConnectionOptions, DetailedPeerCertificate } from "node:tls";
 import type { MemberUrl } from "@quorate/base";
 import type { ObservedCertificate } from "@quorate/client";
@@ -7,8 +7,8 @@ import { clientOptions, lookup, validityOf } from "@quorate/tls";
 export type Dialing = { readonly tls: ConnectionOptions; readonly timeoutMs: number };
 
 /**
- * The port's certificate and its issuers; none without TLS or a handshake. It accepts any certificate, because an
- * expired one must be seen too, and so it sends no data.
+ * Returns the certificate chain of a port, or an empty list if the port has no TLS or the handshake fails. The chain is
+ * not verified, because expired certificates must be reported too. For that reason no data is sent.
  */
 export function certificatesAt(
   { host, port, socket: path, secure }: MemberUrl,
@@ -31,7 +31,8 @@ export function certificatesAt(
     };
     socket.on("error", finish).on("secureConnect", () => {
       chain = chainOf(socket.getPeerCertificate(true));
-      // With TLS 1.3 the handshake's last message is still unsent, and without it the member logs a bad certificate.
+      // Close gracefully. With TLS 1.3 our last handshake message is still unsent, and the member would log a bad
+      // certificate if it never arrived.
       socket.end(finish);
     });
   });

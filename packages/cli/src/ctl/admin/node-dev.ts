@@ -43,7 +43,10 @@ export const dev: Command = command({
   },
 });
 
-/** `npm start` always gives a retention, and a member refuses a flag whose variable is set. So the variable wins. */
+/**
+ * Returns no flag if ETCD_AUTO_COMPACTION_RETENTION is set. `npm start` always passes a retention, and a member refuses
+ * to start if it gets both a flag and the flag's environment variable.
+ */
 function retentionFlags(retention: string | undefined): string[] {
   const { ETCD_AUTO_COMPACTION_RETENTION: variable = "" } = process.env;
   return retention === undefined || variable !== "" ? [] : [`--auto-compaction-retention=${retention}`];

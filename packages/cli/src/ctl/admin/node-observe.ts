@@ -1,4 +1,4 @@
-/** Collects what `status` shows. No call needs a quorum, and a member that fails or hangs hides no other. */
+/** Collects the data that `status` shows. It works without a quorum, and when some members fail or hang. */
 import { idToHex, messageOf } from "@quorate/base";
 import {
   type Client,
@@ -24,21 +24,24 @@ type Listing = { readonly db: Client; readonly members: readonly Member[] | unde
 type Survey = {
   readonly members: Listing["members"];
   readonly probes: readonly Probe[];
-  /** These endpoints hold a history that the cluster has replaced, and are not among `probes`. */
+  /** Endpoints that still have the data from before the cluster was restored. They are not included in `probes`. */
   readonly superseded: readonly Probe[];
   /** Has an entry for each of `members`. */
   readonly peerCertificates: readonly ObservedCertificate[][];
 };
 
 const DEFAULT_TIMEOUT_MS = 5_000;
-/** A password login takes several round trips to the cluster and within it. */
+/**
+ * The timeout of a second attempt after a slow login. A password login takes several round trips, both to the cluster
+ * and between members.
+ */
 const DISTANT_TIMEOUT_MS = 20_000;
 
 export async function observe(options: ConnectOptions): Promise<Observed> {
-  // Each request includes its dial.
+  // A request's timeout includes the time to connect, so the default is at least the dial timeout.
   const { timeoutMs = Math.max(DEFAULT_TIMEOUT_MS, options.connectTimeoutMs ?? 0) } = options;
   const first = await listMembers({ ...options, timeoutMs });
-  // A password login needs a leader. Members may still respond without one.
+  // A password login needs a leader. If the call failed, retry anonymously, which may work without a leader.
   const retriesAnonymously = first.members === undefined && options.user !== undefined && isConnected(first.db);
   const {
     db,
@@ -85,8 +88,9 @@ export async function observe(options: ConnectOptions): Promise<Observed> {
 }
 
 /**
- * A member can ask its peers for the reports that the observer lacks, as behind a port mapping, or where HTTP has a
- * port of its own. That needs root and the dashboard's service, so it may fail.
+ * Asks one member to fetch its peers' state reports, if this command could not get them all directly. That happens
+ * behind a port mapping, or when HTTP has a separate port. The call needs the root role and the dashboard service, so a
+ * failure is ignored.
  */
 async function relayedReports(members: readonly Member[], probes: readonly Probe[]): Promise<Reported[]> {
   const isKnown = ({ id }: Member): boolean =>
@@ -99,15 +103,15 @@ async function relayedReports(members: readonly Member[], probes: readonly Probe
   return report?.members.flatMap((member) => reportedOf(member) ?? []) ?? [];
 }
 
-/** Adds a state that was passed on, and the certificates of the ports that the observer has not reached. */
+/** Adds the state that a peer relayed for this member, and the certificates of ports that we could not reach. */
 function completed(member: ObservedMember, relayed: readonly Reported[], probes: readonly Probe[]): ObservedMember {
   if (member.id === undefined || member.endpoint === undefined) return member;
-  const passedOn = relayed.find(({ id }) => id === member.id);
-  const report = passedOn ?? probes.find(({ reported }) => reported?.id === member.id)?.reported;
+  const fromPeer = relayed.find(({ id }) => id === member.id);
+  const report = fromPeer ?? probes.find(({ reported }) => reported?.id === member.id)?.reported;
   const unseen = (report?.certificates ?? []).filter(
     ({ use, subject }) => !member.certificates.some((seen) => seen.use === use && seen.subject === subject),
   );
-  const state = passedOn === undefined ? member.state : { ...member.state, ...passedOn.state };
+  const state = fromPeer === undefined ? member.state : { ...member.state, ...fromPeer.state };
   return { ...member, state, certificates: [...member.certificates, ...unseen] };
 }
 
@@ -138,13 +142,17 @@ async function survey(
   return { members, probes: [...known, ...probes], superseded: [], peerCertificates };
 }
 
-/** The list may be from a member on an old volume. If there is such a member, the history with a leader is surveyed. */
+/**
+ * Surveys the cluster. The member list may have come from a member that still has data from before a restore. If such a
+ * member is found, the survey is repeated with the list of a member that has a leader.
+ */
 async function surveyCurrent(db: Client, members: Survey["members"], dialing: Dialing): Promise<Survey> {
   const first = await survey(db, members, dialing);
   const led = first.probes.filter((one) => identify(one)?.state.hasLeader && !isSupersededIn(one.metrics));
   const current = led.find((one) => identify(one)?.isLearner === false);
   if (current === undefined || led.some(({ identity }) => differ(identity, current.identity))) return first;
-  // A member of release 0.2.0 does not notice that it is superseded, but may have the cluster ID of its successor.
+  // A member of release 0.2.0 does not report that it is superseded. It is recognized by having the current cluster ID
+  // but a different history.
   const superseded = first.probes.filter(
     ({ identity, metrics }) =>
       differ(identity, current.identity) &&
@@ -171,7 +179,7 @@ function raftOf(members: readonly ObservedMember[], probes: readonly Probe[]): P
     const id = identify(one)?.id;
     return id !== undefined && members.some((member) => member.id === id) ? [{ id, ...one }] : [];
   });
-  // A restored member has another ID than the one that an old volume lists for its URL.
+  // Match by URL and not by ID, because a restored member's ID differs from the ID in an old member list.
   const atListedUrls = probes.filter(({ url }) => members.some(({ endpoint }) => endpoint === url));
   return {
     raft: new Map(responding.map(({ id, status, metrics }) => [id, raftFactsOf(status, metrics)])),
@@ -198,7 +206,10 @@ async function listMembers(options: ConnectOptions): Promise<Listing> {
   }
 }
 
-/** Endpoints of two clusters are a problem to report, so the first one that responds says who the members are. */
+/**
+ * Lists the members. If the endpoints belong to different clusters, `status` must report that instead of failing, so
+ * the list is taken from the first connected endpoint.
+ */
 async function membersOf(db: Client, signal: AbortSignal): Promise<Member[]> {
   const options = { serializable: true, signal };
   try {
@@ -267,7 +278,7 @@ function whyMissing(asked: Probe | undefined): string {
   return other === undefined ? messageOf(asked.error) : `member ${idToHex(other.id)} responds at its client URL`;
 }
 
-/** The command line gives certificates as text. */
+/** Converts the client's TLS options to Node's. The command line has already read the files as PEM text. */
 function connectionOptionsOf({ ca, cert, key, insecureSkipVerify }: TlsOptions = {}): Dialing["tls"] {
   const files = Object.entries({ ca, cert, key }).filter(([, pem]) => pem !== undefined);
   return { ...Object.fromEntries(files), rejectUnauthorized: insecureSkipVerify !== true };

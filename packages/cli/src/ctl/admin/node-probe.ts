@@ -1,4 +1,4 @@
-/** Asks one endpoint for its state, and tests whether work gets done there. It writes nothing. */
+/** Asks one endpoint for its state, and tests whether it serves reads and commits entries. It writes nothing. */
 import { setTimeout as delay } from "node:timers/promises";
 import { type MemberUrl, parseMemberUrl } from "@quorate/base";
 import {
@@ -21,7 +21,7 @@ import { certificatesAt, type Dialing } from "./node-certificates.ts";
 
 export type Reported = Identified & {
   readonly certificates: readonly ObservedCertificate[];
-  /** The end of its log. */
+  /** The index of the last entry that the member has stored in its raft log. */
   readonly storedIndex: number;
 };
 
@@ -33,7 +33,7 @@ export type Probe = {
   readonly get: (path: string) => Promise<HttpReply | undefined>;
   readonly servesGrpc: boolean;
   readonly isDiskLow: true | undefined;
-  /** Unlike the status, it needs no login. */
+  /** The member's cluster ID and history ID. Unlike `status`, they are available without a login. */
   readonly identity: Identity;
   readonly certificates: readonly ObservedCertificate[];
   readonly error: unknown;
@@ -44,13 +44,13 @@ export type Probe = {
   metrics: string;
   /** When the metrics first arrived. */
   readonly scrapedMs: number;
-  /** The followers that have sent this leader nothing since then. etcd still calls a frozen one connected. */
+  /** The followers that sent this leader nothing since `scrapedMs`. etcd still reports a frozen peer as connected. */
   silent?: readonly bigint[];
 };
 
-/** The client repeats a failed read until its timeout, which the user may have set to minutes. */
+/** Limits each test, because the client retries a failed read until its timeout, which may be set to minutes. */
 const MAX_TEST_MS = 10_000;
-/** A follower answers several heartbeats in this time. */
+/** A follower counts as silent only after this time, in which it should have answered several heartbeats. */
 const MIN_SILENCE_MS = 1_000;
 const COMMIT_POLL_MS = 100;
 
@@ -82,7 +82,7 @@ export async function probe(db: Client, url: string, dialing: Dialing): Promise<
 
 export function identify(one: Probe): Identified | undefined {
   const { status, metrics, reported, isDiskLow, servesGrpc, tested, silent } = one;
-  // Behind a load balancer, two members may have responded.
+  // Behind a load balancer, the report and the status may come from different members.
   const isOwn = reported !== undefined && reported.id === (status?.memberId ?? reported.id);
   const found = isOwn ? reported : stateOf(status, metrics);
   if (found === undefined) return undefined;
@@ -95,8 +95,8 @@ export function identify(one: Probe): Identified | undefined {
 }
 
 /**
- * Asks the leader again and then the others, so that the time between the responses does not count as lag. Meanwhile
- * the members may also have noticed a peer for which the first round has waited in vain.
+ * Samples the members again, the leader first, so that the time between two responses is not mistaken for lag. By now
+ * the members may also have noticed the failure of a peer that timed out in the first round.
  */
 export async function resample(probes: readonly Probe[]): Promise<void> {
   const responding = probes.filter(({ servesGrpc, status, reported }) => servesGrpc && (status ?? reported));
@@ -119,7 +119,7 @@ export async function resample(probes: readonly Probe[]): Promise<void> {
   await Promise.all(responding.filter((one) => !leaders.includes(one)).map(refresh));
 }
 
-/** Tests only a member that claims to work. A plain learner refuses the read. */
+/** Tests reads and commits on a member that looks healthy. Learners other than read replicas refuse such a read. */
 async function test(one: Probe, timeoutMs: number): Promise<Probe["tested"]> {
   const { state, isLearner, isReplica } = identify(one)!;
   if (!one.servesGrpc || !state.hasLeader || state.isCatchingUp) return undefined;
@@ -128,11 +128,11 @@ async function test(one: Probe, timeoutMs: number): Promise<Probe["tested"]> {
     state.health?.stall ? undefined : one.status && testRead(one.connection, timeoutMs),
     state.isLeader && isCommitStalled(one, timeoutMs),
   ]);
-  // A member that reports stalls knows better how long its commits may take.
+  // If the member reports its own health, trust its stall detection instead of our timeout.
   return isStalled && state.health === undefined ? "commit" : read;
 }
 
-/** The member list is linearizable by default, and needs no permission for a key. */
+/** Tests a linearizable read. It lists the members, because that needs no permission for any key. */
 function testRead({ client, down }: Direct, timeoutMs: number): Promise<Probe["tested"]> {
   return client.cluster.members({ timeoutMs, signal: down }).then(
     () => "ok",
@@ -140,7 +140,10 @@ function testRead({ client, down }: Direct, timeoutMs: number): Promise<Probe["t
   );
 }
 
-/** If a leader has uncommitted entries, waits until its commit index rises, or until it reports a stall itself. */
+/**
+ * Returns true if a leader has uncommitted entries and its commit index does not rise within the timeout. Returns false
+ * as soon as the leader reports the stall itself.
+ */
 async function isCommitStalled({ get, reported }: Probe, timeoutMs: number): Promise<boolean> {
   const sample = async (): Promise<number | undefined> =>
     reported === undefined
@@ -155,7 +158,7 @@ async function isCommitStalled({ get, reported }: Probe, timeoutMs: number): Pro
   return true;
 }
 
-/** Returns the commit index of a leader that has further entries, and does not call that a stall yet. */
+/** Returns the commit index of a leader that has uncommitted entries and has not reported a commit stall. */
 function waitingAfter(reported: Reported | undefined): number | undefined {
   if (reported === undefined) return undefined;
   const { isLeader, health, commitIndex } = reported.state;

@@ -37,7 +37,7 @@ export async function saveTo(
   return { size, url };
 }
 
-/** For help and completion. */
+/** Declares a command that runs in snapshot-main.ts, so that help and completion list it. */
 function elsewhere(name: string, summary: string): Command {
   const about = `See quorate snapshot ${name} --help.`;
   return command({ name, summary, about, args: "<file>", run: (): Promise<void> => Promise.reject(usageError(about)) });

@@ -1,4 +1,4 @@
-/** `status`: prints the members and the problems of a cluster, with advice. The client package judges. */
+/** `status` prints the members and problems of a cluster, with advice. `diagnose` finds the problems. */
 import { formatBytes, idToHex } from "@quorate/base";
 import { diagnose, lagOf, type Observations, type ObservedMember, type Problem, stallOf } from "@quorate/client";
 import { printable, shellWord } from "@quorate/flags";
@@ -13,7 +13,7 @@ import { observe } from "./node-observe.ts";
 import { type Advice, recoveryAdvice, recoveryOf } from "./recovery.ts";
 
 const HEADING = ["NAME", "ID", "ENDPOINT", "ROLE", "VERSION", "LAG", "SIZE", "CERT EXPIRES"];
-/** The connection flags that advice repeats. None is a secret. */
+/** These connection flags are copied into the commands that `status` suggests. None of them holds a secret. */
 const REPEATED = [
   ...(["endpoints", "user", "cacert", "cert", "key", "insecureTransport", "insecureSkipTlsVerify"] as const),
   ...(["discoverySrv", "discoverySrvName", "insecureDiscovery"] as const),
@@ -53,7 +53,7 @@ function revisionOf({ members }: Observations): number | undefined {
 function jsonOf(cluster: Observations, problems: readonly Problem[]): object {
   const members = cluster.members.map((member) => {
     const { state, replicaLag: _, ...rest } = member;
-    // The problems say what follows from this evidence.
+    // Leave these raw observations out of the JSON. `problems` has the conclusions drawn from them.
     const evidence = { health: undefined, connected: undefined, tested: undefined, leaderId: undefined };
     return { ...rest, ...state, ...evidence, lag: lagOf(member, cluster) };
   });
@@ -72,7 +72,7 @@ function printMembers(out: Output, cluster: Observations): void {
   const alarmText = alarms === undefined ? "unknown" : [...new Set(alarms.map(({ type }) => type))].join(", ");
   out.line("");
   out.line(`Revision: ${revisionOf(cluster) ?? "unknown"}. Alarms: ${alarmText || "none"}.`);
-  // Scripts get it with --json.
+  // The history ID is printed only on a terminal. Scripts can read it with --json.
   if (out.isTerminal && cluster.historyId !== undefined) out.line(`History: ${idToHex(cluster.historyId)}.`);
 }
 
@@ -119,7 +119,7 @@ function conditionOf(member: ObservedMember, cluster: Observations): string | un
   return state.isCatchingUp === true ? "catching up" : undefined;
 }
 
-/** Escaped also in a pipe, so that a member's name cannot forge a line of advice. */
+/** Control characters are escaped even in a pipe, so that a member's name cannot forge a line of advice. */
 function printProblem(out: Output, { severity, summary, advice }: Problem, flags: readonly string[]): void {
   out.line("");
   out.line(printable(`${severity === "error" ? "Error" : "Warning"}: ${summary}`));
@@ -130,7 +130,7 @@ function printProblem(out: Output, { severity, summary, advice }: Problem, flags
   }
 }
 
-/** Variables need no repeating: they are still set when the user runs the command. */
+/** Returns the flags for a suggested command. Environment variables are left out, because they will still be set. */
 function connectionFlags(given: Partial<Globals>): string[] {
   return REPEATED.flatMap((key) => (given[key] === undefined ? [] : [`--${flagName(key)}=${given[key]}`]));
 }

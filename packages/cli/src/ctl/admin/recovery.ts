@@ -1,4 +1,4 @@
-/** What `status` says about a cluster without a leader: control's decision, as facts and as steps. Does no I/O. */
+/** Plans the recovery of a cluster without a leader, and turns the plan into advice for `status`. Does no I/O. */
 import { idToHex } from "@quorate/base";
 import type { Observations, ObservedMember, Problem } from "@quorate/client";
 import { planRecovery, type Recovery, rankSurvivors, type Survivor } from "@quorate/control";
@@ -12,14 +12,17 @@ export type Observed = Observations & {
   readonly restored: Restored | undefined;
 };
 
-/** `flags` are for a command line on a member's machine, whose other flags are not known here. */
+/** A step of advice. `flags` are words to add to a command line that the user runs on a member's machine. */
 export type Advice = Problem["advice"][number] & { readonly flags?: readonly string[] };
 
 type Forcing = Extract<Recovery, { action: "force-new-cluster" }>;
-/** A read replica may lack revisions that clients have seen, so it is restored with a higher one instead of forced. */
+/**
+ * The plan when the best survivor is a read replica. It may lack revisions that clients have seen, so it is restored
+ * with --bump-revision instead of started with --force-new-cluster.
+ */
 type FromReplica = Omit<Forcing, "action"> & { readonly action: "restore-replica" };
 
-/** `survivors` has the best first, and the damaged ones last. `missing` are the other members, as far as known. */
+/** `survivors` is ranked best first, with damaged members last. `missing` has the known members that seem down. */
 export type RecoveryReport = (Recovery | FromReplica) & {
   readonly survivors: readonly Survivor[];
   readonly missing: readonly bigint[];
@@ -32,12 +35,13 @@ export function recoveryOf({ members, raft, hasMemberList, isOneHistory }: Obser
   const corrupt = facts.flatMap(({ corruptIds }) => corruptIds);
   const all = [...raft].map(([id, { lastEntry, connected }]): Survivor => {
     const { isLearner, state } = members.find((member) => member.id === id)!;
-    // An alarm without a member's id blames them all.
+    // An alarm with member ID 0 applies to all members.
     const condition = corrupt.includes(id) || corrupt.includes(0n) ? "corrupt" : "sound";
     const data = state!.repair?.isInProgress === true ? "repairing" : condition;
     return { id, isLearner, commitIndex: state!.commitIndex, lastEntry, data, connected };
   });
-  // Without a login, and from a learner, there is no member list. The metrics have the ids, but mark only replicas.
+  // The member list is unavailable if the login failed or only learners respond. The IDs then come from the metrics,
+  // which mark read replicas but not other learners.
   const listed = hasMemberList ? members.flatMap(({ id }) => id ?? []) : facts.flatMap(({ memberIds }) => memberIds);
   const ids = [...new Set(listed)];
   const replicas = [

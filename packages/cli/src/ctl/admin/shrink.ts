@@ -18,7 +18,7 @@ import { givenUrls, locate, memberLabel, transferLeadership, via } from "./membe
 /** Attempts fail during an election, and until the members have been connected for five seconds. */
 const MAX_FAILURES = 10;
 const PAUSE_MS = 1_000;
-/** These problems mean that nothing has answered. Any other may come from a working member. */
+/** Matches the connection errors which mean that no server answered. Other errors may come from a running member. */
 const NO_ANSWER =
   /\bE(CONNREFUSED|NOTFOUND|AI_AGAIN|HOSTUNREACH|HOSTDOWN|NETUNREACH|TIMEDOUT|NOENT)\b|^no response|^lookup /;
 const UNUSABLE = "A member answers but cannot be used, so the cluster may be running. No member was removed.";
@@ -85,7 +85,7 @@ async function removeSurplus(db: Client, set: MemberSet, out: Output): Promise<v
         failures = 0;
       }
     } catch (error) {
-      // A change that failed may still have been applied. The next list shows it.
+      // A change that failed may still have been applied, so the next attempt reads the member list again.
       if (hasCode(error, "PermissionDenied") || ++failures > MAX_FAILURES) throw error;
       out.note(messageOf(error));
       await new Promise((resume) => setTimeout(resume, PAUSE_MS));
@@ -95,7 +95,7 @@ async function removeSurplus(db: Client, set: MemberSet, out: Output): Promise<v
 
 async function observe(db: Client): Promise<ShrinkView<Member>> {
   const members = await ownMembers(db);
-  // A dead replica would delay every step.
+  // Read replicas are not asked, because an unreachable replica would delay every step.
   const asked = members.filter(({ isReplica }) => !isReplica);
   const located = await Promise.all(asked.map((member) => locate(db, member).catch(() => undefined)));
   const statuses = located.flatMap((one) => one?.status ?? []);

@@ -23,7 +23,7 @@ export async function printDecoded(out: Output, entries: readonly Entry[], optio
       }
       out.value(shownLines(decoded === undefined ? entry.value : textOfTree(decoded.tree, options)).replace(/\n$/, ""));
     }
-    // A page of small compressed values can grow a thousandfold.
+    // Flush after each entry, because decompression can make a page of small values a thousand times larger.
     await out.flush();
   }
 }

@@ -1,4 +1,4 @@
-/** `dump`. */
+/** The `dump` command, which writes keys as JSON Lines. */
 import { dumpRecordsOf } from "@quorate/client";
 import { encodeUtf8 } from "@quorate/proto";
 import { type Command, command } from "../command.ts";

@@ -66,7 +66,7 @@ export function changeJson({ type, entry, previous }: Change): object {
 /** Returns a function that prints more rows of one table of changes. */
 export function changeTable(out: Output, hasPrevious: boolean): (changes: readonly Change[]) => void {
   const addRows = out.pagedTable(["REVISION", "EVENT", "KEY", "VALUE", ...(hasPrevious ? ["PREVIOUS"] : [])]);
-  // As wide as DELETE, so that the first one does not move the columns.
+  // Pad PUT to the width of DELETE, so that the columns do not shift at the first deletion.
   const nameOf = ({ type }: Change): string => type.toUpperCase().padEnd(out.isTable ? "DELETE".length : 0);
   return (changes) =>
     addRows(

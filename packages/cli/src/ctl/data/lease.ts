@@ -1,4 +1,4 @@
-/** `lease`. Its lines are etcdctl's, because scripts take the id from them. */
+/** The `lease` commands. They print the same lines as etcdctl, because scripts parse the lease ID from them. */
 import { type Command, command } from "../command.ts";
 import { EXIT, Failure, hasCode } from "../failure.ts";
 import { jsonBytes, shown } from "../text.ts";
@@ -77,7 +77,7 @@ const keepAlive = command({
       context.out.result({ lease, ttl }, `lease ${leaseText(lease)} keepalived with TTL(${ttl})`);
       if (!once) await holdUntilInterrupted("lease", session.signal, interruption);
     } finally {
-      // Closing the client would revoke it.
+      // Detach the session, because closing the client would otherwise revoke the lease.
       session.detach();
     }
   },

@@ -9,7 +9,7 @@ export type Survey = {
   readonly extremes: readonly Row[];
 };
 
-/** The default of --max-txn-ops, and a third of that of --max-request-bytes. */
+/** A batch is limited to the default --max-txn-ops, and to a third of the default --max-request-bytes. */
 const BATCH_ROWS = 128;
 export const BATCH_BYTES: number = 512 * 1024;
 
@@ -39,7 +39,7 @@ export async function probe(db: Client, { key, value, line }: Row): Promise<void
 export class Loader {
   readonly #db: Client;
   #maxRows = BATCH_ROWS;
-  /** The rows that are written, and the last line of them. */
+  /** The number of rows written so far, and the line number of the last one. */
   count = 0;
   line = 0;
 
@@ -65,7 +65,7 @@ export class Loader {
     await this.#write([...batch.values()]);
   }
 
-  /** Halves a batch that exceeds a limit, which the cluster does not tell in advance. */
+  /** Writes a batch. The cluster does not publish its request limits, so a batch that exceeds one is split in half. */
   async #write(rows: readonly Row[]): Promise<void> {
     if (rows.length === 0) return;
     try {

@@ -1,20 +1,23 @@
 /**
- * Runs .cmd and .bat files on Windows, such as npm, which only cmd.exe can do. Their arguments must stay text: cmd.exe
- * must neither run a part of one nor expand a variable in it.
+ * Runs Windows batch files (.cmd and .bat), such as npm, through cmd.exe. Arguments must arrive literally: cmd.exe must
+ * not execute any part of an argument or expand variables in it.
  */
 import { existsSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 
-/** In the order of Windows' own search. */
+/** The extensions of programs, in the order in which Windows tries them. */
 const EXTENSIONS = [".com", ".exe", ".bat", ".cmd"];
-/** Windows' cmd.exe expands variables in one pass, so percent signs in the value of this one are left alone. */
+/** The command line is passed in this variable. cmd.exe expands only once, so percent signs in it stay literal. */
 const VARIABLE = "QUORATE_COMMAND_LINE";
 const PLAIN = /^[\w+./:@\\-]+$/;
 
-/** `args` are to be passed verbatim, and `env` to be added. */
+/** The caller must pass `args` without further quoting, and add `env` to the environment. */
 export type BatchCommand = { readonly file: string; readonly args: string[]; readonly env: Record<string, string> };
 
-/** Undefined unless `name` means a batch file. @throws if an argument cannot be passed to one */
+/**
+ * Returns the command that runs `name`, or undefined if `name` is not a batch file.
+ * @throws if an argument contains a line break.
+ */
 export function batchCommand(name: string, args: readonly string[], env: NodeJS.ProcessEnv): BatchCommand | undefined {
   const script = findProgram(name, env);
   if (script === undefined || !/\.(bat|cmd)$/i.test(script)) return undefined;
@@ -28,8 +31,9 @@ export function batchCommand(name: string, args: readonly string[], env: NodeJS.
 }
 
 /**
- * Within quotes, & | < > ^ and parentheses are text. A doubled quote keeps them open for cmd.exe, and is one quote for
- * a program that the file passes its arguments to. For that program, backslashes before a quote are doubled too.
+ * Quotes an argument, so that cmd.exe treats its operators and parentheses as text. A quote in the argument is doubled:
+ * cmd.exe then stays in quoted mode, and a program that the batch file calls reads a single quote character. That
+ * program also needs backslashes before a quote to be doubled.
  */
 function quoted(arg: string): string {
   return PLAIN.test(arg) ? arg : `"${arg.replace(/(\\+)("|$)/g, "$1$1$2").replaceAll('"', '""')}"`;

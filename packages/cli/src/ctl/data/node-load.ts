@@ -103,7 +103,7 @@ async function* chunksOf(fd: number): AsyncGenerator<Uint8Array, void> {
     if (length === 0) return;
     position += length;
     yield chunk.subarray(0, length);
-    // Lets the connection answer its probes.
+    // Yield to the event loop, so that the connection can answer keepalive pings.
     await new Promise(setImmediate);
   }
 }

@@ -1,4 +1,4 @@
-/** `lock` and `elect`. Closing the client releases what they hold. */
+/** The `lock` and `elect` commands. The lock or the leadership is released when the client closes. */
 import type { Entry } from "@quorate/client";
 import { quote } from "@quorate/flags";
 import { type Command, command } from "../command.ts";
@@ -10,7 +10,10 @@ import { holdUntilInterrupted, lost } from "./hold.ts";
 import { runLocked } from "./node-locked-program.ts";
 import { stopAbandoned } from "./node-watchdog.ts";
 
-/** A lock's signal fires a tenth of the TTL before it can expire. The program gets half of that to stop. */
+/**
+ * A lock reports its loss a tenth of the TTL before its lease can expire. The program gets half of that time to stop,
+ * which is 50 ms for each second of the TTL.
+ */
 const GRACE_MS_PER_SECOND = 50;
 const WAIT_NOTICE_MS = 1_000;
 const TTL = option("SECONDS", "how long it outlives a crash of this process; default 10", seconds);

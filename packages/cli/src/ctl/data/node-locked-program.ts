@@ -1,6 +1,6 @@
 /**
- * Runs a program under a lock, until it and its descendants have exited. Only a daemon, which has started a session of
- * its own, may outlive it, and only if the program was not told to stop.
+ * Runs a program under a lock, until the program and its descendants have exited. Daemons (descendants that have
+ * started their own session) are not waited for, unless the program was told to stop.
  */
 import { adoptOrphans, confirmed, isMarked, listProcesses, MARK_VARIABLE, pause, stopAll } from "./node-processes.ts";
 import { Program, type ProgramOptions, withSignals } from "./node-program.ts";
@@ -16,7 +16,7 @@ export type LockedOptions = Pick<ProgramOptions, "env"> & {
 };
 
 const STOP_SIGNALS: readonly NodeJS.Signals[] = ["SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM"];
-/** The pause between two listings doubles from the first to the last. */
+/** The interval for polling the process list starts at `first`, and doubles up to `last`. */
 const POLL_MS = { first: 5, last: 320 };
 const REAP_DELAY_MS = 100;
 
@@ -40,7 +40,10 @@ class LockedRun {
   readonly #self = listProcesses(process.pid)[0];
   readonly #received = new Set<NodeJS.Signals>();
   #program: Program | undefined;
-  /** Older processes are not its descendants, such as the child `tee` in `quorate lock ... > >(tee log)`. */
+  /**
+   * The program's start time. An older process cannot be its descendant, even if it is a child of this process, like
+   * `tee` in `quorate lock ... > >(tee log)`.
+   */
   #startedAt = 0;
   #reapTimer: NodeJS.Timeout | undefined;
 
@@ -51,10 +54,11 @@ class LockedRun {
   }
 
   readonly onSignal = (signal: NodeJS.Signals): void => {
-    // A shell's background jobs ignore SIGINT, and would keep the lock.
-    const isInsisting = signal === "SIGINT" && this.#received.has(signal) && this.#program?.pid === undefined;
+    // A shell's background jobs ignore SIGINT, and would keep the lock. So once the program itself has exited, a
+    // repeated SIGINT is forwarded as SIGTERM.
+    const isRepeated = signal === "SIGINT" && this.#received.has(signal) && this.#program?.pid === undefined;
     this.#received.add(signal);
-    this.#program?.forward(isInsisting ? "SIGTERM" : signal);
+    this.#program?.forward(isRepeated ? "SIGTERM" : signal);
   };
 
   async toEnd(words: readonly string[]): Promise<number> {
@@ -103,7 +107,7 @@ class LockedRun {
     return this.#reap === undefined ? isMarked(row.pid, this.#mark) : row.parent === process.pid;
   }
 
-  /** Node reaps only the children that it has started. */
+  /** Reaps adopted orphans that have exited. Node reaps only the children that it has started. */
   readonly #reapSoon = (): void => {
     this.#reapTimer ??= setTimeout(() => {
       this.#reapTimer = undefined;

@@ -6,7 +6,10 @@ import { type ProcessRow, PS_COLUMNS, parseProcStat, parsePs } from "./process-t
 
 const { hasSignals, isLinux } = platformOf(process.platform);
 
-/** Every descendant of a program inherits it, unless its environment is replaced. One id for each enclosing lock. */
+/**
+ * This environment variable marks the processes that run under a lock, with one ID for each enclosing lock. Every
+ * descendant of the program inherits it, unless its environment is replaced.
+ */
 export const MARK_VARIABLE = "QUORATE_LOCK_IDS";
 /** These signals end a process by default, can be caught, and do not report a fault of this process. */
 export const TERMINATING_SIGNALS: readonly NodeJS.Signals[] = !hasSignals
@@ -18,7 +21,7 @@ export const TERMINATING_SIGNALS: readonly NodeJS.Signals[] = !hasSignals
     ];
 
 const POLL_MS = 20;
-/** A process of another user, or one that waits for a device, survives SIGKILL. */
+/** Limits the attempts to kill, because a process survives SIGKILL if another user owns it or it waits for a device. */
 const KILL_ROUNDS = 50;
 const PR_SET_CHILD_SUBREAPER = 36;
 const WNOHANG = 1;
@@ -39,14 +42,14 @@ export function listProcesses(only?: number): ProcessRow[] {
     .flatMap((pid) => orElse(() => [parseProcStat(readFileSync(`/proc/${pid}/stat`, "latin1"))], []));
 }
 
-/** Whether the process has `mark` in its `MARK_VARIABLE`. Only Linux tells. */
+/** Whether the process has `mark` in its environment. Always false on systems other than Linux. */
 export function isMarked(pid: number, mark: string): boolean {
   return isLinux && orElse(() => readFileSync(`/proc/${pid}/environ`).includes(mark), false);
 }
 
 /**
- * Makes this process the parent of its orphaned descendants. Returns the function that reaps one, or undefined without
- * Linux, glibc or the optional package `koffi`.
+ * Makes this process the parent of its orphaned descendants, and returns a function that reaps such an orphan. Returns
+ * undefined unless Linux, glibc and the optional package `koffi` are available.
  */
 export function adoptOrphans(): ((pid: number) => void) | undefined {
   if (!isLinux) return undefined;
@@ -64,11 +67,11 @@ export function adoptOrphans(): ((pid: number) => void) | undefined {
 }
 
 export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
-  // It may have exited, or belong to another user.
+  // Errors are ignored, because the process may have exited or may belong to another user.
   for (const pid of pids) orElse(() => process.kill(pid, signal), false);
 }
 
-/** Sends SIGTERM, and SIGKILL after `graceMs` until no process is left. Windows has no gentle way. */
+/** Sends SIGTERM, and after `graceMs` SIGKILL until no process is left. On Windows it kills them at once. */
 export async function stopAll(running: () => readonly number[], graceMs: number): Promise<void> {
   if (!hasSignals) for (const pid of running()) outputOf("taskkill", ["/pid", `${pid}`, "/t", "/f"]);
   const killAtMs = performance.now() + graceMs;
@@ -82,7 +85,7 @@ export async function stopAll(running: () => readonly number[], graceMs: number)
   }
 }
 
-/** Lists again if it finds none: a listing misses a process that is forked meanwhile by one that then exits. */
+/** Repeats an empty process listing once. A listing can miss a process whose parent forks it and exits meanwhile. */
 export function confirmed<T>(list: () => T[]): T[] {
   const first = list();
   return first.length > 0 ? first : list();

@@ -12,11 +12,11 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 export type ProgramOptions = {
   readonly env: Environment;
-  /** Its standard input. Default: that of this process. */
+  /** The program's standard input. By default it inherits the standard input of this process. */
   readonly input?: Uint8Array;
 };
 
-/** As in a shell. */
+/** Shells use these exit codes when they cannot start a program. */
 const EXIT_CANNOT_RUN = 126;
 const EXIT_NOT_FOUND = 127;
 
@@ -62,7 +62,7 @@ export class Program {
     });
   }
 
-  /** Undefined once it has exited. */
+  /** The program's process ID, or undefined once the program has exited. */
   get pid(): number | undefined {
     const { pid, exitCode, signalCode } = this.#child;
     return exitCode === null && signalCode === null ? pid : undefined;
@@ -79,11 +79,11 @@ export class Program {
   }
 
   forward(signal: NodeJS.Signals): void {
-    // There the console has notified every process, and any signal would kill.
+    // On Windows the console has already notified every process, and sending any signal would kill the program.
     if (!platformOf(process.platform).hasSignals) return;
     const isKey = (signal === "SIGINT" || signal === "SIGQUIT") && process.getBuiltinModule("node:tty").isatty(0);
     if (!isKey || listProcesses(process.pid)[0]?.isForeground === false) return signalAll(this.pids(), signal);
-    // The terminal has sent it to its foreground group already.
+    // The terminal has already sent the signal to its foreground process group.
     const others = this.members().flatMap(({ pid, isForeground }) => (isForeground ? [] : pid));
     signalAll(others, signal);
   }
@@ -91,7 +91,8 @@ export class Program {
 
 function start(name: string, args: readonly string[], { env, input }: ProgramOptions): ChildProcess {
   const binary = binaryVariables().filter(([variable]) => !(variable in env));
-  // Node can pass only UTF-8, so a shell restores other values from octal escapes. The dot protects final newlines.
+  // Node can pass only UTF-8 environment variables. Other values are passed as octal escapes, which a shell decodes.
+  // The script appends a dot and removes it again, because `$(...)` strips trailing newlines.
   const escaped = binary.map(([variable, bytes]) => [
     variable,
     Array.from(bytes, (b) => `\\${b.toString(8)}`).join(""),

@@ -1,4 +1,4 @@
-/** `watch`. */
+/** The `watch` command, which prints changes and can run a program for each of them. */
 import type { ClientError, WatchEvent } from "@quorate/client";
 import { type Command, command } from "../command.ts";
 import { usageError } from "../failure.ts";
@@ -26,13 +26,13 @@ export const watch: Command = command({
   about:
     "Prints every change of a key or a range once and in order, also when members fail. A program after -- runs for " +
     "each change, with the value on standard input and etcdctl's ETCD_WATCH_* variables.",
-  // As etcdctl, it may get the key from a variable.
+  // The key is optional here, because it may come from an environment variable, as in etcdctl.
   args: "[key] [end] [program...]",
   flags: WATCH_FLAGS,
   examples: ["quorate watch --prefix config/ --json", "quorate watch config/nginx -- nginx -s reload"],
   async run(context, args, flags) {
     const { out } = context;
-    // `watch -- -key` has no program.
+    // The first argument is always the key, even after `--`, as in `watch -- -key`.
     const keys = args.slice(0, Math.max(1, args.length - context.argsAfterDashes));
     const program = args.slice(keys.length);
     if (keys.length > 2) throw usageError("too many arguments: put -- before a program");
@@ -86,7 +86,9 @@ function changePrinter(out: Output, hasPrevious: boolean): (changes: readonly Ch
   };
 }
 
-/** Quoted, as etcdctl sets them. A long key or value is left out. */
+/**
+ * Returns the ETCD_WATCH_* variables of an event, quoted as in etcdctl. A key or value that is too long is left out.
+ */
 export function variablesOf(
   { type, keyBytes, value, modRevision }: WatchEvent,
   quote: (bytes: Uint8Array) => string = goQuote,

@@ -1,6 +1,7 @@
 /**
- * Stops a lock's program if this process dies without a chance to do so, as by SIGKILL. The watchdog is a shell in a
- * session of its own that waits for the end of a pipe, and only then starts Node: `quorate lock --stop-abandoned`.
+ * Stops the program of `quorate lock` if this process dies abruptly, for example by SIGKILL. The watchdog is a shell in
+ * its own session that reads a pipe from this process. When the pipe closes, the shell runs `quorate lock
+ * --stop-abandoned`.
  */
 import { platformOf } from "@quorate/base";
 import { usageError } from "../failure.ts";
@@ -9,19 +10,21 @@ import { ProcessTree } from "./process-tree.ts";
 
 export type Watchdog = {
   readonly pid: number | undefined;
-  /** Names the program, for the case that it replaces its environment. */
+  /** Tells the watchdog the program's pid, so that it finds the program even if that replaces its environment. */
   readonly watch: (pid: number) => void;
   readonly dismiss: () => Promise<void>;
 };
 
-/** Its arguments are in variables, so that killing by name or command line does not hit it too. */
+/** The watchdog's script. Its arguments are in variables, so that killing quorate by name does not match the shell. */
 const SCRIPT = 'read -r root; read -r end; exec "$NODE" "$MAIN" lock --stop-abandoned "$ORDER $root"';
 
-/** Without /bin/sh it does nothing. On Windows the system ends the program together with this process. */
+/**
+ * Starts the watchdog, if there is a /bin/sh. Windows needs none, since it kills the program when this process dies.
+ */
 export function startWatchdog(mark: string, graceMs: number): Watchdog {
   if (platformOf(process.platform).shell !== "sh") return { pid: undefined, watch: () => {}, dismiss: async () => {} };
   const { signals } = process.getBuiltinModule("node:os").constants;
-  // An enclosing lock forwards signals to it.
+  // The watchdog ignores signals, because an enclosing `quorate lock` forwards them to all its descendants.
   const script = `trap '' ${TERMINATING_SIGNALS.map((name) => signals[name]).join(" ")}; ${SCRIPT}`;
   const shell = process.getBuiltinModule("node:child_process").spawn("/bin/sh", ["-c", script], {
     env: { ...process.env, NODE: process.execPath, MAIN: process.argv[1], ORDER: `${mark} ${graceMs}` },
@@ -40,11 +43,14 @@ export function startWatchdog(mark: string, graceMs: number): Watchdog {
   };
 }
 
-/** What the watchdog does. `order` is the mark, the grace period, and the program's pid and start. */
+/**
+ * Stops the processes of a `quorate lock` that has died.
+ * @param order the lock's mark, the grace period, and the program's pid and start time, separated by spaces.
+ */
 export function stopAbandoned(order: string): Promise<void> {
   const [, mark, graceMs, pid, startedAt] = /^(\w{16,}) (\d+) (?:(\d+) (\d+))?$/.exec(order) ?? [];
   if (mark === undefined) throw usageError("--stop-abandoned is for internal use");
-  // It has the mark itself, in ORDER.
+  // Exclude this process, whose environment also contains the mark, in the variable ORDER.
   const tree = new ProcessTree((row) => row.pid !== process.pid && isMarked(row.pid, mark));
   tree.add({ pid: Number(pid), startedAt: Number(startedAt) });
   return stopAll(() => confirmed(() => tree.update(listProcesses()).map((row) => row.pid)), Number(graceMs));

@@ -1,6 +1,6 @@
 /**
- * Decides which of the system's processes belong to a program. A process group would tell, but it would take the
- * terminal away from the program, and programs such as `timeout` leave it.
+ * Finds the processes that descend from a program. A separate process group would be simpler, but the program would
+ * lose access to the terminal, and programs such as `timeout` leave their group.
  */
 
 export type ProcessRow = {
@@ -8,19 +8,23 @@ export type ProcessRow = {
   readonly parent: number;
   readonly group: number;
   readonly session: number;
-  /** Its group gets the signals of its terminal. */
+  /** Whether the process is in its terminal's foreground group, which receives signals such as Ctrl-C. */
   readonly isForeground: boolean;
-  /** In the system's own unit. It tells a process from a later one with the same pid. */
+  /** The start time, in a system-specific unit. It distinguishes processes that had the same pid. */
   readonly startedAt: number;
   readonly isZombie: boolean;
 };
 
 export class ProcessTree {
   readonly #isOrphan: (row: ProcessRow) => boolean;
-  /** `startedAt` by pid, of the members that were last seen. Their parents may have exited since. */
+  /**
+   * The start time, by pid, of each process in the tree at the last update. It stays in the tree if its parent exits.
+   */
   #known = new Map<number, number>();
 
-  /** @param isOrphan recognizes a descendant whose parent exited before it was seen. */
+  /**
+   * @param isOrphan recognizes a descendant whose parent exited before it was seen.
+   */
   constructor(isOrphan: (row: ProcessRow) => boolean) {
     this.#isOrphan = isOrphan;
   }
@@ -29,7 +33,7 @@ export class ProcessTree {
     this.#known.set(pid, startedAt);
   }
 
-  /** The running members among `rows`, which are all processes. */
+  /** Takes a listing of all processes, and returns the running processes of this tree. */
   update(rows: readonly ProcessRow[]): ProcessRow[] {
     const members = new Set(rows.filter((row) => this.#known.get(row.pid) === row.startedAt || this.#isOrphan(row)));
     for (const { pid } of members) for (const row of rows) if (row.parent === pid) members.add(row);

@@ -43,7 +43,7 @@ export const GET_FLAGS: GetFlags = {
   maxCreateRev: FILTER,
 };
 
-/** Not in a transaction's `get`. */
+/** These flags are separate from `GET_FLAGS`, because a `get` in a transaction does not accept them. */
 export const DECODE_FLAGS: Record<"decode" | "showSecrets", Flag<boolean>> = {
   decode: toggle("decode Kubernetes objects, protobuf, CBOR and gzip"),
   showSecrets: toggle("with --decode, also print the data of Secrets"),

@@ -20,7 +20,7 @@ const PROMPTS = [
   "Requests on success (get, put, del):",
   "Requests on failure (get, put, del):",
 ];
-/** Far above any member's limits. */
+/** Bounds the memory for the input. It is far above the request limit of any member. */
 const MAX_CHARACTERS = 64 * 1024 * 1024;
 const QUOTED = String.raw`"([^"\\]*(?:\\.[^"\\]*)*)"`;
 const COMPARISON = new RegExp(String.raw`^(\w+)\(\s*${QUOTED}\s*\)\s*(==?|!=|<|>)\s*(?:${QUOTED}|(\w+))$`, "s");
@@ -49,7 +49,7 @@ export const txn: Command = command({
   },
 });
 
-/** With a prompt, which a terminal always gets, it does not read beyond the third empty line. */
+/** Reads the three parts of a transaction. When it prompts, as on a terminal, it stops at the third empty line. */
 export async function readParts(
   { input, isInteractive, out }: Context,
   ownPrompt?: (part: number) => void,
@@ -70,7 +70,7 @@ export async function readParts(
   return parts;
 }
 
-/** Input that is not text is a usage error, also by etcdctl's exit codes. */
+/** Reports input that is not text as a usage error, so that etcdctl mode also uses the matching exit code. */
 async function* inputLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Line, void> {
   try {
     yield* linesOf(chunks);

@@ -1,4 +1,4 @@
-/** `put` and `del`. */
+/** The `put` and `del` commands. */
 import { concatBytes } from "@quorate/base";
 import type { DeleteResult, KeyRange, PutOptions, PutResult } from "@quorate/client";
 import { quote } from "@quorate/flags";
@@ -74,7 +74,7 @@ export const del: Command = command({
     }
     if (range.key === undefined && !flags.yes && context.isInteractive) {
       const count = await db.count(range);
-      // Without a question there must be no deletion, even of keys that appear meanwhile.
+      // The user is not asked if there are no keys, so skip the deletion: it could remove keys created since the count.
       if (count === 0) return out.result({ deleted: 0 }, 0);
       await context.confirm(`Delete ${counted(count, "key")} ${describe(range)}?`);
     }
@@ -97,7 +97,7 @@ export async function readValue(context: Context): Promise<Uint8Array> {
     if (size > MAX_INPUT_BYTES) throw usageError("standard input is longer than 128 MiB");
     chunks.push(chunk);
   }
-  // As in `put KEY $UNSET` in a script.
+  // This is usually a mistake, such as `put KEY $VALUE` in a script where the variable is unset.
   if (size === 0) throw usageError('there is no value, and standard input is empty; for an empty value, give ""');
   return concatBytes(chunks);
 }

@@ -96,7 +96,7 @@ const revokePermission: Runner<typeof RANGE_FLAGS> = (context, [role = "", ...ke
   return send(context, AuthService.roleRevokePermission, { role, key, rangeEnd }, done);
 };
 
-/** Adds the role root, and gives it to the user root, if that lacks it. */
+/** Enables auth. If the root user lacks the root role, that role is created and granted first, as in etcdctl. */
 const enable: Runner<typeof ENABLE_FLAGS> = async ({ connect, out }, _, { rootPasswordFile }, runOwn) => {
   if (rootPasswordFile !== undefined) return runOwn();
   const { auth } = await connect();
@@ -170,7 +170,7 @@ function rangeText(from: string, end: Uint8Array): string {
   return end.length === 1 && end[0] === 0 ? `[${from}, <open ended>` : `[${from}, ${keyText(end)})`;
 }
 
-/** Two spaces before the type are etcdctl's. */
+/** Formats a permission for `-w fields`. etcdctl prints two spaces before the type, so we do too. */
 function permissionFields({ permType, key, rangeEnd }: Permission): string[] {
   const type = Object.entries(PermissionType).find(([, value]) => value === permType)?.[0];
   return fieldLines({ PermType: ` ${type}`, Key: percentQ(key), RangeEnd: percentQ(rangeEnd) });

@@ -14,10 +14,10 @@ export const ETCDCTL_EXIT = {
 
 export const DEADLINE_EXCEEDED = "context deadline exceeded";
 
-/** A failure whose code is etcdctl's already. */
+/** A failure that already has one of etcdctl's exit codes, and needs no translation. */
 export class Exit extends Failure {}
 
-/** The cluster's own message, or what Go says when nothing responds. */
+/** Returns etcdctl's text for an error: the server's message, or "context deadline exceeded" if nothing responded. */
 export function reasonOf(error: unknown): string {
   if (hasCode(error, "OutcomeUnknown")) return reasonOf(error.cause);
   const message = messageOf(error);
@@ -30,14 +30,17 @@ export function reasonOf(error: unknown): string {
   return isSilence ? DEADLINE_EXCEEDED : message;
 }
 
-/** For `catch`. `describe` makes the message from the reason. */
+/** Returns a `catch` handler that fails the command with `code`. `describe` turns the error's text into the message. */
 export function exitWith(code: number, describe = (reason: string): string => reason): (error: unknown) => never {
   return (error) => {
     throw isSignalOrClosedPipe(error) || hasCode(error, "Aborted") ? error : new Exit(describe(reasonOf(error)), code);
   };
 }
 
-/** What a command has thrown, as etcdctl would end. With `hasLogin`, it connects before its first request. */
+/**
+ * Translates a command's error into etcdctl's message and exit code. With a login, etcdctl connects before its first
+ * request, so an unreachable cluster is then reported as a bad connection.
+ */
 export function etcdctlFailureOf(error: unknown, hasLogin: boolean): unknown {
   if (error instanceof Exit || isSignalOrClosedPipe(error) || hasCode(error, "Aborted")) return error;
   const code = error instanceof Failure ? error.exitCode : undefined;

@@ -2,7 +2,7 @@
 import { latin1FromBytes, toHex } from "@quorate/base";
 import { base64Of, utf8Of } from "../text.ts";
 
-/** The fields of etcd's messages whose JSON names are not ours. */
+/** These fields of etcd's messages are in snake case in etcdctl's JSON. */
 const SNAKE_CASE = /^(clusterId|memberId|(create|mod|compact)Revision|prevKvs?|rangeEnd|response[A-Z]\w+)$/;
 /** Fields of Quorate and of later releases, which etcdctl 3.5 does not know. */
 const UNKNOWN =
@@ -26,7 +26,7 @@ export function goJson(value: unknown): string {
 
 /** A decoded message with the field names of etcd's Go structs, and without the fields that have their zero value. */
 export function goMessage(message: object | undefined): object {
-  // Only a header spells its term so.
+  // All fields of a response header are in snake case. It has raft_term, for example, where a status has raftTerm.
   const isHeader = message !== undefined && "clusterId" in message;
   const fields = Object.entries(message ?? {}).flatMap(([name, value]) => {
     if (!value || value.length === 0 || UNKNOWN.test(name)) return [];
@@ -41,7 +41,7 @@ function goValue(value: unknown): unknown {
   return typeof value === "object" && value !== null && !(value instanceof Uint8Array) ? goMessage(value) : value;
 }
 
-/** Unlike `goQuote`, whose escapes are also JSON's, this is Go's %q to the letter. */
+/** Quotes exactly as Go's %q does. `goQuote` differs, because it escapes text as JSON does. */
 export function percentQ(data: string | Uint8Array): string {
   const bytes = typeof data === "string" ? new TextEncoder().encode(data) : data;
   return `"${latin1FromBytes(bytes).replaceAll(CHARACTER, (one, at) => escaped(bytes.subarray(at, at + one.length)))}"`;

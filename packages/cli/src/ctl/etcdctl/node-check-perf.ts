@@ -51,7 +51,10 @@ export const checkPerf: Runner<PerfFlags> = async (context, args, flags, runOwn)
   return report.at(-1) === "PASS" ? 0 : ETCDCTL_EXIT.error;
 };
 
-/** Each writer takes the next write of one schedule, so a slow cluster lowers the rate and nothing queues up. */
+/**
+ * Runs the load. The writers share one schedule, and each waits for its response before it takes the next write. A slow
+ * cluster therefore lowers the rate, and requests do not pile up.
+ */
 async function measure(db: Client, { rate, writers, prefix, durationMs, signal }: Run): Promise<string[]> {
   const tally = new PerfTally();
   const value = new Uint8Array(VALUE_BYTES);

@@ -64,7 +64,7 @@ function memberListForms(isHex: boolean): Forms<MemberListResponse> {
   };
 }
 
-/** `clientURLS` is etcdctl 3.5's spelling in this form. */
+/** The member list for `-w json --hex`. In this format etcdctl 3.5 really spells the field `clientURLS`. */
 function hexMemberList({ header, members }: MemberListResponse): object {
   const { clusterId = 0n, memberId = 0n, raftTerm = 0 } = header ?? {};
   return {

@@ -109,12 +109,15 @@ async function endpointsOf(context: Context, isCluster: boolean): Promise<readon
   if (!isCluster) return endpoints;
   const describe = (reason: string): string => `failed to fetch endpoints from etcd cluster member list: ${reason}`;
   const failed = (error: unknown): never => exitWith(ETCDCTL_EXIT.error, describe)(explain(context, error));
-  // Needs no quorum, so that the members can be asked why there is none.
+  // A serializable list needs no quorum, so the members can still be inspected when the quorum is lost.
   const members = context.connect().then((db) => db.cluster.members({ serializable: true }));
   return (await members.catch(failed)).flatMap(({ clientUrls }) => clientUrls);
 }
 
-/** A user who gave only TLS endpoints never has a password sent in plain text to an advertised URL. */
+/**
+ * Runs `work` with a client for one URL. If the user gave only TLS endpoints, a URL without TLS is rejected, so that
+ * the password is never sent in plain text.
+ */
 async function at<T>(context: Context, url: string, work: (db: Client) => Promise<T>): Promise<T> {
   const options = await context.connectOptions();
   const isPlain = (one: string): boolean => PLAIN.test(one) || (options.tls === undefined && !/^\w+s:\/\//.test(one));
@@ -127,13 +130,13 @@ async function at<T>(context: Context, url: string, work: (db: Client) => Promis
   }
 }
 
-/** The client would wait for the learner's promotion. */
+/** Fails at once if the endpoint is a learner. Otherwise the client would wait for the learner's promotion. */
 function voter(db: Client): Client {
   if (db.endpoints[0]?.isLearner === true) throw new Error("etcdserver: rpc not supported for learner");
   return db;
 }
 
-/** Returns etcdctl's words. Where they say only that the time is up, the cause goes to standard error. */
+/** Returns etcdctl's text for an error. If that text only reports a timeout, the real cause is printed as a warning. */
 function explain({ out }: Context, error: unknown): string {
   const reason = reasonOf(error);
   if (reason === DEADLINE_EXCEEDED) out.note(`Warning: ${messageOf(error)}`);
@@ -143,7 +146,7 @@ function explain({ out }: Context, error: unknown): string {
 async function healthOf(context: Context, endpoint: string): Promise<Health> {
   const startMs = performance.now();
   const problem = await at(context, endpoint, async (db) => {
-    // A refusal has passed the quorum too.
+    // As in etcdctl, "permission denied" counts as healthy, because the read has still reached a quorum.
     await voter(db)
       .get("health")
       .catch((error: unknown) => (hasCode(error, "PermissionDenied") ? undefined : Promise.reject(error)));
@@ -157,7 +160,7 @@ async function healthOf(context: Context, endpoint: string): Promise<Health> {
   return { endpoint, health: problem === "", took, ...(problem === "" ? {} : { error: problem }) };
 }
 
-/** `reason` is that of the last endpoint that failed. */
+/** Sends a request to every endpoint. In the result, `reason` is the error of the last endpoint that failed. */
 async function askAll<R>(
   context: Context,
   isCluster: boolean,

@@ -78,7 +78,7 @@ function timeToLiveForms(hasKeys: boolean): Forms<LeaseTimeToLiveResponse> {
 }
 
 const grant: Runner = async ({ connect, out }, [given = ""]) => {
-  // The cluster raises 0 to its minimum.
+  // etcdctl accepts a TTL of 0, which the cluster raises to its minimum TTL.
   const TTL = given === "0" ? 0 : seconds(given, "the TTL");
   const print = printerOf(out, GRANT);
   const failed = exitWith(ETCDCTL_EXIT.error, (reason) => `failed to grant lease (${reason})`);

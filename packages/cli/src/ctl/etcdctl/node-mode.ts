@@ -1,6 +1,6 @@
 /**
- * Decides whether a command runs as etcdctl's, and runs it so. `quorate` keeps its own `-w simple`, `json` and `table`,
- * which scripts rely on.
+ * Decides whether a command should imitate etcdctl's output and exit codes, and runs it that way. Under the name
+ * `quorate`, `-w simple`, `json` and `table` keep Quorate's own output, which scripts rely on.
  */
 import { toolVersionLines } from "../../tool-version.ts";
 import type { Context } from "../command.ts";
@@ -66,7 +66,7 @@ async function run(
   }
 }
 
-/** etcdctl waits for a member that is starting, so scripts do not. */
+/** Applies etcdctl's timeouts. Scripts rely on etcdctl waiting for a member that is still starting. */
 function withEtcdctlTimeouts(globals: Globals): Globals {
   const { dialTimeout = 0, commandTimeout = COMMAND_TIMEOUT_MS } = globals;
   return { ...globals, commandTimeout, dialTimeout: Math.max(dialTimeout, commandTimeout) };

@@ -73,7 +73,7 @@ export const watch: Runner<typeof WATCH_FLAGS> = async (context, args, flags) =>
 
 function splitArguments(args: readonly string[], afterDashes: number): Record<"keys" | "program", readonly string[]> {
   const { ETCDCTL_WATCH_KEY: key = "", ETCDCTL_WATCH_RANGE_END: end = "" } = process.env;
-  // Without the variable, `watch -- -key` has no program.
+  // Without ETCDCTL_WATCH_KEY the first argument is always the key, even after `--`, as in `watch -- -key`.
   const count = Math.max(key === "" ? 1 : 0, args.length - afterDashes);
   if (key !== "" && count > 0) throw usageError("give the key either as an argument or in ETCDCTL_WATCH_KEY");
   if (key === "" && end !== "") throw usageError("ETCDCTL_WATCH_RANGE_END needs ETCDCTL_WATCH_KEY");
@@ -93,7 +93,10 @@ async function runForEach(
   }
 }
 
-/** A watch or an election may move between members, and reports only revisions. The rest is asked for once. */
+/**
+ * Fetches a response header for the formats that print one. The client's watches and elections may move between members
+ * and report only revisions, so the other header fields are requested once here.
+ */
 export async function headerFor({ out }: Context, db: Client): Promise<ResponseHeader> {
   const isPrinted = out.format === "json" || out.format === "fields";
   const response = isPrinted ? await db.call(ClusterService.memberList, { linearizable: false }) : undefined;

@@ -3,7 +3,7 @@
 const MIN_SHARE_OF_RATE = 0.9;
 const MAX_SLOWEST_SECONDS = 0.5;
 const MAX_DEVIATION_SECONDS = 0.1;
-/** Errors with further messages are counted together. */
+/** At most this many distinct error messages are listed. The rest are counted as "other errors". */
 const MAX_REASONS = 20;
 
 export class PerfTally {

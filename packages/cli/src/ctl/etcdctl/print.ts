@@ -1,4 +1,4 @@
-/** What the commands that print as etcdctl does have in common: their type, and the choice of a form by `-w`. */
+/** Shared types and helpers for the commands that imitate etcdctl, including the choice of a format by `-w`. */
 import type { ResponseHeader } from "@quorate/proto";
 import { boxTable, type Table } from "../../box-table.ts";
 import type { Context, Leaf } from "../command.ts";
@@ -8,7 +8,7 @@ import type { Flags, ValuesOf } from "../values.ts";
 import { ETCDCTL_EXIT, Exit } from "./exit.ts";
 import { goJson, goMessage } from "./go-format.ts";
 
-/** Replaces the `run` of a command, and gets its flags. `runOwn` runs that instead, for what etcdctl does not have. */
+/** The etcdctl version of a command's `run`. It can call `runOwn`, the original, for features that etcdctl lacks. */
 export type Runner<F extends Flags = Record<never, never>> = (
   context: Context,
   args: readonly string[],
@@ -16,23 +16,23 @@ export type Runner<F extends Flags = Record<never, never>> = (
   runOwn: () => ReturnType<Leaf["run"]>,
 ) => Promise<unknown>;
 
-/** By the path of the command, such as `lease grant`. */
+/** Runners keyed by the command's path, such as `lease grant`. */
 export type Runners = Readonly<Record<string, Runner<never>>>;
 
-/** Bytes are a key or a value, and follow `--hex`. */
+/** A line of output. A byte array is a key or a value, which `--hex` prints in hexadecimal. */
 export type Line = string | Uint8Array;
 export type Headed = { readonly header: ResponseHeader | undefined };
 
-/** The ways to print a response. etcdctl refuses those that are missing. */
+/** How to print a response in each `-w` format. As in etcdctl, asking for an unsupported format is an error. */
 export type Forms<R> = {
   readonly simple: (response: R) => readonly Line[];
-  /** Default: the response as a protobuf message. */
+  /** By default the response is printed as Go would encode its protobuf message in JSON. */
   readonly json?: (response: R) => unknown;
   readonly fields?: ((response: R) => readonly Line[]) | undefined;
   readonly table?: (response: R) => Table;
 };
 
-/** Call it before the request, so that a command with a wrong format changes nothing. */
+/** Returns the printer for the chosen format. Call this before the request, so that a bad format changes nothing. */
 export function printerOf<R extends object>(out: Output, forms: Forms<R>): (response: R) => void {
   const { format = "simple" } = out;
   const { simple, json = goMessage, fields, table } = forms;
@@ -48,12 +48,12 @@ export function printerOf<R extends object>(out: Output, forms: Forms<R>): (resp
   };
 }
 
-/** For a list whose simple form is the rows of its table. */
+/** Returns the formats of a list whose `simple` output is its table's rows, with commas between the cells. */
 export function tabular<R>(table: (response: R) => Table): Pick<Forms<R>, "simple" | "table"> {
   return { table, simple: (response) => table(response).rows.map((row) => row.join(", ")) };
 }
 
-/** For a response that has only a header. */
+/** Returns the formats of a response that has only a header. The `simple` format prints `text`. */
 export function confirmation(text: string): Forms<Headed> {
   return { simple: () => [text], fields: headerFields };
 }
@@ -67,7 +67,7 @@ export function headerFields({ header }: Headed): string[] {
   return fieldLines({ ClusterID: clusterId, MemberID: memberId, Revision: revision, RaftTerm: raftTerm });
 }
 
-/** A key in a sentence. */
+/** Formats a key for use in a message. A key that is not UTF-8 is escaped. */
 export function keyText(key: Uint8Array): string {
   return utf8Of(key) ?? shown(key);
 }

@@ -1,6 +1,7 @@
 /**
- * Collects the load of all members. The connected member asks its peers, which works behind a port mapping too. Those
- * that it could not ask are asked at their client URLs, as for a login by certificate, or if the connected one is etcd.
+ * Collects the load reports of all members. The connected member fetches them from its peers, which also works behind a
+ * port mapping. Missing reports are then requested directly at the members' client URLs. That is needed if the user
+ * logs in with a certificate, or if the connected member runs etcd.
  */
 import { messageOf } from "@quorate/base";
 import type { Client } from "@quorate/client";
@@ -8,7 +9,7 @@ import { type LoadMember, LoadService } from "@quorate/proto";
 import { advertisedUrls, type Direct, direct, givenUrls } from "../admin/members.ts";
 import { hasCode } from "../failure.ts";
 
-/** So that a member that hangs does not freeze the screen. */
+/** This timeout is short, so that a member that hangs does not freeze the screen. */
 const DIRECT_TIMEOUT_MS = 2_000;
 const UNSUPPORTED = "it runs etcd, or an older release of Quorate";
 
@@ -16,7 +17,7 @@ export class LoadGatherer {
   readonly #db: Client;
   readonly #limit: number;
   readonly #timeoutMs: number;
-  /** By URL. They are kept, since each new one would log in again. */
+  /** Direct connections by URL. They are reused, because each new connection would have to log in again. */
   readonly #directs = new Map<string, Direct>();
 
   constructor(db: Client, limit: number, timeoutMs: number = DIRECT_TIMEOUT_MS) {
@@ -26,7 +27,7 @@ export class LoadGatherer {
   }
 
   async gather(signal: AbortSignal): Promise<LoadMember[]> {
-    const members = await this.#throughOne(signal);
+    const members = await this.#askConnectedMember(signal);
     const urlsOf = ({ clientURLs }: LoadMember): string[] => advertisedUrls(this.#db, { clientUrls: clientURLs });
     const missing = members.filter(({ load }) => load === undefined);
     if (missing.length === 0) return members;
@@ -47,7 +48,7 @@ export class LoadGatherer {
     await Promise.all([...this.#directs.values()].map(({ client }) => client.close({ force: true })));
   }
 
-  async #throughOne(signal: AbortSignal): Promise<LoadMember[]> {
+  async #askConnectedMember(signal: AbortSignal): Promise<LoadMember[]> {
     try {
       return (await this.#db.call(LoadService.report, { cluster: true, limit: this.#limit }, { signal })).members;
     } catch (error) {
@@ -59,7 +60,7 @@ export class LoadGatherer {
       .sort((a, b) => a.name.localeCompare(b.name, "en"));
   }
 
-  /** Resolves to the reason if there is no report. */
+  /** Requests one member's load report. If that fails, it resolves to the error text. */
   async #askAt(url: string, interruption: AbortSignal): Promise<LoadMember[] | string> {
     const connection = this.#directs.get(url) ?? direct(this.#db, url);
     this.#directs.set(url, connection);

@@ -12,12 +12,12 @@ import { LoadGatherer } from "./gather.ts";
 import { fitted, type Layout, loadJson, loadLines, type Summary } from "./render.ts";
 import { summarizeRules } from "./rules.ts";
 
-/** In the order of `LOAD_MEASURES` and `LOAD_DIMENSIONS`. The rules are no dimension, and come last. */
+/** The values of --sort and --by, in the order of `LOAD_MEASURES` and `LOAD_DIMENSIONS`. The extra "rule" is last. */
 const SORTS = ["calls", "rows", "read", "written", "watched"] as const;
 const GROUPS = ["user", "address", "prefix", "key", "rule"] as const;
 const DEFAULT_LIMIT = 10;
 const MAX_LIMIT = 100;
-/** Members list more than is shown, so that a name that leads only in their sum is found. */
+/** Members are asked for at least this many rows, since a name can rank high in total but not on any one member. */
 const MIN_ASKED = 20;
 const DEFAULT_INTERVAL_MS = 2_000;
 const CTRL_C = "\x03";
@@ -101,7 +101,7 @@ class LiveTop {
     const draw = (): void => this.#draw();
     const onKeys = (keys: Buffer): void => this.#onKeys(keys.toString());
     process.stdout.on("resize", draw);
-    // A terminal that was closed fails these calls. Its SIGHUP ends the command.
+    // These calls fail if the terminal was closed. The error is ignored, because SIGHUP then ends the command.
     if (isInteractive)
       process.stdin
         .on("error", () => {})
@@ -120,7 +120,7 @@ class LiveTop {
     interruption.throwIfAborted();
   }
 
-  /** The cluster may be failing just now, so a failure keeps the last report. */
+  /** Fetches new reports after a delay. If that fails, as during an outage, the last reports stay on the screen. */
   async #refresh(gatherer: LoadGatherer, afterMs: number, signal: AbortSignal): Promise<void> {
     try {
       await this.#context.out.flush();
@@ -148,7 +148,7 @@ class LiveTop {
     const help = `Sorted by ${order}.${isInteractive ? " s: change the order, q: quit" : ""}`;
     const status = this.#problem === undefined ? help : printable(`Out of date: ${this.#problem}`);
     const lines = loadLines(summarize(this.#members, view), { ...view, height: Math.max(1, rows - 1) });
-    // Erasing the rest of a full line would erase its last character.
+    // Leave the last column empty. `screen` erases to the end of each line, which would erase a character there.
     out.screen([...lines, status].map((line) => fitted(line, columns - 1)));
   }
 }

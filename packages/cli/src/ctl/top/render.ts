@@ -1,4 +1,4 @@
-/** The cluster's load as text and as JSON. Names are escaped also for a pipe, so that none can forge a line. */
+/** Formats the cluster's load as text and as JSON. Names are escaped even in a pipe, so they cannot forge a line. */
 import { formatBytes, toHex } from "@quorate/base";
 import {
   LOAD_MEASURES,
@@ -17,7 +17,7 @@ export type Summary = LoadSummary & RuleSummary;
 export type Layout = {
   readonly dimensions: readonly LoadDimension[];
   readonly isHex: boolean;
-  /** Lines that must fit; Infinity for all. */
+  /** The maximum number of lines, or Infinity for no limit. */
   readonly height: number;
 };
 
@@ -31,9 +31,9 @@ const TITLES: Readonly<Record<LoadDimension, string>> = {
   keys: "KEY",
 };
 const RATE_HEADING = ["CALLS/s", "ROWS/s", "READ/s", "WRITTEN/s", "WATCHED/s"];
-/** So that the tables line up, and do not shift between two refreshes. */
+/** The minimum width of a numeric column, so that the tables line up and do not shift between refreshes. */
 const NUMBER_COLUMNS = 7;
-/** A text that is not the last of its line takes at most this many columns. */
+/** The maximum width of a cell, except in the last column. */
 const MAX_TEXT_COLUMNS = 24;
 const ELLIPSIS = "...";
 
@@ -149,7 +149,7 @@ function ruleSections({ limits, auditPolicy, warnings, members }: Summary): Sect
   ];
 }
 
-/** The numbers come first, so that a long name is cut at the edge of the screen and moves nothing. */
+/** Aligns a table. Names come last, so a long name is cut at the screen's edge and does not shift other columns. */
 function tableLines({ heading, rows, numbers }: Section): string[] {
   const last = heading.length - 1;
   const all = [heading, ...rows].map((row) => row.map((cell, i) => (i < last ? fitted(cell, MAX_TEXT_COLUMNS) : cell)));
