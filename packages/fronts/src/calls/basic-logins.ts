@@ -30,7 +30,10 @@ export type BasicUser = { readonly name: string; readonly password: string; read
 export class BasicLogins {
   readonly #methods: HttpMethods;
   readonly #newSha256: () => Digest;
-  /** By digest of name and password, most recently used last. Failed logins are not cached, so they evict nothing. */
+  /**
+   * Tokens keyed by a digest of name and password, with the most recently used last. Failed logins are not cached, so
+   * they cannot evict valid tokens.
+   */
   readonly #tokens = new Map<string, string>();
   readonly #pending = new SharedWork<LoginOutcome>();
 
@@ -52,7 +55,7 @@ export class BasicLogins {
     this.#methods.identities.confirm(token, (isGood) => {
       if (!isWanted) return;
       if (isGood) return found({ kind: "token", token });
-      // Another request may have a new token already.
+      // Remove only the invalid token. Another request may already have replaced it with a new one.
       if (this.#tokens.get(id) === token) this.#tokens.delete(id);
       cancel = this.logIn(user, found);
     });
@@ -68,7 +71,8 @@ export class BasicLogins {
         if (outcome.kind === "token") this.#remember(id, outcome.token);
         done(outcome);
       });
-    // A login that waits for the failures of its address must not hold up the same user at another one.
+    // Concurrent logins are shared only within one address. A login can be throttled because of earlier failures from
+    // its address, and that must not delay the same user at another address.
     return this.#pending.join(`${id} ${user.origin?.address}`, start, found);
   }
 

@@ -1,8 +1,8 @@
-/** Aborts a single request whose body makes no progress. Streams of requests have no such limit. */
+/** Aborts a unary request whose body arrives too slowly. Client-streaming requests have no such limit. */
 import type { Cancel, Timers } from "@quorate/base";
 
 const PERIOD_MS = 60_000;
-/** A client that sends a byte now and then must not keep its memory for ever. */
+/** Without a minimum rate, a client could hold the server's buffers forever by sending an occasional byte. */
 const MIN_BYTES_PER_PERIOD = 64 * 1024;
 
 export function abortStalledBody(timers: Timers, receivedBytes: () => number, abort: () => void): Cancel {

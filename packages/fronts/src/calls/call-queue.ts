@@ -12,7 +12,9 @@ export class CallQueue {
     this.#calls = new Semaphore(maxCalls);
   }
 
-  /** @param open starts the call when it is admitted. Until then the request body is buffered. */
+  /**
+   * @param open starts the call when it is admitted. Until then the request body is buffered.
+   */
   serve(stream: ResponseStream, open: () => StreamListener): StreamListener {
     let listener: StreamListener | undefined;
     let hasEnd = false;

@@ -20,18 +20,18 @@ import { isAdmitted, type Reservation, type ResponseBudget } from "./response-bu
 
 /** With this much queued for the client, encoding stops and services wait. */
 export const MAX_QUEUED_BYTES: number = 256 * 1024;
-/** A response up to this size counts only against the limits of its connection. */
+/** A response up to this size needs no reservation in the `ResponseBudget`. Only its connection's limits apply. */
 const SMALL_RESPONSE_BYTES = 64 * 1024;
 /** With more unread response bytes than this, the client's requests are not read until it catches up. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
 
 /** Turns a call's responses into an HTTP response. */
 export interface ResponseWriter extends CallSink {
-  /** Also called for errors of the front, such as a deadline. */
+  /** Ends the response. It is called with the service's status, or with an HTTP-level error such as a deadline. */
   readonly end: (code: StatusCode, message: string) => void;
   /** Called when the queued output has been sent. */
   onDrain: () => void;
-  /** Producers should wait for `onDrain`. */
+  /** While this is true, producers should wait for `onDrain`. */
   readonly isFull: boolean;
   /** The service has received the call. */
   started(): void;
@@ -49,16 +49,16 @@ export type HttpCallOptions = { readonly client: Client; readonly budget: Respon
 export class HttpCall extends MessageCall {
   /** Called when requests may be accepted again. */
   onResume: () => void = () => {};
-  /** Called when the call begins a wait that can be cancelled, as for a limit. */
+  /** Called when the call starts a cancellable wait, for example for a rate limit. */
   onWait: (() => void) | undefined = undefined;
   #isPaused = false;
   readonly #writer: ResponseWriter;
   readonly #budget: ResponseBudget;
-  /** Set for a call with a single request. */
+  /** The call's HTTP stream. It is undefined until `start`, which client-streaming calls do not use. */
   #stream: ResponseStream | undefined = undefined;
   /** Counts the call in the workload of its HTTP/2 connection. */
   #work: RunningWork | undefined = undefined;
-  /** Held by a large response. */
+  /** The part of the `ResponseBudget` that this call holds or waits for, if its response is large. */
   #reservation: Reservation | undefined = undefined;
   /** Bytes of a sliced response that are still to come. */
   #bytesLeft = 0;
@@ -73,7 +73,7 @@ export class HttpCall extends MessageCall {
     };
   }
 
-  /** The service accepts no requests now, or the client is not reading: `take` must wait for `onResume`. */
+  /** True if the service has paused the call, or the client is not reading. `take` must then wait for `onResume`. */
   get isPaused(): boolean {
     return this.#isPaused || this.queuedBytes > MAX_UNREAD_BYTES;
   }
@@ -97,7 +97,7 @@ export class HttpCall extends MessageCall {
     stream.connection.schedule(requestBytes, (work) => {
       this.#work = work;
       if (!this.isFinished) take();
-      // A call that can be cancelled, such as a lock's, may wait for ever and does not count as work.
+      // A cancellable call, such as Lock, may wait forever, so it stops counting against its connection's capacity.
       if (this.isFinished || this.onCancel !== undefined) work.finish();
     });
   }
@@ -114,7 +114,8 @@ export class HttpCall extends MessageCall {
     this.#reservation = this.#budget.reserve(byteLength, {
       connection: stream.connection?.id,
       retry,
-      // What is still to be encoded counts too: the queue alone may be as long as before, although the client reads.
+      // Include the bytes that are not encoded yet. The stream's queue is refilled as the client reads, so its length
+      // alone would not show progress.
       unreadBytes: () => (stream.queuedBytes() === 0 ? 0 : stream.queuedBytes() + this.queuedBytes + this.#bytesLeft),
       abort: stream.abort,
     });
@@ -126,12 +127,15 @@ export class HttpCall extends MessageCall {
     this.cancel();
     const reservation = this.#reservation;
     this.#reservation = undefined;
-    // Any other handler continues, and counts until it responds.
+    // Free the connection's capacity if the call was cancellable or still waiting for the budget. Otherwise its handler
+    // keeps running, and the call counts until the handler responds.
     if (this.onCancel !== undefined || (reservation !== undefined && !isAdmitted(reservation))) this.#work?.finish();
     if (reservation !== undefined) this.#budget.release(reservation);
   }
 
-  /** Fails the call from the front. Unlike `fail`, it notifies the service, which may hold watches for it. */
+  /**
+   * Fails the call from the HTTP side. Unlike `fail`, it also cancels the call, so that the service drops its watches.
+   */
   refuse(code: StatusCode, message: string): void {
     if (this.isFinished) return;
     this.cancel();
@@ -164,13 +168,19 @@ export class HttpCall extends MessageCall {
     return false;
   }
 
-  /** Ends the call when the client's deadline passes. @param timeoutMs Infinity for no deadline. */
+  /**
+   * Ends the call when the client's deadline passes.
+   * @param timeoutMs Infinity for no deadline.
+   */
   expireAfter(timeoutMs: number, timers: Timers): Cancel {
     return expireAfter(timeoutMs, timers, this);
   }
 }
 
-/** Refuses a request when the client's deadline passes. @param timeoutMs Infinity for no deadline. */
+/**
+ * Refuses a request when the client's deadline passes.
+ * @param timeoutMs Infinity for no deadline.
+ */
 export function expireAfter(timeoutMs: number, timers: Timers, request: Pick<HttpCall, "refuse">): Cancel {
   if (!Number.isFinite(timeoutMs)) return () => {};
   return timers.after(Math.min(timeoutMs, MAX_TIMER_MS), () => {
@@ -198,7 +208,7 @@ function counting(method: ServedMethod, writer: ResponseWriter): ServedMethod {
   };
 }
 
-/** What the HTTP fronts need of the registry: the gated methods, their observers, and authentication. */
+/** What the HTTP APIs need from the method registry: the gRPC methods, their metrics observers, and authentication. */
 export type HttpMethods = {
   /** Looks a method up by its gRPC path. */
   find(path: string): ServedMethod | undefined;

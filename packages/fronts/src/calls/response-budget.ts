@@ -10,10 +10,10 @@ const MIB = 1024 * 1024;
 /** The budget of all connections, and the most that one response is charged, however long it is. */
 const MAX_HELD_BYTES = 256 * MIB;
 const MAX_COUNTED_BYTES = 64 * MIB;
-/** One HTTP/2 connection has this budget, of which one response is charged at most `MAX_COUNTED_SHARE_BYTES`. */
+/** Each HTTP/2 connection may use this much. One response counts as at most `MAX_COUNTED_SHARE_BYTES` of it. */
 const MAX_SHARE_BYTES = 32 * MIB;
 const MAX_COUNTED_SHARE_BYTES = 16 * MIB;
-/** A response is aborted after so many checks without progress. Checks run only while reads wait. */
+/** A response is aborted after this many checks without progress. Checks run only while other reads are waiting. */
 const MAX_STALLED_CHECKS = 10;
 const STALL_CHECK_MS = 1_000;
 
@@ -21,7 +21,7 @@ const STALL_CHECK_MS = 1_000;
 export type Recipient = {
   /** Identifies an HTTP/2 connection; other connections carry one request at a time. */
   readonly connection: object | undefined;
-  /** Repeats the read, which fits now. */
+  /** Called when the reservation has been granted after a wait, so that the read can run again. */
   readonly retry: () => void;
   /** Bytes that wait for the client; 0 if it has read all that was written. */
   readonly unreadBytes: () => number;
@@ -50,7 +50,7 @@ export class ResponseBudget {
     this.#total = new Semaphore(maxBytes);
   }
 
-  /** Unless the reservation `isAdmitted` at once, the recipient's `retry` is called when it is. */
+  /** Reserves budget for a response. If the result is not admitted at once, `recipient.retry` is called when it is. */
   reserve(byteLength: number, recipient: Recipient): Reservation {
     const reservation: Reservation = {
       recipient,

@@ -16,7 +16,9 @@ export class Semaphore {
     return this.#waiting.size > 0;
   }
 
-  /** @param onGranted is called only if the permit is not granted at once. */
+  /**
+   * @param onGranted is called only if the permit is not granted at once.
+   */
   acquire(weight: number, onGranted: () => void): Permit {
     const permit: Permit = { weight, isGranted: false, onGranted };
     if (this.hasWaiters || !this.#grant(permit)) this.#waiting.add(permit);
@@ -28,7 +30,7 @@ export class Semaphore {
     this.#waiting.delete(permit);
     if (permit.isGranted) this.#held -= permit.weight;
     permit.isGranted = false;
-    // Waiters that release at once must not nest on the stack.
+    // An `onGranted` callback may release its permit at once. The running loop handles that, which avoids recursion.
     if (this.#isGranting) return;
     this.#isGranting = true;
     for (const next of this.#waiting) {

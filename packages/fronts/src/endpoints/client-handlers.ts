@@ -28,8 +28,9 @@ import { type HealthDeps, healthHandlers } from "./health-handlers.ts";
 export type { AccessRules, CorsHeaders };
 
 /**
- * The endpoints of the client port besides gRPC.
- * @param more endpoints enabled by flags. @param otherwise gets the paths that no endpoint has.
+ * Returns the handler for the client port's endpoints other than gRPC.
+ * @param more additional endpoints that flags have enabled.
+ * @param otherwise handles all paths that match no endpoint.
  */
 export function clientHandlers(
   deps: HealthDeps,
@@ -51,7 +52,7 @@ export function clientEndpoints(deps: HealthDeps): ReadonlyMap<string, Handler> 
   ]);
 }
 
-/** A front over plain HTTP: its paths and their handler. */
+/** An API that is served over plain HTTP, such as the JSON gateway or /kv/. */
 export type HttpFront = Pick<StreamedPaths, "owns" | "serve"> & {
   /** Whether a WebSocket may carry its requests. */
   readonly acceptsWebSockets: boolean;
@@ -150,7 +151,7 @@ export function controlAccess(handler: Handler, check: AccessCheck): Handler {
   };
 }
 
-/** The cluster version until the members have agreed on one. */
+/** /version reports this as the cluster version until the members have agreed on one. */
 const UNDECIDED = "not_decided";
 
 /** /version, on the client and peer ports, where members poll it. `disk` is present only while space is low. */
@@ -169,7 +170,7 @@ export function versionHandler(
   });
 }
 
-/** Like the metrics, it needs no login, because a login fails when nothing commits. */
+/** Serves the member's state report. It needs no login, because logging in fails when the cluster cannot commit. */
 function stateHandler(server: HandledServer): Handler {
   return getOnly((_request, respond) => {
     const state = server.ownState?.();

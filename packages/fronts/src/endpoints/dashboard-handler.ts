@@ -20,7 +20,7 @@ export type DashboardDeps = {
   readonly hasGateway: boolean;
   readonly isAuthEnabled: () => boolean;
   readonly hasLeader: () => boolean;
-  /** By name. Called for each request of a file, and never before. */
+  /** Loads the dashboard's files, keyed by name. It is called on each request for a file, so loading can be lazy. */
   readonly files: () => Promise<ReadonlyMap<string, Uint8Array>>;
 };
 
@@ -49,11 +49,11 @@ const SECURITY_HEADERS: readonly Header[] = [
   NO_SNIFF,
 ];
 const NO_STORE: Header = ["Cache-Control", "no-store"];
-/** The build puts a hash of their contents into the names of scripts and styles. */
+/** Scripts and styles have a content hash in their names, so browsers may cache them forever. */
 const HASHED = /\.(js|css)$/;
 const TO_FOLDER: HandlerResponse = { status: 302, headers: [["Location", "ui/"], NO_STORE], body: "" };
 
-/** For the paths that no other handler has. All but its own get the usual 404. */
+/** Returns the fallback handler of the client port. It serves the dashboard, and responds to other paths with 404. */
 export function dashboardHandler(deps: DashboardDeps): Handler {
   const serve = getOnly((request, respond) => {
     const name = request.path.slice(FOLDER.length) || "index.html";
@@ -75,7 +75,7 @@ function leadsToDashboard({ method, path, header }: HandlerRequest): boolean {
   return path === "/ui" || (path === "/" && header("accept")?.includes("text/html") === true);
 }
 
-/** What the page must know before a login. Any caller can also find it out from /health and the API's errors. */
+/** The settings that the dashboard needs before a login. They are no secret: /health and API errors reveal them too. */
 function settingsOf(deps: DashboardDeps): HandlerResponse {
   const settings = {
     isReadOnly: deps.isReadOnly,

@@ -26,7 +26,7 @@ export type HashedRevision = {
   readonly hash: number;
   /** -1 before the first compaction. */
   readonly compactRevision: number;
-  /** Undefined for a server that claims 3.5. */
+  /** Undefined if the server advertises etcd 3.5, which lacks this field. */
   readonly hashRevision: number | undefined;
 };
 
@@ -70,19 +70,21 @@ export type RaftStatus = {
 
 export interface HandledServer {
   readonly clusterId: bigint;
-  /** The version that the server claims, N.N.N. */
+  /** The etcd version that the server advertises, as N.N.N. */
   readonly serverVersion: string;
   readonly commandLine: readonly string[];
   /** N.N.N; undefined while the cluster has not decided. */
   clusterVersion(): string | undefined;
-  /** N.N.N for servers that claim 3.6 or later; undefined leaves it out. */
+  /** The storage version, as N.N.N. Undefined unless the server advertises etcd 3.6 or later. */
   storageVersion(): string | undefined;
   hasLeader(): boolean;
-  /** Calls back when the election after the loss of a leader is over or overdue; at once if there is none. */
+  /**
+   * Calls `done` when the current election has finished or is overdue. Without an election, it calls `done` at once.
+   */
   afterElection?(done: () => void): void;
-  /** It is false for a read replica, which is ready for clients. */
+  /** Returns false for a read replica, which is a raft learner but does serve clients. */
   isLearner(): boolean;
-  /** True until a member that was added has applied its addition, which says whether it is a learner. */
+  /** True until a new member has applied the entry that added it. Before that, it does not know if it is a learner. */
   isJoining?(): boolean;
   /** True while the member serves no keys, because its data may be old. */
   isCatchingUp?(): boolean;
@@ -93,11 +95,11 @@ export interface HandledServer {
   alarms(): readonly Alarm[];
   /** The directory whose disk is low on space, if any. */
   shortDisk?(): string | undefined;
-  /** Requests that grow the store are rejected for lack of disk space, or clients are directed to other members. */
+  /** True while low disk space makes the member reject requests that grow the store, or direct clients elsewhere. */
   isRoomShort?(): boolean;
-  /** What peers need for their memory guard and automatic defragmentation. */
+  /** The status that peers poll for their memory guard and for automatic defragmentation. */
   memberStatus?(): MemberStatus;
-  /** What the leader needs to disarm the NOSPACE alarm. */
+  /** The report from which the leader decides whether it can disarm the NOSPACE alarm. */
   spaceReport?(): SpaceReport;
   digestReport?(): DigestReport;
   /** Serves the peer endpoints of repair. */
@@ -112,9 +114,12 @@ export interface HandledServer {
   linearizableRead(done: ReadDone): void;
   /** The text of /metrics. */
   metricsText(): string;
-  /** Promotes a learner to a voter. @param token the caller's, from the Authorization header. */
+  /**
+   * Promotes a learner to a voter.
+   * @param token the caller's auth token, from the Authorization header.
+   */
   promote(id: bigint, token: string | undefined, done: (result: PromoteResult) => void): void;
-  /** Hashes the store at `revision`; 0 and less is the current one. */
+  /** Hashes the store at `revision`, or at the current revision if `revision` is not positive. */
   hashKv(revision: number, done: (result: HashResult) => void): void;
   renewLease(id: bigint, done: (result: RenewResult) => void): void;
   /** Renews the leases of a batch, and returns the TTLs for its response. */

@@ -39,7 +39,10 @@ const NON_LEARNER: Check = {
   },
 };
 const AUDIT_REASON = "the audit log cannot be written, so this member refuses changes";
-/** Disks tend to fill together. If that made all members unready, a load balancer would stop the reads too. */
+/**
+ * Fails if this member cannot write its audit log, but only while a peer still accepts writes. Disks tend to fill at
+ * the same time, and if all members became unready, a load balancer would stop sending them reads too.
+ */
 const AUDIT_LOG: Check = {
   name: "audit_log",
   run: ({ strictAudit }, done) => {
@@ -51,7 +54,7 @@ const AUDIT_LOG: Check = {
 const LIVEZ: readonly Check[] = [SERIALIZABLE_READ];
 const READYZ: readonly Check[] = [DATA_CORRUPTION, asClient(SERIALIZABLE_READ), LINEARIZABLE_READ, NON_LEARNER];
 
-/** Makes a read fail while the member is closed to clients. It is alive then, so liveness does not use this. */
+/** Makes a read check fail while the member is catching up, as a client's read would. /livez does not use this. */
 function asClient({ name, run }: Check): Check {
   return {
     name,
@@ -90,7 +93,8 @@ function healthHandler({ server, metrics, logger }: HealthDeps): Handler {
     const read = ({ run }: Check): void =>
       run(server, (reason) => finish(reason === undefined ? "" : `RANGE ERROR:${reason}`));
     if (isSerializable) return read(SERIALIZABLE_READ);
-    // The serializable form is a liveness probe, and a restart would only lose the queued records.
+    // This check comes after the serializable case, which is a liveness probe. Failing that probe would restart the
+    // member, which would only lose the queued audit records.
     if (server.strictAudit?.isRefusing() === true && !request.query.getAll("exclude").includes("AUDIT"))
       return finish(`AUDIT: ${AUDIT_REASON}`);
     const readWithLeader = (): void => (server.hasLeader() ? read(LINEARIZABLE_READ) : finish("RAFT NO LEADER"));
@@ -99,7 +103,9 @@ function healthHandler({ server, metrics, logger }: HealthDeps): Handler {
   });
 }
 
-/** @param reason "" if healthy. */
+/**
+ * @param reason "" if healthy.
+ */
 export function healthResponse(reason: string): HandlerResponse {
   const isHealthy = reason === "";
   const body = `{"health":"${isHealthy}","reason":${jsonString(reason)}}`;

@@ -90,9 +90,9 @@ export function peerHandlers(server: PeerHandledServer): Handler {
     ]),
   );
   const promote = promoteHandler(server);
-  const promises = promisesHandler(server);
+  const progressReport = progressReportHandler(server);
   return (request, respond) => {
-    // No member sends an Origin, and a browser sends a plain POST of any page without a preflight.
+    // Any web page can make a browser send a plain POST here. Such a request has an Origin, which members never send.
     if (request.header("origin") !== undefined && mayWrite(request)) {
       return respond(textLine(403, "the peer port accepts no requests from web pages"));
     }
@@ -105,7 +105,7 @@ export function peerHandlers(server: PeerHandledServer): Handler {
     const handler = path.startsWith(PROMOTE_PREFIX)
       ? promote
       : path.startsWith(PROGRESS_REPORT_PATH)
-        ? promises
+        ? progressReport
         : handlers;
     handler(request, respond);
   };
@@ -155,8 +155,8 @@ function promoteHandler(server: PeerHandledServer): Handler {
   };
 }
 
-/** Our own: a member that starts asks what it had promised. */
-function promisesHandler(server: PeerHandledServer): Handler {
+/** Tells a starting peer what it has acknowledged to this member, so it can detect lost data. etcd has no such path. */
+function progressReportHandler(server: PeerHandledServer): Handler {
   return getOnly((request, respond) => {
     const headers = [clusterHeader(server)];
     const id = idFromHex(request.path.slice(PROGRESS_REPORT_PATH.length));
@@ -205,7 +205,7 @@ export function parseHashRequest(body: Uint8Array): number | undefined {
   return revision;
 }
 
-/** Zero fields are left out, numbers are plain. */
+/** Formats the response as etcd does: fields with the value 0 are left out, and numbers are not quoted. */
 function formatHash({ revision, hash, compactRevision, hashRevision }: HashedRevision): string {
   const fields = [`"header":{${revision === 0 ? "" : `"revision":${revision}`}}`];
   if (hash !== 0) fields.push(`"hash":${hash}`);
@@ -228,7 +228,10 @@ function leasesHandler(server: PeerHandledServer): Handler {
   };
 }
 
-/** Serves a batch of keep-alives. It never responds with 404, which tells a follower to send them singly. */
+/**
+ * Serves a batch of keep-alives. It must never respond with 404, because a follower would conclude that batches are
+ * unsupported, and send its keep-alives one by one.
+ */
 function leaseBatchHandler(server: PeerHandledServer): Handler {
   return (request, respond) => {
     if (request.method !== "POST") return respond(methodNotAllowed("POST"));

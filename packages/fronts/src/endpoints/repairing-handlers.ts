@@ -1,4 +1,4 @@
-/** What a member serves while it repairs its backend: that it is alive, and that it must not be used. */
+/** The HTTP endpoints of a member that is repairing its backend. Liveness probes pass, and readiness probes fail. */
 import { REPAIR_PATH, type RepairState, stateResponse } from "@quorate/control";
 import { type AccessRules, accessCheck, getOnly, type Handler, json, textLine } from "@quorate/http";
 import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
@@ -11,7 +11,8 @@ export function repairingClientHandlers(metricsText: () => string, rules: Access
   const handler: Handler = ({ path, query }, respond) => {
     if (path === "/metrics")
       return respond({ status: 200, headers: [["Content-Type", EXPOSITION_CONTENT_TYPE]], body: metricsText() });
-    // Liveness probes, the second in the form before etcd 3.6. A restart would only begin the repair again.
+    // Liveness probes must pass, because a restart would only begin the repair again. They use /livez or, in setups
+    // from before etcd 3.6, /health?serializable=true.
     if (path === "/livez" || path.startsWith("/livez/")) return respond(textLine(200, "ok"));
     if (path === "/health") return respond(healthResponse(query.get("serializable") === "true" ? "" : REASON));
     respond(textLine(503, REASON));

@@ -92,7 +92,7 @@ export class ServiceRouter extends MethodRegistry {
     }
   }
 
-  /** Setting the caller turns a gRPC call into an api call, without allocating a wrapper. */
+  /** Adds `client` to the gRPC call, which makes it a `Call` of the api package without allocating a wrapper. */
   #received(call: ServerCall): Call<unknown, unknown> {
     call.client = this.#clients.of(call.metadata, call.peer as GrpcPeer);
     return call as ServerCall & { readonly client: Client };
@@ -118,20 +118,28 @@ export class Services extends ServicesOfApi {
   }
 }
 
-/** Observes calls, and must not throw. A method is its index in `Services.methods`, so a call allocates nothing. */
+/**
+ * Observes calls, and must not throw. To avoid allocations, a method is identified by its index in `Services.methods`.
+ */
 export interface CallObserver {
   /** Returns a value that is passed to `handled` for the same call. */
   started(method: number): number;
   handled(method: number, code: StatusCode, started: number): void;
   received(method: number, byteLength: number): void;
   sent(method: number, byteLength: number): void;
-  /** A call that this member may serve. @param clientVersion untrusted text; "unknown" if the client sent none. */
+  /**
+   * Called for each call that this member may serve.
+   * @param clientVersion untrusted text, or "unknown" if the client sent no version.
+   */
   requested(isStream: boolean, clientVersion: string): void;
 }
 
 /** Creates spans for calls, if tracing is enabled. */
 export interface CallTracing {
-  /** Called right after the observer's `started`. @param work passes the call to its service. */
+  /**
+   * Called right after the observer's `started`.
+   * @param work passes the call to its service.
+   */
   handle(path: string, call: ServerCall, work: () => void): void;
 }
 

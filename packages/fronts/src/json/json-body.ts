@@ -10,7 +10,7 @@ import { JsonError, JsonValues } from "@quorate/protojson";
 import { abortStalledBody } from "../calls/body-timeout.ts";
 import type { HttpCall } from "../calls/http-call.ts";
 
-/** Requests of a stream that are served in one turn. */
+/** At most this many requests of one stream are served in one turn of the event loop. */
 const TURN_REQUESTS = 64;
 /** Reading pauses above this many buffered bytes. */
 const MAX_UNREAD_BYTES = 64 * 1024;
@@ -28,7 +28,7 @@ export type BodyReader = Pick<StreamListener, "data" | "end" | "over">;
 export class UnaryBodyReader implements BodyReader {
   readonly #call: HttpCall;
   readonly #stream: ResponseStream;
-  /** Undefined when no more is read. */
+  /** The parser of the body. It is undefined once reading has finished. */
   #values: JsonValues | undefined;
   readonly #cancelTimeout: Cancel;
   #receivedBytes = 0;
@@ -86,7 +86,7 @@ export class StreamBodyReader implements BodyReader {
   #isReading = false;
   /** The body is paused because too much of it is buffered. */
   #isHeld = false;
-  /** Requests of this turn. */
+  /** The number of requests served in the current turn of the event loop. */
   #turnRequests = 0;
 
   constructor(call: HttpCall, deps: BodyReaderDeps) {
@@ -113,7 +113,7 @@ export class StreamBodyReader implements BodyReader {
   };
 
   #read(): void {
-    // A service may resume from within `take`.
+    // Prevent reentry: a service may resume the call from within `take`, which calls this method again.
     if (this.#isReading) return;
     this.#isReading = true;
     try {

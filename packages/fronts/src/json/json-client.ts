@@ -10,7 +10,9 @@ type Headers = RequestHead["header"];
 const UNKNOWN_VERSION = "unknown";
 const BEARER = /^Bearer /i;
 
-/** @param commonName of the client certificate. On the JSON gateway it authenticates nobody. */
+/**
+ * @param commonName the client certificate's common name. The JSON gateway does not accept it as a login.
+ */
 export function jsonClientOf(header: Headers, commonName: string | undefined, origin: Origin): Client {
   const token = tokenOf(header);
   const isGateway = origin.front === "json";

@@ -46,9 +46,15 @@ export type JsonGatewayDeps = {
 const PREFIX = "/v3/";
 const OLD_PREFIX = "/v3beta/";
 
-/** The certificate may be a proxy's, so it authenticates nobody here, although its owner may expect it to. */
+/**
+ * etcd's error for a client certificate with a common name. The gateway never logs in by certificate, because it may be
+ * a proxy's. It rejects the request, since the sender may expect to be logged in.
+ */
 const IGNORED_NAME = "CommonName of client sending a request against gateway will be ignored and not used as expected";
-/** Sent by a caller that does not expect it, such as the dashboard: a browser cannot leave its certificate out. */
+/**
+ * With this header, a caller accepts that its certificate is ignored. The dashboard sends it, because a browser cannot
+ * leave out its client certificate.
+ */
 const IGNORE_NAME = "quorate-ignore-common-name";
 
 /** How much larger than the wire format JSON may be, given base64, field names and whitespace. */
@@ -64,7 +70,7 @@ type Route = {
 export class JsonGateway implements HttpFront {
   readonly acceptsWebSockets = true;
   readonly #deps: JsonGatewayDeps;
-  /** Built on first use. */
+  /** The routes by gRPC path. Each is built on first use. */
   readonly #routes = new Map<string, Route>();
 
   readonly #queue: CallQueue;

@@ -33,7 +33,7 @@ export function errorJson(code: StatusCode, message: string): string {
   return `{"code":${code},"message":${JSON.stringify(message)}}`;
 }
 
-/** A member cannot know when a queue or quota will have capacity again, so it names the shortest pause. */
+/** A member cannot know when it will have capacity again, so Retry-After is always one second. */
 export function retryHeaders(status: number): Header[] {
   return status === 429 ? [["Retry-After", "1"]] : [];
 }

@@ -11,11 +11,11 @@ import { JsonPrinter } from "@quorate/protojson";
 import { CallReport, MAX_QUEUED_BYTES, type ResponseWriter } from "../calls/http-call.ts";
 import { errorJson, type JsonStyle } from "./json-status.ts";
 
-/** Bytes of JSON per write, and per turn. */
+/** The maximum bytes of JSON in one write, and in one turn of the event loop. */
 const PIECE_BYTES = 64 * 1024;
 const TURN_BYTES = 256 * 1024;
 
-/** The overhead of a queued response, which dominates for small ones. */
+/** The estimated memory overhead of each queued response. For small responses it exceeds their own size. */
 const RESPONSE_BYTES = 1024;
 
 const JSON_TYPE: Header = ["Content-Type", "application/json"];
@@ -24,7 +24,7 @@ const UNBUFFERED: Header = ["X-Accel-Buffering", "no"];
 
 export type JsonWriterOptions = {
   readonly message: JsonMessage;
-  /** Each message is a line of its own. */
+  /** True for a server-streaming call, whose messages are written one per line. */
   readonly isStream: boolean;
   readonly stream: ResponseStream;
   readonly timers: Timers;
@@ -42,12 +42,12 @@ export class JsonWriter implements ResponseWriter {
   #responses: JsonPrinter[] = [];
   /** Bytes of queued responses that are not yet encoded. */
   #unreadBytes = 0;
-  /** The pieces of a stream's next line, and their size. */
+  /** The encoded parts of the current line of a streaming response, and their total size. */
   #line: Uint8Array[] = [];
   #lineBytes = 0;
   #hasHead = false;
-  /** A piece of the first response was sent. */
-  #isInside = false;
+  /** True while a unary response has been sent only in part. */
+  #isPartlySent = false;
   #end: End | undefined = undefined;
   #isClosed = false;
   readonly #report: CallReport;
@@ -136,10 +136,10 @@ export class JsonWriter implements ResponseWriter {
     if (this.#end !== undefined) this.#finish(this.#end);
   }
 
-  /** A piece of a message. */
+  /** Writes the next part of a unary response. */
   #put(json: Uint8Array, isLast: boolean): void {
     const { stream, style } = this.#options;
-    this.#isInside = !isLast;
+    this.#isPartlySent = !isLast;
     // A response that fits one piece gets a Content-Length.
     const length: readonly Header[] = isLast ? [["Content-Length", String(json.length)]] : [];
     if (!this.#hasHead) this.#head(200, [JSON_TYPE, ...style.headers, ...length]);
@@ -163,7 +163,7 @@ export class JsonWriter implements ResponseWriter {
     const { isStream, stream, style } = this.#options;
     this.#isClosed = true;
     // The status cannot be changed once the response has begun.
-    if (this.#isInside || (code !== StatusCode.OK && this.#hasHead && !isStream)) return stream.abort();
+    if (this.#isPartlySent || (code !== StatusCode.OK && this.#hasHead && !isStream)) return stream.abort();
     if (code !== StatusCode.OK) {
       const errorOf = style.streamErrorOf ?? errorJson;
       const line = isStream ? encodeUtf8(`{"error":${errorOf(code, message)}}\n`) : undefined;

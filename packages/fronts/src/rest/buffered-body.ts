@@ -22,7 +22,7 @@ export type BufferedBodyOptions = {
 export class BufferedBody implements BodyReader {
   readonly #options: BufferedBodyOptions;
   readonly #cancelTimeout: Cancel;
-  /** One buffer, because a body may arrive one byte at a time. */
+  /** Chunks are copied into one buffer. A list of chunks would waste memory if the body arrived one byte at a time. */
   #buffer: Uint8Array = EMPTY_BYTES;
   #size = 0;
   #isClosed = false;

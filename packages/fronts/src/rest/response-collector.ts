@@ -3,7 +3,9 @@ import { concatBytes } from "@quorate/base";
 import { type MethodObserver, StatusCode } from "@quorate/grpc";
 import { CallReport, type ResponseWriter } from "../calls/http-call.ts";
 
-/** @param response empty if the call failed. */
+/**
+ * @param response empty if the call failed.
+ */
 export type OnResponse = (code: StatusCode, message: string, response: Uint8Array) => void;
 
 export class ResponseCollector implements ResponseWriter {

@@ -6,18 +6,18 @@ import { type Cancel, EMPTY_BYTES, equalBytes, type Timers } from "@quorate/base
 import type { AuthStore } from "@quorate/machine";
 import type { KeyRange } from "@quorate/mvcc";
 
-/** How often idle watches are checked. Others are checked before each response. */
+/** Idle watches are checked at this interval. Active watches are also checked before each response. */
 const CHECK_MS = 1_000;
 
 export type Watcher = {
   /** Empty for an anonymous client. */
   readonly user: string;
-  /** False for a user that a certificate names. */
+  /** False if the user was authenticated by a client certificate. */
   readonly usesPassword: boolean;
   readonly range: KeyRange;
 };
 
-/** The access of one open watch. */
+/** Tracks whether one open watch still has permission to read its keys. */
 export type Grant = {
   /** Calls `onWithdrawn` and returns false if the access has ended. */
   readonly check: () => boolean;
@@ -25,7 +25,7 @@ export type Grant = {
 };
 
 export class WatchGrants {
-  /** A snapshot replaces the store. */
+  /** This is a function, because installing a raft snapshot replaces the auth store. */
   readonly #authStore: () => AuthStore;
   readonly #timers: Timers;
   readonly #open = new Set<Grant>();
@@ -36,7 +36,7 @@ export class WatchGrants {
     this.#timers = timers;
   }
 
-  /** Notices changes from now on. Whether the watch may begin is decided by the Watch service. */
+  /** Starts to track auth changes for a watch. The Watch service does the initial permission check. */
   open(watcher: Watcher, onWithdrawn: () => void): Grant {
     const password = passwordOf(this.#authStore(), watcher).slice();
     let { revision, isEnabled } = this.#authStore();
@@ -65,7 +65,7 @@ export class WatchGrants {
   }
 }
 
-/** The hash has a random salt, so it also differs for a new user of the same name. */
+/** Returns the user's password hash. Its salt is random, so it also changes if the user is deleted and recreated. */
 function passwordOf(auth: AuthStore, { user, usesPassword }: Watcher): Uint8Array {
   return (usesPassword ? auth.user(user)?.password : undefined) ?? EMPTY_BYTES;
 }

@@ -27,7 +27,9 @@ type Output = Pick<TaskContext, "stream" | "timers">;
 
 const LIST_STYLE: JsonStyle = { hasText: true, headers: LIST_HEADERS, errorResponse: restFailure };
 
-/** @param value the body of a put. */
+/**
+ * @param value the body of a put.
+ */
 export function callOf(operation: Exclude<RestOperation, Watch>, value: Uint8Array, output: Output): RestCall {
   switch (operation.kind) {
     case "get": {
@@ -66,7 +68,10 @@ function jsonWithText({ stream, timers }: Output, path: string): RestCall["newWr
   return (observer) => new JsonWriter({ stream, timers, observer, message, isStream: false, style: LIST_STYLE });
 }
 
-/** A Put or DeleteRange; with conditions a Txn, which reads the key if one fails, to report its state. */
+/**
+ * Encodes a write as a Put or DeleteRange. A conditional write becomes a Txn, whose failure branch reads the key so
+ * that the response can report the key's current state.
+ */
 export function writeOf(write: Write, value: Uint8Array): Pick<RestCall, "path" | "request"> {
   const { key, compare } = write;
   const isPlain = compare.length === 0;

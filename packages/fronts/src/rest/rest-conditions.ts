@@ -22,27 +22,38 @@ export function etagOf(modRevision: number): string {
   return `"${modRevision}"`;
 }
 
-/** @throws RestError */
+/**
+ * @throws RestError
+ */
 export function conditionsOf(header: RequestHead["header"]): Conditions {
   const match = revisionsOf("If-Match", header("if-match"), false);
   // If-None-Match uses weak comparison. If-Match guards writes, and uses strong comparison.
   return { match, noneMatch: revisionsOf("If-None-Match", header("if-none-match"), true) };
 }
 
-/** Returns the condition that a key fails. @param modRevision 0 if the key does not exist. */
+/**
+ * Returns the condition that a key fails.
+ * @param modRevision 0 if the key does not exist.
+ */
 export function violated({ match, noneMatch }: Conditions, modRevision: number): "match" | "noneMatch" | undefined {
   if (match !== undefined && !names(match, modRevision)) return "match";
   return noneMatch !== undefined && names(noneMatch, modRevision) ? "noneMatch" : undefined;
 }
 
-/** A list or watch always exists and has no ETag: rejects conditions that could never hold. @throws RestError */
+/**
+ * Rejects conditions that can never hold for a list or a watch, which always exists and has no ETag.
+ * @throws RestError
+ */
 export function checkWithoutEtag({ match, noneMatch }: Conditions): void {
   if ((match !== undefined && match !== "any") || noneMatch === "any") {
     throw new RestError("If-Match and If-None-Match apply to one key, not a list or a watch");
   }
 }
 
-/** The equivalent of `failedCondition` as comparisons of a transaction. @throws RestError */
+/**
+ * Translates the conditions that `violated` checks into the comparisons of a transaction.
+ * @throws RestError
+ */
 export function comparesOf({ match, noneMatch }: Conditions, key: Uint8Array): Compare[] {
   const { EQUAL, NOT_EQUAL, GREATER } = CompareResult;
   const compares: Compare[] = [];

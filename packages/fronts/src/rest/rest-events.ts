@@ -11,15 +11,15 @@ import { JsonPrinter, jsonMessage } from "@quorate/protojson";
 const EVENT_END: Uint8Array = encodeUtf8("\n\n");
 const VALUE_HEAD: Uint8Array = encodeUtf8("event: put\ndata: ");
 
-/** Precedes the current values: the client discards those that it has. Browsers drop an event without data. */
+/** Tells the client to discard its values before the current ones arrive. Browsers would drop it if it had no data. */
 export const RESET_EVENT: Uint8Array = encodeUtf8("event: reset\ndata: {}\n\n");
 
-/** Current values, as puts without ids. */
+/** Encodes the current values as put events without event IDs. */
 export function* encodeValues(kvs: readonly KeyValue[]): Generator<Uint8Array, void> {
   for (const kv of kvs) yield concatBytes([VALUE_HEAD, jsonOf(kv), EVENT_END]);
 }
 
-/** Follows the current values, which are those of `revision`. */
+/** Marks the end of the current values, which were read at `revision`. */
 export function syncedEvent(revision: number): Uint8Array {
   return encodeUtf8(`event: synced\nid: ${revision}\ndata: {"revision":"${revision}"}\n\n`);
 }
@@ -28,7 +28,7 @@ export function quorumEvent(isLost: boolean): Uint8Array {
   return encodeUtf8(`event: ${isLost ? "quorum-lost" : "quorum-restored"}\ndata: {}\n\n`);
 }
 
-/** The events of a response, one piece each. Only a fragment's last revision may continue in the next response. */
+/** Encodes each event of a watch response. In a fragment, the last revision may continue in the next response. */
 export function* encodeEvents({
   events,
   fragment,
@@ -49,8 +49,8 @@ export function resumeId(revision: number): Uint8Array {
 }
 
 /**
- * The requested revision was compacted. The client's next connection starts at the oldest remaining one, or with
- * `restarts` from the beginning: an empty id clears Last-Event-ID.
+ * Reports that the requested revision was compacted. The event's ID makes the client reconnect at the oldest remaining
+ * revision. With `restarts`, the ID is empty, which clears Last-Event-ID, so the client reads the current values again.
  */
 export function compactedEvent(compactRevision: number, restarts: boolean): Uint8Array {
   const data = `{"compact_revision":"${compactRevision}"}`;

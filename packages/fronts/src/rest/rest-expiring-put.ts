@@ -21,7 +21,7 @@ import { writeResponse } from "./rest-responses.ts";
 import { restFailure } from "./rest-status.ts";
 import { CallTask, type RestTask, type TaskContext } from "./rest-task.ts";
 
-/** After these the put may still be applied. Revoking its lease could then delete the key. */
+/** After these errors the put may still be applied, so its lease is not revoked: that could delete the key. */
 const UNDECIDED: readonly StatusCode[] = [
   StatusCode.Unavailable,
   StatusCode.DeadlineExceeded,
@@ -30,12 +30,12 @@ const UNDECIDED: readonly StatusCode[] = [
 ];
 
 const RENEWALS_PER_TTL = 3;
-/** A TTL may be longer than a timer can wait. */
+/** Caps the renewal interval, because a TTL can exceed the longest delay that a timer supports. */
 const MAX_RENEWAL_MS = 60_000;
 
 /**
- * When the client leaves, a call that waits for a limit is dropped. A call that has passed the gates continues, because
- * its outcome decides what becomes of the lease.
+ * If the client disconnects, a call that is still waiting for a rate limit is dropped. A call that has been admitted
+ * continues, because its outcome decides whether the lease must be revoked.
  */
 export class ExpiringPut implements RestTask {
   readonly #context: TaskContext;
@@ -59,7 +59,7 @@ export class ExpiringPut implements RestTask {
       if (code === StatusCode.OK) this.#write(decodeLeaseGrantResponse(response));
       else this.refuse(code, message);
     });
-    // The value is held meanwhile, so it counts against the limits of the connection.
+    // The value stays in memory during the grant, so its size counts against the connection's limits.
     grant.call.start(this.#context.stream, this.#value.length, () => grant.startNow());
   }
 
@@ -84,7 +84,7 @@ export class ExpiringPut implements RestTask {
     this.#stopRenewing ??= this.#context.timers.every(intervalMs, () => this.#renew(ID));
   }
 
-  /** A grant or put has a callback for its cancellation only while it waits at the gates. */
+  /** Drops the delayed grant or put if it is still waiting for admission. Only then does it have an `onCancel`. */
   #dropDelayed(): void {
     const task = this.#delayed;
     if (task?.call.onCancel === undefined || task.call.isFinished) return;
@@ -120,7 +120,7 @@ export class ExpiringPut implements RestTask {
         ["Kv-Ttl", String(TTL)],
       ];
       if (response.status === 204) this.#respond({ ...response, headers: [...response.headers, ...lease] });
-      // As in etcd, the put that exceeds the quota fails, but is applied.
+      // As in etcd, a put that exceeds the quota returns an error but is applied. Its lease must then be kept.
       else if (this.#context.methods.hasKeys(ID)) this.#respond(response);
       else this.#revoke(ID, () => this.#respond(response));
     }).startNow();

@@ -1,4 +1,6 @@
-/** The REST front: keys as paths under /kv/. Its calls pass the same gates as those of the other fronts. */
+/**
+ * The REST API, which serves keys as paths under /kv/. Its calls pass the same auth checks and limits as gRPC calls.
+ */
 
 import { StatusCode } from "@quorate/grpc";
 import {
@@ -68,7 +70,7 @@ export class RestFront implements HttpFront {
     }
   }
 
-  /** Responds after the whole request has arrived, as for an oversized value. */
+  /** Reads and discards the request body before it responds, because many clients miss an early response. */
   #refuse(stream: ResponseStream, response: HandlerResponse): StreamListener {
     const onBody = (): void => respondTo(stream, response);
     const { data, end, over } = new BufferedBody({ stream, timers: this.#deps.timers, maxBytes: 0, onBody });
@@ -76,7 +78,10 @@ export class RestFront implements HttpFront {
   }
 }
 
-/** Rejects a write whose headers say that the body is not the whole value as it is to be stored. @throws RestError */
+/**
+ * Rejects a write whose headers say that the body is partial or encoded.
+ * @throws RestError
+ */
 function checkContent({ method, header }: RequestHead): void {
   if (method !== "PUT" && method !== "DELETE") return;
   // RFC 9110, section 14.5.

@@ -26,7 +26,7 @@ export type RestOperation =
 export type Watch = {
   readonly kind: "watch";
   readonly request: WatchCreateRequest;
-  /** Reads the values that are sent first. Its revision then decides where the watch starts. */
+  /** With `?initial`, the request for the current values. The watch then starts after the revision of that read. */
   readonly initial: RangeRequest | undefined;
   /** Whether the same URL without Last-Event-ID begins with the current values. */
   readonly canRestart: boolean;
@@ -36,7 +36,7 @@ export type Put = {
   readonly kind: "put";
   readonly key: Uint8Array;
   readonly lease: bigint;
-  /** The seconds of a new lease for the key; 0 for none. */
+  /** The TTL in seconds of a new lease for the key, or 0 if no lease is to be granted. */
   readonly ttl: number;
   readonly compare: Compare[];
 };
@@ -45,11 +45,14 @@ export type Put = {
 export type Write = Extract<RestOperation, { readonly kind: "put" | "delete" }>;
 
 export const PREFIX = "/kv/";
-/** As a range's key, the first key; as its end, no upper bound. */
+/** In etcd's ranges, a zero byte as the key means the lowest key, and as the range end means no upper bound. */
 const NUL: Uint8Array = new Uint8Array(1);
 const EVENT_ID = /^\d{1,15}$/;
 
-/** Parses a GET, HEAD, PUT or DELETE request. @throws RestError */
+/**
+ * Parses a GET, HEAD, PUT or DELETE request.
+ * @throws RestError
+ */
 export function parseOperation({ method, target, header }: RequestHead): RestOperation {
   const mark = target.indexOf("?");
   const path = percentDecode(mark < 0 ? target : target.slice(0, mark));
@@ -114,7 +117,10 @@ function startOf(lastEventId = ""): number | undefined {
   return Number(lastEventId) + 1;
 }
 
-/** The range of keys with `prefix`. @param after a key with that prefix; the range starts after it. */
+/**
+ * The range of keys with `prefix`.
+ * @param after a key with that prefix; the range starts after it.
+ */
 function prefixRange(
   prefix: Uint8Array,
   after?: Uint8Array,

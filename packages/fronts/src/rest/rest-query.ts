@@ -16,7 +16,10 @@ export class RestQuery {
   /** The parameters that were looked up, which are the valid ones for this request. */
   readonly #known: string[] = [];
 
-  /** @param query the raw query, without the question mark. @throws RestError */
+  /**
+   * @param query the raw query, without the question mark.
+   * @throws RestError
+   */
   constructor(query: string) {
     for (const pair of query.split("&")) {
       if (pair === "") continue;
@@ -32,7 +35,10 @@ export class RestQuery {
     return this.#values.get(name);
   }
 
-  /** A boolean parameter. @throws RestError */
+  /**
+   * A boolean parameter.
+   * @throws RestError
+   */
   flag(name: string): boolean {
     const text = this.#text(name);
     if (text === undefined || text === "false") return false;
@@ -40,7 +46,10 @@ export class RestQuery {
     throw new RestError(`${name} must be true, false or empty`);
   }
 
-  /** A revision, or a number of keys or seconds; 0 if absent. @throws RestError */
+  /**
+   * A revision, or a number of keys or seconds; 0 if absent.
+   * @throws RestError
+   */
   count(name: string): number {
     const text = this.#text(name);
     if (text === undefined) return 0;
@@ -48,7 +57,10 @@ export class RestQuery {
     return Number(text);
   }
 
-  /** A lease ID; 0 if absent. @throws RestError */
+  /**
+   * A lease ID; 0 if absent.
+   * @throws RestError
+   */
   lease(name: string): bigint {
     const text = this.#text(name);
     if (text === undefined) return 0n;
@@ -58,7 +70,10 @@ export class RestQuery {
     return id;
   }
 
-  /** Call after all lookups. @throws RestError if there are other parameters. */
+  /**
+   * Call after all lookups.
+   * @throws RestError if there are other parameters.
+   */
   end(): void {
     for (const name of this.#values.keys()) {
       if (this.#known.includes(name)) continue;

@@ -26,7 +26,9 @@ const NO_RANGES: Header = ["Accept-Ranges", "none"];
 /** Headers of JSON responses. */
 export const LIST_HEADERS: readonly Header[] = [NO_SNIFF, NO_CACHE];
 
-/** @param response an encoded RangeResponse. */
+/**
+ * @param response an encoded RangeResponse.
+ */
 export function readResponse({ request, conditions }: Read, response: Uint8Array): HandlerResponse {
   const { header, kvs } = decodeRangeResponse(response);
   const kv = kvs[0];
@@ -39,7 +41,10 @@ export function readResponse({ request, conditions }: Read, response: Uint8Array
   return { status: 200, headers: [type, NO_SNIFF, NO_RANGES, ...headersOf(header, kv)], body: kv.value };
 }
 
-/** @param path the gRPC path of the method that was called. @param response its encoded response. */
+/**
+ * @param path the gRPC path of the method that was called.
+ * @param response its encoded response.
+ */
 export function writeResponse({ kind, key }: Write, path: string, response: Uint8Array): HandlerResponse {
   if (path === KVService.put.path) return stored(decodePutResponse(response).header);
   if (path === KVService.deleteRange.path) {
@@ -75,7 +80,9 @@ function missing(key: Uint8Array, header: ResponseHeader | undefined): HandlerRe
   return httpError(404, StatusCode.NotFound, `key ${name} not found`, [NO_CACHE, revisionOf(header)]);
 }
 
-/** @param kv the current key; undefined if it does not exist. */
+/**
+ * @param kv the current key; undefined if it does not exist.
+ */
 function conflict(header: ResponseHeader | undefined, kv: KeyValue | undefined): HandlerResponse {
   const [state, headers] =
     kv === undefined

@@ -6,7 +6,9 @@ import type { StatusCode } from "@quorate/grpc";
 import { type HandlerResponse, type Header, json, NO_SNIFF } from "@quorate/http";
 import { errorJson, httpStatusOf, retryHeaders } from "../json/json-status.ts";
 
-/** Keyed by message, because many errors share a gRPC code and a call reports nothing else. */
+/**
+ * HTTP statuses keyed by error message. A call reports only a gRPC code and a message, and many errors share a code.
+ */
 const STATUSES: ReadonlyMap<string, number> = new Map(
   (
     [
@@ -29,7 +31,6 @@ export function restFailure(code: StatusCode, message: string): HandlerResponse 
   return httpError(STATUSES.get(message) ?? httpStatusOf(code), code, message);
 }
 
-/** @param status the HTTP status. */
 export function httpError(
   status: number,
   code: StatusCode,

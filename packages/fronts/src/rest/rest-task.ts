@@ -1,4 +1,4 @@
-/** The work of an authenticated request under /kv/, which consists of gRPC calls that pass the usual gates. */
+/** A task carries out an authenticated request under /kv/ as gRPC calls, with the usual auth checks and limits. */
 import type { Client } from "@quorate/api";
 import { assert, type Timers } from "@quorate/base";
 import type { MethodObserver, StatusCode } from "@quorate/grpc";
@@ -27,12 +27,12 @@ export interface RestTask {
 export type RestCall = {
   /** The gRPC path of the method. */
   readonly path: string;
-  /** In the wire format. */
+  /** The request, encoded as protobuf. */
   readonly request: Uint8Array;
   readonly newWriter: (observer: MethodObserver | undefined) => ResponseWriter;
 };
 
-/** A task of one call. Other tasks are made of several. */
+/** A task that makes a single gRPC call. The other tasks are built from several of these. */
 export class CallTask implements RestTask {
   readonly call: HttpCall;
   readonly #stream: ResponseStream;

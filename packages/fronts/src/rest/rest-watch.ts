@@ -45,7 +45,7 @@ export class RestWatch implements RestTask {
   readonly #context: WatchContext;
   readonly #watch: Watch;
   readonly #events: SseStream;
-  /** The read of the current values, and later the watch. */
+  /** The call in progress: first the read of the current values, and then the watch. */
   #task: CallTask | undefined;
   #grant: Grant | undefined;
   #stopProgress: Cancel = () => {};
@@ -93,7 +93,7 @@ export class RestWatch implements RestTask {
     this.#events.drop();
   }
 
-  /** Sends a watch with an invalid token through the gates, so that it is limited and audited like any other. */
+  /** Starts the Watch call although the token is invalid, so that the refusal is rate-limited and audited as usual. */
   #denyAtGates(): void {
     this.#start(WatchService.watch.path, this.#createRequest(0), {
       onMessage: (bytes) => {
@@ -116,7 +116,7 @@ export class RestWatch implements RestTask {
     this.refuse(code, message);
   }
 
-  /** No event has an id until the values are complete, so a client that reconnects before that starts again. */
+  /** Sends the current values. Their events have no IDs, so a client that reconnects midway gets all of them again. */
   #list(request: RangeRequest): void {
     let revision = 0;
     let isFirst = true;
@@ -137,11 +137,12 @@ export class RestWatch implements RestTask {
         });
       },
     });
-    // Without a quorum the read fails. A browser reconnects after that only if the response has begun.
+    // Report a lost quorum now, which begins the response. The read will fail without a quorum, and a browser
+    // reconnects only if the response had begun.
     this.#reportQuorum();
   }
 
-  /** @param startRevision 0 for the next one. */
+  /** Starts the watch at `startRevision`, or after the current revision if that is 0. */
   #follow(startRevision: number): void {
     this.#stopProgress = this.#context.timers.every(PROGRESS_MS, () => {
       if (this.#task?.call.isPaused === false) this.#task.call.take(PROGRESS);
@@ -196,7 +197,7 @@ export class RestWatch implements RestTask {
     this.#endSoon(code, reason);
   }
 
-  /** The service is in the middle of a write, so the call ends in a later turn, after what is pending. */
+  /** Ends the call after the queued events, in a later turn, because the service is still inside its `write` now. */
   #endSoon(code: StatusCode, message: string): void {
     this.#events.afterPending(() => this.refuse(code, message));
   }

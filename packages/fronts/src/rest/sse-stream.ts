@@ -28,7 +28,7 @@ export class SseStream {
   #pendingBytes = 0;
   #cancelTurn: Cancel | undefined = undefined;
   #afterPending: (() => void) | undefined = undefined;
-  /** A state and not a queue, so that it cannot pile up for a client that does not read. */
+  /** Only the latest quorum state is kept. Queued quorum events would pile up for a client that does not read. */
   readonly #quorum = { isLost: false, isReportedLost: false };
   #hasHead = false;
   #isClosed = false;
@@ -53,7 +53,9 @@ export class SseStream {
     this.enqueue([bytes].values(), bytes.length);
   }
 
-  /** @param byteLength the memory that `pieces` holds. */
+  /**
+   * @param byteLength the memory that `pieces` holds.
+   */
   enqueue(pieces: Pending["pieces"], byteLength: number): void {
     if (this.#isClosed) return;
     this.open();
@@ -62,7 +64,7 @@ export class SseStream {
     this.#send();
   }
 
-  /** Reported ahead of the queued events. */
+  /** Reports a change of the quorum state, ahead of any queued events. */
   setQuorumLost(isLost: boolean): void {
     this.#quorum.isLost = isLost;
     this.open();
@@ -83,7 +85,7 @@ export class SseStream {
   end(code: StatusCode, message: string): void {
     if (this.#isClosed) return;
     this.drop();
-    // A client that was already streaming reconnects, and gets the error then.
+    // Once the headers are sent, the error cannot be reported. The client reconnects, and gets the error then.
     if (this.#hasHead) this.#stream.end();
     else respondTo(this.#stream, restFailure(code, message));
   }

@@ -14,7 +14,7 @@ export class SseWriter implements ResponseWriter {
   readonly #events: SseStream;
   readonly #listener: SseListener;
   readonly #report: CallReport;
-  /** The service was told to wait. Only then may it be woken: a range stream would start a second read. */
+  /** True if the service was told to wait. Waking it at another time would make a range stream start a second read. */
   #isBlocked = false;
 
   constructor(events: SseStream, observer: MethodObserver | undefined, listener: SseListener) {

@@ -134,7 +134,7 @@ class Http1Connection implements RawConnection {
     for (let i = 0; i < count; i++) this.#write(request, request.body);
   }
 
-  /** Nothing can follow an unfinished request, so only the last one is. */
+  /** On HTTP/1.1 no request can follow an unfinished one, so only the last request is left unfinished. */
   sendUnfinished(request: RawRequest, count: number): void {
     this.send(request, count - 1);
     this.#write(request, request.body?.subarray(0, -1));
