@@ -15,7 +15,7 @@ import type { ServiceObserver } from "./call/service-observer.ts";
 export type { Confirmed } from "@quorate/host";
 export type { Settled } from "@quorate/member";
 
-/** How long reads hold the event loop, in units of mvcc's budgets, ten of which take about a microsecond. */
+/** Limits how long reads may block the event loop. The unit is that of mvcc's budgets: about 0.1 microseconds. */
 export type ReadPace = {
   /** The budget of all new reads in a turn. Slices of long reads get half as much. */
   readonly turnUnits: number;
@@ -27,7 +27,7 @@ export type ReadPace = {
 export type ServiceLimits = {
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;
-  /** Infinity for none. */
+  /** The backend quota, or Infinity if there is no quota. */
   readonly quotaBytes: number;
   readonly watchProgressNotifyMs: number;
   readonly strictReconfigCheck: boolean;
@@ -42,44 +42,47 @@ export type ServiceLimits = {
 /** A live view of raft's state: read it when it is needed. */
 export interface RaftView {
   readonly term: number;
-  /** 0n for none. */
+  /** The leader's ID, or 0n if no leader is known. */
   readonly lead: bigint;
   readonly isLeader: boolean;
   readonly commitIndex: number;
   readonly appliedIndex: number;
 }
 
-/** A live view of the history that the member holds. Every bootstrap, restore and forced cluster begins another. */
+/**
+ * A live view of the member's history. A history is the life of a cluster's data since its bootstrap, its last restore
+ * or its last --force-new-cluster.
+ */
 export interface HistoryView {
-  /** 0n if it has none, as in a cluster with members of etcd or an earlier release. */
+  /** The history ID, or 0n if there is none, as when some members run etcd or an earlier release. */
   readonly id: bigint;
-  /** It has no ID yet, but expects one as soon as it has a quorum. */
+  /** Whether the member has no history ID yet, but expects to get it as soon as there is a quorum. */
   readonly isPending: boolean;
-  /** It began with a bootstrap. */
+  /** Whether the history began with the bootstrap of an empty cluster. */
   readonly hasStartedEmpty?: boolean;
-  /** An upgrade drew the ID for data that was not restored. */
+  /** Whether the ID was generated during an upgrade, for existing data that was not restored. */
   readonly isContinued?: boolean;
-  /** The member has no leader, and another history has taken over from its own, so its keys are outdated. */
+  /** Whether the member has no leader and a newer history has replaced its history, so that its keys are outdated. */
   readonly isSuperseded?: boolean;
-  /** It began with a restore or a forced cluster. */
+  /** Set if the history began with a restore or with --force-new-cluster. */
   readonly copy?: HistoryCopy | undefined;
 }
 
 /** Whether a member serves clients. */
 export type ServingState =
-  /** It does not know yet whether its data is current. Connections and calls wait. */
+  /** The member does not know yet whether its data is current. Connections and calls wait. */
   | "starting"
-  /** It has found no leader since its start, and serves what it has. */
+  /** The member has found no leader since it started, and serves its local data. */
   | "leaderless"
-  /** It accepts connections, but calls for data wait until it has applied a read index. */
+  /** The member accepts connections, but calls for data wait until it has applied up to a read index. */
   | "waiting"
   | "serving"
-  /** It needs a while to catch up, and sends its clients to other members. */
+  /** The member needs a while to catch up, and sends its clients to other members. */
   | "behind";
 
 /** How far a backend has committed since it was opened. Live: read it when it is needed. */
 export interface CommitProgress {
-  /** Changes that the next commit to start will hold. */
+  /** The number of buffered changes, which the next commit will include. */
   readonly bufferedChanges: number;
   readonly startedCommits: number;
   readonly finishedCommits: number;
@@ -117,7 +120,7 @@ export interface EtcdServer {
   readonly limits: ServiceLimits;
   readonly raft: RaftView;
   readonly history?: HistoryView | undefined;
-  /** A member without it always serves. */
+  /** The member's serving state. If this field is absent, the member always serves. */
   readonly serving?: { readonly state: ServingState; readonly forwardsRenewals?: boolean };
   /** The state machine: store, lessor, cluster and alarms. Installing a snapshot replaces it, so do not keep it. */
   readonly machine: Machine;
@@ -125,9 +128,9 @@ export interface EtcdServer {
   readonly watchable: WatchableStore;
   /** Replaced together with `machine`. */
   readonly backend: CommitProgress;
-  /** Bytes of the backend, in all and in use. */
+  /** The backend's total size, and the part of it that is in use. */
   readonly backendSize: { readonly sizeBytes: number; readonly sizeInUseBytes: number };
-  /** Most members have too little disk space for requests that grow the store. */
+  /** Whether requests that grow the store are refused for lack of disk space. */
   readonly isDiskLow: boolean;
   /** Whether this member or another voter is near its memory limit, so that requests that add data are refused. */
   readonly isMemoryLow?: boolean;
@@ -165,13 +168,13 @@ export interface EtcdServer {
   askLeader(request: LeaderRequest, done: (response: PeerResponse | undefined) => void): void;
   /** Requests a peer's status from its peer port. The response is undefined if the peer does not respond. */
   requestStatus?(id: bigint, done: (response: PeerResponse | undefined) => void): void;
-  /** A read has failed, and the member must stop. Without this method the error is thrown. */
+  /** Stops the member after a failed read. If this method is absent, the services throw the error instead. */
   fail?(error: unknown): void;
   /** Maintenance has failed. If the cause is damage, the member may repair itself. */
   noteFailure?(error: unknown): void;
-  /** Reclaims the backend's free space beside reads and writes. */
+  /** Reclaims the backend's free space while reads and writes continue. */
   defragment(done: () => void, failed: Failed): void;
-  /** The image of one applied index. Reads what is committed by the backend, after a commit of everything applied. */
+  /** Commits everything that was applied, and then exports an image of the backend at that applied index. */
   exportImage(done: (image: ImageExport) => void, failed: Failed): void;
   /** etcd's hash over all buckets. */
   hashBackend(done: (hashed: { readonly hash: number; readonly at: AppliedPosition }) => void, failed: Failed): void;

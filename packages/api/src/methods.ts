@@ -1,7 +1,7 @@
 /**
- * Every method, its requirements and what it does. The compiler rejects a method without a row, so nothing is served by
- * accident. The leader requirement applies to all methods, and is in no row. Whether a call is safe to retry is in
- * proto/src/method-traits.ts, which clients share.
+ * The table of all methods, with their requirements and a description of what each does. The compiler rejects a method
+ * without a row, so nothing is served by accident. The leader requirement applies to all methods, and so has no field
+ * here. Whether a call is safe to retry is in proto/src/method-traits.ts, which clients share.
  */
 import { idToHex } from "@quorate/base";
 import { memberBehavior, putCost, quotaCost, txnCost } from "@quorate/machine";
@@ -55,10 +55,12 @@ import { PlainTxn } from "./kv/plain-txn.ts";
 import { isBatch } from "./load/batch.ts";
 
 /**
- * Who may call while auth is enabled. `anybody`: no check. `guest`: anybody without an invalid token. `user`: any
- * authenticated user, though a service may require more, such as permission for a lease's keys. `keys`: whoever may
- * read or write the request's keys, checked per request on a stream. `root`: the root role. With auth disabled,
- * everything is allowed.
+ * Who may call a method while auth is enabled. With auth disabled, everything is allowed.
+ * - `anybody`: there is no check.
+ * - `guest`: any caller that does not send an invalid token.
+ * - `user`: any authenticated user. The service may require more, such as permission for a lease's keys.
+ * - `keys`: a user who may read or write the request's keys. On a stream, each request is checked.
+ * - `root`: a user with the root role.
  */
 export type Permission = "anybody" | "guest" | "user" | "keys" | "root";
 
@@ -66,26 +68,32 @@ export type Needs<Req> = {
   readonly permission: Permission;
   /** Lets the gates check the permission for keys. Every method that names keys and can be limited needs it. */
   readonly keys?: KeyAccess<Req>;
-  /** For the audit log, the load counters and the limits. */
+  /** Describes a request for the audit log, the load counters and the limits. */
   readonly describe: (request: Req) => Action;
-  /** Which requests are so cheap and frequent that the load counters take only a sample; without it none. */
+  /** Whether a request is so cheap and frequent that the load counters only sample it. The default is false. */
   readonly isSmall?: (request: Req) => boolean;
-  /** Such requests are sampled from a lower rate on. */
+  /** Whether a request has many small operations. The load counters sample such requests at a lower rate. */
   readonly isBatch?: (request: Req) => boolean;
-  /** Which requests anybody may send, whatever `permission` says; without it none. */
+  /** Whether anybody may send this request, regardless of `permission`. The default is false. */
   readonly isPublic?: (request: Req) => boolean;
-  /** Which requests a learner serves too; without it none. A client stream that has it is served as a whole. */
+  /**
+   * Whether a learner serves this request. The default is false. If a client-streaming method has this field, a learner
+   * serves all its requests.
+   */
   readonly onLearner?: (request: Req) => boolean;
   /**
-   * When a member serves the method although it may lack data; without it never. Clients choose a member by the methods
-   * that are served only `whileWaiting`.
+   * Lets a member serve the method although its data may not be current: in every state, or in the state "waiting".
+   * Clients use the `whileWaiting` methods to choose a member, so a member that is behind refuses them.
    */
   readonly withoutData?: "always" | "whileWaiting";
-  /** Which calls a member still serves after it has closed because it lags. A stream has no request yet. */
+  /**
+   * Whether a member that refuses clients because it lags still serves this call. For a client stream, `request` is
+   * undefined.
+   */
   readonly whileBehind?: (request: Req | undefined, client: Client) => boolean;
   /** The bytes that a request adds to the database, which must fit into the quota. */
   readonly growth?: (request: Req) => number;
-  /** Which requests are refused while memory is low; without it none. */
+  /** Whether a request is refused while memory is low. The default is false. */
   readonly needsMemory?: (request: Req) => boolean;
 };
 
@@ -93,15 +101,15 @@ type NeedsOf<Service> = {
   readonly [Name in keyof Service]: Service[Name] extends Method<infer Req, infer _Res> ? Needs<Req> : never;
 };
 
-/** At least the key and value of a traced write. */
+/** An upper bound on the size of the key and value that a traced write puts. */
 const TRACED_PUT_BYTES = 64;
 
-/** A longer write is always counted. */
+/** The load counters sample writes up to this size, and count every larger write. */
 const SMALL_REQUEST_BYTES = 16 * 1024;
 
 const always = (): boolean => true;
 const read = (): Action => ({ kind: "read" });
-/** Operators need these most when a limit is reached. */
+/** Health checks are exempt from limits, because operators need them most when a limit is reached. */
 const healthCheck = (): Action => ({ kind: "read", isExempt: true });
 const admin = (details?: Details): Action => ({ kind: "admin", details });
 const adminOnly = (): Action => admin();
@@ -215,11 +223,11 @@ export const METHODS: {
     memberPromote: { permission: "root", describe: onMember },
     memberList: {
       permission: "user",
-      // Health checks of a cluster begin with it, and Quorate's client probes its connections with it.
+      // Cluster health checks begin with MemberList, and Quorate's client uses it to probe its connections.
       describe: healthCheck,
       isPublic: ({ history }) => history !== undefined,
       withoutData: "whileWaiting",
-      // A client would close the connection that its renewals need if its probe failed.
+      // Serve the client's probe. If the probe failed, the client would close the connection that renews its leases.
       whileBehind: (request) => request?.history !== undefined,
     },
   },
@@ -239,7 +247,7 @@ export const METHODS: {
   auth: {
     authEnable: { permission: "root", describe: adminOnly },
     authDisable: { permission: "root", describe: adminOnly },
-    // Up to 3.6: see authStatusNeeds.
+    // This row applies up to etcd 3.6. See `authStatusNeeds` for later versions.
     authStatus: { permission: "root", describe: read },
     authenticate: { permission: "anybody", describe: login },
     userAdd: { permission: "root", describe: onUser, needsMemory: always },
@@ -273,11 +281,11 @@ export const METHODS: {
     list: { permission: "anybody", describe: healthCheck, withoutData: "whileWaiting" },
     watch: { permission: "anybody", describe: healthCheck, withoutData: "whileWaiting" },
   },
-  // Both versions. A client needs the descriptors before it can log in.
+  // This row covers both versions of reflection. It is public, because a client needs the descriptors to log in.
   serverReflection: {
     serverReflectionInfo: { permission: "anybody", describe: read, onLearner: always, withoutData: "always" },
   },
-  // What these add to the database is reckoned by the requests that they make (lock/inner-requests.ts).
+  // Locks and elections have no `growth`, because lock/inner-requests.ts checks the quota for their inner requests.
   lock: {
     lock: { permission: "user", keys: QUEUE_ACCESS, describe: ({ name, lease }) => enterAction(name, 0, lease) },
     unlock: { permission: "user", describe: deleteAction },
@@ -325,7 +333,7 @@ function payloadOf(put: PlainPut | PutRequest): number {
   return put instanceof PlainPut ? put.payloadBytes : put.key.length + put.value.length;
 }
 
-/** Unlike in a Range, an empty range end means none. */
+/** Returns the keys of a permission. Unlike in a Range request, an empty range end means a single key. */
 function permitted({ key, rangeEnd }: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }): KeyRange {
   return keyRange(key, rangeEnd.length === 0 ? undefined : rangeEnd);
 }
@@ -337,7 +345,7 @@ function watchAction({ requestUnion }: WatchRequest): Action {
   return { kind: "read", op: { op: "watch", range } };
 }
 
-/** etcdctl's health check lists the alarms. */
+/** Listing alarms counts as a health check, because etcdctl's health check does it. */
 function alarmAction({ action, memberID, alarm }: AlarmRequest): Action {
   if (action === AlarmAction.GET) return healthCheck();
   const details = { action: alarmActionName(action), alarm: alarmTypeName(alarm), target: idToHex(memberID) };

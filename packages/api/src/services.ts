@@ -27,13 +27,13 @@ export type ServicesDeps = AuthDeps &
     readonly sha1: Sha1;
     readonly onPromotion?: Confirmed;
     readonly newSha256: () => Digest;
-    /** False: grpc.health says NOT_SERVING for as long as a defragmentation lasts (etcd: StopGRPCServiceOnDefrag). */
+    /** If false, grpc.health reports NOT_SERVING during a defragmentation (etcd: StopGRPCServiceOnDefrag). */
     readonly isServingWhileDefragmenting: boolean;
     /** Called when a defragmentation changes the status that grpc.health reports. */
     readonly onHealthChanged?: (isServing: boolean) => void;
     /** Seconds since 1970. */
     readonly unixSeconds: () => number;
-    /** From 0 up to 1. */
+    /** Returns a random number in [0, 1). */
     readonly random: () => number;
   };
 
@@ -70,13 +70,15 @@ export class Services {
     return this.#registry.methods;
   }
 
-  /** What was applied in this turn is visible now. */
+  /**
+   * Call this after each step of the member. It releases calls that waited for a leader, and sends new watch events.
+   */
   afterStep(): void {
     this.#registry.leaderGate.update();
     this.pump.flush();
   }
 
-  /** Calls back when the election after the loss of a leader is over or overdue; at once if there is none. */
+  /** If the leader was lost, calls `done` when the election has ended or is overdue. Otherwise calls it immediately. */
   afterElection(done: () => void): void {
     this.#registry.leaderGate.afterElection(done);
   }

@@ -1,11 +1,11 @@
 /**
- * The account of one request: who sent it, what it does, and how it went. The gates open it and the call fills it in.
- * A small request has none, unless it is sampled, or the audit log or limits are enabled.
+ * An account describes one request: who sent it, what it does, and its result. The gates create the account and the
+ * call fills it in. A small request has no account unless it is sampled, or the audit log or limits are enabled.
  */
 import type { OpOutcome, RevokedKeys } from "@quorate/machine";
 import type { Action, Details, KeyOp } from "./action.ts";
 
-/** Where a call came from. `peer` is another member, which passes on an action. `member` is this one, on its own. */
+/** Where a call came from. `peer` means that another member forwarded it, and `member` that this member made it. */
 export type Origin = {
   readonly front: "grpc" | "json" | "rest" | "peer" | "member";
   /** An IP address; empty for a Unix socket, and then the port is 0. */
@@ -22,10 +22,10 @@ export class Account {
   /** The authenticated user; with auth disabled the certificate's common name. Empty if there is neither. */
   user = "";
   action: Action;
-  /** The number of requests that it stands for in the load counters; 0 if it is not in the sample. */
+  /** How many requests this request represents in the load counters, or 0 if it was not sampled. */
   readonly weight: number;
   readonly startedMs: number;
-  /** It has passed the gates. Until then it has had no effect. */
+  /** Whether the request has passed the gates. Until then it has had no effect. */
   isAdmitted = false;
   /** The store's revision in the response; 0 without one. */
   revision = 0;
@@ -33,9 +33,9 @@ export class Account {
   outcome: OpOutcome | undefined = undefined;
   /** A lock or an election has written its key. Such calls have no `outcome`. */
   hasPutKey = false;
-  /** The keys that its reads on this member have visited so far. */
+  /** The number of keys that the request's reads have visited on this member so far. */
   rowsScanned = 0;
-  /** The bytes of its responses that are not in `outcome`. The load counters keep it. */
+  /** The response bytes that are not part of `outcome`. The load counters update this field. */
   bytesSent = 0;
   /** The keys that the revocation of a lease deleted. */
   revoked: RevokedKeys | undefined = undefined;

@@ -1,6 +1,7 @@
 /**
- * A call with one request, and its account. It sees the service's result even if the client has left by then, so the
- * account of a write tells what became of it. A stream of responses may never end, so its first is audited.
+ * Wraps a call that has a single request, and fills in its account. The wrapper sees the service's result even if the
+ * client has left, so the account of a write has its real result. A response stream may never end, so it is audited at
+ * its first response.
  */
 import { StatusCode } from "@quorate/base";
 import type { OpOutcome } from "@quorate/machine";
@@ -24,7 +25,7 @@ export class AccountedCall<Req, Res> extends ForwardingCall<Req, Res> {
   #onCancel: (() => void) | undefined = undefined;
   #isAudited = false;
   #hasEnded = false;
-  /** The response waits for its audit record. To the service the call is over. */
+  /** True once the response is held back until its audit record is written. The service sees a finished call. */
   #isHeld = false;
 
   constructor(inner: Call<Req, Res>, account: Account, deps: CallDeps<Res>) {
@@ -36,7 +37,10 @@ export class AccountedCall<Req, Res> extends ForwardingCall<Req, Res> {
     return this.#onCancel;
   }
 
-  /** The transport treats a call without this callback differently, so it gets one only if the service sets one. */
+  /**
+   * The transport treats a call without `onCancel` differently, so the inner call gets the callback only if the service
+   * sets it.
+   */
   set onCancel(onCancel: (() => void) | undefined) {
     this.#onCancel = onCancel;
     this.inner.onCancel = onCancel && (() => this.#cancelled());
@@ -58,11 +62,11 @@ export class AccountedCall<Req, Res> extends ForwardingCall<Req, Res> {
     });
   }
 
-  /** Only reads respond in slices, and they do not wait for their records. */
-  override respondSliced(byteLength: number, areGiven?: boolean): void {
+  /** Only reads respond in slices, and a read never waits for its audit record. */
+  override respondSliced(byteLength: number, ownsSlices?: boolean): void {
     this.sent(byteLength, undefined);
     this.#end(OK);
-    this.inner.respondSliced(byteLength, areGiven);
+    this.inner.respondSliced(byteLength, ownsSlices);
   }
 
   override end(): void {
@@ -104,7 +108,7 @@ export class AccountedCall<Req, Res> extends ForwardingCall<Req, Res> {
     if (bytes > 0) this.sent(bytes, undefined);
   }
 
-  /** Returns true if the response must wait for its record. */
+  /** Reports the end of the call once. Returns true if the response must wait for its audit record. */
   #end(status: Status): boolean {
     if (this.#hasEnded) return false;
     this.#hasEnded = true;

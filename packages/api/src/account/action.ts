@@ -11,7 +11,10 @@ export type ActionKind = "read" | "write" | "login" | "admin";
 
 export type KeyOp =
   | { readonly op: "get" | "watch" | "delete"; readonly range: KeyRange }
-  /** The range is a prefix until the key is known, as for a lock. No `valueBytes` if the value is kept. */
+  /**
+   * `range` is a prefix while the key is not yet known, as for a lock. `valueBytes` is undefined if the put keeps the
+   * old value.
+   */
   | { readonly op: "put"; readonly range: KeyRange; readonly valueBytes: number | undefined; readonly lease: bigint }
   | {
       readonly op: "txn";
@@ -25,17 +28,17 @@ export type LeafOp = Exclude<KeyOp, { readonly op: "txn" }>;
 
 export type PutOp = Extract<KeyOp, { readonly op: "put" }>;
 
-/** A request's other arguments, such as a role or a lease ID. Text is the client's, and may be long. */
+/** A request's other arguments, such as a role or a lease ID. Strings come from the client, and may be long. */
 export type Details = Readonly<Record<string, string | number | boolean | readonly string[] | KeyRange>>;
 
 export type Action = {
   readonly kind: ActionKind;
-  /** Undefined if it names no keys. */
+  /** Undefined if the request names no keys. */
   readonly op?: KeyOp | undefined;
   readonly details?: Details | undefined;
-  /** This is the length of a login's name and password, which stay in memory while it waits. */
+  /** The length of a login's name and password, which stay in memory while the login waits. */
   readonly heldBytes?: number | undefined;
-  /** No limit applies: it keeps leases alive, frees space, or checks health. */
+  /** Whether the request is exempt from all limits, because it keeps leases alive, frees space, or checks health. */
   readonly isExempt?: boolean | undefined;
 };
 
@@ -72,7 +75,7 @@ export function txnAction(txn: TxnRequest): Action {
 }
 
 export function txnOpAction(op: KeyOp): Action {
-  // Nearly every transaction that writes is decided by its first operation.
+  // Fast path: the first operation is enough to classify nearly every transaction that writes.
   const first = op.op === "txn" ? op.success[0] : undefined;
   if (first?.op === "put" && !freesSpace(first)) return { kind: "write", op, isExempt: false };
   const leaves = leavesOf(op);
@@ -93,7 +96,7 @@ export function queueRange(name: Uint8Array): KeyRange {
   return prefixRange(`${latin1FromBytes(name)}/`);
 }
 
-/** Returns the one key of a put. That of a lock or campaign consists of its name and its lease. */
+/** Returns the single key that a put writes. For a lock or campaign, the key is the name followed by the lease ID. */
 export function rangeOfPut({ range, lease }: PutOp): KeyRange {
   if (range.single) return range;
   return keyRange(bytesFromLatin1(range.from + (lease === 0n ? UNKNOWN_LEASE : lease.toString(16))));
@@ -104,13 +107,16 @@ export function leaseText(id: bigint): string {
   return id.toString(16).padStart(id < 0n ? 0 : 16, "0");
 }
 
-/** The operations of all branches, whichever run. */
+/** Returns the operations of all branches, including the branches that do not run. */
 export function leavesOf(op: KeyOp | undefined): readonly LeafOp[] {
   if (op === undefined) return [];
   return op.op === "txn" ? [...op.success, ...op.failure].flatMap(leavesOf) : [op];
 }
 
-/** Kubernetes deletes and compacts by transactions, which read the one key if they fail. */
+/**
+ * Whether an operation can be part of a transaction that only frees space. A read of one key qualifies, because
+ * Kubernetes' transactions for deleting and compacting read their key in the failure branch.
+ */
 function freesSpace({ op, range }: LeafOp): boolean {
   return op === "delete" || (range.single && (op === "get" || range.from === COMPACT_REV_KEY));
 }
@@ -128,7 +134,7 @@ function txnOp({ compare, success, failure }: TxnRequest): KeyOp {
   };
 }
 
-/** None for an empty operation, which makes the transaction invalid. */
+/** An empty operation, which makes the transaction invalid, yields `[]` so that `flatMap` drops it. */
 function branchOp({ request }: RequestOp): KeyOp | [] {
   switch (request?.kind) {
     case "requestRange":

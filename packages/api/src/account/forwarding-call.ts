@@ -1,4 +1,4 @@
-/** A call that passes everything on to another. Its subclasses observe what they override. */
+/** A base class that delegates every method to an inner call. Subclasses override the methods that they observe. */
 import type { StatusCode, Timers } from "@quorate/base";
 import type { KeyRange } from "@quorate/mvcc";
 import type { Call, Client } from "../call/call.ts";
@@ -11,7 +11,7 @@ export type CallDeps<Res> = AccountUsers & {
   readonly encodeResponse: (response: Res) => Uint8Array;
 };
 
-/** How often a stream that waits for a limit checks whether that still applies. */
+/** How often a stream that is delayed by a rate limit checks whether the limit still applies. */
 const RECHECK_MS = 1_000;
 
 type Callback = (() => void) | undefined;
@@ -24,7 +24,7 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
   protected readonly inner: Call<Req, Res>;
   protected readonly deps: CallDeps<Res>;
   #onDrain: Callback = undefined;
-  /** What the service waits for before it writes again. */
+  /** The service may write again only when neither a rate limit nor a slow client holds it back. */
   #awaitsLimit = false;
   #awaitsClient = false;
 
@@ -57,7 +57,7 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
     return this.inner.isFinished;
   }
 
-  /** A service that paces itself by this number, as for a snapshot, must also wait for a limit. */
+  /** Some services, such as Snapshot, pace themselves by this number, so it is infinite during a rate limit's delay. */
   get queuedBytes(): number {
     return this.#awaitsLimit ? Number.POSITIVE_INFINITY : this.inner.queuedBytes;
   }
@@ -82,8 +82,8 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
     return this.inner.waitsForRoom(byteLength, again);
   }
 
-  respondSliced(byteLength: number, areGiven?: boolean): void {
-    this.inner.respondSliced(byteLength, areGiven);
+  respondSliced(byteLength: number, ownsSlices?: boolean): void {
+    this.inner.respondSliced(byteLength, ownsSlices);
   }
 
   writeSlice(bytes: Uint8Array): boolean {
@@ -119,7 +119,7 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
     return this.deps.limiter?.sent(account, bytes, watched, message) ?? 0;
   }
 
-  /** To the service, a stream over its limit looks like one whose client reads slowly. */
+  /** Whether the service may write again. A rate limit causes the same backpressure as a client that reads slowly. */
   #mayContinue(waitMs: number, hasCapacity: boolean, watched?: KeyRange): boolean {
     this.#awaitsClient = !hasCapacity;
     if (waitMs > 0 && !this.#awaitsLimit) this.#awaitLimit(waitMs, watched);

@@ -1,15 +1,18 @@
-/** What uses the accounts of requests: the load counters, the limits and the audit log. None of them may throw. */
+/** The interfaces of the load counters, the limits and the audit log, which consume accounts. No method may throw. */
 import type { Cancel } from "@quorate/base";
 import type { KeyRange } from "@quorate/mvcc";
 import type { Status } from "../call/statuses.ts";
 import type { Account } from "./account.ts";
 
 export interface LoadMeter {
-  /** The weight of the next small request: the number that it stands for, or 0 if it is not counted. */
+  /** Returns how many requests the next small request represents in the sample, or 0 if it is not counted. */
   sample(): number;
-  /** The same for a transaction with many small operations. */
+  /** Like `sample`, but for a transaction with many small operations. */
   sampleBatch(): number;
-  /** A response was sent. @param watched the keys of the watch whose events it holds. */
+  /**
+   * Counts a response that was sent.
+   * @param watched the watch's key range, if the response holds watch events.
+   */
   sent(account: Account, bytes: number, watched: KeyRange | undefined): void;
   /** A call has ended, or a request of a stream was accepted or refused. */
   ended(account: Account, status: Status): void;
@@ -37,22 +40,25 @@ export interface Limiter {
    * @param message the encoded response of a stream, or only its events if `watched` is set.
    */
   sent(account: Account, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number;
-  /** As `LoadMeter.ended`. */
+  /** Called when a call has ended, or when a request of a stream was accepted or refused. */
   ended(account: Account, status: Status): void;
-  /** The member stops: refuses the delayed requests, and delays no more. */
+  /** Called at shutdown. Refuses the delayed requests, and stops delaying new requests. */
   stop?(): void;
 }
 
 export interface Auditor {
-  /** Why a request must not be served; undefined if it may. */
+  /** Returns the status with which the request must be refused, or undefined if it may be served. */
   refusal(account: Account): Status | undefined;
   /** Called once for each request. Returns true if the response must wait for `whenWritten`. */
   record(account: Account, status: Status): boolean;
-  /** Calls back when the records so far are written, or are no longer waited for. A failure replaces the response. */
+  /**
+   * Calls `release` when all records so far are written, or when the log stops waiting for them. If `release` receives
+   * a failure, the client gets that failure instead of the response.
+   */
   whenWritten(account: Account, release: (failure: Status | undefined) => void): void;
 }
 
-/** Each is undefined if it is not enabled. */
+/** The consumers of accounts. A field is undefined if its feature is not enabled. */
 export type AccountUsers = {
   readonly load?: LoadMeter | undefined;
   readonly limiter?: Limiter | undefined;

@@ -18,7 +18,7 @@ import { AUDIT_FORMAT, formatAccount, textToJson } from "./record.ts";
 import { Repeats } from "./repeats.ts";
 import { hideUnknownName } from "./user-names.ts";
 
-/** While the policy drops changes, the log says so this often, since older files are deleted. */
+/** How often the log repeats that its policy drops changes. The notice is repeated because old files are deleted. */
 const FILTERED_EVERY_MS = 3_600_000;
 
 /** A log that cannot be written is `refusing` if it is strict, and otherwise `blocked`. */
@@ -27,7 +27,7 @@ export type AuditState = "ok" | "blocked" | "refusing";
 export type AuditOptions = {
   /** The member's name. */
   readonly member: string;
-  /** Differs for each start. A record's id is this and its number. */
+  /** Identifies this start of the member. A record's ID is the run ID followed by the record's serial number. */
   readonly runId: string;
   readonly rules: readonly AuditRule[];
   readonly isStrict: boolean;
@@ -50,7 +50,7 @@ export class AuditLog implements Auditor {
   #filteredMs = Number.NEGATIVE_INFINITY;
   #policy: AuditPolicy;
   #serial = 0;
-  /** The beginning of the lines of one millisecond. */
+  /** The cached prefix of all lines that are written in the millisecond `#headMs`. */
   #head = "";
   #headMs = -1;
   /** The records that were dropped since the last line. */
@@ -94,7 +94,7 @@ export class AuditLog implements Auditor {
     else this.#mark("Audit.Reload", 0, { rules: rules.length });
   }
 
-  /** A request that the policy drops needs no log. */
+  /** A strict log that is behind refuses changes, except for changes that the policy would not record anyway. */
   refusal(account: Account): Status | undefined {
     const { isStrict } = this.#options;
     return isStrict && this.#isBehind && isChange(account) && isRecorded(this.#policy.rules, account, "ok")
@@ -112,14 +112,14 @@ export class AuditLog implements Auditor {
     hideUnknownName(account, outcome, this.#isUser);
     const isEvidence = isStrict && account.isAdmitted && isChange(account);
     if (outcome !== "ok" && outcome !== "unknown") this.#recordFailure(account, outcome, status.message);
-    // A flood of refusals must not displace the changes that were under way.
+    // In strict mode admitted changes get twice the queue, so that a flood of refusals cannot displace their records.
     else if (this.#queue.size >= (isEvidence ? 2 * MAX_QUEUED : MAX_QUEUED)) this.#drop(1);
     else this.#write(formatAccount(account, outcome, status.message), 1);
     // Readers must be able to log in while the log is behind.
     return outcome === "ok" && account.action.kind !== "read" && (isEvidence || !this.#isBehind);
   }
 
-  /** Only a change fails with its record. A login succeeds, because reads must continue. */
+  /** Only a change fails if its record cannot be written. A login still succeeds, because reads must continue. */
   whenWritten(account: Account, done: (failure: Status | undefined) => void): void {
     const release: typeof done = isChange(account) ? done : () => done(undefined);
     if (this.#gap === undefined) this.#queue.hold(release);
@@ -143,12 +143,15 @@ export class AuditLog implements Auditor {
     this.#mark("Audit.Start", revision, { format: AUDIT_FORMAT });
   }
 
-  /** Records a change that the member has made outside the raft log. @param failure undefined if it succeeded. */
+  /**
+   * Records a change that the member has made outside the raft log.
+   * @param failure undefined if it succeeded.
+   */
   recordOwn(method: OwnMethod, details?: Details, failure?: Status, origin?: Origin): void {
     this.record(ownAccount(method, details, origin), failure ?? OK);
   }
 
-  /** Returns what records the result of a member's own proposal; undefined if it needs no record. */
+  /** Returns a callback that records the result of a member's own proposal, or undefined if no record is needed. */
   waiterFor(proposal: OwnProposal, lessor: Lessor): Waiter | undefined {
     const account = proposalAccount(proposal, lessor);
     if (account === undefined) return undefined;
@@ -157,7 +160,7 @@ export class AuditLog implements Auditor {
       if (settled.kind === "done") account.revoked = settled.revoked;
       if (settled.kind === "txn" || settled.kind === "deleteRange") account.settle(settled);
       else if (settled.kind !== "failed" && "revision" in settled) account.revision = settled.revision;
-      // A member repeats its proposals until one takes effect, so the others fail.
+      // A member repeats a proposal until it takes effect, so failed duplicates are normal and are not recorded.
       if (status === OK || outcomeOf(account, status) === "unknown") this.record(account, status);
     };
   }

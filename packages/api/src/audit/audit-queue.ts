@@ -10,24 +10,27 @@ import { type Cancel, fail, type Logger, type Timers } from "@quorate/base";
 import type { Status } from "../call/statuses.ts";
 import { AUDIT_FAILURE } from "./outcome.ts";
 
-/** In characters. */
+/** The capacity of the queue, in characters. */
 export const MAX_QUEUED: number = 8 * 1024 * 1024;
 /** Queued lines are joined at this size, since one string takes much less memory than its pieces. */
 const CHUNK = 128 * 1024;
-/** A batch is slow after both waits. The second lets the sink report first if the event loop has stalled. */
+/**
+ * A batch counts as slow after `SLOW_MS` plus `SLOW_GRACE_MS`. The grace period has its own timer, so that after a
+ * stall of the event loop the sink can first report a finished write.
+ */
 const SLOW_MS = 200;
 const SLOW_GRACE_MS = 50;
 const OVERDUE_MS = 3_000;
 
 export interface AuditSink {
   /**
-   * Writes whole lines, and calls back later. It keeps trying until they are written.
-   * @param failing receives the errors meanwhile.
+   * Writes whole lines, retrying until it succeeds, and then calls `written` asynchronously.
+   * @param failing receives the errors of failed attempts.
    */
   write(lines: string, written: () => void, failing: (reason: string) => void): void;
 }
 
-/** For metrics. */
+/** The audit log's figures for metrics. */
 export type AuditCounts = { written: number; dropped: number; isBlocked: boolean };
 
 export type AuditQueueDeps = {
@@ -56,7 +59,7 @@ export class AuditQueue {
   /** Holds the size of `#chunks` and `#lines` together. */
   #size = 0;
   #records = 0;
-  /** The responses of the queued lines. The open calls bound their number. */
+  /** The responses that wait for the queued lines. There is at most one for each open call. */
   #held: Release[] = [];
   #writing: Batch | undefined = undefined;
   #isScheduled = false;
@@ -76,7 +79,7 @@ export class AuditQueue {
     return this.#records + (this.#writing?.records ?? 0);
   }
 
-  /** @param records 0 for a line that is no record. */
+  /** @param records the number of records in the line: 0 for a marker such as `Audit.Start`. */
   add(line: string, records: number): void {
     this.#lines.push(line);
     this.#records += records;
@@ -91,13 +94,13 @@ export class AuditQueue {
     });
   }
 
-  /** Calls back once the line that was just added is written, or is no longer waited for. */
+  /** Calls `release` once the line that was just added is written, or when the queue stops waiting for the sink. */
   hold(release: Release): void {
     if (this.#state === "ready" || (this.#state === "blocked" && this.#isStrict)) this.#held.push(release);
     else release(this.#isStrict ? AUDIT_FAILURE : undefined);
   }
 
-  /** Gives up on what is not written. */
+  /** Stops waiting for unwritten lines, and releases all held responses. */
   stop(): void {
     this.#cancelTimer?.();
     this.#releaseAll();

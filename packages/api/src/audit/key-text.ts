@@ -5,11 +5,11 @@
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
 
-/** Needs no escape, neither here nor in JSON. */
+/** Matches text that needs no escaping, either in the audit log's notation or in JSON. */
 const PLAIN = /^[ !#-[\]-~]*$/;
-/** A backslash, what may be a character of several bytes, or any other byte that is not printable ASCII. */
+/** Matches a backslash, a possible multi-byte UTF-8 character, or any other byte that is not printable ASCII. */
 const SPECIAL = /\\|[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]/g;
-/** Not controls, marks of direction, separators of lines or invisible characters. */
+/** Matches a visible character. It excludes control characters, direction marks and line separators. */
 const PRINTABLE = /^(?!\p{Default_Ignorable_Code_Point})[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u;
 const ESCAPE = /\\(?:\\|x([0-9a-fA-F]{2}))/g;
 

@@ -1,11 +1,12 @@
-/** Classifies how a request ended. It goes by the message, because the Lock and Election services lose the code. */
+/** Classifies how a request ended. It uses the error message, because the Lock and Election services lose the code. */
 import { StatusCode } from "@quorate/base";
 import type { Account } from "../account/account.ts";
 import { type ServiceErrorCode, type Status, statusOf } from "../call/statuses.ts";
 
 /**
- * `denied`: by auth. `refused`: by a limit, an alarm, or for lack of space, memory or an audit log. `failed`: by any
- * other error. `cancelled`: the client left. None of these had an effect, but an `unknown` request may have had one.
+ * `denied` means that auth rejected the request. `refused` means that a limit, an alarm, or a lack of space, memory or
+ * an audit log stopped it. `failed` is any other error, and `cancelled` means that the client left.
+ * Requests with these four outcomes had no effect. An `unknown` request may or may not have taken effect.
  */
 export const AUDIT_OUTCOMES = ["ok", "denied", "refused", "failed", "cancelled", "unknown"] as const;
 export type AuditOutcome = (typeof AUDIT_OUTCOMES)[number];
@@ -16,7 +17,7 @@ export const AUDIT_REFUSAL: Status = {
   message: "quorate: the audit log cannot be written, so this member refuses changes (--audit-strict)",
 };
 
-/** Its response to a request that succeeded. The code is one that no client retries. */
+/** The error for a request that succeeded but that a strict log could not record. No client retries this code. */
 export const AUDIT_FAILURE: Status = {
   code: StatusCode.Internal,
   message: "quorate: the request was executed, but its audit record could not be written (--audit-strict)",
@@ -42,7 +43,10 @@ const REFUSED = messagesOf([
   "DashboardReadOnly",
 ]);
 
-/** A proposal may be applied after these errors. One that exceeds the quota is applied, and then gets NoSpace. */
+/**
+ * After these errors a proposal may still take effect. NoSpace is among them because a proposal that exceeds the quota
+ * is applied before it gets that error.
+ */
 const UNDECIDED = messagesOf([
   "Timeout",
   "TimeoutDueToLeaderFail",

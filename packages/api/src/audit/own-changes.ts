@@ -32,7 +32,7 @@ export function ownAccount(method: OwnMethod | Marker, details?: Details, origin
   return accountOf(method, { kind: "admin", details }, origin);
 }
 
-/** Undefined for a lease checkpoint, which changes nothing that a client can see. */
+/** Returns undefined for a proposal that is not audited, such as a lease checkpoint, which no client can see. */
 export function proposalAccount(proposal: OwnProposal, lessor: Lessor): Account | undefined {
   if (proposal.kind === "proposeV2") {
     if (proposal.path !== "/0/version") return ownAccount("Member.Publish");
@@ -52,7 +52,7 @@ export function proposalAccount(proposal: OwnProposal, lessor: Lessor): Account 
   return ownAccount("Member.SetAlarm", details);
 }
 
-/** It has the keys that the lease holds now, in case the result is never known. */
+/** The account lists the lease's current keys, in case the member never learns the result of the revocation. */
 function expiryAccount(id: bigint, lessor: Lessor): Account {
   const account = accountOf("Member.ExpireLease", { kind: "write", details: { lease: leaseText(id) } });
   if (lessor.has(id)) account.revoked = revokedKeys(lessor.attachedTo(id));

@@ -1,6 +1,6 @@
 /**
- * Decides which requests are recorded. Each key or range of a request is judged alone, by the first rule that matches,
- * and one that is to be recorded suffices. So no key can hide behind another in a transaction.
+ * Decides which requests are recorded. For each key or range of a request, the first matching rule decides. The request
+ * is recorded if any of its keys is, so a transaction cannot hide a recorded key behind a dropped key.
  */
 import { type KeyRange, OPEN_END } from "@quorate/mvcc";
 import type { Account } from "../account/account.ts";
@@ -22,7 +22,7 @@ export type AuditRule = {
 
 const ALL_KEYS: KeyRange = { from: "", to: OPEN_END, single: false };
 
-/** The rules in force, and the number of requests for which each has decided. */
+/** The current rules, with a count of the requests that each rule has decided. */
 export class AuditPolicy {
   readonly rules: readonly AuditRule[];
   readonly #tallies: ReadonlyMap<AuditRule, { matched: number; lastRequest: number }>;
@@ -72,7 +72,7 @@ export function isRecorded(
   return ranges.length === 0 ? decide(undefined) : ranges.some(decide);
 }
 
-/** The methods that "Put", "KV.Put", "Auth.*" or "*" stands for, in any case; none if it is unknown. */
+/** Returns the methods that match a pattern such as "Put", "KV.Put", "Auth.*" or "*", ignoring case. */
 export function methodsMatching(pattern: string): string[] {
   const capitalize = (word: string): string => (word === "kv" ? "KV" : word.charAt(0).toUpperCase() + word.slice(1));
   const served = Object.entries(METHODS).flatMap(([service, rows]) =>
@@ -84,7 +84,9 @@ export function methodsMatching(pattern: string): string[] {
   });
 }
 
-/** A range is recorded if it touches the prefix, but dropped only if it lies within. */
+/**
+ * A `record` rule matches a range that overlaps a prefix. A `drop` rule matches only a range that is inside a prefix.
+ */
 function matchesKeys({ action, prefixes }: AuditRule, range: KeyRange | undefined): boolean {
   if (prefixes === undefined) return true;
   if (range === undefined) return false;

@@ -10,10 +10,13 @@ import { type Details, type KeyOp, type LeafOp, leaseText } from "../account/act
 import { keyToJson, utf8Of } from "./key-text.ts";
 import type { AuditOutcome } from "./outcome.ts";
 
-/** `Audit.Start` has this number. Format 1, of release 0.2.0, has no such line, no summaries and no `deletedKeys`. */
+/**
+ * The format version, which is written in the `Audit.Start` line. Format 1, of release 0.2.0, has no such line, no
+ * summaries and no `deletedKeys`.
+ */
 export const AUDIT_FORMAT = 2;
 
-/** Longer keys and texts are cut, and further keys are only counted. */
+/** A record truncates keys and texts to `MAX_KEY_BYTES`. It lists up to `MAX_KEYS` keys, and only counts the rest. */
 export const MAX_KEY_BYTES = 1_024;
 export const MAX_KEYS = 256;
 
@@ -23,7 +26,7 @@ export type AuditKey = {
   readonly key: string;
   /** Only a range has this field, which is empty if the range has no end. */
   readonly end?: string;
-  /** `key` or `end` is only the beginning. */
+  /** Set if `key` or `end` was truncated. */
   readonly cut?: true;
   /** The size of a put's value. */
   readonly bytes?: number;
@@ -31,11 +34,11 @@ export type AuditKey = {
   readonly deleted?: number;
   /** Lists the first keys that the deletion of a range deleted, in byte order. */
   readonly deletedKeys?: readonly string[];
-  /** The branch of a transaction that holds it, unless that is the record's `branch`. */
+  /** The transaction branch that contains this operation. It is omitted if it equals the record's `branch`. */
   readonly in?: string;
 };
 
-/** A line as its readers see it. Texts are those of key-text.ts. */
+/** A parsed line of the audit log. Strings are escaped as key-text.ts describes. */
 export type AuditRecord = {
   readonly time: string;
   readonly id?: string;
@@ -52,7 +55,7 @@ export type AuditRecord = {
   readonly keys?: readonly AuditKey[];
   readonly omittedKeys?: number;
   readonly details?: Readonly<Record<string, unknown>>;
-  /** Only in the line that reports a gap, which began at `since`. */
+  /** The number of records dropped since `since`. Only the line that reports a gap has this field. */
   readonly dropped?: number;
   /** A summary stands for this many calls, the first of which ended at `since`. */
   readonly repeated?: number;
@@ -61,7 +64,7 @@ export type AuditRecord = {
   readonly since?: string;
 };
 
-/** The fields after time, id and member, and the end of the line. */
+/** Formats the rest of a record's line after its time, ID and member, including the newline. */
 export function formatAccount(account: Account, outcome: AuditOutcome, error: string): string {
   const { origin, action, revision } = account;
   const caller = formatCaller(account, addressOf(origin));
@@ -105,7 +108,7 @@ function formatLeaf(op: LeafOp, outcome: OpOutcome | undefined, maxDeletedKeys: 
   return outcome.firstKeys ? fields + formatDeletedKeys(outcome.firstKeys.slice(0, maxDeletedKeys)) : fields;
 }
 
-/** The list ends before a key that would be cut, so readers can rely on it up to its last key. */
+/** The list ends before the first key that would need truncating, so it is exact and complete up to its last key. */
 function formatDeletedKeys(keys: readonly string[]): string {
   const long = keys.findIndex((key) => key.length > MAX_KEY_BYTES);
   return `,"deletedKeys":[${(long < 0 ? keys : keys.slice(0, long)).map(keyToJson).join(",")}]`;
@@ -118,7 +121,7 @@ export function formatRange({ from, to, single }: KeyRange): string {
   return Math.max(from.length, to.length) > MAX_KEY_BYTES ? `${range},"cut":true` : range;
 }
 
-/** A copy, so that a queued record does not retain the whole key. */
+/** Truncates a long key. The result is a copy, so that a queued record does not retain the whole key. */
 function cut(key: string): string {
   return key.length > MAX_KEY_BYTES ? latin1FromBytes(bytesFromLatin1(key.slice(0, MAX_KEY_BYTES))) : key;
 }
@@ -149,8 +152,9 @@ function formatDetail(value: Details[string]): string {
 type TxnOp = Extract<KeyOp, { readonly op: "txn" }>;
 
 /**
- * The keys of the branches that ran, or of all if that is not known. Changes come first, so reads cannot push them out
- * of a full record. "success.2.failure" is the failure branch of the third operation of the success branch.
+ * Lists the keys of the transaction branches that ran, or of all branches if the outcome is unknown. Changes come
+ * first, so reads cannot push them out of a full record.
+ * A path such as "success.2.failure" is the failure branch of the third operation of the success branch.
  */
 class TxnKeys {
   readonly #changes: string[] = [];
@@ -158,7 +162,7 @@ class TxnKeys {
   /** The branches that ran; the first is the outermost. */
   readonly #branches: string[] = [];
   #count = 0;
-  /** The deletions of ranges share this limit. */
+  /** How many more deleted keys may be listed. All range deletions of the transaction share this budget. */
   #maxDeletedKeys = MAX_KEYS;
 
   constructor(txn: TxnOp, outcome: OpOutcome | undefined) {

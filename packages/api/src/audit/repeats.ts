@@ -1,7 +1,8 @@
 /**
- * Sums up repeated calls that had no effect, such as denials, so that they cannot rotate the other records away.
- * Calls are alike if they have the same user, IP address, front, method and outcome. The first few get their own
- * records, and the rest get one summary for each period, until a period passes without any.
+ * Summarizes repeated calls that had no effect, such as denials, so that they cannot fill the log and rotate other
+ * records away. Calls form a group if they have the same user, IP address, front, method and outcome. The first few
+ * calls of a group get their own records, and the rest get one summary per period. A group is forgotten after a period
+ * in which it needed no summary.
  */
 import type { Cancel, Timers } from "@quorate/base";
 import type { Account } from "../account/account.ts";
@@ -10,11 +11,11 @@ import type { AuditOutcome } from "./outcome.ts";
 import { formatCaller, formatKeys, formatRange, textToJson } from "./record.ts";
 
 const PERIOD_MS = 10_000;
-/** This many alike calls get their own records. */
+/** How many calls of a group get their own records before the rest are summarized. */
 export const MAX_SINGLES = 10;
-/** Once a period's single records have this many characters, all further calls are summed up. */
+/** Once the individual records of a period total this many characters, all further calls are summarized. */
 const MAX_SINGLES_SIZE = 512 * 1024;
-/** Further callers share one summary for each method and outcome. */
+/** Beyond this many groups, new callers share one group for each method and outcome. */
 export const MAX_GROUPS = 1_024;
 /** A summary lists distinct keys until they have this many characters. */
 const MAX_KEYS_SIZE = 2_048;
@@ -86,7 +87,7 @@ export class Repeats {
 class Summary {
   calls = 0;
   readonly #since: string;
-  /** It is undefined if the calls have different errors. */
+  /** The error that all summarized calls share, or undefined if their errors differ. */
   #error: string | undefined;
   readonly #keys = new Set<string>();
   #keysSize = 0;

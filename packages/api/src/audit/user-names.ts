@@ -1,15 +1,15 @@
-/** Keeps names that are no users out of the audit log, since people put passwords where a name belongs. */
+/** Keeps unknown user names out of the audit log, because people type passwords where a name belongs. */
 import type { Account } from "../account/account.ts";
 import type { AuditOutcome } from "./outcome.ts";
 
 const HIDDEN = "***";
 
-/** Replaces the user name among a request's arguments, unless there is such a user. */
+/** Masks the user name in a request's arguments, unless that user exists. */
 export function hideUnknownName(account: Account, outcome: AuditOutcome, isUser: (name: string) => boolean): void {
   const { kind, details } = account.action;
   const name = details?.["name"];
   if (typeof name !== "string" || name === "") return;
-  // An administrative call succeeds only for a user, whom it may have deleted.
+  // If an administrative call succeeded, its user existed, even if the call has just deleted that user.
   if ((kind === "admin" && outcome === "ok") || isUser(name)) return;
   const colon = name.indexOf(":");
   const startsWithUser = colon > 0 && isUser(name.slice(0, colon));

@@ -37,7 +37,7 @@ import { grantPermission } from "./grant.ts";
 import { PasswordQueue } from "./password-queue.ts";
 import type { Passwords } from "./ports.ts";
 
-/** bcrypt's limit. */
+/** bcrypt accepts no longer password. */
 const MAX_PASSWORD_BYTES = 72;
 
 export type AuthDeps = {
@@ -166,7 +166,7 @@ export class AuthService {
   }
 
   #authenticate(request: AuthenticateRequest, call: Call<AuthenticateRequest, AuthenticateResponse>): void {
-    // A login that waits must not count as work, which would hold back the connection's other calls.
+    // A call without `onCancel` counts as running, so a waiting login would hold back its connection's other calls.
     call.onCancel = () => {};
     this.#upToDate(call, () => {
       if (call.isFinished) return;
@@ -194,14 +194,14 @@ export class AuthService {
     this.#server.propose(call.client.caller, { kind: "authenticate", value }, (settled) => {
       if (settled.kind === "failed") return failCall(call, settled.code);
       if (settled.kind !== "authenticated") fail(`a login was settled as ${settled.kind}`);
-      // The password may have changed meanwhile. Other changes do not send the login back to the end of the queue.
+      // Verify again only if the password has changed meanwhile. Other auth changes must not requeue the login.
       const hash = this.#auth.user(request.name)?.password ?? EMPTY_BYTES;
-      if (equalBytes(hash, checkedHash)) this.#handOut(request.name, settled, call);
+      if (equalBytes(hash, checkedHash)) this.#issueToken(request.name, settled, call);
       else this.#authenticate(request, call);
     });
   }
 
-  #handOut(
+  #issueToken(
     user: string,
     { revision, token, authRevision }: Extract<Settled, { readonly kind: "authenticated" }>,
     call: Call<AuthenticateRequest, AuthenticateResponse>,
@@ -251,7 +251,9 @@ export class AuthService {
     return passes(call, () => checkRoot({ auth: this.#auth }, call.client.caller));
   }
 
-  /** The gate has checked the caller by this member's state, which may have been behind. */
+  /**
+   * Calls `go` if the caller has the root role after a read index. The gate's earlier check may have used stale state.
+   */
   #asRoot<Req, Res>(call: Call<Req, Res>, go: () => void): void {
     this.#upToDate(call, () => {
       if (this.#isRoot(call)) go();

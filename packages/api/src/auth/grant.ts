@@ -24,8 +24,8 @@ type Done = (result: GrantResult) => void;
 const UNFINISHED: GrantResult = { kind: "failed", code: "GrantUnfinished" };
 
 /**
- * This member may lag, and other grants may be in flight, so the role is checked again once the grant is applied. That
- * check makes a read index unnecessary.
+ * Proposes a grant. This member may lag and other grants may be in flight, so the role is checked again after the grant
+ * is applied. That check makes a read index unnecessary.
  */
 export function grantPermission(server: EtcdServer, grant: Grant, done: Done, attempt = 1): void {
   const held = (): readonly Permission[] => server.machine.parts.auth.role(grant.name)?.keyPermission ?? [];
@@ -39,15 +39,19 @@ export function grantPermission(server: EtcdServer, grant: Grant, done: Done, at
 }
 
 /**
- * The order of the permissions with one start key is ignored, because etcd's sort is not stable and its members may
- * have another. A grant of an invalid range will fail, so it must revoke nothing.
+ * Whether the range must be revoked before the grant. The order of permissions with the same start key is ignored,
+ * because etcd's sort is not stable and so members may differ in it. A grant of an invalid range will fail, so it must
+ * revoke nothing.
  */
 function needsRevocation(held: readonly Permission[], perm: Permission): boolean {
   const sameKey = held.filter(({ key }) => equalBytes(key, perm.key));
   return isRange(perm) && sameKey.length > 1 && sameKey.some((other) => exceeds(other, perm));
 }
 
-/** Whether a duplicate allows more than the applied grant. If the grant is gone, a later change has replaced it. */
+/**
+ * Whether the role has a second permission for the same range that allows more than the applied grant. Returns false if
+ * the granted permission is gone, because a later change has then replaced it.
+ */
 function isMasked(held: readonly Permission[], perm: Permission): boolean {
   const isHeld = held.some((other) => isSameRange(other, perm) && other.permType === perm.permType);
   return isHeld && held.some((other) => exceeds(other, perm));
@@ -62,7 +66,10 @@ function proposeGrant(server: EtcdServer, { caller, name, perm }: Grant, done: D
   server.propose(caller, { kind: "authRoleGrantPermission", value }, (settled) => done(resultOf(settled)));
 }
 
-/** Both entries are proposed in one turn, so they travel in one batch and the role loses no access for a round trip. */
+/**
+ * Proposes the revocation and the grant in the same turn. They then travel in one batch, so the role is not left
+ * without access for a round trip.
+ */
 function proposeReplacement(server: EtcdServer, grant: Grant, done: Done): void {
   let revoked: GrantResult | undefined;
   let granted: GrantResult | undefined;

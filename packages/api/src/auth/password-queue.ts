@@ -32,7 +32,7 @@ export class PasswordQueue {
 
   /** `go` is not called if the call ends first. */
   verify({ name, password, hash }: Attempt, call: Waiter, go: (isRight: boolean) => void): void {
-    // With the name in the key, unknown users share no more checks than known ones, so timing does not tell them apart.
+    // The key includes the name. Otherwise all unknown users would share checks, and timing would reveal who exists.
     const key = JSON.stringify([name, password, hash && latin1FromBytes(hash)]);
     const check = (done: (isRight: boolean | Error) => void): Cancel => this.#passwords.verify(password, hash, done);
     this.#wait<boolean>(call, key.length, (done) => this.#checks.join(key, check, done), go);

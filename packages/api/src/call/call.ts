@@ -12,9 +12,9 @@ import type { Account, Origin } from "../account/account.ts";
 export type Credentials = {
   /** Undefined if the client sent none. */
   readonly token: string | undefined;
-  /** The common name of its certificate, if client certificate authentication is enabled. */
+  /** The common name of the client's certificate, if client certificate authentication is enabled. */
   readonly commonName: string | undefined;
-  /** Holds the common name instead if the call came through a gateway. As in etcd, it then authenticates nobody. */
+  /** Replaces `commonName` if the call came through a gateway. As in etcd, such a name does not authenticate. */
   readonly gatewayName?: string | undefined;
 };
 
@@ -50,11 +50,14 @@ export interface Call<Req, Res> {
   onMessage: ((request: Req) => void) | undefined;
   /** A streaming client has sent its last message. */
   onEnd: (() => void) | undefined;
-  /** The client is gone, or its deadline has passed. A call without it counts as running until it responds. */
+  /**
+   * Called when the client is gone or its deadline has passed. A call without this callback counts as running until it
+   * responds.
+   */
   onCancel: (() => void) | undefined;
-  /** Stops counting the call as running. Needed if `onCancel` is set late, as after a token was verified. */
+  /** Stops counting the call as running. Call it if `onCancel` is set late, for example after verifying a token. */
   settle?(): void;
-  /** If the member lags within this time, it keeps the connection of this call open for renewals. */
+  /** Keeps this call's connection open for lease renewals if the member falls behind within the next `ms`. */
   retainConnection?(ms: number): void;
   /** The queued output has been sent, and more may be written. */
   onDrain: (() => void) | undefined;
@@ -73,17 +76,26 @@ export interface Call<Req, Res> {
    * service drops it, and `again` is called when there is capacity.
    */
   waitsForRoom(byteLength: number, again: () => void): boolean;
-  /** Begins a single response that is written in slices. @param areGiven the call takes ownership of them. */
-  respondSliced(byteLength: number, areGiven?: boolean): void;
-  /** Writes a slice, which must not change. Returns false if the next must wait for `onDrain`, or none is needed. */
+  /**
+   * Begins a single response that is written in slices.
+   * @param ownsSlices whether the call takes ownership of the slices.
+   */
+  respondSliced(byteLength: number, ownsSlices?: boolean): void;
+  /**
+   * Writes a slice, which must not be modified afterwards. Returns false if the next slice must wait for `onDrain`, or
+   * if the call is over.
+   */
   writeSlice(bytes: Uint8Array): boolean;
-  /** Sends one response of a stream, always. Returns false if the next should wait for `onDrain`. */
+  /**
+   * Sends one response of a stream, even if buffers are full. Returns false if the caller should wait for `onDrain`.
+   */
   write(response: Res): boolean;
   /** `write` for an encoded response, which must not be modified afterwards. */
   writeBytes(bytes: Uint8Array): boolean;
   /**
-   * `writeBytes` in two parts: `headBytes` bytes of `head`, which are copied, and `body`, which calls may share.
-   * @param watched the keys of the watch whose events it holds, for the call's account.
+   * Like `writeBytes`, for a response in two parts. The first `headBytes` bytes of `head` are copied, and `body` may be
+   * shared between calls.
+   * @param watched the watch's key range, if the response holds watch events. It is used for accounting.
    */
   writeParts(head: Uint8Array, headBytes: number, body: Uint8Array, watched?: KeyRange): boolean;
   /** Ends a stream of responses with status OK. */

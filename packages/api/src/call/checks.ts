@@ -7,7 +7,10 @@ import { failCall } from "./statuses.ts";
 
 type Failing = Pick<Call<never, unknown>, "fail">;
 
-/** The error code of a check; undefined if it passes. @throws any unexpected error, which must stop the member. */
+/**
+ * The error code of a check; undefined if it passes.
+ * @throws any unexpected error, which must stop the member.
+ */
 export function faultOf(check: () => void): MachineErrorCode | undefined {
   try {
     check();
@@ -26,14 +29,21 @@ export function passes(call: Failing, check: () => void): boolean {
   return fault === undefined;
 }
 
-/** Ends a call whose read has thrown. After damage its client can ask another member. @throws as `stopOnDamage`. */
+/**
+ * Fails a call whose read has thrown. If the backend is damaged, the member stops and the client gets `Stopped`, so
+ * that it can try another member.
+ * @throws any other unexpected error.
+ */
 export function failRead(server: EtcdServer, call: Failing, error: unknown): void {
   const code = failureCode(error);
   if (code === undefined) stopOnDamage(server, error);
   failCall(call, code ?? "Stopped");
 }
 
-/** @throws the error, unless it is damage in the backend, for which the member stops. */
+/**
+ * Stops the member if the error means that the backend is damaged.
+ * @throws the error otherwise.
+ */
 export function stopOnDamage(server: EtcdServer, error: unknown): void {
   if (server.fail === undefined || !isDamage(error)) throw error;
   server.fail(error);

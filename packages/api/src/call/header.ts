@@ -19,10 +19,10 @@ const MEMBER_ID_TAG = 16;
 const REVISION_TAG = 24;
 const RAFT_TERM_TAG = 32;
 
-/** Writes headers as field 1 of a response. `size` comes before `write`, in the same turn. */
+/** Writes headers as field 1 of a response. Call `size` before `write`, in the same turn of the event loop. */
 export class HeaderEncoder {
   readonly #server: HeaderSource;
-  /** The ids with their tags. */
+  /** The encoded cluster ID and member ID, with their protobuf tags. */
   readonly #ids: Uint8Array;
   #term = 0;
   /** The length of a header without its revision. */
@@ -34,7 +34,7 @@ export class HeaderEncoder {
     this.#fixedSize = this.#ids.length;
   }
 
-  /** Bytes of the whole field; looks up the term. */
+  /** Returns the encoded size of the header field, and caches the current term for `write`. */
   size(revision: number): number {
     const { term } = this.#server.raft;
     if (term !== this.#term) {

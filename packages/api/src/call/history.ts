@@ -1,10 +1,16 @@
-/** Answers a request's `HistoryQuery`. A request without one gets the same bytes as from etcd. */
+/**
+ * Answers a request's `HistoryQuery`, Quorate's extension for detecting restores. A request without the query gets
+ * exactly the response that etcd would send.
+ */
 import type { HistoryQuery } from "@quorate/proto";
 import type { EtcdServer } from "../etcd-server.ts";
 
 type Source = Pick<EtcdServer, "history">;
 
-/** To a caller that knows an ID, "none" would look like a member that was rolled back, and hide a restore. */
+/**
+ * Whether the query must be refused until this member has its history ID. A caller that already knows an ID would take
+ * a response without an ID for a rollback of the member, and miss a restore.
+ */
 export function mustAwaitHistory({ history }: Source, query: HistoryQuery | undefined): boolean {
   return query !== undefined && query.knownId !== 0n && history?.isPending === true;
 }

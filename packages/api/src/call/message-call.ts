@@ -37,7 +37,7 @@ export class MessageCall implements Call<unknown, unknown> {
   #isFinished = false;
   #isPaused = false;
   #held: Uint8Array[] = [];
-  /** The client sent its last message while others were held. */
+  /** True if the client ended its stream while the call was paused. `onEnd` then follows the held messages. */
   #isEnding = false;
   #sliced = new Uint8Array(0);
   #slicedBytes = 0;
@@ -70,7 +70,10 @@ export class MessageCall implements Call<unknown, unknown> {
     this.#method.onCall?.(this);
   }
 
-  /** Delivers a request: the single one, or the next of a stream. @throws ProtoError */
+  /**
+   * Delivers the call's only request, or the next request of its stream.
+   * @throws ProtoError
+   */
   take(bytes: Uint8Array): void {
     if (this.#isFinished) return;
     const { definition, onRequest } = this.#method;

@@ -28,7 +28,7 @@ const SERVICE_ERROR_TEXTS = {
   PasswordTooLong: "bcrypt: password length exceeds 72 bytes",
   InvalidAuthToken: "etcdserver: invalid auth token",
   VerifyOnly: "auth: token signing attempted with verify-only key",
-  // Ours: etcd's backend takes longer keys.
+  // The remaining errors exist only in Quorate. etcd needs no limit on names, because its backend takes longer keys.
   NameTooLong: "quorate: the name of a user or role has at most 1978 bytes",
   GrantUnfinished: "quorate: the permission may have been replaced only in part: grant it again",
   NoMemory:
@@ -66,7 +66,8 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   LeaseTTLTooLarge: OutOfRange,
   MemberExist: FailedPrecondition,
   PeerURLExist: FailedPrecondition,
-  // etcd defines a status for it but sends Unknown: its conversion loses errors that were already made for clients.
+  // etcd defines a status for this error but sends Unknown, because its conversion to gRPC does not recognize errors
+  // that were already converted for clients.
   MemberNotEnoughStarted: Unknown,
   MemberBadURLs: InvalidArgument,
   MemberNotFound: NotFound,
@@ -84,13 +85,13 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   TimeoutDueToConnectionLost: Unavailable,
   TimeoutWaitAppliedIndex: Unavailable,
   TimeoutLeaderTransfer: Unknown,
-  // As MemberNotEnoughStarted.
+  // etcd sends Unknown here too, for the same reason as for MemberNotEnoughStarted.
   TooManyRequests: Unknown,
   RequestTooLarge: InvalidArgument,
   ProposalDropped: Unknown,
   BadLeaderTransferee: FailedPrecondition,
   Unhealthy: Unavailable,
-  // This and ClusterVersionUnavailable depend on the version: see failCallAs.
+  // The status codes of this error and of ClusterVersionUnavailable depend on the claimed version: see `failCallAs`.
   NotSupportedForLearner: Unavailable,
   NotPrimary: Unknown,
   RangeStreamSort: Unimplemented,
@@ -158,8 +159,8 @@ export function failCall(call: Pick<Call<never, unknown>, "fail">, code: Service
 }
 
 /**
- * `failCall` with the status code of the claimed version. etcd's client tries the next endpoint after a learner only if
- * the code is that of its own version.
+ * Like `failCall`, but uses the status code of the etcd version that this member claims. After a learner's refusal,
+ * etcd's client tries the next endpoint only if it gets the code that its own version expects.
  */
 export function failCallAs(claimed: string, call: Pick<Call<never, unknown>, "fail">, code: ServiceErrorCode): void {
   if (code !== "NotSupportedForLearner" && code !== "ClusterVersionUnavailable") return failCall(call, code);

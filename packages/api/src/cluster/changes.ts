@@ -17,9 +17,9 @@ import { type Status, statusOf } from "../call/statuses.ts";
 import type { Confirmed, EtcdServer } from "../etcd-server.ts";
 import { checkReplicaSupport } from "./replica-support.ts";
 
-/** A connection counts once it has been up for this long (etcd: HealthInterval). */
+/** A peer counts as connected once its connection has been up for this long (etcd: HealthInterval). */
 const HEALTH_INTERVAL_MS = 5_000;
-/** How long a promotion waits for what is committed to be applied here. */
+/** How long a promotion waits for this member to apply the committed entries. */
 const APPLY_WAIT_MS = 1_000;
 /** The share of the leader's log that a learner must have to become a voter. */
 const READY_SHARE = 0.9;
@@ -43,7 +43,7 @@ function addInReplicaFormat(server: EtcdServer, member: ClusterMember, done: Add
   const context = encodeContext({ member, isPromote: false, replicaFormat: REPLICA_FORMAT });
   const change = newConfChange({ type: ConfChangeType.ConfChangeAddLearnerNode, nodeId: member.id, context });
   const confirmed: Confirmed = (failure) => done(failure && statusOf(failure));
-  // The read makes sure that this member knows every member that must be asked.
+  // The read index brings the member list up to date, so that no member is missed by the check for replica support.
   server.confirmRead((failure) => {
     if (failure !== undefined) return confirmed(failure);
     const checked = server.machine.parts.cluster.check(change);
@@ -83,7 +83,7 @@ function refuseAdd(server: EtcdServer, { isLearner }: ClusterMember): FailureCod
   const members = server.machine.parts.cluster.list();
   if (!isLearner && !mayAddVoter(members)) return "MemberNotEnoughStarted";
   const voters = members.filter((member) => !member.isLearner);
-  // The new member counts as one that is down. A cluster of one may always grow.
+  // A quorum must remain even if the new member never starts. A cluster with one voter may always grow.
   return voters.length === 1 || countConnected(server, voters) >= majority(voters.length + 1) ? undefined : "Unhealthy";
 }
 

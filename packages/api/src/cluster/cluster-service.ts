@@ -104,7 +104,8 @@ export class ClusterService {
     const { cluster } = server.machine.parts;
     const isReplica = cluster.isReplica(server.memberId);
     const isCurrent = server.raft.lead !== 0n && (server.serving?.state ?? "serving") === "serving";
-    // A removed replica has lost its mark, and must not pass for a healthy voter until it exits.
+    // A removed replica is no longer marked as a replica. It reports itself stale, or it would look like a healthy
+    // voter.
     const isStale = isReplica ? !isCurrent : cluster.removed.has(server.memberId) || server.serving?.state === "behind";
     call.respond(newMemberListResponse({ header: newHeader(server, 0), ...history, isReplica, isStale }));
   }

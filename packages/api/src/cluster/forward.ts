@@ -24,7 +24,7 @@ export function forwardPromotion(
   done: (promotion: Promotion) => void,
 ): void {
   const deadlineMs = server.now() + server.limits.requestTimeoutMs;
-  // While auth is disabled nobody has checked the token. One that does not fit into a header is not valid.
+  // While auth is disabled the token is unchecked. Drop a token that is illegal in an HTTP header: it cannot be valid.
   const given = waiter.client.credentials.token;
   const token = given !== undefined && /^[!-~]+$/.test(given) ? given : undefined;
   const again = (): void => {
@@ -65,7 +65,7 @@ function parseResponse({ status, body }: PeerResponse): Promotion | undefined {
     case HTTP_NOT_FOUND:
       return { kind: "failed", code: "MemberNotFound" };
     case HTTP_PRECONDITION_FAILED:
-      // The first of these messages contains the second.
+      // The order matters, because the message of LearnerNotReady contains the message of MemberNotLearner.
       if (text.includes("in sync with leader")) return { kind: "failed", code: "LearnerNotReady" };
       return text.includes("can only promote a learner") ? { kind: "failed", code: "MemberNotLearner" } : undefined;
     default:

@@ -4,13 +4,13 @@ import { type ClusterMember, REPLICA_FORMAT } from "@quorate/machine";
 import type { Status } from "../call/statuses.ts";
 import type { EtcdServer, PeerResponse } from "../etcd-server.ts";
 
-/** A joining member recognizes a lasting refusal by this text. */
+/** This text in a refusal tells a joining member that retrying will not help. */
 export const NO_REPLICA_SUPPORT = "does not support read replicas";
 
 type Support = "supported" | "unsupported" | "unknown";
 type Reply = { readonly member: ClusterMember; readonly support: Support };
 
-/** Calls back once, with the reason to refuse the change, or with undefined. Nobody waits for a replica. */
+/** Calls back once, with the reason to refuse the change or with undefined. Replicas are not asked. */
 export function checkReplicaSupport(server: EtcdServer, done: (refusal: Status | undefined) => void): void {
   const { cluster } = server.machine.parts;
   const asked = cluster.list().filter(({ isReplica }) => isReplica !== true);
@@ -26,8 +26,8 @@ export function checkReplicaSupport(server: EtcdServer, done: (refusal: Status |
 }
 
 /**
- * Every member must confirm its support before the first replica. After that a majority of the voters is enough, so
- * that a member can be replaced while another is down.
+ * Before the first replica is added, every member must confirm its support. Later a majority of the voters is enough,
+ * so that a member can be replaced while another is down.
  */
 function refusalOf(replies: readonly Reply[], hasReplicas: boolean): Status | undefined {
   const old = replies.find(({ support }) => support === "unsupported");

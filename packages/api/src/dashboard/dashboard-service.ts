@@ -64,7 +64,7 @@ export class DashboardService {
     serve(defragment, rows.defragment, "writes", (inspector, { memberID: memberId }, call) => {
       const member = this.#server.machine.parts.cluster.members.get(memberId);
       if (member === undefined) failCall(call, "MemberNotFound");
-      // Its own refusal would make the client take this member for a learner.
+      // If the learner's own error were relayed, the client would conclude that this member is the learner.
       else if (member.isLearner && member.isReplica !== true) failCall(call, "LearnerNotDefragmented");
       else passOn(inspector, { memberId, method: MaintenanceService.defragment, request: {} }, call);
     });
@@ -80,9 +80,9 @@ export class DashboardService {
   }
 
   /**
-   * A login goes through the log, so it fails just when an operator needs the report most. This check uses the member's
-   * own data, which may be out of date, as the check of a token does. So it issues no token, and is refused as soon as
-   * a login is possible.
+   * Calls `go` if the password belongs to a user with the root role. A normal login needs a quorum, so it fails just
+   * when an operator needs the report most. This check uses local data instead, as a token check does. That data may be
+   * stale, so no token is issued, and the call is refused whenever there is a leader.
    */
   #asRootByPassword(
     { name, password }: ReportByPasswordRequest,

@@ -13,7 +13,7 @@ export type MemberCall = {
   readonly path: string;
   readonly request: Uint8Array;
   readonly credentials: Credentials;
-  /** Where the call comes from, as the member that serves it sees that. */
+  /** The call's origin, as seen by the member that serves it. */
   readonly origin?: Origin | undefined;
 };
 

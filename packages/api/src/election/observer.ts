@@ -25,7 +25,7 @@ export class Observer implements PumpedStream {
   /** Backpressure: nothing is sent until the call has drained. */
   #isBlocked = false;
 
-  /** Starts at once. */
+  /** Starts observing immediately. */
   constructor(
     prefix: Uint8Array,
     call: Call<LeaderRequest, LeaderResponse>,
@@ -55,7 +55,7 @@ export class Observer implements PumpedStream {
     pump.wake();
   }
 
-  /** The member stops. */
+  /** Fails the call because the member is stopping. */
   stop(): void {
     failCall(this.#call, "Stopped");
     this.#unwatch();
@@ -103,7 +103,7 @@ export class Observer implements PumpedStream {
     this.#isBlocked ||= !hasRoom;
   }
 
-  /** @param end of the prefix; undefined to watch one key. */
+  /** @param end the range end of the prefix, or undefined to watch a single key. */
   #watch(key: Uint8Array, end: Uint8Array | undefined, startRevision: number): void {
     if (this.#call.isFinished) return;
     if (this.#deps.pump.isStopped) return this.stop();

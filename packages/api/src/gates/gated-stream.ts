@@ -19,14 +19,14 @@ export interface StreamCall<Req, Res> extends Call<Req, Res> {
 export type StreamGates<Req> = RequestGates<Req, PendingRequest>;
 
 export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements StreamCall<Req, Res> {
-  /** Responses are charged to the account of the last admitted request that had one. */
+  /** The account that responses are charged to. It is the latest account of an admitted request. */
   account: Account | undefined = undefined;
   onMessage: ((request: Req) => void) | undefined = undefined;
   onEnd: (() => void) | undefined = undefined;
   onCancel: (() => void) | undefined = undefined;
   onRefused: ((status: Status) => void) | undefined = undefined;
   readonly #gates: StreamGates<Req>;
-  /** The request at the gates. */
+  /** The request that is currently passing through the gates. */
   #pending: GatedCall | undefined = undefined;
   #isPausedByGates = false;
   #isPausedByService = false;
@@ -52,7 +52,10 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
     if (!this.#isPausedByGates) this.inner.resume();
   }
 
-  /** The service may refuse a request after the gates, as a renewal of another user's lease. */
+  /**
+   * Also audits the failure, because the service may refuse a request that the gates admitted, such as the renewal of
+   * another user's lease.
+   */
   override fail(code: StatusCode, message: string): void {
     if (this.account !== undefined && !this.isFinished) this.deps.auditor?.record(this.account, { code, message });
     this.inner.fail(code, message);
@@ -66,7 +69,7 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
       if (status === OK) this.#deliver(request, pending);
       else if (this.onRefused === undefined) this.inner.fail(status.code, status.message);
       else this.onRefused(status);
-      this.#readOn();
+      this.#resumeReading();
     });
     this.#pending = pending;
     this.#gates.admit(request, pending);
@@ -77,7 +80,7 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
 
   #deliver(request: Req, { client, account }: PendingRequest): void {
     this.inner.client = client;
-    // Requests that need no identity, such as a watch's cancellation, must not take over the stream's responses.
+    // Keep charging responses to the known user after a request that needs no identity, such as a watch's cancellation.
     if (account !== undefined && (account.user !== "" || !this.account?.user)) this.account = account;
     this.onMessage?.(request);
   }
@@ -90,7 +93,7 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
     this.deps.auditor?.record(account, status);
   }
 
-  #readOn(): void {
+  #resumeReading(): void {
     if (!this.#isPausedByGates) return;
     this.#isPausedByGates = false;
     if (!this.#isPausedByService) this.inner.resume();

@@ -29,8 +29,8 @@ class KnownUser implements Caller {
 }
 
 /**
- * The holder of a simple token. A call may wait, so the revision follows the store's only as long as the login is
- * valid.
+ * The holder of a simple token. A call may wait for a long time, so `authRevision` follows the auth store's revision,
+ * but only while the login is still valid.
  */
 class LoggedInUser implements Caller {
   readonly user: string;
@@ -100,7 +100,7 @@ export class Identities {
   }
 }
 
-/** The index of the entry that issued a simple token. The token ends with the index before it. */
+/** Returns the index of the log entry that issued a simple token. The token's suffix is that index minus one. */
 function indexOf(token: string): number | undefined {
   // This runs for every request, and a regular expression takes several times as long.
   const start = token.indexOf(".") + 1;

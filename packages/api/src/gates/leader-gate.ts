@@ -10,16 +10,17 @@ import type { EtcdServer } from "../etcd-server.ts";
 import { MAX_POLLS_WITHOUT_LEADER, OpenStreams } from "./open-streams.ts";
 
 /**
- * Election timeouts that calls wait for the first leader after a start. etcd accepts no connection until then, so its
- * clients wait or use other members. Ours are connected already, and must be sent elsewhere at some point.
+ * How many election timeouts calls wait for the first leader after a start. etcd accepts no connections until then, so
+ * its clients wait or use other members. Quorate's clients may already be connected, so their calls must eventually
+ * fail to make them try another member.
  */
 const MAX_POLLS_AFTER_START = 60;
-/** Further calls fail at once. */
+/** When this many calls are waiting, further calls fail immediately. */
 export const MAX_HELD_CALLS = 10_000;
 export const RELEASES_PER_TURN = 250;
 
 type Waiter = {
-  /** Whether its client has left. */
+  /** Whether the waiting call's client has left. */
   readonly isGone: () => boolean;
   readonly settle: (failure: ServiceErrorCode | undefined) => void;
 };
@@ -29,7 +30,7 @@ export class LeaderGate {
   readonly #streams = new OpenStreams();
   #waiters: Waiter[] = [];
   #hasSeenLeader = false;
-  /** Polls without a leader until no election is expected any more. */
+  /** How many more polls may find no leader before the gate stops expecting an election and fails its calls. */
   #pollsLeft = MAX_POLLS_AFTER_START;
   #pollsWithoutLeader = 0;
   readonly #quorumObservers = new Set<(isLost: boolean) => void>();
@@ -44,12 +45,15 @@ export class LeaderGate {
     return this.#server.raft.lead !== 0n;
   }
 
-  /** Longer without a leader than an election takes. */
+  /** Whether the member has had no leader for longer than an election takes. */
   get #isQuorumLost(): boolean {
     return this.#pollsWithoutLeader >= MAX_POLLS_WITHOUT_LEADER;
   }
 
-  /** Reports when this member loses its quorum, at once if it has, and when it has a leader again. */
+  /**
+   * Notifies `observer` when this member loses its quorum and when it has a leader again. If the quorum is already
+   * lost, the observer is called immediately.
+   */
   observeQuorum(observer: (isLost: boolean) => void): Cancel {
     this.#quorumObservers.add(observer);
     if (this.#isQuorumLost) observer(true);
@@ -59,7 +63,7 @@ export class LeaderGate {
   /** Calls `serve` once there is a leader, or fails the call. A stream also fails later if the leader stays lost. */
   admit(call: Omit<GatedCall, "client">, isStream: boolean, serve: () => void): void {
     const settle = (failure: ServiceErrorCode | undefined): void => {
-      // A cancelled call counts as running until it is answered.
+      // A cancelled call must be failed too, because it counts as running until its handler ends it.
       if (failure !== undefined || call.isFinished) return failCall(call, failure ?? "Timeout");
       if (isStream) this.#streams.add(call);
       serve();
@@ -68,7 +72,7 @@ export class LeaderGate {
     else this.#hold({ isGone: () => call.isFinished, settle });
   }
 
-  /** Calls back when the election after the loss of a leader is over or overdue; at once if there is none. */
+  /** If the leader was lost, calls `done` when the election has ended or is overdue. Otherwise calls it immediately. */
   afterElection(done: () => void): void {
     if (this.#hasLeader || !this.#hasSeenLeader) done();
     else this.#hold({ isGone: () => false, settle: done });

@@ -1,7 +1,7 @@
 /**
- * The served methods, all behind the same gates: whether the member is current, learner restrictions, the client's API
- * version and the leader requirement for a call, and then those of request-gates.ts for each of its requests. Services
- * register here and fronts look methods up here, so no call bypasses the gates.
+ * The registry of all served methods. Every call passes the same checks, called gates: whether the member is current,
+ * the learner restrictions, the client's API version, and the leader requirement. Each request of the call then passes
+ * the gates of request-gates.ts. Services register here and transports look methods up here, so no call bypasses them.
  */
 import { assert } from "@quorate/base";
 import type { Method } from "@quorate/proto";
@@ -26,7 +26,7 @@ export type MethodType = "unary" | "server_stream" | "client_stream" | "bidi_str
 /** A method as metrics name it: "etcdserverpb.KV" and "Put". */
 export type MethodName = { readonly service: string; readonly name: string; readonly type: MethodType };
 
-/** What a server has to know of a method of the wire. */
+/** The parts of a gRPC method's definition that a server needs. */
 export type MethodDefinition<Req, Res> = Pick<
   Method<Req, Res>,
   "path" | "isClientStreaming" | "isServerStreaming" | "decodeRequest" | "encodeResponse"
@@ -37,7 +37,7 @@ export type MethodDefinition<Req, Res> = Pick<
  * stop. Bytes in the request may be views of the input, so copy what you keep.
  */
 export type RequestHandler<Req, Res> = (request: Req, call: Call<Req, Res>) => void;
-/** Takes a call whose client streams: it sets `onMessage`, `onEnd` and `onCancel` before it returns. */
+/** Handles a client-streaming call. It must set `onMessage`, `onEnd` and `onCancel` before it returns. */
 export type StreamHandler<Req, Res> = (call: StreamCall<Req, Res>) => void;
 type CallHandler<Req, Res> = (call: Call<Req, Res>) => void;
 
@@ -48,7 +48,10 @@ export type ServedMethod = {
   readonly onCall: CallHandler<unknown, unknown> | undefined;
 };
 
-/** Counts each call that this member may serve. @param clientVersion untrusted text from the client. */
+/**
+ * Counts each call that this member may serve.
+ * @param clientVersion untrusted text from the client.
+ */
 export type OnRequested = (isStream: boolean, clientVersion: string) => void;
 
 export class MethodRegistry {
@@ -61,7 +64,9 @@ export class MethodRegistry {
   readonly #methods = new Map<string, ServedMethod>();
   /** The streams that clients may keep open indefinitely. */
   readonly #streams = new OpenStreams();
-  /** Those that continue while the member is behind are kept here instead. */
+  /**
+   * The lease keep-alive streams. They are separate from `#streams` because they may stay open while the member lags.
+   */
   readonly #renewalStreams = new OpenStreams();
 
   constructor(server: EtcdServer, onRequested: OnRequested = () => {}, users: AccountUsers = {}) {
@@ -79,7 +84,7 @@ export class MethodRegistry {
     return Array.from(this.#methods.values(), ({ definition }) => nameOf(definition));
   }
 
-  /** What serves "/package.Service/Method". */
+  /** Looks up a method by its path, "/package.Service/Method". */
   find(path: string): ServedMethod | undefined {
     return this.#methods.get(path);
   }
@@ -126,7 +131,7 @@ export class MethodRegistry {
     const onCall: CallHandler<Req, Res> = (call) => {
       const passes = this.#isServed(needs, undefined, call.client);
       if (passes && !call.client.wantsLeader) return admit(call, () => open(call));
-      // The requests of a call that may be held wait until the service is there to take them.
+      // A gate may hold the call, so pause its requests until the service has set its handlers.
       call.pause();
       const start = (): void => {
         open(call);
@@ -145,7 +150,10 @@ export class MethodRegistry {
     if (this.#server.history?.isSuperseded === true) this.#endStreams("NoLeader");
   }
 
-  /** Settles the calls that waited for the member. If it is behind, watches must move to another. */
+  /**
+   * Serves or refuses the held calls after a change of the serving state. A member that is behind also ends its watch
+   * streams, so that their clients move to another member.
+   */
   servingChanged(): void {
     this.#servingGate.update();
     if (this.#servingGate.forwardsRenewals) this.#streams.endAll("CatchingUp");
@@ -160,7 +168,7 @@ export class MethodRegistry {
     this.#gateDeps.limiter?.stop?.();
   }
 
-  /** A hook for fronts, called for each registered method. @param index in `methods`. */
+  /** A hook for transports, called for each registered method with the method's index in `methods`. */
   protected added(_method: ServedMethod, _index: number): void {}
 
   #isServed<Req>({ withoutData, whileBehind }: Needs<Req>, request: Req | undefined, client: Client): boolean {
@@ -199,7 +207,7 @@ export class MethodRegistry {
   ): this {
     const { path } = definition;
     assert(!this.#methods.has(path), `${path} is registered already`);
-    // Definition and handlers agree about their types; from here on they are only used together.
+    // Erasing the types is safe: the definition and the handlers match, and are only ever used together.
     const method = { definition, ...handlers } as unknown as ServedMethod;
     this.#methods.set(path, method);
     this.added(method, this.#methods.size - 1);

@@ -2,7 +2,7 @@
 import type { Call } from "../call/call.ts";
 import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
 
-/** Polls without a leader, one election timeout apart, after which streams that want one are cancelled. */
+/** Streams that require a leader are cancelled after this many polls without a leader, one election timeout apart. */
 export const MAX_POLLS_WITHOUT_LEADER = 3;
 /** The number of streams at which ended ones are first swept. */
 const MIN_SWEEP = 64;
@@ -18,7 +18,7 @@ export class OpenStreams {
   }
 
   add(call: Stream): void {
-    // Ended streams do not report it. There are never more of them than twice the open ones.
+    // Streams do not report their end, so ended streams are swept out each time the set has doubled in size.
     if (this.#streams.size >= this.#sweepAt) {
       this.sweep();
       this.#sweepAt = Math.max(MIN_SWEEP, 2 * this.#streams.size);
@@ -26,7 +26,7 @@ export class OpenStreams {
     this.#streams.add(call);
   }
 
-  /** Ends all with the status of a code. */
+  /** Fails all open streams with the given error. */
   endAll(code: ServiceErrorCode): void {
     this.sweep();
     const streams = [...this.#streams];
@@ -34,12 +34,12 @@ export class OpenStreams {
     for (const call of streams) {
       const { onCancel } = call;
       failCall(call, code);
-      // The service must release its resources, and the call itself notifies it only when the client leaves.
+      // A call runs `onCancel` only when its client leaves. Run it here, so that the service releases its resources.
       onCancel?.();
     }
   }
 
-  /** Forgets those that have ended. */
+  /** Removes the streams that have ended. */
   sweep(): void {
     for (const call of this.#streams) if (call.isFinished) this.#streams.delete(call);
   }
@@ -49,7 +49,7 @@ export class OpenStreams {
 export class LeaderStreams extends OpenStreams {
   #pollsWithout = 0;
 
-  /** Streams are added while there is a leader, so polls that found none before do not count against them. */
+  /** A stream is added only while there is a leader, so the count of polls without a leader starts again. */
   override add(call: Stream): void {
     this.#pollsWithout = 0;
     super.add(call);

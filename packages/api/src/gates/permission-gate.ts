@@ -19,7 +19,10 @@ export class PermissionGate<Req> {
     this.#needs = needs;
   }
 
-  /** Checks by this member's present state. @param op undefined leaves the keys to the service. */
+  /**
+   * Checks the permission against this member's local state.
+   * @param op the keys to check, or undefined if the service checks them.
+   */
   permits(request: Req, caller: Requester, op: KeyOp | undefined): boolean {
     return this.#roleFault(caller) === undefined && this.#keyFault(request, caller, op) === undefined;
   }
@@ -31,7 +34,8 @@ export class PermissionGate<Req> {
       const denial = this.#denial(request, caller, op);
       done(denial === undefined || failure === undefined || isLocal ? denial : statusOf(failure));
     };
-    // No grant helps a caller without a valid login. Writes and linearizable reads must also notice `auth disable`.
+    // A read index cannot help a caller without a valid login, so that denial is final. Writes and linearizable reads
+    // of keys still need the read index, because auth may just have been disabled.
     const fault = this.#roleFault(caller) ?? (isLocal ? this.#keyFault(request, caller, op) : undefined);
     const isFinal = fault !== undefined && fault !== "PermissionDenied";
     if (isFinal || (isLocal && this.#server.raft.lead === 0n)) decide();

@@ -15,7 +15,7 @@ export class QuotaGate {
     this.#server = server;
   }
 
-  /** Whether `cost` more bytes fit into what is left, of the quota and of the disk. */
+  /** Whether both the quota and the disk have space for `cost` more bytes. */
   fits(cost: number): boolean {
     if (cost > 0 && this.#server.isDiskLow) return false;
     const { quotaBytes } = this.#server.limits;

@@ -38,7 +38,7 @@ export type GatedMethod<Req, C> = {
   readonly serve: (request: Req, call: C) => void;
 };
 
-/** This is the last stage of the limits that a request has passed, or the refusal with which its wait has ended. */
+/** The last limit stage that a request has passed, or the refusal that ended its wait for a limit. */
 type Progress = PassedStage | Status;
 type PassedStage = Exclude<LimitStage, "denied">;
 
@@ -97,7 +97,10 @@ export class RequestGates<Req, C extends GatedCall> {
     });
   }
 
-  /** Only the gates check the keys of a watch. Other services check theirs, so the gates do it only before limits. */
+  /**
+   * Returns the keys whose permissions the gates must check. A watch's keys are checked nowhere else. Other services
+   * check their own keys, so the gates check those only if a limit may apply to the request.
+   */
   #keysToCheck(request: Req, { account }: C): KeyOp | undefined {
     if (this.#needs.keys === undefined) return undefined;
     if (this.#method.isClientStreaming) return (account?.action ?? this.#needs.describe(request)).op;
@@ -150,7 +153,10 @@ export class RequestGates<Req, C extends GatedCall> {
   }
 }
 
-/** A call that can be cancelled does not count as its connection's work, which would hold back exempt calls. */
+/**
+ * Resumes a call after a limit's delay. Setting `onCancel` also stops the call from counting as running on its
+ * connection, where it would hold back calls that are exempt from limits.
+ */
 function wait(call: GatedCall, delay: Delay, resume: (refusal: Status | undefined) => void): void {
   delay.onResume = (refusal) => {
     call.onCancel = undefined;
@@ -159,7 +165,7 @@ function wait(call: GatedCall, delay: Delay, resume: (refusal: Status | undefine
   call.onCancel = delay.cancel;
 }
 
-/** A call whose client is gone counts as work until its handler ends it. */
+/** Ends a call whose client is gone, and returns true if so. Otherwise the call would keep counting as running. */
 function endIfGone(call: GatedCall): boolean {
   if (!call.isFinished) return false;
   failCall(call, "Timeout");

@@ -1,6 +1,7 @@
 /**
- * The gate of a member that is not known to be current. Most gRPC clients never get here, because such a member accepts
- * no connection from them. The calls of all others wait while the member may soon serve, and are refused otherwise.
+ * Holds or refuses calls while the member's data is not known to be current. Most gRPC clients never get here, because
+ * such a member does not accept their connections. Other calls wait if the member may serve soon, and are refused
+ * otherwise.
  */
 import { StatusCode } from "@quorate/base";
 import type { GatedCall } from "../call/call.ts";
@@ -35,13 +36,16 @@ export class ServingGate {
     return this.#isSuperseded ? "waiting" : (this.#server.serving?.state ?? "serving");
   }
 
-  /** A member on an old volume serves no keys, but still says what it is, so that `status` can give advice. */
+  /**
+   * Whether a newer history has replaced the member's data, as on a volume from before a restore. Such a member serves
+   * no keys, but still reports its state, so that `quorate status` can give advice.
+   */
   get #isSuperseded(): boolean {
     return this.#server.history?.isSuperseded === true;
   }
 
   /** Whether the member will not serve soon, so that a call is better off at another one. */
-  get #isHopeless(): boolean {
+  get #cannotServeSoon(): boolean {
     return this.#isStopped || this.#isSuperseded || this.#state === "behind";
   }
 
@@ -51,23 +55,23 @@ export class ServingGate {
     return exemption === "always" || (exemption === "whileWaiting" && state === "waiting");
   }
 
-  /** Whether the member is closed, but serves the calls that keep leases alive. */
+  /** Whether the member refuses clients because it is behind, but still serves the calls that keep leases alive. */
   get forwardsRenewals(): boolean {
     return this.#server.serving?.forwardsRenewals === true && !this.#isSuperseded && !this.#isStopped;
   }
 
-  /** Takes a call that does not pass. Calls `serve` once it does, or fails the call. */
+  /** Holds a call that may not pass the gate yet. Calls `serve` once it may pass, or fails the call. */
   hold(call: GatedCall, exemption: Exemption, serve: () => void): void {
     const wait = (): void => {
       if (this.passes(exemption)) return serve();
-      if (this.#isHopeless || this.#held.length >= MAX_HELD_CALLS) return this.#refuse(call);
+      if (this.#cannotServeSoon || this.#held.length >= MAX_HELD_CALLS) return this.#refuse(call);
       this.#held.push({ call, exemption, serve, untilMs: this.#server.now() + this.#server.limits.requestTimeoutMs });
     };
-    if (call.client.wantsLeader && !this.#isHopeless) this.#leaderGate.admit(call, false, wait);
+    if (call.client.wantsLeader && !this.#cannotServeSoon) this.#leaderGate.admit(call, false, wait);
     else wait();
   }
 
-  /** Settles the calls that need not or cannot wait any longer. Call it when the state changes, and now and then. */
+  /** Serves or refuses the held calls whose wait is over. Call it when the state changes, and also periodically. */
   update(): void {
     if (this.#held.length === 0) return;
     const nowMs = this.#server.now();
@@ -75,7 +79,7 @@ export class ServingGate {
     for (const held of this.#held.splice(0)) {
       const { call, exemption, untilMs, serve } = held;
       const passes = this.passes(exemption);
-      const mayWait = !passes && !call.isFinished && nowMs < untilMs && !this.#isHopeless;
+      const mayWait = !passes && !call.isFinished && nowMs < untilMs && !this.#cannotServeSoon;
       if (mayWait || --releases < 0) this.#held.push(held);
       else if (passes && !call.isFinished) serve();
       else this.#refuse(call);

@@ -19,7 +19,7 @@ type WatchCall = Call<HealthCheckRequest, HealthCheckResponse>;
 export class HealthService {
   #status: ServingStatus = ServingStatus.SERVING;
   #isShutDown = false;
-  /** The open watches, which the open calls bound. */
+  /** The open Watch calls. The limit on open calls bounds this set. */
   readonly #watches = new Set<WatchCall>();
   readonly #onChanged: ((isServing: boolean) => void) | undefined;
 
@@ -52,7 +52,7 @@ export class HealthService {
     this.#onChanged?.(isServing);
   }
 
-  /** This member stops serving. */
+  /** Reports NOT_SERVING from now on, and ends all watches. */
   shutDown(): void {
     this.#isShutDown = true;
     this.#set(ServingStatus.NOT_SERVING);

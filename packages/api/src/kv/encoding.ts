@@ -11,7 +11,7 @@ import { PartsWriter } from "./parts-writer.ts";
 /** Short responses share slabs, since they are sent together at the end of the turn. Long ones get their own array. */
 const SLAB_BYTES = 64 * 1024;
 
-/** Tags: field number * 8, and 2 for what has a length. */
+/** Protobuf tags: the field number times 8, plus 2 for a length-delimited field. */
 const HEADER = 10;
 const RANGE_KVS = 18;
 const RANGE_MORE = 24;
@@ -44,7 +44,9 @@ export class KvEncoder {
     return w.bytes;
   }
 
-  /** A response with packed rows, in parts; undefined if nothing is packed. */
+  /**
+   * Encodes a response as a list of parts around its pre-encoded ("packed") rows. Returns undefined without such rows.
+   */
   parts(outcome: RangeOutcome | TxnOutcome): ResponseParts | undefined {
     const packed = packedBytes(outcome);
     if (packed === 0) return undefined;
@@ -81,7 +83,7 @@ export class KvEncoder {
     return w.bytes;
   }
 
-  /** A piece of a stream that is not its last: rows and nothing else. */
+  /** Encodes a RangeStream response other than the last. It contains only rows. */
   streamPiece(rows: readonly Uint8Array[]): Uint8Array {
     const length = sizeRows(rows);
     const w = this.#writer(sizeField(length));
@@ -91,7 +93,7 @@ export class KvEncoder {
     return w.bytes;
   }
 
-  /** The last piece of a stream. */
+  /** Encodes the last RangeStream response, which also has the header and the count. */
   streamEnd(outcome: RangeOutcome): Uint8Array {
     const length = this.#header.size(outcome.revision) + sizeRangeFields(outcome);
     const w = this.#writer(sizeField(length));
@@ -119,7 +121,7 @@ export function encodeRows(rows: readonly Uint8Array[]): Uint8Array {
   return w.bytes;
 }
 
-/** Writes what precedes a row of this length in a range response. Returns false if the row would not fit. */
+/** Writes the tag and length prefix of a row in a range response. Returns false if the row would not fit. */
 export function beginRow(w: Writer, length: number): boolean {
   if (w.pos + sizeField(length) > w.bytes.length) return false;
   w.number(RANGE_KVS);
@@ -132,7 +134,7 @@ function packedBytes(outcome: OpOutcome): number {
   return outcome.kind === "txn" ? outcome.outcomes.reduce((sum, inner) => sum + packedBytes(inner), 0) : 0;
 }
 
-/** Length of a field with a small tag and `length` bytes in it. */
+/** The encoded size of a field with a one-byte tag and a payload of `length` bytes. */
 function sizeField(length: number): number {
   return 1 + sizeNumber(length) + length;
 }

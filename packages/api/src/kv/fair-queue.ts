@@ -7,11 +7,11 @@ export type Sender = {
   readonly connection: number;
 };
 
-/** The items are open calls, and the connections bound these. */
+/** The queue needs no limit of its own: its items are open calls, which each connection already limits. */
 const MAX_QUEUED = Number.MAX_SAFE_INTEGER;
 
 export class FairQueue<T extends Sender> {
-  /** Both maps are in the order of their next turns, and have no empty values. */
+  /** The queues by client and connection. Both maps iterate in round-robin order, and contain no empty values. */
   readonly #clients = new Map<string, Map<number, RingQueue<T>>>();
   #length = 0;
 
@@ -36,7 +36,9 @@ export class FairQueue<T extends Sender> {
     this.#length++;
   }
 
-  /** Takes the item whose turn it is. If `mayTake` refuses it, it stays, and the turn passes on all the same. */
+  /**
+   * Removes and returns the next item. If `mayTake` rejects the item, it stays queued but its client loses the turn.
+   */
   shift(mayTake?: (item: T) => boolean): T | undefined {
     const [connections] = this.#clients.values();
     const [items] = connections?.values() ?? [];

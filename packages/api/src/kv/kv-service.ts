@@ -101,7 +101,7 @@ export class KvService {
   }
 
   #readRange(request: RangeRequest, call: RangeCall): void {
-    // The call was cancelled, but must still learn that its handler is done.
+    // A cancelled call must still be ended, because it counts as running until then.
     if (call.isFinished) return failCall(call, "Timeout");
     if (!mayRange(this.#server, request, call)) return;
     if (request.rangeEnd === undefined && this.#reads.hasBudget) return this.#readKey(request, call);
@@ -195,8 +195,9 @@ export class KvService {
   }
 
   /**
-   * etcd members up to 3.6 run a transaction's ranges only where it was proposed, so one that fails only there would
-   * make the members diverge. It is checked here against current data, and not proposed if it fails.
+   * Up to 3.6, etcd runs a transaction's ranges only on the member that proposed it. A transaction whose range fails
+   * would then fail on some members only, and the members would diverge. So the transaction is checked against current
+   * data first, and is not proposed if the check fails.
    */
   #checkThenPropose(request: TxnRequest, call: TxnCall): void {
     const { store, lessor } = this.#server.machine.parts;
@@ -211,7 +212,10 @@ export class KvService {
     return fault === undefined;
   }
 
-  /** Why this member denies the transaction. If a permission is lost meanwhile, every member denies it on apply. */
+  /**
+   * Returns the permission error for a transaction, if any. Every member checks again when it applies the transaction,
+   * in case a permission is revoked meanwhile.
+   */
   #denial(request: TxnRequest, { client: { caller } }: TxnCall): MachineErrorCode | undefined {
     const { auth, lessor: leases } = this.#server.machine.parts;
     return auth.isEnabled ? faultOf(() => checkMayTxn({ auth, leases }, caller, request)) : undefined;
@@ -262,7 +266,7 @@ function failSettled<Req, Res>(call: Call<Req, Res>, settled: Settled): void {
   failCall(call, settled.code);
 }
 
-/** Whether a transaction has top-level ranges at a given revision, which those etcd members do not check. */
+/** Whether a transaction has a top-level range at a specific revision, and so needs `#checkThenPropose`. */
 function readsRevisions({ success, failure }: TxnRequest): boolean {
   return hasRevision(success) || hasRevision(failure);
 }

@@ -8,26 +8,26 @@ import { Writer } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
 import { beginRow, encodeRows, type ResponseParts } from "./encoding.ts";
 
-/** Rows that are encoded together. */
+/** Rows are encoded into a part once they reach either of these limits. */
 const PART_BYTES = 128 * 1024;
 const PART_ROWS = 1_000;
 /** The longest message that etcd sends. */
 const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
 
-/** The rows of a range: a few stay as they are, many become parts. */
+/** Collects the rows of a range. A short result stays a list of rows, and a long result is encoded into parts. */
 export class ResponseRows implements RowBuffer {
   readonly #parts: Uint8Array[] = [];
   #rows: Uint8Array[] = [];
   #rowBytes = 0;
   #partBytes = 0;
-  /** The part that `reserve` fills. While there is one, `#rows` is empty. */
+  /** The part that `reserve` is filling. While a part is open, `#rows` is empty. */
   #open: Writer | undefined = undefined;
 
   get rows(): readonly Uint8Array[] {
     return this.#rows;
   }
 
-  /** Read it after the last row. */
+  /** The encoded parts. Reading this closes the open part, so read it only after the last row. */
   get packed(): PackedRows | undefined {
     this.#closePart();
     return this.#partBytes === 0 ? undefined : { parts: this.#parts, byteLength: this.#partBytes };
@@ -45,7 +45,9 @@ export class ResponseRows implements RowBuffer {
     if (this.#rowBytes >= PART_BYTES || this.#rows.length >= PART_ROWS) this.#packRows();
   }
 
-  /** Only a response that already has a part gets its rows written in place. */
+  /**
+   * Returns a writer for writing a row directly into a part, or undefined while the response is too short for parts.
+   */
   reserve(length: number): Writer | undefined {
     if (this.#open !== undefined && beginRow(this.#open, length)) return this.#open;
     if (this.#partBytes === 0) return undefined;

@@ -5,12 +5,12 @@ export class PartsWriter extends Writer {
   readonly #parts: Uint8Array[] = [];
   #start = 0;
 
-  /** @param length of all that is written, without the parts. */
+  /** @param length the size of the message, not counting the inserted parts. */
   constructor(length: number) {
     super(new Uint8Array(length));
   }
 
-  /** Puts parts here. */
+  /** Inserts encoded parts at the current position. */
   insert(parts: readonly Uint8Array[]): void {
     this.#cut();
     for (const part of parts) this.#parts.push(part);

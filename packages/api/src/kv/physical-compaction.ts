@@ -11,10 +11,12 @@ export function awaitPhysicalCompaction(
   done: () => void,
 ): void {
   let { backend } = server;
-  /** The number of the commit that completes it; unknown while rows are left. */
+  /**
+   * The number of the backend commit that completes the compaction. It is undefined while rows remain to be deleted.
+   */
   let commit: number | undefined;
   const poll = (): void => {
-    // An installed snapshot brings another backend, which compacts and counts its commits by itself.
+    // Installing a snapshot replaces the backend, and the new backend has its own compaction and commit numbers.
     if (server.backend !== backend) commit = undefined;
     backend = server.backend;
     if (server.machine.parts.store.finishedCompactRev >= revision)

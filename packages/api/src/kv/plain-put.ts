@@ -13,7 +13,7 @@ const KEY = 10;
 const VALUE = 18;
 /** A canonically encoded PutRequest with a non-empty key, which needs no further validation. */
 export class PlainPut {
-  /** A view of what came in. */
+  /** A view of the received bytes. */
   readonly bytes: Uint8Array;
   /** Bytes of key and value. */
   readonly payloadBytes: number;
@@ -61,7 +61,7 @@ function payloadOf(bytes: Uint8Array): number {
   return key + value;
 }
 
-/** A length of up to four bytes, written as short as can be; -1 for anything else. */
+/** Reads a minimally encoded varint of up to four bytes. Returns -1 for any other encoding. */
 function lengthAt(bytes: Uint8Array, at: number): number {
   let value = 0;
   for (let i = 0; i < 4 && at + i < bytes.length; i++) {

@@ -1,6 +1,7 @@
 /**
- * Transactions that go into the log as the client encoded them: plain ones (machine/kv/plain-txn.ts) that write, and
- * write no key twice. Of the checks of `checkTxn`, only the limit on operations can fail for them.
+ * The fast path for transactions whose bytes go into the log unchanged. Such a transaction is plain (see
+ * machine/kv/plain-txn.ts), writes at least one key, and writes no key twice. The only check of `checkTxn` that it can
+ * fail is the limit on operations.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 import {
@@ -27,9 +28,9 @@ const KEY_HASHES: number[] = [];
 export class PlainTxn {
   /** A view of the received bytes. */
   readonly bytes: Uint8Array;
-  /** What it costs against the quota. */
+  /** The bytes that the transaction counts against the backend quota. */
   readonly cost: number;
-  /** What counts against `--max-txn-ops`. */
+  /** The number of operations that is compared with `--max-txn-ops`. */
   readonly width: number;
 
   constructor(bytes: Uint8Array, cost: number, width: number) {
@@ -56,9 +57,9 @@ export class PlainTxn {
     });
   }
 
-  /** False if the decoded request has to be checked. */
+  /** A fast permission check. False is not yet a denial: the caller must then check the decoded request. */
   isPermitted(auth: AuthStore, requester: Requester): boolean {
-    // Other requests may have used the layout while this one's token was verified.
+    // Read the shared layout again, because other requests may have overwritten it while the token was verified.
     return !auth.isEnabled || (readLayout(this.bytes) && permitsPlainTxn(auth, requester, this.bytes, LAYOUT));
   }
 }

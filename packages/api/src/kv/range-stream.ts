@@ -13,9 +13,9 @@ import type { EtcdServer } from "../etcd-server.ts";
 import type { KvEncoder } from "./encoding.ts";
 import { type KvReads, mayRange } from "./reads.ts";
 
-/** Keys of the first piece. */
+/** The number of keys in the first piece. */
 const FIRST_KEYS = 10;
-/** A piece ends here whatever its number of keys, which was chosen for the rows before it. */
+/** The size limit of a piece. Its key limit is not enough, because that is estimated from the sizes of earlier rows. */
 const MAX_PIECE_BYTES = 16 * 1024 * 1024;
 const NUL: Uint8Array = bytesFromLatin1("\0");
 
@@ -28,9 +28,9 @@ type Progress = {
   key: Uint8Array;
   /** Keys that the limit still allows. */
   left: number;
-  /** Keys that the next piece asks for. */
+  /** The key limit of the next piece. */
   ask: number;
-  /** What the first piece found: the revision that all are read at, and all keys of the interval. */
+  /** The result of the first piece. It has the revision for all later pieces, and the key count of the whole range. */
   first: RangeOutcome | undefined;
 };
 
@@ -56,7 +56,9 @@ export class RangeStreams {
     else this.#sendWhenCurrent(progress, call);
   }
 
-  /** The member has closed because it lags. It accepts this method anyway, but must return no old data. */
+  /**
+   * Whether the member refuses most calls because it lags. It still accepts RangeStream, but must not return old data.
+   */
   get #isLagging(): boolean {
     return this.#server.serving?.forwardsRenewals === true;
   }
@@ -94,14 +96,18 @@ export class RangeStreams {
     }
   }
 
-  /** Reads the next piece and advances past it. @throws MvccError `Compacted`, `FutureRev`. */
+  /**
+   * Reads the next piece and advances past it.
+   * @throws MvccError `Compacted`, `FutureRev`.
+   */
   *#reading(store: Store, progress: Progress): Work<RangeOutcome> {
     const { request, first, key } = progress;
     const revision = first === undefined || request.revision > 0 ? request.revision : first.revision;
     const limit = Math.min(progress.ask, progress.left);
     const query = { ...request, key, revision, limit, uncounted: first !== undefined };
     const [host, view] = [{ budget: this.#reads.budget, newBuffer: newPlainRows }, store.now()];
-    // Each piece continues after the last key of the one before, so only a result of one piece can have another order.
+    // Read in key order, so that the next piece can continue after the last key. Another sort target is honoured only
+    // if the whole result fits into one piece.
     const byKey = { ...query, sortTarget: SortTarget.KEY, maxBytes: MAX_PIECE_BYTES };
     let piece = yield* readingRange(store, byKey, host, view);
     const isWhole = first === undefined && (!piece.more || piece.rows.length === progress.left);
@@ -128,7 +134,7 @@ function refusal(request: RangeRequest): ServiceErrorCode | undefined {
   return bounds.every((bound) => bound === 0) ? undefined : "RangeStreamFilter";
 }
 
-/** Pieces grow while they are small beside a request and shrink when they are large. */
+/** Returns the next piece's key limit, doubled or halved to keep the size of pieces near `maxRequestBytes`. */
 function nextLimit(ask: number, bytes: number, maxRequestBytes: number): number {
   if (bytes < maxRequestBytes / 2) return ask * 2;
   return bytes > maxRequestBytes * 2 ? Math.max(1, Math.floor(ask / 2)) : ask;

@@ -17,20 +17,25 @@ import { FairQueue, type Sender } from "./fair-queue.ts";
 
 const DEFAULT_PACE: ReadPace = { turnUnits: 40_000, sliceUnits: 5_000 };
 /**
- * The slices of a turn take as long as the member's other work took since the last ones, within these limits. So a
- * small request, which needs several turns, waits little in each, and a busy member still advances its long reads.
+ * In each turn, long reads get as much time as the member has spent on other work since their last turn, within these
+ * bounds. A small request, which needs several turns, is then delayed little, and a busy member still advances its long
+ * reads.
  */
 const SLICES_MS = { least: 0.15, most: 2 } as const;
 /** After its first slice a read is known to be long, and its slices are no longer than this. */
 const LATER_SLICE_UNITS = 1_000;
 /** The number of concurrent long reads. */
 const MAX_ROTATION = 64;
-/** This many slots are kept for clients that have none, and as many again for such connections. */
+/**
+ * This many slots of the rotation are reserved for clients with no running read, and as many again for connections with
+ * no running read.
+ */
 const RESERVED_SLOTS = 8;
 
 /**
- * A read's work, ending in a response. Stepped with `KvReads.budget`. It may start in a later turn, and again after
- * a snapshot, so it checks its caller's permission when it starts: the data may be newer than a revocation.
+ * A generator that performs a read within `KvReads.budget` and then responds. It may start in a later turn, and
+ * restarts after a snapshot is installed. It must check the caller's permission each time it starts, or it could return
+ * data that was written after the permission was revoked.
  */
 export type Reading = (store: Store) => Work<void>;
 
@@ -46,11 +51,11 @@ type Read = Sender & {
 };
 
 export class KvReads {
-  /** What is left of the slice under way. */
+  /** The remaining budget of the current slice. */
   readonly budget: Budget = { left: 0, tally: undefined };
   readonly #server: EtcdServer;
   readonly #rotation = new FairQueue<Read>();
-  readonly #line = new FairQueue<Read>();
+  readonly #queue = new FairQueue<Read>();
   readonly #pace: ReadPace;
   #turnLeft: number;
   #isWaking = false;
@@ -67,7 +72,9 @@ export class KvReads {
     return this.#turnLeft > 0;
   }
 
-  /** Takes from the turn's allowance. It is filled up between turns, but not for a few small reads. */
+  /**
+   * Deducts from the turn's budget. A refill is scheduled only when half is spent, so a few small reads need no timer.
+   */
   spend(units: number): void {
     this.#turnLeft -= units;
     if (this.#turnLeft < this.#pace.turnUnits / 2) this.#wakeNextTurn();
@@ -89,7 +96,7 @@ export class KvReads {
       release: undefined,
     };
     if (this.hasBudget && this.#step(read)) return;
-    this.#line.push(read);
+    this.#queue.push(read);
     this.#wakeNextTurn();
   }
 
@@ -106,7 +113,7 @@ export class KvReads {
     const nowMs = this.#server.now();
     const untilMs = nowMs + Math.min(SLICES_MS.most, Math.max(SLICES_MS.least, nowMs - this.#yieldedMs));
     do {
-      const next = this.#line.shift(this.#hasSlot);
+      const next = this.#queue.shift(this.#hasSlot);
       if (next !== undefined) this.#rotation.push(next);
       const read = this.#rotation.shift();
       if (read === undefined) return;
@@ -121,7 +128,10 @@ export class KvReads {
     return rotation.length < MAX_ROTATION - reserves * RESERVED_SLOTS;
   };
 
-  /** Runs one slice. True if the call has ended. @throws any unexpected error, which must stop the member. */
+  /**
+   * Runs one slice. True if the call has ended.
+   * @throws any unexpected error, which must stop the member.
+   */
   #step(read: Read): boolean {
     const { call } = read;
     const { store } = this.#server.machine.parts;

@@ -11,13 +11,13 @@ import { RenewalBatcher } from "./renewal-batcher.ts";
 
 /** The delay before a retry. */
 const RETRY_MS = 50;
-/** This member lost its leadership during the request, or has not yet applied the first entry of its term. */
+/** The errors of a member that lost its leadership during a request, or has not yet applied its term's first entry. */
 const LEADER_CHANGED: ReadonlySet<ServiceErrorCode> = new Set(["NotPrimary", "TimeoutDueToLeaderFail"]);
 
 /** The waiting call, which may be cancelled before the response. */
 type Waiter = { readonly isFinished: boolean };
 type Pending<T> = { readonly waiter: Waiter; readonly done: (result: LeaseResult<T>) => void };
-/** Its result is the lease's TTL in seconds. */
+/** A pending renewal, whose result is the lease's TTL in seconds. */
 type Renewal = Pending<number> & { readonly id: bigint };
 
 export class LeaseForwarder {
@@ -25,7 +25,9 @@ export class LeaseForwarder {
   readonly #keeper: LeaseKeeper;
   readonly #leader: LeaderClient;
   readonly #batcher: RenewalBatcher<Renewal>;
-  /** The renewals of each stream that wait to be sent singly. The stream's read-ahead bounds them. */
+  /**
+   * For each stream, the renewals that wait to be sent to a leader that takes no batches. `MAX_READ_AHEAD` bounds them.
+   */
   readonly #singles = new Map<Waiter, Renewal[]>();
 
   constructor(server: EtcdServer, keeper: LeaseKeeper) {
@@ -67,7 +69,7 @@ export class LeaseForwarder {
     else settle([]);
   }
 
-  /** A single renewal takes a connection to the leader, so each stream sends one at a time, as in etcd. */
+  /** Each unbatched renewal occupies a connection to the leader, so a stream sends one at a time, as in etcd. */
   #queueSingle(renewal: Renewal): void {
     const { waiter } = renewal;
     const queue = this.#singles.get(waiter);
@@ -98,7 +100,7 @@ export class LeaseForwarder {
     else attempt(settle);
   }
 
-  /** Completes a request after an attempt, or returns false if it needs another. */
+  /** Completes a request with the result of an attempt, or returns false if the request must be retried. */
   #settle<T>({ waiter, done }: Pending<T>, result: Attempt<T>, deadlineMs: number): boolean {
     const server = this.#server;
     if (result !== undefined && (result.kind === "ok" || !LEADER_CHANGED.has(result.code))) done(result);

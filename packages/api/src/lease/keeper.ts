@@ -1,18 +1,19 @@
 /**
  * Serves lease renewals and TimeToLive on the leader, for its own clients and for requests that other members forward.
- * Neither goes through the log, so the keeper responds only after a quorum has confirmed, since the request arrived,
- * that this member leads. No earlier confirmation counts, however recent: when this member's port refuses connections,
- * the others elect a successor within a tick, and that one may revoke the lease.
+ * These requests bypass the log, so a deposed leader could answer them wrongly. The keeper therefore responds only when
+ * a quorum has confirmed its leadership after the request arrived. Even a very recent confirmation is not enough: when
+ * this member's port refuses connections, the others elect a new leader within a tick, and the new leader may revoke
+ * the lease.
  */
 import { type LeaseTimeToLiveResponse, newLeaseCheckpointRequest, newLeaseTimeToLiveResponse } from "@quorate/proto";
 import type { ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 
-/** How long what is committed may take to be applied, in milliseconds; etcd's applyTimeout. */
+/** How long to wait for the committed entries to be applied (etcd: applyTimeout). */
 const APPLY_WAIT_MS = 1_000;
-/** How long the other renewals of a batch wait for those that have to clear a checkpoint through the log. */
+/** A renewal that clears a lease checkpoint goes through the log. The rest of its batch waits at most this long. */
 const CHECKPOINT_WAIT_MS = 100;
-/** The leader and one other voter are a quorum of at most this many voters. */
+/** The largest number of voters for which the leader and one other voter are a quorum. */
 const MAX_VOTERS_FOR_TWO = 3;
 
 /** The leader's result for a lease. `LeaseNotFound` is final; other errors may be retried elsewhere. */
@@ -23,7 +24,7 @@ export type LeaseResult<T> =
 type Done<T> = (result: LeaseResult<T>) => void;
 type BatchDone = (results: readonly LeaseResult<number>[]) => void;
 
-/** A batch from a follower also names that member, and the term that it had after the renewals arrived there. */
+/** A batch of renewals. A follower also sends its ID, and its term as read after it received the renewals. */
 type Batch = { readonly ids: readonly bigint[]; readonly sender?: bigint; readonly term?: number };
 
 export class LeaseKeeper {
@@ -44,7 +45,7 @@ export class LeaseKeeper {
   /** Renews several leases with one confirmation of the leadership. The results are in the order of the IDs. */
   renewBatch(batch: Batch, done: BatchDone): void {
     const failAll: Done<never> = (failure) => done(batch.ids.map(() => failure));
-    // A grant or a revocation may be committed and not applied yet: a lease that is gone must not be found again.
+    // Apply the committed grants and revocations first, so that a revoked lease is never renewed.
     const go = (): void => this.#whenApplied(failAll, () => this.#renew(batch.ids, done));
     if (this.#isConfirmedBySender(batch)) go();
     else this.#whenLeading(failAll, go);
@@ -59,7 +60,7 @@ export class LeaseKeeper {
     const { lessor } = this.#server.machine.parts;
     if (!lessor.isPrimary) return done(ids.map(() => failed("NotPrimary")));
     const checkpointed = new Set<bigint>();
-    // A keep-alive comes at any moment: counted from the member's last step, the lease would end that much too early.
+    // The lessor's clock dates from the member's last step. Update it, or the renewed leases would expire too early.
     lessor.advance(this.#server.now());
     const results = ids.map((id): LeaseResult<number> => {
       const renewal = lessor.renew(id);
@@ -75,8 +76,9 @@ export class LeaseKeeper {
   }
 
   /**
-   * Clears the checkpoints of renewed leases, or else the next leader would give them only the checkpointed time.
-   * @param delaysOthers if so, a slow log soon ends the wait with an error that callers retry.
+   * Clears the checkpoints of renewed leases. Otherwise the next leader would give them only the checkpointed time.
+   * @param delaysOthers whether other renewals wait for this proposal. If so, the wait ends after `CHECKPOINT_WAIT_MS`
+   * with an error that callers retry.
    */
   #clearCheckpoints(ids: readonly bigint[], delaysOthers: boolean, done: (code?: ServiceErrorCode) => void): void {
     const server = this.#server;
@@ -92,7 +94,8 @@ export class LeaseKeeper {
       if (isLate) return;
       cancel?.();
       if (settled.kind === "failed") return done(settled.code);
-      // If the proposal went to a successor, that had already started the lease from the checkpoint.
+      // If the term has changed, the new leader has already restarted the lease from its checkpoint. The caller must
+      // retry.
       done(server.raft.term === term ? undefined : "NotPrimary");
     });
   }
@@ -117,8 +120,9 @@ export class LeaseKeeper {
   }
 
   /**
-   * A batch of the leader's term proves what a heartbeat response proves: its sender had not voted for a successor when
-   * the renewals arrived. Where the sender and the leader are a quorum, no round of heartbeats is needed.
+   * Whether the batch itself confirms the leadership. Like a heartbeat response, a batch with the leader's term proves
+   * that its sender had not voted for a new leader when the renewals arrived. If the sender and the leader form a
+   * quorum, no round of heartbeats is needed.
    */
   #isConfirmedBySender({ sender, term }: Batch): boolean {
     const { raft, machine, memberId } = this.#server;
@@ -130,7 +134,7 @@ export class LeaseKeeper {
     );
   }
 
-  /** Continues once a round that starts after this call has confirmed that this member leads. */
+  /** Calls `go` once a heartbeat round that starts after this call has confirmed that this member is the leader. */
   #whenLeading(done: Done<never>, go: () => void): void {
     const server = this.#server;
     const { term, isLeader } = server.raft;

@@ -25,7 +25,9 @@ export type Attempt<T> = LeaseResult<T> | undefined;
 
 export class LeaderClient {
   readonly #server: EtcdServer;
-  /** The last term whose leader did not know batches. An upgraded member can only lead in a later term. */
+  /**
+   * The last term whose leader did not support batches. Upgrading the leader starts a new term, so each term is tried.
+   */
   #termWithoutBatches: number | undefined;
 
   constructor(server: EtcdServer) {
@@ -41,7 +43,7 @@ export class LeaderClient {
   renewBatch(ids: bigint[], done: (results: readonly Attempt<number>[]) => void): void {
     const { term } = this.#server.raft;
     this.#ask(LEASE_BATCH_PATH, encodeLeaseBatchRequest({ ids, sender: this.#server.memberId, term }), (response) => {
-      // On this path 404 says nothing about any lease.
+      // Here 404 means that the leader has no batch endpoint, not that a lease is missing.
       if (response?.status === HTTP_NOT_FOUND) this.#termWithoutBatches = term;
       const ttls = decoded(response, decodeLeaseBatchResponse)?.ttls;
       done(ttls?.length === ids.length ? ttls.map(resultOfBatchTtl) : []);
@@ -60,7 +62,7 @@ export class LeaderClient {
     );
   }
 
-  /** Aborts when the leader changes: a request to a lost host would time out later than a short lease expires. */
+  /** Sends a request, and gives up when the leader changes. A short lease would expire before the request timed out. */
   #ask(path: string, body: Uint8Array, done: (response: PeerResponse | undefined) => void): void {
     const server = this.#server;
     const { lead } = server.raft;

@@ -35,9 +35,10 @@ const POSITIVE_ID = (1n << 63n) - 1n;
 /** Above 2^23 entries V8 may fail to grow the lessor's Map, which would stop every member at the same entry. */
 const MAX_LEASES = 8_000_000;
 /**
- * A member that lags keeps a connection for its renewals, but refuses its other calls. That only harms a client that
- * renews nothing, as kube-apiserver does. So a grant retains the connection just until the first renewal can be
- * expected, and a renewal for the lease's TTL. A lease of several minutes can wait for a new connection.
+ * How long a lease request marks its connection as needed for renewals. A lagging member keeps a marked connection open
+ * but refuses its other calls, which is pure harm to a client that never renews, such as kube-apiserver. So a grant
+ * marks the connection only until the first renewal is expected. A renewal marks it for the lease's TTL, up to `max`,
+ * because a longer lease leaves enough time to reconnect.
  */
 const RETAIN_MS = { afterRequest: 5_000, max: 60_000 };
 const MS = 1_000;
@@ -90,7 +91,7 @@ export class LeaseService {
 
   #keepAlive(call: KeepAliveCall): void {
     const queue = new KeepAliveQueue(call);
-    // Pending work sees the cancellation in the call's state.
+    // A cancellation needs no cleanup, because pending renewals check `call.isFinished`.
     call.onCancel = () => {};
     call.onEnd = () => queue.end();
     call.onMessage = ({ ID }) => this.#renew(ID, call, queue);

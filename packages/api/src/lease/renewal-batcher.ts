@@ -1,7 +1,7 @@
 /**
- * Gathers the renewals of all keep-alive streams of a member into batches. A batch leaves at the end of the turn, or
- * when the one before it is done, so batches grow with the load. A renewal never joins a batch that has left, because
- * that batch's confirmation of the leadership may have begun before the renewal arrived.
+ * Collects the renewals of all keep-alive streams of a member into batches. A batch is sent at the end of the turn, or
+ * when the previous batch is done, so batches grow with the load. A renewal never joins a batch that was already sent,
+ * because the leadership check for that batch may have begun before the renewal arrived.
  */
 import type { Cancel, Timers } from "@quorate/base";
 import { MAX_LEASE_BATCH } from "./batch-protocol.ts";
@@ -9,8 +9,8 @@ import { MAX_LEASE_BATCH } from "./batch-protocol.ts";
 /** While a member has this many pending renewals, it reads only one at a time from each stream. */
 export const MAX_PENDING_RENEWALS = 8_192;
 /**
- * A batch may be lost, and would time out after short leases expire. So the next one waits only this long for each
- * batch that is running. The wait grows because every further batch costs a slow leader another connection.
+ * A batch may be lost, and short leases would expire before it timed out. So the next batch waits at most this long per
+ * batch in flight. The wait grows because every further batch costs a slow leader another connection.
  */
 const BATCH_WAIT_MS = 100;
 
@@ -22,7 +22,7 @@ export class RenewalBatcher<T> {
   readonly #waiting: T[] = [];
   #pending = 0;
   #running = 0;
-  /** The batch that left last, until it is done. */
+  /** The most recently sent batch, or undefined once it is done. */
   #latest: readonly T[] | undefined;
   #cancelFlush: Cancel | undefined;
 
@@ -32,7 +32,7 @@ export class RenewalBatcher<T> {
     this.#send = send;
   }
 
-  /** Always takes the renewal. Returns false if its stream should stop reading until it has its results. */
+  /** Queues a renewal. Returns false if so many are pending that the stream should pause until it has its results. */
   add(renewal: T): boolean {
     this.#waiting.push(renewal);
     this.#schedule();

@@ -15,14 +15,16 @@ const RELEASES_PER_TURN = 250;
 const MAX_TIMER_MS = 60_000;
 /** Range reads that may start together before the size of any response is known. */
 const FIRST_RANGE_READS = 4;
-/** The advance rises to a larger response at once, and falls by this factor with each smaller one. */
+/**
+ * A larger response raises the advance payment to its size. Each smaller response lowers the advance by this factor.
+ */
 const ADVANCE_DECAY = 0.75;
 
 export type Clock = { now(): number; readonly timers: Pick<Timers, "after" | "nextTurn"> };
 
 export type Queued = {
   readonly cost: Cost;
-  /** It has left the queue at its head, and must now `pay`. */
+  /** Called when the call is released from the head of the queue. The callback must `pay` for the call. */
   readonly onTurn: () => void;
 };
 
@@ -32,10 +34,10 @@ export class Bucket {
   readonly #calls: Tokens;
   readonly #bytes: Tokens;
   readonly #advances: Record<ReadShape, number | undefined> = { key: undefined, range: undefined, wide: undefined };
-  /** In order of arrival. */
+  /** The waiting calls, in order of arrival. */
   readonly #queue = new Set<Queued>();
   #queuedBytes = 0;
-  /** When the first call may go. Later debts do not postpone it, or busy streams would starve the queue. */
+  /** When the first queued call is released. Later debts do not postpone it, or busy streams would starve the queue. */
   #dueMs = Number.POSITIVE_INFINITY;
   #cancelTimer: Cancel | undefined = undefined;
 
@@ -50,7 +52,7 @@ export class Bucket {
     return this.#queue.size;
   }
 
-  /** Nothing waits and nothing is owed, so a new bucket could replace it. */
+  /** Whether no call waits and the bucket is full, so that it is equivalent to a new bucket. */
   get isIdle(): boolean {
     const all = Number.POSITIVE_INFINITY;
     return this.#queue.size === 0 && this.#waitMs(all, all) === 0;
@@ -76,7 +78,7 @@ export class Bucket {
     return Math.max(1, waitMs + queueMs);
   }
 
-  /** An empty queue takes a request of any size. */
+  /** Whether the queue can take the request. An empty queue takes a request of any size. */
   hasCapacityFor({ heldBytes }: Cost): boolean {
     const { size } = this.#queue;
     if (size >= this.#rate.maxQueuedCalls) return false;

@@ -4,30 +4,30 @@ import type { Account } from "../account/account.ts";
 import { type ActionKind, type KeyOp, rangeOfPut } from "../account/action.ts";
 import { appended } from "./short-lists.ts";
 
-/** What a request gets. The responses of each shape tend to have similar sizes. `wide` exceeds a rule's prefixes. */
+/** The kind of a read, used to predict its response size. A `wide` read extends beyond the prefixes of a rule. */
 export type ReadShape = "key" | "range" | "wide";
 
 /** The part of a demand that one rule is charged for. */
 export type Cost = Readonly<Pick<Demand, "shape" | "writtenBytes" | "heldBytes">>;
 
 export type Demand = {
-  /** Empty without a user, and for a login, whose name anybody can claim. */
+  /** The user's name. It is empty for an anonymous request, and for a login, because anybody can claim a name. */
   readonly user: string;
   readonly address: string;
   readonly kind: ActionKind;
   readonly op: KeyOp | undefined;
   /** The request names these ranges, in any branch or comparison. */
   ranges: KeyRange[];
-  /** The request reads these ranges, not counting single keys. They make a writing transaction a read too. */
+  /** The ranges that the request reads, without single keys. A write with such a range also matches rules for reads. */
   readonly listed: KeyRange[];
   shape: ReadShape | undefined;
-  /** Keys and values that it puts; of two branches the larger. */
+  /** The bytes of the keys and values that the request puts. For a transaction, the larger branch counts. */
   writtenBytes: number;
-  /** All its keys and values, which stay in memory while it waits. */
+  /** The bytes of all keys and values of the request, which stay in memory while it waits. */
   heldBytes: number;
 };
 
-/** @param watched for the events of a watch, which share their stream's account with other watches. */
+/** @param watched the watch's range when charging its events. The account cannot tell, because watches share it. */
 export function demandOf({ user, origin, action }: Account, watched?: KeyRange): Demand {
   const demand: Demand = {
     user: action.kind === "login" ? "" : user,
@@ -45,7 +45,9 @@ export function demandOf({ user, origin, action }: Account, watched?: KeyRange):
   return demand;
 }
 
-/** Returns the demand itself if all its keys are within the prefixes, or there are no prefixes. */
+/**
+ * Returns the part of the demand within the prefixes. That is the same object if the prefixes are empty or cover it.
+ */
 export function costWithin(prefixes: readonly KeyRange[], demand: Demand): Cost {
   if (prefixes.length === 0 || areWithin(prefixes, demand.ranges)) return demand;
   const { op, shape, heldBytes } = demand;
@@ -53,7 +55,7 @@ export function costWithin(prefixes: readonly KeyRange[], demand: Demand): Cost 
 }
 
 function areWithin(prefixes: readonly KeyRange[], ranges: readonly KeyRange[]): boolean {
-  // The rule has matched, so a request's only key is within it.
+  // The rule has already matched the request, so if the request has just one key, that key is within the prefixes.
   if (ranges.length === 1 && ranges[0]!.single) return true;
   return ranges.every(({ from, to }) => prefixes.some((prefix) => prefix.from <= from && to <= prefix.to));
 }

@@ -1,6 +1,6 @@
 /**
- * How much a write would add to an interval of the store as it is now. Which branch of a transaction runs is decided
- * only when it is applied, so the larger one counts.
+ * Estimates how much a write would add to a key range of the current store. Which branch of a transaction runs is
+ * decided only when it is applied, so the larger branch counts.
  */
 import { type Budget, contains, type KeyIndex, type RangeUsage, type Store, storedBytes } from "@quorate/mvcc";
 import { type KeyOp, leavesOf, type PutOp, rangeOfPut } from "../account/action.ts";
@@ -9,7 +9,7 @@ import { overlaps } from "./rules.ts";
 export type Growth = { readonly keys: number; readonly bytes: number };
 
 const NONE: Growth = { keys: 0, bytes: 0 };
-/** The work to find what a transaction's deletions free: about 2,000 small keys. Further keys are not credited. */
+/** The budget for scanning the keys that a transaction deletes: about 2,000 small keys. Further keys are ignored. */
 const DELETION_UNITS = 50_000;
 const DELETED_KEY_UNITS = 5;
 
@@ -19,7 +19,10 @@ type Scope = {
   readonly budget: Budget;
 };
 
-/** @param creditsDeletions costs more, and can only lower the result. @throws MvccError `Corrupt`. */
+/**
+ * @param creditsDeletions whether to subtract what deletions free. That takes a scan, and can only lower the result.
+ * @throws MvccError `Corrupt`.
+ */
 export function growthOf(op: KeyOp, store: Store, usage: Scope["usage"], creditsDeletions: boolean): Growth {
   const scope = { store, usage, budget: { left: creditsDeletions ? DELETION_UNITS : 0 } };
   return op.op === "put" ? ofPut(op, scope) : ofOp(op, scope, new Set());
@@ -53,7 +56,7 @@ export class JointGrowth {
     this.#total = this.#merge(op, this.#byKey);
   }
 
-  /** Returns the total with one more write, which adds at most `growth`. The write is not added. */
+  /** Returns what the total would be with `op`, without adding `op`. `growth` is the most that `op` adds on its own. */
   with(op: KeyOp, growth: Growth): Growth {
     return leastOf(this.#merge(op, new Map()), sumOf(this.#total, growth));
   }
@@ -111,7 +114,7 @@ function ofAll(ops: readonly KeyOp[], scope: Scope, credited: Set<string>): Grow
   return sum;
 }
 
-/** A put that is judged alone needs no `credited`. */
+/** `credited` is needed only inside a transaction, where a key's current size must not be subtracted twice. */
 function ofPut(put: PutOp, scope: Scope, credited?: Set<string>): Growth {
   const key = rangeOfPut(put).from;
   if (put.valueBytes === undefined || !contains(scope.usage.range, key)) return NONE;
@@ -122,7 +125,7 @@ function ofPut(put: PutOp, scope: Scope, credited?: Set<string>): Growth {
   return { keys: 0, bytes: bytes - bytesOf(before, scope) };
 }
 
-/** The range overlaps that of the usage. */
+/** Returns the negative growth of a deletion. `range` must overlap the quota's range. */
 function ofDeletion(range: RangeUsage["range"], scope: Scope, credited: Set<string>): Growth {
   const { store, usage, budget } = scope;
   const sum = { keys: 0, bytes: 0 };

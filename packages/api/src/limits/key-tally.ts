@@ -6,12 +6,15 @@ import type { OpOutcome } from "@quorate/machine";
 import { contains, type KeyRange, OPEN_END } from "@quorate/mvcc";
 import { ProtoError, Reader } from "@quorate/proto";
 
-/** These are the tags that lead from each kind of message to its KeyValues. */
+/** For each kind of message, the path of protobuf tags to its KeyValues. */
 const PATHS = { row: [], range: [18], rangeStream: [10, 18], events: [90, 18] } as const;
 const KEY_TAG = 10;
 const PREV_KV_TAG = 26;
 
-/** Returns the ends of the prefixes in order. They cut the keyspace into segments that no prefix divides. */
+/**
+ * Returns the sorted starts and ends of the prefixes. A segment between two of these bounds is either entirely inside
+ * or entirely outside each prefix.
+ */
 export function boundsOf(prefixes: readonly KeyRange[]): string[] {
   return [...new Set(["", OPEN_END, ...prefixes.flatMap(({ from, to }) => [from, to])])].sort();
 }
@@ -20,7 +23,7 @@ export class KeyTally {
   readonly #bounds: readonly string[];
   /** Maps the first key of a segment to the bytes of its rows. */
   readonly #sums = new Map<string, { bytes: number }>();
-  /** The next row is usually in the segment of the last one. */
+  /** The segment of the previous row, cached because the next row is usually in the same segment. */
   #last = { from: OPEN_END, to: OPEN_END, sum: { bytes: 0 } };
 
   constructor(bounds: readonly string[]) {

@@ -10,13 +10,13 @@ import type { LimitOutcome, LimitRule } from "./rules.ts";
 
 export type RuleStats = {
   readonly rule: LimitRule;
-  /** Counts the calls that the rule has applied to, limited or not. A reload keeps the count of a name. */
+  /** The number of calls that matched the rule, limited or not. It survives a reload if the rule keeps its name. */
   readonly matched: number;
-  /** What the rule did, or would have done, since it got its mode. */
+  /** How often the rule limited a call, or would have if enforced. The counts restart when `isEnforced` changes. */
   readonly counts: Readonly<Record<LimitOutcome, number>>;
-  /** Undefined without a rate. */
+  /** Undefined if the rule has no rate. */
   readonly queuedCalls: number | undefined;
-  /** Undefined without a quota. */
+  /** Undefined if the rule has no quota. */
   readonly usage: Pick<RangeUsage, "keys" | "bytes" | "isComplete"> | undefined;
 };
 
@@ -52,7 +52,7 @@ export class Limits implements Limiter {
     this.#quotas.setRules(rules);
   }
 
-  /** To be called periodically, so that counting after a snapshot does not wait for the next write. */
+  /** Call this periodically, so that quota usage is recounted after a snapshot even if no write arrives. */
   poll(): void {
     this.#quotas.followStore();
   }
@@ -76,7 +76,7 @@ export class Limits implements Limiter {
   }
 
   sent(account: Account, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number {
-    // The last request of a watch stream may be exempt, as a progress request is. Its events never are.
+    // Watch events are always charged, even if the stream's last request was exempt, such as a progress request.
     return account.action.isExempt && watched === undefined ? 0 : this.#rates.sent(account, bytes, watched, message);
   }
 

@@ -1,4 +1,4 @@
-/** IP addresses and CIDR blocks as text of their family and bits, so that a block is a prefix of its addresses. */
+/** Represents IP addresses and CIDR blocks as strings of bits, so that testing membership is a prefix comparison. */
 import { isIpv4, isIpv6 } from "@quorate/base";
 
 /** "4" or "6", followed by the leading bits. */

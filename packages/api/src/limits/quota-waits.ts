@@ -1,6 +1,7 @@
 /**
- * Holds the writes that seem not to fit a quota. Each waits once: for this member's earlier writes, which may add less
- * than they reserved, and for a read index, which shows what was deleted through other members.
+ * Holds the writes that seem to exceed a quota until they can be checked exactly. A write waits once, for two things.
+ * This member's earlier writes must finish, because they may add less than they reserved. And a read index must be
+ * applied, because keys may have been deleted through other members.
  */
 import type { Cancel } from "@quorate/base";
 import type { Account } from "../account/account.ts";
@@ -45,7 +46,10 @@ export class QuotaWaits {
     this.#host = host;
   }
 
-  /** Returns undefined if the queue is full. @param serial is greater than those of all earlier writes. */
+  /**
+   * Queues a write. Returns undefined if the queue is full.
+   * @param serial must be greater than the serial numbers of all earlier writes.
+   */
   add(account: Account, rule: string, serial: number): Delay | undefined {
     const size = this.#sizeByRule.get(rule) ?? { calls: 0, bytes: 0 };
     if (isFull(size, RULE_SHARE) || isFull({ calls: this.#waiters.size, bytes: this.#bytes }, 1)) return undefined;
@@ -61,12 +65,12 @@ export class QuotaWaits {
     return delay;
   }
 
-  /** Looks for finished waits in the next turn, when the entries of this one have been applied. */
+  /** Checks for finished waits in the next turn, after the current turn's entries have been applied. */
   wake(): void {
     if (this.#waiters.size > 0) this.#cancelTurn ??= this.#server.timers.nextTurn(() => this.#sweep());
   }
 
-  /** Ends the waits for all rules but these. */
+  /** Ends the wait of every write whose rule is not in `rules`. */
   keepOnly(rules: ReadonlySet<string>): void {
     for (const [serial, { rule }] of this.#waiters) if (!rules.has(rule)) this.#advance(serial, "nothing");
   }

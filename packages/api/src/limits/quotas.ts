@@ -1,7 +1,8 @@
 /**
- * Refuses writes that would take a prefix beyond its quota. It checks before the proposal and never on apply, where
- * members with different rules would diverge. This member's writes in flight count as stored; those of others cannot.
- * A write that does not fit at first sight waits (quota-waits.ts), and is then checked again, more exactly.
+ * Refuses writes that would take a prefix beyond its quota. The check runs before the proposal and never on apply,
+ * where members with different rules would diverge. This member's writes in flight count as stored, but writes in
+ * flight on other members are unknown here. A write that fails the first check waits (quota-waits.ts), and is then
+ * checked again more exactly.
  */
 import type { Cancel } from "@quorate/base";
 import type { RangeUsage, Store } from "@quorate/mvcc";
@@ -17,17 +18,19 @@ import type { OnLimited } from "./rates.ts";
 import { type LimitRule, overQuota, type Quota } from "./rules.ts";
 import { appended } from "./short-lists.ts";
 
-/** The work of counting in one turn, about a millisecond. */
+/** The budget for counting a prefix's usage in one turn: about a millisecond. */
 const SLICE_UNITS = 10_000;
 
-/** What is stored in a range, and what is on its way there. It outlasts a change of the rules. */
+/**
+ * The stored usage of a range, and the growth that writes in flight have reserved. It survives a reload of the rules.
+ */
 type Ledger = { usage: RangeUsage; readonly inFlight: { keys: number; bytes: number } };
 type QuotaRule = { readonly rule: LimitRule; readonly quota: Quota; readonly ledger: Ledger; matched: number };
 type Reservation = Growth & { readonly ledger: Ledger };
-/** A write that may only free space has no reservations. Later writes wait for it all the same. */
+/** A write in flight. A write that can only free space has no reservations, but later writes still wait for it. */
 type InFlight = { readonly serial: number; readonly reservations: readonly Reservation[] };
 type Excess = { readonly rule: LimitRule; readonly maximum: string };
-/** The writes that are decided together share this view of the writes in flight. It is filled on demand. */
+/** Caches each ledger's joint growth of the writes in flight, while one group of waiting writes is decided. */
 type Joints = Map<Ledger, JointGrowth>;
 
 export class Quotas {
@@ -40,7 +43,9 @@ export class Quotas {
   readonly #inFlight = new Map<Account, InFlight>();
   #serial = 0;
   readonly #waits: QuotaWaits;
-  /** Reserving calls of locks and campaigns, which stay open after their key is stored. */
+  /**
+   * The Lock and Campaign calls that hold a reservation. Unlike other writes, they stay open after their key is stored.
+   */
   readonly #entering = new Set<Account>();
   #cancelCount: Cancel | undefined = undefined;
 
@@ -91,7 +96,7 @@ export class Quotas {
     this.#count();
   }
 
-  /** What an admitted request adds is reserved until `release`. */
+  /** Checks a write against the quotas. If it is admitted, its growth stays reserved until `release`. */
   admit(account: Account): Admission {
     const { kind, op, isExempt } = account.action;
     if (this.#rules.length === 0 || kind !== "write") return ADMITTED;
@@ -132,13 +137,15 @@ export class Quotas {
     return rules ?? [];
   }
 
-  /** Nothing waits for a lock or campaign, whose call may stay open for ever. */
+  /**
+   * Returns the serial number of the oldest write in flight. It skips locks and campaigns, which may stay open forever.
+   */
   #oldestInFlight(): number {
     for (const [account, { serial }] of this.#inFlight) if (!this.#entering.has(account)) return serial;
     return Number.POSITIVE_INFINITY;
   }
 
-  /** All are decided before any continues, because a call that continues can change what is in flight. */
+  /** Decides all waiting writes before resuming any, because a resumed call can change the writes in flight. */
   #decide(waiters: readonly QuotaWaiter[]): void {
     const joints: Joints = new Map();
     const refusals = waiters.map(({ account }) => {
@@ -153,7 +160,10 @@ export class Quotas {
     for (const [i, { delay }] of waiters.entries()) delay.onResume?.(refusals[i]);
   }
 
-  /** Reserves the write's growth, or returns what it exceeds. @param joints is set for the second check. */
+  /**
+   * Reserves the write's growth, or returns the quota that the write exceeds.
+   * @param joints set only for the second check, after the write has waited.
+   */
   #reserve(account: Account, op: KeyOp, rules: readonly QuotaRule[], joints: Joints | undefined): Excess | undefined {
     this.followStore();
     let reservations: Reservation[] = [];
@@ -162,7 +172,7 @@ export class Quotas {
       const { rule, ledger } = entry;
       const growth = this.#growthOf(op, entry);
       let maximum = excessOf(entry, growth, growth);
-      // A reporting rule cannot wait to see what the writes in flight add, so it leaves them out.
+      // A rule that only reports cannot delay the write to see what the writes in flight add, so it ignores them.
       if (rule.isEnforced) maximum ??= this.#excessInFlight(op, entry, growth, joints);
       if (maximum !== undefined && rule.isEnforced) return { rule, maximum };
       if (maximum !== undefined && joints === undefined) this.#onLimited(rule, "over_quota", account);
@@ -219,7 +229,7 @@ export class Quotas {
     return statusOf("Stopped");
   }
 
-  /** A waiter's key must not count twice. */
+  /** Releases the reservations of locks and campaigns whose keys are stored by now, so that no key counts twice. */
   #releaseEntered({ index }: Store): void {
     for (const account of this.#entering) {
       const { op } = account.action;
@@ -227,7 +237,10 @@ export class Quotas {
     }
   }
 
-  /** Counts one slice now, which is all that a small prefix needs, and the rest in later turns. */
+  /**
+   * Counts the stored usage of the prefixes. One slice runs now, which is enough for small prefixes, and the rest
+   * later.
+   */
   #count(): void {
     this.#cancelCount?.();
     const budget = { left: this.#server.limits.readPace?.sliceUnits ?? SLICE_UNITS };
@@ -244,7 +257,10 @@ export class Quotas {
   }
 }
 
-/** Returns the maximum that a write would exceed, as text. @param total its growth with that of other writes. */
+/**
+ * Returns the maximum that a write would exceed, as text.
+ * @param total the write's growth plus the growth of the other writes in flight.
+ */
 function excessOf({ quota, ledger: { usage } }: QuotaRule, growth: Growth, total: Growth): string | undefined {
   if (growth.keys > 0 && usage.keys + total.keys > quota.maxKeys) return `max-keys ${quota.maxKeys}`;
   if (growth.bytes > 0 && usage.bytes + total.bytes > quota.maxBytes) return `max-bytes ${quota.maxBytes}`;

@@ -10,10 +10,10 @@ import { RuleBuckets } from "./rule-buckets.ts";
 import { type LimitRule, matches, newRate, type Rate } from "./rules.ts";
 import { appended } from "./short-lists.ts";
 
-/** However low a rule's rate is, an address may have this many logins under way or recently failed. */
+/** However low a rule's rate is, an address may have this many logins that are in progress or have recently failed. */
 export const MIN_LOGIN_BURST = 10;
 
-/** `permitted` is `general` and `specific` together, and `bytes` is those of them that limit bytes. */
+/** `permitted` has the `general` and the `specific` rules. `bytes` has the `permitted` rules that limit bytes. */
 export type RateGroup = "general" | "specific" | "permitted" | "bytes" | "denied" | "login";
 
 export type Due = { readonly rule: LimitRule; readonly bucket: Bucket; readonly cost: Cost };
@@ -21,11 +21,11 @@ export type Due = { readonly rule: LimitRule; readonly bucket: Bucket; readonly 
 type RatedRule = { readonly rule: LimitRule; readonly rate: Rate; readonly buckets: RuleBuckets };
 
 export class RateTable {
-  /** These are the ends of the prefixes whose bytes are limited. */
+  /** The sorted starts and ends of all prefixes that have a byte rate, for `KeyTally`. */
   readonly bounds: readonly string[];
   readonly groups: Readonly<Record<RateGroup, readonly RatedRule[]>>;
 
-  /** A rule takes over the buckets that its name has in `before`. Their queues must be empty. */
+  /** Each rule inherits the buckets of the rule with the same name in `before`. Their queues must be empty. */
   constructor(rules: readonly LimitRule[], clock: Clock, before?: RateTable) {
     const build = (group: RateGroup, rateOf: (rule: LimitRule) => Rate | undefined): RatedRule[] => {
       const kept = new Map(before?.groups[group].map(({ rule, buckets }) => [rule.name, buckets]));

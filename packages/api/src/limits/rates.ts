@@ -1,7 +1,7 @@
 /**
- * Delays the calls that exceed a rate. A call pays the bucket of every rule that it matches, but waits in one queue at
- * a time, the slowest, and pays the other buckets only afterwards. So a client that its own rule holds back neither
- * blocks nor drains a bucket that it shares with others.
+ * Delays the calls that exceed a rate. A call pays tokens to the bucket of every rule that it matches. It waits in one
+ * queue at a time, starting with the slowest, and pays the other buckets only afterwards. So a client that is delayed
+ * by its own rule neither blocks nor drains a bucket that it shares with other clients.
  */
 import type { KeyRange } from "@quorate/mvcc";
 import type { Account } from "../account/account.ts";
@@ -21,7 +21,7 @@ const FAILED_LOGINS: readonly string[] = [statusOf("AuthFailed").message, status
 
 export type OnLimited = (rule: LimitRule, outcome: LimitOutcome, account: Account) => void;
 
-/** A read pays for its response in advance, and a login for its failure. */
+/** A refundable payment. A read prepays its expected response size, and a login prepays one call in case it fails. */
 type Advance = Due & { readonly calls: number; readonly bytes: number };
 
 type Waiter = Queued & {
@@ -29,7 +29,7 @@ type Waiter = Queued & {
   readonly demand: Demand;
   readonly group: RateGroup;
   readonly delay: Delay;
-  /** The buckets that it has yet to pay. */
+  /** The buckets that the call has yet to pay. */
   dues: readonly Due[];
   queue: Bucket;
   cost: Cost;
@@ -39,10 +39,10 @@ export class Rates {
   readonly #clock: Clock;
   readonly #onLimited: OnLimited;
   #table: RateTable;
-  /** In order of arrival. */
+  /** All delayed calls, in order of arrival. */
   readonly #waiters = new Set<Waiter>();
   #waitingBytes = 0;
-  /** Has no limit. It spreads the calls that new rules release over several turns. */
+  /** An unlimited bucket for waiting calls that match no rule after a reload. It releases them over several turns. */
   readonly #released: Bucket;
   readonly #advances = new WeakMap<Account, Advance[]>();
 
@@ -57,9 +57,12 @@ export class Rates {
     return this.#table.statsOf(name);
   }
 
-  /** A rule keeps the buckets of its name. Waiting calls keep their order, and none is refused for a shorter queue. */
+  /**
+   * Replaces the rules. A rule with an unchanged name keeps its buckets. Waiting calls keep their order, and are not
+   * refused even if the new queue limit is lower.
+   */
   setRules(rules: readonly LimitRule[]): void {
-    // From the back, so that each queue resets its timer only once.
+    // Remove the newest calls first, so that each queue resets its timer only once.
     for (const waiter of [...this.#waiters].reverse()) waiter.queue.remove(waiter);
     this.#table = new RateTable(rules, this.#clock, this.#table);
     for (const waiter of this.#waiters) {
@@ -91,7 +94,7 @@ export class Rates {
     const rules = this.#table.groups.bytes;
     if (rules.length === 0 || account.action.kind === "login") return 0;
     const demand = demandOf(account, watched);
-    // A response without events may belong to any watch of its stream, also to a denied one.
+    // A response without events may belong to any watch of the stream, even a denied watch, so no prefix is charged.
     if (watched === undefined && account.method === "Watch.Watch") demand.ranges.length = 0;
     const advances = this.#takeAdvances(account);
     let tally: KeyTally | undefined;
@@ -107,7 +110,7 @@ export class Rates {
         bucket.pay(0, own - (advances?.find((advance) => advance.bucket === bucket)?.bytes ?? 0));
         if (own > 0 || bytes === 0) waitMs = Math.max(waitMs, bucket.debtMs);
       }
-      // What a reporting rule would have held back is not charged, or its debt would grow without bound.
+      // A rule that only reports is not charged while in debt. It delays nothing, so its debt would grow without bound.
       else if (bucket.debtMs === 0) bucket.pay(0, own);
       else if (watched !== undefined && own > 0) this.#onLimited(rule, "delayed", account);
     }
@@ -162,7 +165,10 @@ export class Rates {
     return advances;
   }
 
-  /** Delays or refuses a call. If a specific rule holds it back, it pays the general rules only when it continues. */
+  /**
+   * Delays or refuses a call. A call that a specific rule holds back gets its payment to the general rules refunded,
+   * and pays them again when it continues.
+   */
   #holdBack(account: Account, demand: Demand, arrivedIn: RateGroup, blocker: Due): Admission {
     if (arrivedIn === "specific") this.#refundGeneral(account, demand);
     const { rule, bucket: queue, cost } = blocker;
@@ -183,7 +189,10 @@ export class Rates {
     for (const { bucket, cost } of this.#enforcedDues("general", demand)) bucket.pay(-1, -cost.writtenBytes);
   }
 
-  /** The waiter's turn has come in its queue. */
+  /**
+   * Called when a waiter reaches the head of its queue. It pays that bucket, and then continues or joins the next
+   * queue.
+   */
   #move(waiter: Waiter): void {
     const { account, queue } = waiter;
     for (const due of waiter.dues) if (due.bucket === queue) this.#pay(due, account);
@@ -224,7 +233,7 @@ function enqueue(waiter: Waiter, { bucket, cost }: Pick<Due, "bucket" | "cost">)
   bucket.add(waiter);
 }
 
-/** Undefined if no enforced rule makes the call wait. */
+/** Returns the due with the longest delay, or undefined if no enforced rule makes the call wait. */
 function slowest(dues: readonly Due[]): Due | undefined {
   let found: Due | undefined;
   let longestMs = 0;

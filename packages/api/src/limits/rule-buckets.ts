@@ -3,7 +3,7 @@ import { Bucket, type Clock } from "./bucket.ts";
 import type { Demand } from "./demand.ts";
 import type { Rate } from "./rules.ts";
 
-/** Further clients share one bucket while none of these is idle. */
+/** When the table has this many buckets and none is idle, new clients share one bucket. */
 export const MAX_BUCKETS = 10_000;
 const SWEEP_INTERVAL_MS = 1_000;
 

@@ -6,14 +6,14 @@ import type { Demand } from "./demand.ts";
 import { isInAny, type Network } from "./networks.ts";
 
 export type Rate = {
-  /** Each is Infinity if it is not limited. */
+  /** Each of the two rates is Infinity if it is not limited. */
   readonly callsPerSecond: number;
   readonly bytesPerSecond: number;
-  /** A bucket saves up the rate of this much time. */
+  /** A full bucket holds the tokens that accrue in this time. */
   readonly burstMs: number;
   readonly maxQueuedCalls: number;
   readonly maxQueuedBytes: number;
-  /** Undefined: all matching calls share one bucket. */
+  /** Whether each user or each address has its own bucket. If undefined, all matching calls share one bucket. */
   readonly per: "user" | "address" | undefined;
 };
 
@@ -22,9 +22,9 @@ export type Quota = { readonly range: KeyRange; readonly maxKeys: number; readon
 
 /** A request matches if it meets every condition. An empty list is no condition. */
 export type LimitRule = {
-  /** Unique. */
+  /** The name is unique among the rules. */
   readonly name: string;
-  /** False: it only reports what it would do. */
+  /** If false, the rule only reports what it would do. */
   readonly isEnforced: boolean;
   readonly users: readonly string[];
   readonly networks: readonly Network[];
@@ -72,7 +72,9 @@ export function overlaps(a: KeyRange, b: KeyRange): boolean {
   return a.from < b.to && b.from < a.to;
 }
 
-/** By the start of this message and the next, Quorate's client knows that the request had no effect. */
+/**
+ * Quorate's client recognizes the start of this message, and of `overQuota`'s, to know that a request had no effect.
+ */
 export function queueFull({ name }: LimitRule): Status {
   const message = `quorate: rate limit exceeded: the queue of rule "${name}" is full`;
   return { code: StatusCode.ResourceExhausted, message };

@@ -1,4 +1,6 @@
-/** A token bucket whose balance may become negative: what is taken beyond it is a debt, which time repays. */
+/**
+ * A token bucket whose balance may become negative. A negative balance is a debt, which the refill repays over time.
+ */
 
 const MS = 1_000;
 /** Rounding errors must not cause a wait. */
@@ -20,7 +22,10 @@ export class Tokens {
     return this.#capacity;
   }
 
-  /** Keeps the balance or debt. @param perSecond Infinity for no limit. */
+  /**
+   * Changes the rate, and keeps the balance or debt.
+   * @param perSecond Infinity for no limit.
+   */
   setRate(perSecond: number, burstMs: number, nowMs: number): void {
     this.#refill(nowMs);
     this.#perMs = perSecond / MS;

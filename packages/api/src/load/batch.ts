@@ -10,7 +10,7 @@ export function isBatch(txn: PlainTxn | TxnRequest): boolean {
   return txn.success.length >= MIN_OPERATIONS && putBytes(txn) <= MAX_BYTES;
 }
 
-/** It is infinite if the transaction has a range, whose cost is unknown. */
+/** Returns the bytes that a transaction puts, or Infinity if it has a key range, whose cost is unknown. */
 function putBytes({ compare, success, failure }: TxnRequest): number {
   let bytes = compare.some(({ rangeEnd }) => rangeEnd !== undefined) ? Number.POSITIVE_INFINITY : 0;
   for (const op of success) bytes += putBytesOf(op);

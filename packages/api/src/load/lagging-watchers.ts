@@ -25,7 +25,9 @@ export function findLaggingWatchers(
   slice();
 }
 
-/** Keeps `found` sorted, and yields the steps that it takes. */
+/**
+ * Collects the most lagging watchers in `found`, worst first. Yields the cost of each step, so the caller can pause.
+ */
 function* searching(streams: Iterable<PumpedStream>, found: LaggingWatcher[], limit: number): Generator<number, void> {
   for (const pumped of streams) {
     const backlog = pumped.backlog?.();

@@ -15,16 +15,19 @@ import { type Share, sharesOf } from "./shares.ts";
 import { TopTable } from "./top-table.ts";
 
 const PERIOD_MS = 10_000;
-/** With the current one, so the window is between 50 and 60 seconds long. */
+/** The number of periods, including the current partial period, so the window is between 50 and 60 seconds long. */
 const PERIODS = 6;
-/** A longer response to a watcher is always counted. */
+/** Watch responses up to this size are sampled. Larger responses are always counted. */
 const SMALL_RESPONSE_BYTES = 16 * 1024;
 /** Counting each key of every batch would take a sixth of a busy member's time. */
 const BATCH_RATE: SampleRate = { samplesPerMs: 0.05, adjustMs: 500 };
 const SLOW_MS = 100;
-/** Their responses without events are only acknowledgements. */
+/** The client-streaming methods. Their responses without events are only acknowledgements, and are not counted. */
 const CLIENT_STREAMS: ReadonlySet<string> = new Set(["Watch.Watch", "Lease.LeaseKeepAlive"]);
-/** They last as long as their client wants, or wait for another client. A report would list itself. */
+/**
+ * Methods that are never listed as slow. They last as long as their client wants, or wait for another client.
+ * `Load.Report` is here so that a report does not list itself.
+ */
 const NEVER_SLOW: ReadonlySet<string> = new Set([
   ...CLIENT_STREAMS,
   ...["KV.RangeStream", "Maintenance.Snapshot", "Health.Watch", "Election.Observe", "Election.Campaign", "Lock.Lock"],
@@ -37,9 +40,9 @@ export class LoadCounters implements LoadMeter {
   readonly #requests: Sampler;
   readonly #batches: Sampler;
   readonly #events: Sampler;
-  /** By their index modulo `PERIODS`. Each is allocated on first use. */
+  /** A ring of periods, indexed by the period's number modulo `PERIODS`. Each is allocated on first use. */
   readonly #periods: (Period | undefined)[] = Array.from({ length: PERIODS });
-  /** What is being added. */
+  /** Scratch space for the counts that are being added to the tables. */
   readonly #counts = newCounts();
 
   constructor(clock: LoadClock) {
@@ -88,7 +91,7 @@ export class LoadCounters implements LoadMeter {
     if (nowMs - account.startedMs >= SLOW_MS) noteSlow(period, account, { shares, status, nowMs });
   }
 
-  /** @param limit of the names for each count, and of the slow requests. */
+  /** @param limit the maximum number of names listed for each count, and of slow requests. */
   report(limit: number): Omit<MemberLoad, "watchers" | "limits" | "auditPolicy"> {
     const nowMs = this.#clock.now();
     const first = Math.max(0, this.#indexAt(nowMs) - PERIODS + 1);
@@ -140,7 +143,7 @@ export class LoadCounters implements LoadMeter {
     if (range !== undefined) this.#addToKey(period, range);
   }
 
-  /** One call, with the cost of these shares. */
+  /** Sets `#counts` to one call with the total cost of `shares`, multiplied by `weight`. */
   #setCounts(shares: readonly Share[], weight: number): void {
     const counts = this.#counts;
     counts[CALLS] = weight;
@@ -165,7 +168,7 @@ export class LoadCounters implements LoadMeter {
     period.prefixes.add(prefixName(range), this.#counts);
   }
 
-  /** A transaction is one call for each name, however many of its operations have that name. */
+  /** A transaction counts as one call for each key or prefix, however many of its operations use that key or prefix. */
   #addGrouped(table: TopTable, shares: readonly Share[], nameOf: (range: KeyRange) => string, weight: number): void {
     const groups = new Map<string, Share[]>();
     for (const share of shares) {

@@ -21,7 +21,7 @@ const MAX_LIMIT = 100;
 /** A member cannot vouch for a certificate to its peers: anybody who reaches the peer port could claim a name. */
 const NO_TOKEN = "a login by certificate cannot be passed on to it";
 
-/** `error` continues a sentence that names the member. */
+/** A member's load, or an error that is worded to follow the member's name in a sentence. */
 export type LoadResult = Pick<LoadMember, "load" | "error">;
 /** Asks another member for its own load. That member checks the token again. */
 export type AskLoad = (

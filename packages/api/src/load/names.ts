@@ -1,6 +1,6 @@
 /**
- * The names under which load is counted. They have a bounded length, and keep no longer string alive. Keys are latin1
- * strings, so characters above latin1 can mark them.
+ * The names under which load is counted. A name has a bounded length, and never retains the long string that it was cut
+ * from. Keys are latin1 strings, so characters above latin1 serve as markers for ranges and truncated keys.
  */
 import { bytesFromLatin1 } from "@quorate/base";
 import type { KeyRange } from "@quorate/mvcc";
@@ -20,8 +20,9 @@ export function keyName({ from, single }: KeyRange): string {
 }
 
 /**
- * The first two folders of a key, without the second if it is an ID. Kubernetes has a third for services and for the
- * kinds of an API group. A key without a slash may have colons instead. Empty if the key is in no folder.
+ * Returns the prefix under which a key is counted: its first two path segments, or only the first if the second is an
+ * ID. Kubernetes' services and API groups get a third segment. A key without a slash is split at colons, and a key
+ * without either has the empty prefix.
  */
 export function prefixName({ from }: KeyRange): string {
   const key = cut(from);
@@ -40,14 +41,14 @@ export function cut(text: string): string {
   return text.length > MAX_NAME_LENGTH ? text.slice(0, MAX_NAME_LENGTH).split("").join("") : text;
 }
 
-/** For a result of `keyName` or `prefixName`. */
+/** Converts a result of `keyName` or `prefixName` to its protobuf message. */
 export function keyMessage(name: string): LoadName {
   const [isRange, isCut] = [name.endsWith(RANGE), name.includes(CUT)];
   const text = bytesFromLatin1(name.slice(0, name.length - Number(isRange) - Number(isCut)));
   return { text: isCut ? toWholeCharacter(text) : text, isRange, isCut };
 }
 
-/** A key of text that was cut inside a character would be shown as binary. */
+/** Drops a partial UTF-8 character from the end of a truncated key, which would otherwise be shown as binary. */
 function toWholeCharacter(bytes: Uint8Array): Uint8Array {
   const ends = [0, 1, 2, 3].map((dropped) => bytes.length - dropped);
   return bytes.subarray(
@@ -56,7 +57,7 @@ function toWholeCharacter(bytes: Uint8Array): Uint8Array {
   );
 }
 
-/** For a user or an address. */
+/** Converts a user name or an address to its protobuf message. */
 export function textMessage(name: string): LoadName {
   return { text: encodeUtf8(name), isRange: false, isCut: false };
 }

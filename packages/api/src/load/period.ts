@@ -1,4 +1,4 @@
-/** What was counted in one part of the sliding minute. */
+/** The load counters of one period of the one-minute sliding window. */
 import type { SlowRequest } from "@quorate/proto";
 import { type Counts, newCounts } from "./counts.ts";
 import { TopTable } from "./top-table.ts";
@@ -13,9 +13,9 @@ export class Period {
   readonly addresses: TopTable = new TopTable();
   readonly prefixes: TopTable = new TopTable();
   readonly keys: TopTable = new TopTable();
-  /** The slowest first. */
+  /** The period's slow requests, slowest first. */
   readonly slow: Slow[] = [];
-  /** Its number since the counters began. */
+  /** The period's sequence number since the counters were created. */
   index = -1;
   isSampled = false;
 

@@ -1,7 +1,7 @@
 /**
- * Chooses which of many small events are counted: all of them at ordinary rates, and a fixed number a second above.
- * The gaps are random, so that a periodic pattern is not missed. A skipped event costs one decrement. A timer runs only
- * while events are skipped, and ends that within two of its periods after the load has dropped.
+ * Chooses which of many small events are counted. At ordinary rates all are counted, and at higher rates a fixed number
+ * per second. The gaps are random, so that a periodic pattern is not missed. A skipped event costs one decrement. A
+ * timer runs only while events are skipped, and restores full counting within two `adjustMs` after the load drops.
  */
 import { type Cancel, Prng, type Timers } from "@quorate/base";
 
@@ -25,7 +25,7 @@ export class Sampler {
   #gap = 1;
   /** Events up to and including the next sample. */
   #left = 1;
-  /** Since the last adjustment. */
+  /** The number of samples since the last adjustment. */
   #samples = 0;
   #adjustedMs: number;
   #cancelTimer: Cancel | undefined = undefined;
@@ -36,7 +36,7 @@ export class Sampler {
     this.#adjustedMs = clock.now();
   }
 
-  /** The number of events that the next one stands for; 0 if it is skipped. */
+  /** Returns how many events the next event represents, or 0 if it is skipped. */
   next(): number {
     return --this.#left > 0 ? 0 : this.#take();
   }
@@ -60,7 +60,10 @@ export class Sampler {
     this.#cancelTimer = this.#gap === 1 ? undefined : this.#clock.timers.after(adjustMs, () => this.#adjust());
   }
 
-  /** A geometric distribution gives every event the same chance, whenever a gap is drawn anew. */
+  /**
+   * Draws the distance to the next sample. The geometric distribution is memoryless, so every event has the same chance
+   * even if the distance is redrawn early.
+   */
   #draw(): void {
     if (this.#gap === 1) this.#left = 1;
     else this.#left = 1 + Math.floor(Math.log(1 - this.#random.uint32() / 2 ** 32) / Math.log(1 - 1 / this.#gap));

@@ -10,7 +10,10 @@ export type Share = {
   rows: number;
   readonly read: number;
   readonly written: number;
-  /** For a read of a range whose rows were only counted with the whole request's: its keys, plus one. Otherwise 0. */
+  /**
+   * The weight by which `spread` assigns scanned rows to this share. It is the key count plus one for a range read that
+   * has no row count of its own, and 0 otherwise.
+   */
   readonly size: number;
 };
 
@@ -46,14 +49,14 @@ function shareOf(op: LeafOp, outcome: OpOutcome | undefined): Share {
   return { range, rows: rows ?? 0, read, written, size: rows === undefined ? outcome.count + 1 : 0 };
 }
 
-/** The keys that stand for a request if it is not known what ran, or nothing did. */
+/** Returns the range to which a request is attributed if no operation ran, or if its outcome is unknown. */
 function mainRange(op: KeyOp): KeyRange | undefined {
   if (op.op !== "txn") return op.range;
   const ranges = [...op.compare, ...leavesOf(op).map(({ range }) => range)];
   return ranges.find(({ single }) => !single) ?? ranges[0];
 }
 
-/** Gives the rows that no share has yet to the ranges, by their sizes. */
+/** Distributes the scanned rows that are not yet attributed among the shares, in proportion to their `size`. */
 function spread(rowsScanned: number, shares: readonly Share[]): void {
   let rows = shares.reduce((left, share) => left - share.rows, rowsScanned);
   let size = shares.reduce((sum, share) => sum + share.size, 0);

@@ -8,16 +8,16 @@
  */
 import { addCounts, type Counts, MEASURES, newCounts } from "./counts.ts";
 
-/** For each count. */
+/** How many top names an eviction keeps for each of the five counts. */
 export const KEPT = 32;
-/** An eviction frees at least half. */
+/** The table is twice as large as what an eviction can keep, so an eviction frees at least half of it. */
 export const CAPACITY: number = 2 * KEPT * MEASURES;
 /** A row has its counts, and then their errors. */
 const ROW = 2 * MEASURES;
 
 /** The true counts are between `counts` and `counts + error`. */
 export type Estimate = { readonly name: string; readonly counts: Counts; readonly error: Counts };
-/** No name that is not listed has higher counts than `unlisted`. */
+/** `unlisted` is an upper bound on the counts of any name that is missing from `rows`. */
 export type Top = { readonly rows: readonly Estimate[]; readonly unlisted: Counts };
 
 const sorted = new Float64Array(CAPACITY);
@@ -86,7 +86,9 @@ export class TopTable {
     this.#offsets = kept;
   }
 
-  /** Whether a row is above a threshold. If not, the floor rises to it. */
+  /**
+   * Whether a row survives the eviction by exceeding any threshold. If not, the floor is raised to the row's counts.
+   */
   #keeps(at: number): boolean {
     const rows = this.#rows;
     const floor = this.#floor;
@@ -95,7 +97,10 @@ export class TopTable {
     return false;
   }
 
-  /** A name begins with the floors of all tables as its error. Each table that has it replaces its share. */
+  /**
+   * Adds this table's rows to `merged`. A name's error starts as the sum of the floors of all tables. Each table that
+   * has the name then replaces its own floor in that sum with the row's error.
+   */
   #mergeInto(merged: Map<string, Estimate>, floors: Counts): void {
     for (const [name, at] of this.#offsets) {
       const row = merged.get(name) ?? { name, counts: newCounts(), error: floors.slice() };

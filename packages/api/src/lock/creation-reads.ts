@@ -25,7 +25,7 @@ export class CreationReads {
     this.#reads = new KvReads(server, server.limits.readPace);
   }
 
-  /** Reads the oldest key with its value, if the caller may. `found` is not called if the call ends first. */
+  /** Reads the oldest key and its value, if the caller has permission. `found` is not called if the call ends first. */
   oldest<Req, Res>(prefix: Uint8Array, call: Call<Req, Res>, found: Found): void {
     const request = oldestUnder(prefix);
     this.#read(request, call, found, () => {

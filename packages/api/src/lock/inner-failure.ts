@@ -22,7 +22,7 @@ export type InnerFailure = ServiceErrorCode | OwnCode;
 /** Fails a call with the error of an internal request. */
 export function failInner(call: Pick<Call<never, unknown>, "fail">, code: InnerFailure): void {
   if (isOwn(code)) call.fail(StatusCode.Unknown, TEXTS[code]);
-  // This member is stopping. Clients try another one only for this status.
+  // Keep the status of a stopping member, because only that status makes clients try another member.
   else if (code === "Stopped") failCall(call, code);
   // etcd has no such error, so no client expects it to lose its status.
   else if (code === "NoMemory") failCall(call, code);

@@ -56,7 +56,9 @@ export class InnerRequests {
     else refuse(fault);
   }
 
-  /** Proposes a transaction whose success branch puts the key of a call, and notes in its account whether that ran. */
+  /**
+   * Proposes a transaction whose success branch puts the call's key, and records in the account whether the put ran.
+   */
   put(caller: Caller, txn: TxnRequest, account: Account | undefined, done: (answer: Answer<"txn">) => void): void {
     this.propose(caller, { kind: "txn", value: txn }, (answer) => {
       if (account !== undefined && answer.kind === "txn" && answer.succeeded) account.hasPutKey = true;

@@ -31,11 +31,11 @@ import { deleteIfSame, InnerRequests, ifSame } from "./inner-requests.ts";
 import { OlderKeysWait, type Place } from "./older-keys-wait.ts";
 import { openSession } from "./session.ts";
 
-/** The limit for all names together: each waiter costs a few watches. */
+/** The maximum number of waiters of all locks and elections together. Each waiter costs a few watches. */
 const MAX_WAITING = 10_000;
 /**
- * Attempts to delete the key of a waiter that gave up, and the pause between them. A lease that is kept alive would
- * keep the key forever.
+ * How often, and at what interval, the member tries to delete the key of a waiter that gave up. Without retries the key
+ * could remain for as long as its lease is kept alive.
  */
 const LEAVE_TRIES = 10;
 const LEAVE_RETRY_MS = 1_000;
@@ -43,7 +43,7 @@ const LEAVE_RETRY_MS = 1_000;
 /** The arguments of Lock and Campaign. */
 export type Arrival = {
   readonly name: Uint8Array;
-  /** 0n if the server is to grant one. */
+  /** The lease for the waiter's key, or 0n if the server must grant a lease. */
   readonly lease: bigint;
   readonly value: Uint8Array;
 };
@@ -53,7 +53,7 @@ type Standing = Pick<Place, "created" | "revision" | "older"> & {
   readonly isFirst: boolean;
   /** The key already existed: another call with the same lease created it. */
   readonly isFound: boolean;
-  /** It existed with another value. */
+  /** Whether the key already existed with a different value. */
   readonly hasOtherValue: boolean;
 };
 
@@ -111,7 +111,7 @@ export class LockQueue {
    */
   wait<Req, Res>(entry: Entry, call: Call<Req, Res>, lost: InnerFailure, first: (revision: number) => void): void {
     if (call.isFinished) {
-      // The client already owns the lock through another call, so the key must stay.
+      // Delete the key, unless the client already owns the lock through another call.
       if (!entry.isFirst || !entry.isFound) this.leave(entry);
       return;
     }

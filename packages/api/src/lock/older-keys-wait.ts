@@ -23,11 +23,11 @@ export type Place = {
   /** The prefix of all keys of the queue. */
   readonly prefix: Uint8Array;
   readonly key: Uint8Array;
-  /** The revision that created it. */
+  /** The key's create revision. */
   readonly created: number;
   /** The store's revision when the key was created or found; also used in response headers. */
   readonly revision: number;
-  /** Its predecessor at that revision, if known. */
+  /** The next older key in the queue at `revision`, if it is known. */
   readonly older: Uint8Array | undefined;
 };
 
@@ -68,7 +68,7 @@ export class OlderKeysWait<Req, Res> implements PumpedStream {
     if (hasEvents) this.#look();
   }
 
-  /** The member stops. */
+  /** Fails the wait because the member is stopping. */
   stop(): void {
     this.#finish({ kind: "failed", code: "Stopped" });
   }
@@ -93,7 +93,9 @@ export class OlderKeysWait<Req, Res> implements PumpedStream {
     else this.#watch(decodeKeyValue(older).key, revision);
   }
 
-  /** This member may lag: the waiter's key could be gone by now, and another key be first. */
+  /**
+   * Confirms with a read index that the waiter is first. This member may lag, and the waiter's key may be gone already.
+   */
   #confirm(): void {
     const { server } = this.#deps;
     server.confirmRead((failure) => {

@@ -11,9 +11,7 @@ export type Session =
   | { readonly kind: "ok"; readonly lease: bigint }
   | { readonly kind: "failed"; readonly code: ServiceErrorCode };
 
-/**
- * @param lease 0n to grant one. A given lease is not validated here: the put that uses it fails if it does not exist.
- */
+/** @param lease 0n to grant a new lease. A given lease is not validated here, because the later put checks it. */
 export function openSession(
   { server, requests }: { readonly server: EtcdServer; readonly requests: InnerRequests },
   { caller, lease }: { readonly caller: Caller; readonly lease: bigint },

@@ -6,22 +6,22 @@ import type { ServiceErrorCode } from "../call/statuses.ts";
 export type DowngradeState = {
   /** Undefined while the cluster has not decided. */
   readonly clusterVersion: string | undefined;
-  /** The target of a downgrade under way. */
+  /** The target version of the downgrade in progress, if any. */
   readonly target: string | undefined;
 };
 
 export type DowngradeDecision =
-  /** To be put into the log. */
+  /** The request is valid, and must be proposed. */
   | { readonly kind: "set"; readonly request: DowngradeInfoSetRequest }
   | { readonly kind: "refused"; readonly code: ServiceErrorCode };
 
-/** The cluster version that a request names: X.Y or X.Y.Z, of which Z does not count. */
+/** Parses a target version, X.Y or X.Y.Z. The patch number is ignored. */
 export function parseTargetVersion(text: string): Version | undefined {
   const version = parseVersion(text) ?? parseVersion(`${text}.0`);
   return version === undefined ? undefined : { ...version, patch: 0 };
 }
 
-/** Why a cluster cannot go down to `target`, or undefined. */
+/** Returns the reason why the cluster cannot be downgraded to `target`, or undefined if it can. */
 export function refuseTarget(target: Version, state: DowngradeState): ServiceErrorCode | undefined {
   const version = state.clusterVersion === undefined ? undefined : parseVersion(state.clusterVersion);
   if (version === undefined) return "ClusterVersionUnavailable";

@@ -5,7 +5,7 @@ import type { EtcdServer, Failed } from "../etcd-server.ts";
 
 /** Rows between clock checks: about a millisecond. */
 const ROWS_PER_STEP = 500;
-/** The longest that it holds the event loop. */
+/** How long one slice of hashing may block the event loop. */
 const SLICE_MS = 2;
 
 export type HashKvResult =
@@ -16,14 +16,14 @@ export type HashKvResult =
       readonly compactRevision: number;
       /** The revision that was hashed. */
       readonly hashRevision: number;
-      /** The store's when the work began, for the header. */
+      /** The store's revision when hashing began, for the response header. */
       readonly currentRevision: number;
       /** Whether a different hash means different data. */
       readonly isComparable: boolean;
     }
   | { readonly kind: "failed"; readonly code: MachineErrorCode };
 
-/** Hashes the store at a revision; at 0 the current one. Begins again where a snapshot is installed meanwhile. */
+/** Hashes the store at `revision`, or at the current revision for 0. Restarts if a snapshot is installed meanwhile. */
 export function hashKv(
   server: EtcdServer,
   revision: number,
@@ -63,7 +63,7 @@ export function hashKv(
   slice();
 }
 
-/** One slice; true when all is hashed. */
+/** Hashes for one slice. Returns true when the hash is complete. */
 function stepped(run: HashRun, server: EtcdServer): boolean {
   const untilMs = server.now() + SLICE_MS;
   do if (run.step(ROWS_PER_STEP)) return true;

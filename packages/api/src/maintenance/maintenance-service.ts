@@ -113,7 +113,7 @@ export class MaintenanceService {
 
   #alarm(request: AlarmRequest, call: Call<AlarmRequest, AlarmResponse>): void {
     const { auth } = this.#server.machine.parts;
-    // Every user may see them, and only root may change them.
+    // Every user may list alarms, but only root may change them.
     const isChange = request.action !== AlarmAction.GET;
     if (isChange && !passes(call, () => checkRoot({ auth }, call.client.caller))) return;
     this.#server.propose(call.client.caller, { kind: "alarm", value: request }, (settled) => {
@@ -235,7 +235,7 @@ export class MaintenanceService {
   }
 }
 
-/** As Go's printer of compact messages has it. */
+/** Formats an alarm in the compact text format of Go's protobuf library, as etcd does. */
 function describeAlarm({ memberID, alarm }: AlarmMember): string {
   const fields = memberID === 0n ? [] : [`memberID:${memberID}`];
   if (alarm !== AlarmType.NONE) fields.push(`alarm:${alarm === AlarmType.NOSPACE ? "NOSPACE" : "CORRUPT"}`);

@@ -4,7 +4,7 @@ import { newSnapshotResponse, type SnapshotRequest, type SnapshotResponse } from
 import type { Call } from "../call/call.ts";
 import type { EtcdServer, Failed, ImageExport } from "../etcd-server.ts";
 
-/** etcd's size, on which only progress bars depend. */
+/** The size of one response, as in etcd. Only progress bars depend on it. */
 const PIECE_BYTES = 32 * 1024;
 /** With this much queued for the client, reading the backend pauses. */
 const MAX_WAITING_BYTES = 1024 * 1024;
@@ -26,7 +26,7 @@ export type SnapshotOptions = {
 
 /** Sends the whole image, at the client's pace. */
 export function sendSnapshot(call: SnapshotCall, server: EtcdServer, options: SnapshotOptions): void {
-  // A client that leaves before the image is ready is noticed when it is.
+  // If the client leaves before the image is ready, the callback below notices that and closes the image.
   call.onCancel = () => {};
   server.exportImage((image) => {
     if (call.isFinished) image.close();
@@ -39,7 +39,7 @@ class ImageSender {
   readonly #image: ImageExport;
   readonly #options: SnapshotOptions;
   #remaining: number;
-  /** What of the last chunk was not sent yet. */
+  /** The unsent remainder of the last chunk. */
   #rest: Uint8Array = EMPTY_BYTES;
   #isReading = false;
 

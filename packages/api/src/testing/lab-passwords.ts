@@ -1,4 +1,4 @@
-/** Passwords for tests of services: their hash is the word itself, so nothing takes long. */
+/** A fast fake of password hashing for tests of services. The hash is the password with a prefix. */
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import type { Passwords } from "../auth/ports.ts";
 

@@ -13,7 +13,7 @@ type Timer = { readonly atMs: number; readonly wake: () => void };
 
 export type Sender = { readonly user?: string; readonly address?: string };
 
-/** A request and what became of it: "now", "waits", "at 100" for its release, or the message of its refusal. */
+/** A request and its `fate`: "now", "waits", the time of its release such as "at 100", or its refusal's message. */
 export type Sent = { readonly account: Account; fate: string; cancel: () => void };
 
 export class LimitsLab extends WatchedMember {
@@ -48,7 +48,7 @@ export class LimitsLab extends WatchedMember {
     this.passUnseen(endMs - this.now());
   }
 
-  /** @param served is called when it has passed the limits. */
+  /** @param served is called when the request has passed the limits. */
   send(action: Action, { user = "", address = "" }: Sender = {}, served?: (account: Account) => void): Sent {
     const origin = { front: "grpc", address, port: 1 } as const;
     const account = new Account("KV.Any", origin, action, 0, this.now());

@@ -1,4 +1,4 @@
-/** Locks and elections on a member in memory, with a client: what their tests begin with. */
+/** The test fixture for locks and elections: both services on an in-memory member, with a client. */
 import { latin1FromBytes } from "@quorate/base";
 import { readRange } from "@quorate/machine";
 import { decodeKeyValue, newRangeRequest } from "@quorate/proto";
@@ -18,7 +18,7 @@ export class LockLab extends ServiceLab {
     this.server = server;
   }
 
-  /** The leases 1, 2 and 3 exist. */
+  /** Creates a lab in which the leases 1, 2 and 3 are granted. */
   static async start(t: TestHooks, options?: SingleMemberOptions): Promise<LockLab> {
     const lab = new LockLab(t, new WatchedMember(options));
     await lab.grant(1n, 2n, 3n);
@@ -36,7 +36,7 @@ export class LockLab extends ServiceLab {
     for (const ID of ids) await this.server.ask({ kind: "leaseGrant", value: { ID, TTL: 60 } });
   }
 
-  /** The lease ends, with its keys. */
+  /** Revokes a lease, which deletes its keys. */
   async revoke(ID: bigint): Promise<void> {
     await this.server.ask({ kind: "leaseRevoke", value: { ID } });
   }

@@ -19,11 +19,11 @@ type Service = { register(registry: MethodRegistry): void };
 
 export class ServiceLab {
   readonly registry: MethodRegistry;
-  /** The gates feed them, as in a member, unless `users` has another meter. */
+  /** The load counters. The gates update them as in a real member, unless the constructor's `users` has its own. */
   readonly load: LoadCounters;
   readonly #open = new Set<Pick<LabCall<unknown, unknown>, "cancel">>();
 
-  /** The client leaves at the end of the test. */
+  /** All open calls are cancelled at the end of the test. */
   constructor(t: TestHooks, server: EtcdServer, services: readonly Service[], users?: AccountUsers) {
     this.load = new LoadCounters(server);
     this.registry = new MethodRegistry(server, undefined, { load: this.load, ...users });
@@ -54,7 +54,7 @@ export class ServiceLab {
     return response;
   }
 
-  /** A call that fails, as "code text". */
+  /** Makes a call that is expected to fail, and returns its status code and message as one string. */
   async failure<Req, Res>(method: Method<Req, Res>, request: Req, client?: Partial<Client>): Promise<string> {
     const { status } = await this.call(method, request, client);
     return `${status.code} ${status.message}`;

@@ -1,6 +1,6 @@
 /**
- * An in-memory single-member cluster for tests of services. It applies requests at once to its own state machine, and
- * implements the whole port with a member's gates. The test controls time, leadership and faults.
+ * An in-memory single-member cluster for tests of services. It applies requests directly to its own state machine, and
+ * implements all of `EtcdServer` with a real member's checks. The test controls time, leadership and faults.
  */
 
 import { type AppliedPosition, bytesFromLatin1, MemoryBackend, type Timers } from "@quorate/base";
@@ -84,7 +84,7 @@ const LIMITS: ServiceLimits = {
   electionTimeoutMs: 1_000,
 };
 
-/** They keep the process alive, unlike those of a server: no socket does it for a test. */
+/** Unlike a server's timers, these keep the process alive, because a test has no open socket to do so. */
 const REAL_TIMERS: Timers = {
   after: (ms, wake) => cancelling(setTimeout(wake, ms)),
   every: (ms, wake) => cancelling(setInterval(wake, ms)),
@@ -163,7 +163,7 @@ export class SingleMember implements EtcdServer {
     return this.ask({ kind: "compaction", value: { revision, physical: false } });
   }
 
-  /** Lets time pass for leases too. */
+  /** Advances the clock, including the clocks of leases and tokens. */
   advance(ms: number): void {
     const { lessor, auth } = this.machine.parts;
     const step = 100;
@@ -174,12 +174,12 @@ export class SingleMember implements EtcdServer {
     auth.tokens?.advance(this.#nowMs);
   }
 
-  /** Time passes between two steps of the member. */
+  /** Advances the clock without telling the lessor, as happens between two steps of a real member. */
   passUnseen(ms: number): void {
     this.#nowMs += ms;
   }
 
-  /** Another member leads, or nobody (0n). */
+  /** Makes `lead` the leader. 0n means that there is no leader. */
   follow(lead: bigint): void {
     this.raft.lead = lead;
     this.raft.isLeader = lead === MEMBER_ID;
@@ -202,7 +202,7 @@ export class SingleMember implements EtcdServer {
 
   nextId(): bigint {
     this.#lastId += 0x1_0001n;
-    // The top bit set, as with many members: ids that must be positive have to clear it.
+    // Set the top bit, as many real members do, to test that code which needs a positive ID clears it.
     return BigInt.asUintN(64, (1n << 63n) | this.#lastId);
   }
 

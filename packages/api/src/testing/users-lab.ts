@@ -1,4 +1,4 @@
-/** All services in memory, with users and roles that a test makes in a line each. */
+/** A test fixture with all services in memory, and methods to create users and roles. */
 import { bytesFromLatin1, EMPTY_BYTES } from "@quorate/base";
 import {
   AuthService,
@@ -39,7 +39,7 @@ class RememberingMember extends SingleMember {
 export class UsersLab extends ServiceLab {
   readonly server: RememberingMember;
   readonly services: Services;
-  /** It starts without rules. */
+  /** The limiter, if `hasLimits` is set. It starts without rules. */
   readonly limiter: Limits | undefined;
 
   constructor(t: TestHooks, options?: SingleMemberOptions & { readonly hasLimits?: boolean }) {

@@ -1,6 +1,6 @@
 /**
- * Encodes watch responses. An event is encoded once for all watchers. This file writes the prefix before it, in which
- * only the watch ID differs between the watchers of one change.
+ * Encodes watch responses. Events are encoded elsewhere, once for all watchers. This file writes the fields that
+ * precede the events, in which only the watch ID differs between the watchers of one change.
  */
 import type { WatchReply } from "@quorate/mvcc";
 import { encodeWatchResponse, type HistoryQuery, newWatchResponse, Writer } from "@quorate/proto";
@@ -24,7 +24,7 @@ export class WatchEncoder {
   readonly #server: EtcdServer;
   readonly #header: HeaderEncoder;
   readonly #writer = new Writer(new Uint8Array(HEAD_BYTES));
-  /** Which header the buffer begins with, and how long it is. */
+  /** The revision, term and length of the header that is cached at the start of the buffer. */
   #revision = -1;
   #term = -1;
   #headerBytes = 0;
@@ -34,12 +34,12 @@ export class WatchEncoder {
     this.#header = new HeaderEncoder(server);
   }
 
-  /** Where `head` writes. */
+  /** The buffer into which `head` writes. */
   get bytes(): Uint8Array {
     return this.#writer.bytes;
   }
 
-  /** Writes all of a response but its events, which follow as they are; returns the length. */
+  /** Writes the fields that precede a response's events into `bytes`, and returns their length. */
   head({ revision, watchId, fragment }: WatchReply): number {
     const w = this.#writer;
     const { term } = this.#server.raft;
@@ -63,7 +63,10 @@ export class WatchEncoder {
     return w.pos;
   }
 
-  /** A response without events. @param query the stream's latest. */
+  /**
+   * Encodes a response without events.
+   * @param query the latest history query that the stream has received.
+   */
   control(reply: WatchReply, query?: HistoryQuery, hasHeartbeats = false): Uint8Array {
     const { watchId, created, canceled, compactRevision, cancelReason } = reply;
     const header = newHeader(this.#server, reply.revision);

@@ -1,8 +1,7 @@
 /**
- * Moves responses from watch streams to their calls, and lets lagging watchers catch up. The host calls `flush` after
- * applying entries; everything else is automatic.
- * Idle streams cost nothing. The output per turn is bounded, so a put beside a thousand watches waits for few of their
- * events. Changes committed meanwhile are sent afterwards, merged.
+ * Moves responses from watch streams to their calls, and lets lagging watchers catch up. The host only has to call
+ * `flush` after applying entries. Idle streams cost nothing. The output per turn is bounded, so that sending events to
+ * a thousand watches delays a put only briefly. Changes that are committed meanwhile are merged and sent afterwards.
  */
 import type { Cancel } from "@quorate/base";
 import type { WatchStream } from "@quorate/mvcc";
@@ -10,25 +9,25 @@ import type { Account } from "../account/account.ts";
 import { stopOnDamage } from "../call/checks.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 
-/** How often lagging watchers are retried regardless (etcd: 100 ms for unsynced watchers, 10 ms for victims). */
+/** How often lagging watchers are retried if nothing wakes the pump (etcd: 100 ms if unsynced, 10 ms for victims). */
 const CATCH_UP_MS = 100;
-/** Bytes that all streams together hand to their calls in one turn; the response that crosses it is still whole. */
+/** The bytes that all streams together may send in one turn. The response that crosses the limit is not split. */
 const TURN_BYTES = 256 * 1024;
 
-/** A stream of the service. */
+/** A watch stream that the pump drives. */
 export interface PumpedStream {
   /** Sends queued responses, as far as the client's buffers and the turn's budget allow. */
   drain(): void;
-  /** The member stops. */
+  /** Ends the stream because the member is stopping. */
   stop(): void;
-  /** Undefined if none of its watchers can be behind. The streams of locks and elections lack it. */
+  /** Returns undefined if no watcher of the stream can be behind. Locks and elections do not implement this method. */
   backlog?(): Backlog | undefined;
 }
 
 export type Backlog = {
   readonly stream: WatchStream;
   readonly account: Account | undefined;
-  /** Its call takes no more responses now. */
+  /** Whether the stream's call accepts no more responses for now. */
   readonly isBlocked: boolean;
 };
 
@@ -40,7 +39,7 @@ export class WatchPump {
   /** Streams that have new output since their last drain, and an empty set to swap with it. */
   #ready = new Set<PumpedStream>();
   #spare = new Set<PumpedStream>();
-  /** Handed to calls since the share was last renewed. */
+  /** The bytes sent since the budget of `TURN_BYTES` was last renewed. */
   #turnBytes = 0;
   #cancelTurn: Cancel | undefined = undefined;
   #cancelTimer: Cancel | undefined = undefined;
@@ -59,7 +58,7 @@ export class WatchPump {
     return this.#open.size;
   }
 
-  /** A live view. */
+  /** A live view of the open streams. */
   get streams(): Iterable<PumpedStream> {
     return this.#open;
   }
@@ -71,7 +70,7 @@ export class WatchPump {
     } catch (error) {
       return this.#fail(error);
     }
-    this.#watchOver();
+    this.#scheduleCatchUp();
   }
 
   /** Ends all streams, and takes no more. */
@@ -126,14 +125,15 @@ export class WatchPump {
     this.#drainReady();
     const { watchable } = this.#server;
     try {
-      // A victim that missed changes becomes unsynced, and catches up in the same pass.
+      // Retry victims (blocked watchers) first. Those that missed changes become unsynced, and catch up in this same
+      // pass.
       watchable.retryVictims();
       if (!watchable.syncUnsynced()) this.wake();
       this.#sendAll();
     } catch (error) {
       return this.#fail(error);
     }
-    this.#watchOver();
+    this.#scheduleCatchUp();
   }
 
   /** Ends all streams, because a watcher may have been moved past events that it did not get. */
@@ -142,7 +142,7 @@ export class WatchPump {
     this.stop();
   }
 
-  /** Sends what waits, then what was committed meanwhile. */
+  /** Sends the queued responses, and then the events that were committed meanwhile. */
   #sendAll(): void {
     this.#drainReady();
     if (this.#ready.size > 0) return;
@@ -166,12 +166,12 @@ export class WatchPump {
     }
     this.#server.observer?.watchSendEnded();
     streams.clear();
-    // The stream that used up the budget goes after those that got none.
+    // For fairness, the stream that used up the budget moves behind the streams that could send nothing.
     if (last !== undefined && this.#ready.delete(last)) this.#ready.add(last);
     if (this.#ready.size > 0) this.wake();
   }
 
-  #watchOver(): void {
+  #scheduleCatchUp(): void {
     if (this.#cancelTimer !== undefined || this.#isStopped || !this.#server.watchable.isBehind) return;
     this.#cancelTimer = this.#server.timers.after(CATCH_UP_MS, () => {
       this.#cancelTimer = undefined;

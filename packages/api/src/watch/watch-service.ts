@@ -23,7 +23,7 @@ import type { Backlog, PumpedStream, WatchPump } from "./pump.ts";
 
 /** How far a response may exceed the request limit before it is fragmented (etcd's gRPC overhead). */
 const OVERHEAD_BYTES = 512 * 1024;
-/** The interval of progress notifications is up to so much longer, so that streams do not tick together. */
+/** Each stream lengthens its progress interval by up to this fraction, so that streams do not all notify at once. */
 const JITTER = 0.1;
 
 type WatchCall = StreamCall<WatchRequest, WatchResponse>;
@@ -72,8 +72,8 @@ class ServedStream implements PumpedStream {
   #isBlocked = false;
   /** No requests are read, because too many of their responses are queued. */
   #isPaused = false;
-  /** Inside a transaction of the store, where no watch may end. */
-  #isInside = false;
+  /** True while sending from inside a store transaction. Watches must not be closed then, so closing is deferred. */
+  #isInStoreTxn = false;
   #isGone = false;
 
   constructor(
@@ -93,7 +93,7 @@ class ServedStream implements PumpedStream {
     this.#server = deps.server;
     this.#pump.add(this);
     stream.onReady = () => this.#pump.ready(this);
-    stream.onFull = () => this.#reserve();
+    stream.onFull = () => this.#sendInStoreTxn();
     call.onMessage = (request) => this.#onRequest(request);
     // A refused watch is cancelled, and the stream continues.
     call.onRefused = (status) => {
@@ -152,10 +152,10 @@ class ServedStream implements PumpedStream {
     this.#server.observer?.watchSendEnded();
   }
 
-  #reserve(): void {
-    this.#isInside = true;
+  #sendInStoreTxn(): void {
+    this.#isInStoreTxn = true;
     this.#send();
-    this.#isInside = false;
+    this.#isInStoreTxn = false;
   }
 
   #onRequest({ requestUnion }: WatchRequest): void {
@@ -201,11 +201,11 @@ class ServedStream implements PumpedStream {
     this.#server.observer?.watchProgressed(this.#server.now() - startedMs);
   }
 
-  /** A stream whose buffers are full has enough data under way. */
+  /** Sends a heartbeat, unless the call's buffers are full, in which case the client has data to receive anyway. */
   #sendHeartbeat(): void {
     if (this.#isBlocked || this.#call.isFinished) return;
     this.#isBlocked = !this.#call.writeBytes(encodeHeartbeat());
-    // Such a client cannot ask for progress, but needs a recent revision to resume after a compaction.
+    // A client that wants heartbeats cannot request progress, but needs a recent revision to resume after a compaction.
     this.#stream.requestProgress();
     this.drain();
   }
@@ -213,7 +213,7 @@ class ServedStream implements PumpedStream {
   #onGone(): void {
     this.#isGone = true;
     this.#stopTicking?.();
-    if (this.#isInside) this.#pump.ready(this);
+    if (this.#isInStoreTxn) this.#pump.ready(this);
     else this.#close();
   }
 
@@ -232,7 +232,7 @@ function watchOf(request: WatchCreateRequest): WatchCreate {
   const { filters, rangeEnd } = request;
   return {
     key: request.key,
-    // Unlike in a Range, an empty range end means none.
+    // Unlike in a Range request, an empty range end means a single key.
     rangeEnd: rangeEnd.length === 0 ? undefined : rangeEnd,
     startRevision: request.startRevision,
     watchId: request.watchId,
