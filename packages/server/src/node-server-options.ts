@@ -17,7 +17,10 @@ import { peerDialTimeoutMs } from "./peers/node-peer-client.ts";
 const SEED_BYTES = 16;
 /** The largest share of its memory that a leader spends on entries for a lagging follower. */
 const LOG_MEMORY_SHARE = 0.25;
-/** For the entries that the dashboard shows. More would live long enough to need full collections. */
+/**
+ * The bytes of recent log entries that stay in memory for the dashboard. With more, entries would survive into V8's old
+ * generation and need full collections.
+ */
 const RESIDENT_LOG_BYTES = 64 * 1024;
 /** A pause of the process counts against lease TTLs for at most this many heartbeats. */
 const CLOCK_STEP_HEARTBEATS = 3;

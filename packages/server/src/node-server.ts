@@ -64,7 +64,7 @@ export async function openServer(
     await checkPortsFree([...options.listenPeerUrls, ...clientUrls(options)]);
     const plan = await planStart(options, dir, { ...deps, client: peerClient, logger, peerTls });
     lock = plan.lock;
-    // If a repair is still pending, the operator has chosen to use the data as it is.
+    // A server opens with a repair still pending only if the operator has chosen to use the data as it is.
     await deps.journal.cancel();
     await ensureAutoCertificates(options, logger);
     const effective = { ...options, forceNewCluster: plan.forced !== undefined };
@@ -92,7 +92,7 @@ type OpenDeps = {
   readonly journal: RepairJournal;
   readonly audit?: AuditLog | undefined;
   readonly onLeader: () => void;
-  /** Runs when everything is open. It gets the end of the log if this start has forced a new cluster. */
+  /** Called when everything is open. `forcedIndex` is the log's last index if this start has forced a new cluster. */
   readonly beforeServing: (forcedIndex: number | undefined) => Promise<void>;
 };
 
@@ -117,7 +117,7 @@ class QuorateServer implements RunningServer {
   #resolveReady: () => void = () => {};
   #resolveEnded: (end: ServerEnd) => void = () => {};
   #isStopping = false;
-  /** Runs after everything is closed. */
+  /** Removes the files of a refused first start. It runs after everything is closed. */
   #undo: () => void = () => {};
 
   constructor(options: Config, deps: OpenDeps) {
@@ -158,7 +158,7 @@ class QuorateServer implements RunningServer {
       const isAuthEnabled = (): boolean => member.machine.parts.auth.isEnabled;
       await plan.forced?.release();
       await this.#ports.listen(member.peerPort, health, { methods, hasProfiles, traces, isAuthEnabled });
-      // Last, so that a failed start leaves etcd's file as it was.
+      // This may remove etcd's backend file, so it comes late: a start that fails earlier leaves that file as it was.
       await member.etcdCopy.start();
       await this.#deps.beforeServing(plan.forced && member.raft.logBounds.last);
       member.start(inspector.recorder);
@@ -182,7 +182,7 @@ class QuorateServer implements RunningServer {
   }
 
   kill(): void {
-    // The connections first, so that no client or peer gets notice of the stop.
+    // Destroy the connections first, so that clients and peers get no notice, as in a crash.
     this.#ports.destroy();
     this.#deps.peerClient.close();
     this.member.kill();

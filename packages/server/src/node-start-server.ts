@@ -85,15 +85,15 @@ class RepairingServer implements RunningServer {
     await this.#open(pending && this.#mayRepair ? new RepairNeeded(pending) : undefined);
   }
 
-  /** The servers that open after a repair belong to the same start. */
+  /** Records the start once. Reopening the server after a repair does not count as another start. */
   async #recordStart(forcedIndex: number | undefined): Promise<void> {
     if (this.#isStartRecorded) return;
     this.#isStartRecorded = true;
-    // A start that has ignored the flag is recorded already.
+    // If --force-new-cluster was set but ignored, `planStart` has already recorded the start.
     if (forcedIndex !== undefined || !this.#config.forceNewCluster)
       await recordStart(dataDirOf(this.#config), forcedIndex, this.#deps.logger);
     if (forcedIndex !== undefined) this.#deps.audit?.recordOwn("Member.ForceNewCluster");
-    // The flag is meant for one start. A later one would remove the members that have been added since.
+    // Force only once. Forcing again when the server reopens would remove the members that were added since.
     this.#config = { ...this.#config, forceNewCluster: false };
   }
 
@@ -108,7 +108,11 @@ class RepairingServer implements RunningServer {
     return config.autoRepair !== "off" && !config.forceNewCluster && hasWal(createNodeDisk(), dataDirOf(config));
   }
 
-  /** @param failure Why the last server ended. @throws it, unless a repair is the remedy. */
+  /**
+   * Opens a server, after repairing the data if necessary.
+   * @param failure the error that ended the previous server, if any.
+   * @throws that error, or an error of the start, if a repair cannot fix it.
+   */
   async #open(failure: unknown): Promise<void> {
     const beforeServing = (forcedIndex: number | undefined): Promise<void> => this.#recordStart(forcedIndex);
     const onLeader = (): void => this.#rejoin?.sawLeader();

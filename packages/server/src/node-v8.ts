@@ -6,7 +6,7 @@ const NEWEST_V8 = 14;
 /** Node 22 has this major version of V8, the first that has the compiler thresholds that we set. */
 const TIERING_V8 = 12;
 
-/** V8's major version, if flags may be set in it while it runs. */
+/** Returns V8's major version, or undefined on a runtime where changing V8's flags is not known to be safe. */
 export function knownV8(): number | undefined {
   const { v8, bun, deno } = process.versions;
   const major = Number.parseInt(v8, 10);
@@ -14,8 +14,8 @@ export function knownV8(): number | undefined {
 }
 
 /**
- * At an ordinary rate the write path would take minutes to reach V8's thresholds of 400 and 3,000 calls. Call it after
- * the start: a changed flag invalidates Node's code cache.
+ * Lowers the call counts at which V8 optimizes a function. Under ordinary load the write path would take minutes to
+ * reach the defaults of 400 and 3,000. Call this after start-up, because setting a flag invalidates Node's code cache.
  */
 export function optimizeSooner(): void {
   if ((knownV8() ?? 0) < TIERING_V8) return;

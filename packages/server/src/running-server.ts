@@ -20,18 +20,18 @@ export type RunningServer = {
   readonly abandon: () => void;
   /** Stops as a crash would: sends nothing more and commits nothing. It still releases its threads and files. */
   readonly kill: () => void;
-  /** Another object after a repair, and a stopped one during it. */
+  /** The current member. It is stopped during a repair and replaced afterwards, so do not keep a reference. */
   readonly member: MemberServer;
 };
 
 export type ServerDeps = {
-  /** The data is thrown away with the process. The member then starts no threads for its writes, and syncs none. */
+  /** Whether the data is discarded with the process. The member then writes without threads and without syncing. */
   readonly isDisposable?: boolean | undefined;
   readonly logger: StructuredLogger;
   /** Called once the etcd version that this member advertises is known. */
   readonly claimed?: (version: string) => void;
   /** Intercepts all connections that this member opens to its peers. */
   readonly wrapDialer?: ((dialer: Dialer) => Dialer) | undefined;
-  /** Without it, --restore-from is refused. */
+  /** Reads backups. If it is absent, --restore-from is refused. */
   readonly backups?: BackupPort | undefined;
 };

@@ -6,9 +6,9 @@ import { parseRotation } from "../config/logging.ts";
 import type { RuleSource } from "../rules/rule-set.ts";
 
 export type AuditConfig = {
-  /** "-" is standard output. */
+  /** The log's file, or "-" for standard output. */
   readonly path: string;
-  /** It has no rules until the log is opened. */
+  /** The policy file, if any. Its rules are loaded only when the audit log is opened. */
   readonly policy: RuleSource<AuditRule> | undefined;
   readonly isStrict: boolean;
   readonly rotation: LogRotation;

@@ -20,12 +20,17 @@ import { platformOf } from "@quorate/base";
 import { type LogRotation, RotatingFile } from "@quorate/telemetry";
 
 const NEW_LINE = 0x0a;
-/** A pipe does not mix a write of this size with those of others, such as the member's log. */
+/**
+ * Writes to a pipe are atomic up to this size, so they do not interleave with other output such as the member's log.
+ */
 const PIPE_BUF = 4_096;
 const STDOUT = 1;
 
 export interface AuditTarget {
-  /** Writes from `offset` on, and returns the new offset. @throws EAGAIN if a stream is full. */
+  /**
+   * Writes from `offset` on, and returns the new offset.
+   * @throws EAGAIN if a stream is full.
+   */
   write(lines: Buffer, offset: number): number;
   sync(): void;
   close(): Promise<void>;
@@ -33,11 +38,14 @@ export interface AuditTarget {
 
 export type TargetOptions = { readonly path: string; readonly rotation: LogRotation };
 
-/** @throws if it cannot be opened. A named pipe may get its reader later. */
+/**
+ * Opens the audit log's file or stream. A named pipe need not have a reader yet.
+ * @throws if the target cannot be opened.
+ */
 export function openTarget({ path, rotation }: TargetOptions, warn: (why: string) => void): AuditTarget {
   if (path === "-" || path === "/dev/stdout") return new StreamTarget(openStdout);
   const found = statSync(path, { throwIfNoEntry: false });
-  // A name for an open descriptor cannot be rotated.
+  // A path such as /dev/fd/3 names an open descriptor and cannot be rotated, so it is treated as a stream.
   if (found === undefined || (found.isFile() && !/^\/(proc|dev\/(fd|std))/.test(path))) {
     return new FileTarget(found === undefined ? path : realpathSync(path), rotation, warn);
   }
@@ -48,11 +56,11 @@ class FileTarget implements AuditTarget {
   readonly #path: string;
   readonly #open: () => RotatingFile;
   #file: RotatingFile;
-  /** What the file was after the last write. */
+  /** The file's inode and size after the last write, to detect changes by other programs. */
   #known: { readonly ino: number; readonly size: number };
-  /** The file ends in a part of a line, which will not be continued. */
+  /** Whether the file ends in an incomplete line, so that the next write must begin with a newline. */
   #isTorn: boolean;
-  /** The file whose name is known to be on disk. */
+  /** The inode of the last file whose directory entry was synced. */
   #syncedIno = -1;
 
   constructor(path: string, rotation: LogRotation, onFailure: (why: string) => void) {
@@ -67,7 +75,7 @@ class FileTarget implements AuditTarget {
   }
 
   write(lines: Buffer, offset: number): number {
-    // A new file gets the whole of a line that was begun in the old one.
+    // If the file was replaced in the middle of a line, go back and write that whole line to the new file.
     if (this.#reopenIfChanged() && offset > 0) return lines.lastIndexOf(NEW_LINE, offset - 1) + 1;
     if (this.#isTorn) writeSync(this.#file.fd, "\n");
     this.#isTorn = false;
@@ -146,7 +154,9 @@ function openStdout(): number {
   }
 }
 
-/** A file that may be written but not read is assumed to be torn: an empty line does no harm. */
+/**
+ * Whether a file ends in an incomplete line. An unreadable file counts as torn, because an extra newline is harmless.
+ */
 function isTorn(path: string, size: number): boolean {
   if (size === 0) return false;
   const last = Buffer.alloc(1);

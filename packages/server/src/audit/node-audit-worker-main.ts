@@ -1,13 +1,13 @@
 /**
  * The audit log's thread. It writes one batch at a time, and after an error continues where it stopped, so no line is
- * torn or repeated. The pool's threads are not used: passwords and snapshots may keep all of them busy.
+ * torn or repeated. It avoids Node's thread pool, which password hashing and snapshots may keep fully busy.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
 import { fail, messageOf } from "@quorate/base";
 import { type AuditTarget, openTarget, type TargetOptions } from "./node-audit-target.ts";
 
-/** The pause before another attempt doubles up to this. */
+/** The pause between failed writes doubles until it reaches this limit. */
 const MAX_RETRY_MS = 100;
 
 export type AuditThreadData = TargetOptions & { readonly syncs: boolean };
@@ -37,7 +37,7 @@ async function writeBatch(target: AuditTarget, lines: Buffer): Promise<void> {
   try {
     if (options.syncs) target.sync();
   } catch (error) {
-    // A second sync would succeed without having written anything. The responses of this batch fail.
+    // Fail this batch's responses instead of retrying: a second sync could succeed without writing the lost data.
     report({ kind: "failing", reason: messageOf(error) });
   }
   report(true);

@@ -1,4 +1,4 @@
-/** Opens and closes a member's audit log: its policy, and the thread that writes it. It outlasts repairs. */
+/** Opens and closes a member's audit log, with its policy and its writer thread. The log stays open during repairs. */
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
@@ -41,7 +41,7 @@ export async function openAudit(config: AuditConfig, member: string, logger: Log
     const lost = log.stop();
     if (lost > 0) logger.warn(`up to ${lost} audit records were lost: the log was blocked when the member stopped`);
     worker.removeAllListeners("message");
-    // It may be stuck in a file system that does not respond.
+    // Do not wait for the thread, which may be stuck in a file system that does not respond.
     void worker.terminate();
   };
   return { log, close };
@@ -56,7 +56,7 @@ function loadPolicy({ policy }: AuditConfig): readonly AuditRule[] {
 }
 
 async function startWriter(workerData: AuditThreadData): Promise<Worker> {
-  // Node makes a socket non-blocking when it creates the stream for it.
+  // Standard output may be a socket. Accessing `process.stdout` makes Node switch that socket to non-blocking mode.
   if (workerData.path === "-") void process.stdout;
   const worker = startThread(new URL("./node-audit-worker-main.js", import.meta.url), { workerData });
   try {
@@ -74,7 +74,7 @@ function sinkOf(worker: Worker, logger: Logger): AuditSink {
     else if (report.kind === "failing") batch?.failing(report.reason);
     else logger.warn(`audit log: ${report.reason}`);
   });
-  // Later batches are never written, so the log counts as blocked.
+  // A warning is enough: later batches never complete, so the log will report itself as blocked.
   worker.on("error", (error) => logger.warn(`the audit log's thread has failed: ${messageOf(error)}`));
   return {
     write: (lines, written, failing) => {

@@ -1,4 +1,6 @@
-/** Connects the audit log to a member that has just opened: to its users, and to what it changes on its own. */
+/**
+ * Connects the audit log to a newly opened member, so that it can look up users and record the member's own changes.
+ */
 import type { AuditLog } from "@quorate/api";
 import { idToHex } from "@quorate/base";
 import type { MemberServer } from "../member/node-member-server.ts";
@@ -25,7 +27,8 @@ function recordRestore(member: MemberServer, audit: AuditLog): void {
   const { history } = member.history.label;
   if (history.kind !== "new" || history.origin !== "restore") return;
   const { since: restoredAt, revision: toRevision = 0, savedMs } = history;
-  // A history stays new while members of etcd keep it from getting an ID.
+  // In a cluster with etcd members the history never gets an ID and stays "new". A higher revision than the restored
+  // one shows that this is not the first start.
   if (member.machine.parts.store.currentRev > toRevision) return;
   const saved = savedMs === undefined ? {} : { savedAt: new Date(savedMs).toISOString() };
   audit.recordOwn("Member.Restore", { toRevision, restoredAt, ...saved });

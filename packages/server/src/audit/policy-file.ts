@@ -1,4 +1,4 @@
-/** Converts the tree of an `--audit-policy` file to rules, and warns of those that can decide nothing. */
+/** Converts the tree of an `--audit-policy` file to rules, and warns about rules that can never take effect. */
 import { AUDIT_OUTCOMES, type AuditRule, methodsMatching } from "@quorate/api";
 import { quote } from "@quorate/flags";
 import {
@@ -71,7 +71,7 @@ function mistakeOf(rule: AuditRule, earlier: readonly AuditRule[]): string | und
   return dropsAll ? "has an empty prefix, so it drops the records of all keys" : undefined;
 }
 
-/** Whether each condition of `wide` includes that of `narrow`. */
+/** Whether `wide` matches everything that `narrow` matches. */
 function covers(wide: AuditRule, narrow: AuditRule): boolean {
   return (
     includes(wide.users, narrow.users, Object.is) &&
@@ -90,7 +90,7 @@ function includes<T>(
   return [...narrow].every((inner) => [...wide].some((outer) => contains(outer, inner)));
 }
 
-/** Whether all rules are kept in their order, and each new one records. */
+/** Whether `after` keeps all rules of `before` in their order, and adds only rules with the action `record`. */
 function onlyAddsRecords(before: readonly AuditRule[], after: readonly AuditRule[]): boolean {
   let kept = 0;
   for (const rule of after) {

@@ -1,6 +1,6 @@
 /**
- * Signatures of JSON Web Tokens (RFC 7518, section 3; RFC 8037), with node:crypto. Libraries refuse RSA keys below 2048
- * bits, which etcd accepts and running clusters have. Asymmetric operations run in the thread pool.
+ * Signs and verifies JSON Web Tokens (RFC 7518, section 3; RFC 8037) with node:crypto. JWT libraries refuse RSA keys
+ * below 2048 bits, which etcd accepts and existing clusters use. Asymmetric operations run in the thread pool.
  */
 import { constants, createHmac, type KeyObject, sign, timingSafeEqual, verify } from "node:crypto";
 import { promisify } from "node:util";

@@ -9,7 +9,7 @@ import { bytesFromLatin1, type Cancel, latin1FromBytes, messageOf } from "@quora
 type Bcrypt = typeof import("@node-rs/bcrypt");
 type Job = () => Promise<void>;
 
-/** Half of the four threads that the pool has by default. */
+/** At most half of the four threads that Node's pool has by default. */
 const MAX_RUNNING = availableParallelism() > 2 ? 2 : 1;
 
 // All members of a process share the pool, so they share the queue.
@@ -30,12 +30,12 @@ function runWaiting(): void {
 
 export class NodePasswords implements Passwords {
   readonly #cost: number;
-  /** Loaded for the first password: most clusters have none. */
+  /** The bcrypt module is loaded on first use, because most clusters have no passwords. */
   #bcrypt: Promise<Bcrypt> | undefined = undefined;
   /** The jobs whose results are still wanted. */
   readonly #wanted = new Set<Job>();
 
-  /** @param cost of new hashes, as bcrypt counts it: one more takes twice as long. */
+  /** @param cost the bcrypt cost of new hashes. Each increment doubles the time. */
   constructor(cost: number) {
     this.#cost = cost;
   }
@@ -43,7 +43,7 @@ export class NodePasswords implements Passwords {
   hash(password: string, done: (hash: Uint8Array | Error) => void): Cancel {
     return this.#enqueue(async (bcrypt) => {
       const hash = await bcrypt.hash(password, this.#cost);
-      // As etcd writes it; both names mean the same.
+      // Use the version prefix that etcd writes. `$2a$` and `$2y$` denote the same algorithm.
       return bytesFromLatin1(hash.replace(/^\$2y\$/, "$2a$"));
     }, done);
   }
@@ -57,7 +57,7 @@ export class NodePasswords implements Passwords {
     }, done);
   }
 
-  /** Drops all jobs. Their calls have ended with the member's ports. */
+  /** Drops all jobs without calling back. Their calls already ended when the member closed its ports. */
   close(): Promise<void> {
     for (const job of this.#wanted) waiting.delete(job);
     this.#wanted.clear();

@@ -2,7 +2,7 @@
 import { randomInt } from "node:crypto";
 
 const LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-/** As in etcd: 91 bits. */
+/** Sixteen letters, as in etcd, which give 91 random bits. */
 const LENGTH = 16;
 
 export function newSecret(): string {

@@ -1,6 +1,6 @@
 /**
- * JSON Web Tokens in etcd's format: signed, with the user's name and the auth revision at login. Ours also carry a
- * stamp of the password, which etcd ignores. No token, however malformed, causes an exception.
+ * JSON Web Tokens in etcd's format: signed, with the user's name and the auth revision at login. Quorate's tokens also
+ * carry a stamp of the password, which etcd ignores. No token, however malformed, causes an exception.
  */
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import type { SignedTokens } from "@quorate/api";
@@ -96,7 +96,7 @@ function knownOf(claims: Fields, nowMs: number): Known | undefined {
   const { username: user, revision, password_stamp: passwordStamp, exp = Number.POSITIVE_INFINITY, nbf = 0 } = claims;
   if (typeof user !== "string" || typeof revision !== "number" || revision < 0) return undefined;
   if (typeof exp !== "number" || typeof nbf !== "number" || nowMs >= exp * MS || nowMs < nbf * MS) return undefined;
-  // Other issuers write any number, and a log entry takes safe integers only.
+  // Another issuer may have written any number, but a log entry can hold only a safe integer.
   const authRevision = Math.min(Math.floor(revision), Number.MAX_SAFE_INTEGER);
   const caller = typeof passwordStamp === "number" ? { user, authRevision, passwordStamp } : { user, authRevision };
   return { caller, expiryMs: exp * MS };

@@ -15,7 +15,10 @@ import {
   type UrlNormalizer,
 } from "./plan.ts";
 
-/** Plans a new cluster, which must list this member's advertised URLs. @throws StartError `BadCluster`. */
+/**
+ * Plans a new cluster, which must list this member's advertised URLs.
+ * @throws StartError `BadCluster`.
+ */
 export async function planFirstStart(
   flags: ClusterFlags,
   sha1: Sha1,
@@ -26,7 +29,10 @@ export async function planFirstStart(
   return planNewCluster(flags, sha1);
 }
 
-/** See `planJoin`. @throws StartError `JoinFailed`, `BadCluster`. */
+/**
+ * See `planJoin`.
+ * @throws StartError `JoinFailed`, `BadCluster`.
+ */
 export async function planJoining(
   flags: ClusterFlags,
   running: RunningCluster,
@@ -44,7 +50,7 @@ async function normalizerFor(some: UrlSets, others: UrlSets, onUnknownHost: OnUn
   const [urls, otherUrls] = [some.flat(), others.flat()];
   // If the counts differ, resolving cannot help.
   if (urls.length !== otherUrls.length || areWrittenAlike(some, others)) return asWritten;
-  // A URL that both sides have needs no address, and its member may be down.
+  // Resolve only the URLs that one side lacks. A URL on both sides already matches, and its host may be down.
   const unmatched = [...urls, ...otherUrls].filter((url) => !urls.includes(url) || !otherUrls.includes(url));
   const addresses = await withAddresses(unmatched, onUnknownHost);
   return (url) => addresses.get(url) ?? url;

@@ -20,8 +20,8 @@ import { type EtcdBackend, findEtcdBackend } from "../etcd-backend/node-etcd-dat
 /** A new member needs one WAL segment. */
 const NEW_MEMBER_BYTES = SEGMENT_SIZE_BYTES;
 /**
- * An existing member must be able to start and delete data. LMDB's lock file alone needs space, and without it the
- * process dies of a bus error with no message.
+ * An existing member needs only enough space to start, so that data can be deleted. Without space for LMDB's lock file,
+ * the process would die of a bus error with no message.
  */
 const OLD_MEMBER_BYTES = 1024 * 1024;
 

@@ -1,6 +1,7 @@
 /**
- * Runs control's checks of --force-new-cluster on a data directory, without changing it. Owns `member/forced-index`,
- * which exists while the latest start had the flag, and so tells a flag that was left in place from a new one.
+ * Runs the `control` package's checks for --force-new-cluster on a data directory, without changing the data. This file
+ * owns `member/forced-index`, which exists if the latest start had the flag. That marker reveals a flag that was left
+ * in place by mistake.
  */
 import { readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
@@ -108,7 +109,10 @@ function showClaim(options: Config, { clusterId, memberId: id }: HistoryLabel, d
   });
 }
 
-/** @param forcedIndex The end of the forced log, 0 if the flag was ignored, and undefined without the flag. */
+/**
+ * Records in `member/forced-index` whether this start had --force-new-cluster.
+ * @param forcedIndex the log's last index after forcing, 0 if the flag was ignored, or undefined without the flag.
+ */
 export async function recordStart(
   dir: DataDir,
   forcedIndex: number | undefined,
@@ -124,7 +128,10 @@ export async function recordStart(
   }
 }
 
-/** This reads old segments too, which a start does not need. Returns undefined if the start may do without. */
+/**
+ * Reads the whole WAL, including old segments that a normal start skips. If that fails but the quorum check is turned
+ * off, returns undefined.
+ */
 function readLog(options: Config, dir: DataDir): Log | undefined {
   try {
     return readStoredLog(dir);

@@ -1,6 +1,7 @@
 /**
- * Reads and writes `member/history.json`, which says what history a data directory holds. A separate WAL directory may
- * be another volume, so it gets a copy once there is an ID.
+ * Reads and writes `member/history.json`, which identifies the history of a data directory: the life of its cluster
+ * since the last bootstrap, restore or forced start. A separate WAL directory may be on another volume, so it gets a
+ * copy of the file once the history has an ID.
  */
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
@@ -44,12 +45,12 @@ export async function writeHistoryRecord(dir: DataDir, record: HistoryRecord): P
     await replaceFile(path, formatHistoryFile(record), 0o600);
 }
 
-/** Only for a directory without data. */
+/** Removes the record. Call this only for a directory without data. */
 export function removeHistoryRecord(dir: DataDir): void {
   for (const path of pathsOf(dir)) rmSync(path, { force: true });
 }
 
-/** etcd ignores the file, and a member that comes back from etcd needs it. */
+/** Copies the record to another directory. etcd ignores the file, but Quorate needs it if the member migrates back. */
 export async function copyHistoryRecord(from: DataDir, to: DataDir): Promise<void> {
   const record = await readHistoryRecord(from, silentLogger);
   if (record.kind !== "unmarked") await writeHistoryRecord(to, record);

@@ -6,12 +6,17 @@ import type { PeerClient } from "../peers/node-peer-client.ts";
 
 /** How long one member may take to answer. */
 const ASK_TIMEOUT_MS = 10_000;
-/** A member without a quorum cannot say whether a downgrade is in progress, and may be waiting for this one. */
+/**
+ * A short timeout, because a peer without a quorum cannot answer, and may need this member to start to get a quorum.
+ */
 const DOWNGRADE_TIMEOUT_MS = 3_000;
 
 export type RunningCluster = { readonly clusterId: bigint; readonly members: readonly ClusterMember[] };
 
-/** Returns the first valid response, trying the URLs in sorted order. @throws StartError `JoinFailed`. */
+/**
+ * Returns the first valid response, trying the URLs in sorted order.
+ * @throws StartError `JoinFailed`.
+ */
 export async function askMembers(client: PeerClient, urls: readonly string[]): Promise<RunningCluster> {
   for (const url of [...urls].sort()) {
     const reply = await client.ask({ method: "GET", url, path: "/members", timeoutMs: ASK_TIMEOUT_MS });
@@ -46,13 +51,15 @@ export async function askVersion(
       if (typeof etcdserver === "string" && typeof etcdcluster === "string")
         return { server: etcdserver, cluster: etcdcluster, isDiskLow: disk === "low" };
     } catch {
-      // Not an etcd member.
+      // The response is not from an etcd member. Try the next URL.
     }
   }
   return undefined;
 }
 
-/** Fetches a member's /version. If it claims more than the cluster version, also asks whether a downgrade is why. */
+/**
+ * Fetches a member's /version. If the member is newer than its cluster, also asks whether a downgrade is in progress.
+ */
 export async function askVersionAndDowngrade(
   client: PeerClient,
   peer: Addressee,
@@ -66,7 +73,10 @@ export async function askVersionAndDowngrade(
   return { ...versions, isDowngrading: new TextDecoder().decode(reply.body).trim() !== "false" };
 }
 
-/** The version of a running cluster, or undefined if no member reports it. @param by Names it in messages. */
+/**
+ * Returns the version of a running cluster, or undefined if no member reports it.
+ * @param by how error messages refer to the cluster.
+ */
 export async function askClusterVersion(
   client: PeerClient,
   others: readonly Addressee[],

@@ -1,4 +1,4 @@
-/** Runs control's lost-disk and history checks over the peers' HTTP ports. */
+/** Runs the `control` package's checks for a lost disk and for a different history over the peers' HTTP ports. */
 import { readdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { StartError } from "@quorate/base";
@@ -32,8 +32,9 @@ export async function verifyFirstStart(peers: KnownPeers, isFounder: boolean): P
 }
 
 /**
- * @throws StartError `OtherHistory`; `Forgetful` if the log is older than what the peers know. What peers of another
- * history know about this member's ID says nothing about its log, so that verdict comes first.
+ * Checks a restarting member's data against its peers. A history mismatch takes precedence, because peers of another
+ * history know nothing about this member's log.
+ * @throws StartError `OtherHistory`, or `Forgetful` if the log is older than the peers remember it.
  */
 export async function verifyRestart(
   peers: KnownPeers,
@@ -54,9 +55,9 @@ export function lostDiskDeps({ client, id, others }: KnownPeers): LostDiskDeps {
   return { id, members: others, get: client.get };
 }
 
-/** Removes what a first start has created, so that the next start is a first one too, and is refused again. */
+/** Removes the files of a refused first start, so that the next start is also a first start and is refused again. */
 export function undoFirstStart(dir: DataDir): void {
-  // The files of a restored member were there before its first start.
+  // Keep the files of a restored member, which existed before its first start.
   if (hasSnapshots(dir)) return;
   removeHistoryRecord(dir);
   // The WAL directory may be a mounted volume, so it stays.

@@ -49,7 +49,7 @@ export async function checkOpened(
   return { version, members, peers };
 }
 
-/** A member that stopped before it had stored the cluster version asks its peers. */
+/** Decides which etcd version to advertise. If the backend has no cluster version yet, the peers are asked for it. */
 async function claim(config: Config, stored: string | undefined, deps: Deps): Promise<string> {
   const others = [...config.initialCluster].filter(([name]) => name !== config.name);
   const peers = others.map(([, urls]) => ({ peerUrls: textsOf(urls) }));

@@ -49,7 +49,7 @@ export type StartPlan = {
   readonly peers: readonly ClusterMember[];
   /** The version to advertise; undefined if it depends on the cluster version in our backend. */
   readonly version: string | undefined;
-  /** It is present if --force-new-cluster takes effect. Releasing the lock releases it too. */
+  /** Present if --force-new-cluster takes effect. Releasing the directory lock also releases this claim. */
   readonly forced?: ForceClaim;
 };
 
@@ -82,9 +82,9 @@ export async function planStart(
     let plan = await planFor(options, dir, deps);
     checkAddressSpaceForMember(findBackend(dir) ?? dir.root);
     for (const path of paths) await locks.take(path);
-    // Another process may have started and exited there since the first look.
+    // Another process may have used the directory before this one took the lock. If so, plan again.
     if (hasLogIn(dir) !== hadLog) plan = await planFor(options, dir, deps);
-    // A directory that this start has restored counts as empty.
+    // A directory that was restored by this very start counts as empty, so --force-new-cluster does not apply to it.
     const mayForce = options.forceNewCluster && hadLog && hasLogIn(dir);
     const forced = mayForce ? await verifyForcedStart(options, dir, deps) : undefined;
     locks.claim = forced;
@@ -95,7 +95,6 @@ export async function planStart(
     for (const filename of foreignFilesIn(dir)) {
       deps.logger.warn("found invalid file under data directory", { filename, "data-dir": dir.root });
     }
-    // Foreign files do not prevent a start.
     mkdirSync(`${dir.root}/member`, { recursive: true, mode: 0o700 });
     if (ignoresFlag) await recordStart(dir, 0, deps.logger);
     if (plan.first !== undefined && !hasLogIn(dir)) await beginHistory(dir, plan.first);
@@ -107,7 +106,7 @@ export async function planStart(
   }
 }
 
-/** The locks on the data directory and on a separate WAL directory, and the claim of a forced start, as one. */
+/** Holds the locks on the data and WAL directories and the claim of a forced start, and releases them together. */
 class DirectoryLocks implements DataDirLock {
   claim: ForceClaim | undefined;
   readonly #locks = new Map<string, DataDirLock>();
@@ -175,7 +174,7 @@ async function planJoinFlag(
   dir: DataDir,
   deps: StartDeps,
 ): Promise<StartPlan | undefined> {
-  // Whatever can refuse this start comes before the cluster is changed.
+  // Run every check that can refuse this start before the join changes the cluster.
   checkAddressSpaceForMember(dir.root);
   removeJoinRecord(dir);
   const { mayBootstrap } = options.join;
@@ -184,7 +183,7 @@ async function planJoinFlag(
   return admission && planAdmitted(admission, dir);
 }
 
-/** Returns undefined unless the member has --restore-from and may found a cluster. */
+/** Returns undefined unless the member has --restore-from and is allowed to bootstrap a cluster. */
 async function tryRestoreFlag(
   options: Config,
   dir: DataDir,
@@ -207,7 +206,10 @@ function planAdmitted({ id, clusterId, members, version }: Admission, dir: DataD
   return { first: { id, clusterId, bootstrap: undefined }, peers: members, version };
 }
 
-/** Returns undefined unless a join was interrupted. Its backend may still lack the members and the version. */
+/**
+ * Plans the start after an interrupted join, when the backend may still lack the members and the cluster version.
+ * Returns undefined if no join was interrupted.
+ */
 async function resumeJoin(options: Config, dir: DataDir, { client }: StartDeps): Promise<StartPlan | undefined> {
   const peers = readJoinRecord(dir);
   if (peers === undefined) return undefined;

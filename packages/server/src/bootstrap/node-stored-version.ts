@@ -1,6 +1,7 @@
 /**
- * Decides the version that a member with data claims. Owns `member/restored-version`, which has the claim of a restored
- * member that has skipped a version. Only a start reads that file, and the first start that skips none removes it.
+ * Decides which etcd version a member with data advertises ("claims"). If a restored member skips a minor version, its
+ * claim is recorded in `member/restored-version` for later starts. The first start that skips no version removes the
+ * file.
  */
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import {
@@ -15,7 +16,10 @@ import { createNodeDisk, type DataDir, readStoredLog } from "@quorate/storage";
 import type { PeerClient } from "../peers/node-peer-client.ts";
 import { askVersion } from "./node-join.ts";
 
-/** The directory must be locked. @throws StartError `Incompatible` */
+/**
+ * The directory must be locked.
+ * @throws StartError `Incompatible`
+ */
 export async function claimInDirectory(
   given: string | undefined,
   cluster: ClusterVersion | undefined,

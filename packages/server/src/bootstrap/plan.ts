@@ -23,7 +23,10 @@ export type UrlNormalizer = (url: string) => string;
 
 export const asWritten: UrlNormalizer = (url) => url;
 
-/** Plans a new cluster. @throws StartError `BadCluster`. */
+/**
+ * Plans a new cluster.
+ * @throws StartError `BadCluster`.
+ */
 export function planNewCluster(flags: ClusterFlags, sha1: Sha1): ClusterPlan {
   const members: ClusterMember[] = [];
   let own: ClusterMember | undefined;
@@ -89,7 +92,10 @@ export function planJoin(
   return { id: own.id, clusterId: running.clusterId, members: [...members].sort(byId) };
 }
 
-/** A new cluster must list this member's advertised URLs. @throws StartError `BadCluster`. */
+/**
+ * A new cluster must list this member's advertised URLs.
+ * @throws StartError `BadCluster`.
+ */
 export function checkOwnUrls(flags: ClusterFlags, normalize: UrlNormalizer = asWritten): void {
   const { name, initialCluster, initialAdvertisePeerUrls } = flags;
   const listed = initialCluster.get(name);
@@ -121,7 +127,7 @@ function urlSet(urls: readonly string[], normalize: UrlNormalizer): string {
   return urls.map(normalize).sort().join(",");
 }
 
-/** True if each set of URLs is among the others as text, so that no name needs resolving. */
+/** Whether every URL set in `some` appears literally in `others`, so that no host name needs resolving. */
 export function areWrittenAlike(some: readonly (readonly string[])[], others: readonly (readonly string[])[]): boolean {
   const known = new Set(others.map((urls) => urlSet(urls, asWritten)));
   return some.every((urls) => known.has(urlSet(urls, asWritten)));

@@ -27,7 +27,7 @@ export type JwtTokens = {
   readonly signMethod: SignMethod;
   /** File contents as latin1: PEM, except for HS256/384/512, whose private key file is the raw secret. */
   readonly publicKey?: string;
-  /** Without it tokens can only be verified. */
+  /** Without a private key, tokens can be verified but not issued. */
   readonly privateKey?: string;
   readonly ttlMs: number;
 };
@@ -36,7 +36,10 @@ export type AuthTokenKind = { readonly kind: "simple" } | JwtTokens;
 
 export type AuthConfig = {
   readonly token: AuthTokenKind;
-  /** A client certificate's common name is its user. A CA alone requires certificates too, but does not set this. */
+  /**
+   * Whether a client certificate's common name identifies the user. Only --client-cert-auth enables this, although
+   * --trusted-ca-file also makes certificates mandatory.
+   */
   readonly takesCommonNames: boolean;
   readonly bcryptCost: number;
   /** For simple tokens; JWTs have their own TTL. */

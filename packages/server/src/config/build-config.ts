@@ -30,7 +30,7 @@ import { restoreOf } from "./restore.ts";
 import { tlsOf } from "./tls.ts";
 import { validate } from "./validate.ts";
 
-/** No machine can map more. A larger quota, usually the largest 64-bit number, means no limit. */
+/** The largest backend that can be memory-mapped. A larger quota, usually the largest 64-bit number, means no limit. */
 const LARGEST_QUOTA_BYTES = 2 ** 44;
 const RECOMMENDED_REQUEST_BYTES = 10 * 1024 * 1024;
 const RECOMMENDED_QUOTA_BYTES = 8 * 1024 * 1024 * 1024;
@@ -88,7 +88,7 @@ export function buildConfig(input: BuildInput): Parsed<Omit<Config, "limits">> |
 /** The fields that are not simply the value of their flag, and cannot be invalid. */
 function adjusted(fields: FlagFields, values: FlagValues) {
   const quota = fields.quotaBackendBytes;
-  // A continuous copy for etcd is made from the last commit, so then none is deferred.
+  // Commits are not deferred with --etcd-copy=continuous, because that copy contains only committed data.
   const defers = values.isDefault("backend-batch-interval") && fields.etcdCopy !== "continuous";
   return {
     name: bareText(fields.name),
@@ -123,14 +123,18 @@ function gatesOf({
     notices.push({ level: "warn", line, fields: {} });
   }
   const isExplicit = all.has("InitialCorruptCheck") || all.has("AllAlpha");
-  // With periodic checks, etcd identifies the corrupt member by an alarm. That member has to start for this.
+  // With periodic checks, etcd names a corrupt member in an alarm. That works only if the member can start, so the
+  // initial check is then off by default.
   const byDefault = values.number("corrupt-check-time") > 0 ? "off" : "quick";
   const extent = isExplicit ? "full" : byDefault;
   const initialCorruptCheck = gates.value.InitialCorruptCheck ? extent : "off";
   return { value: { featureGates: gates.value, initialCorruptCheck, autoRepair: repairModeOf(values, all) } };
 }
 
-/** Whoever enables etcd's checks expects etcd's reaction to a mismatch, unless they ask for repairs too. */
+/**
+ * An operator who enables etcd's corruption checks expects an alarm on a mismatch, as in etcd. Divergence is then
+ * repaired only if --auto-repair is set explicitly.
+ */
 function repairModeOf(values: BuildInput["values"], asked: GateSettings): RepairMode {
   if (!values.isOn("auto-repair")) return "off";
   const hasGate = ["InitialCorruptCheck", "CompactHashCheck"].some((name) => asked.get(name) ?? asked.get("AllAlpha"));

@@ -7,7 +7,7 @@ import type { Notice } from "./notice.ts";
 export type BuildInput = TlsHost &
   AuthHost & {
     readonly values: FlagValues;
-    /** Variables that are not flags, such as those of OpenTelemetry, apply beside a file too. */
+    /** The environment. Variables that are not flags, such as OpenTelemetry's, apply even with a configuration file. */
     readonly env: Environment;
     /** True if the values come from a file, where listen URLs do not require advertise URLs. */
     readonly fromFile: boolean;

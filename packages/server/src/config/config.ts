@@ -22,13 +22,13 @@ export type AutoCompaction =
 /** The cluster that a member without data joins. */
 export type JoinConfig = RemoteCluster & {
   readonly replaces: boolean;
-  /** Whether it joins as a read replica. */
+  /** Whether the member joins as a read replica. */
   readonly isReplica?: boolean;
-  /** The learner of another join is removed once it has been dead for this long. */
+  /** A learner left behind by another member's join is removed once it has been dead for this long. */
   readonly learnerTimeoutMs: number;
-  /** Whether it bootstraps `initialCluster` instead, if none of those members has data. */
+  /** Whether the member bootstraps `initialCluster` instead of joining, if none of the listed members has data. */
   readonly mayBootstrap: boolean;
-  /** A removed member joins again if it has not had a leader with this token. */
+  /** A removed member joins again if this token differs from the token with which it last had a leader. */
   readonly rejoinToken?: string;
 };
 
@@ -36,24 +36,26 @@ export type JoinConfig = RemoteCluster & {
 export type RestoreConfig = {
   /** A folder, or s3://BUCKET/PREFIX. */
   readonly location: string;
-  /** An age identity. */
+  /** The file with the `age` private key that decrypts the backup. */
   readonly identityFile: string | undefined;
   /** If the location has no backup, the members wait instead of starting an empty cluster. */
   readonly isRequired?: boolean;
-  /** Chooses among the histories of a backup that is in doubt. */
+  /** Selects the series to restore if two clusters have written to the same backup. */
   readonly history?: string;
 };
 
-/** A field for each row of flags-member.ts, and what is derived from several flags or has a type of its own. */
+/** The configuration has a field for each row of flags-member.ts. `Derived` adds to those fields or overrides them. */
 export type Config = Omit<FlagFields, keyof Derived> & Derived;
 
 type Derived = {
-  /** Undefined: inside the data directory. */
+  /** Undefined if the WAL is inside the data directory. */
   readonly walDir: string | undefined;
-  /** How long a small commit may wait instead of `backendBatchIntervalMs`. Undefined if none may. */
+  /**
+   * How long a commit of few changes may be deferred, in place of `backendBatchIntervalMs`. Undefined disables that.
+   */
   readonly backendDeferMs: number | undefined;
   readonly featureGates: FeatureGates;
-  /** By member name. May be empty: a member that has started before does not need it. */
+  /** The peer URLs by member name. The map may be empty, because a member that has started before does not need it. */
   readonly initialCluster: ReadonlyMap<string, readonly MemberUrl[]>;
   /** Replaces `initialCluster` as the source of a new cluster's members. */
   readonly discovery?: Discovery;
@@ -76,7 +78,7 @@ type Derived = {
   readonly autoRepair: RepairMode;
   /** Undefined without --limits. */
   readonly limits: LimitsConfig | undefined;
-  /** `initialAdvertisePeerUrls` were set explicitly. */
+  /** Whether --initial-advertise-peer-urls was set explicitly. */
   readonly hasGivenPeerUrls: boolean;
   /** The etcd version (N.N.N) that this member reports. Undefined: the cluster version. */
   readonly advertiseVersion: string | undefined;

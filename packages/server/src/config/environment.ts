@@ -4,7 +4,7 @@ import type { FlagSpec } from "./flag-spec.ts";
 import { flagNamed, flagSpellings, IGNORED_FLAGS } from "./flags.ts";
 import type { Notice } from "./notice.ts";
 
-/** Variables with the prefix that are not flags. */
+/** Variables that begin with ETCD_ but do not set a flag. */
 const NO_FLAGS: ReadonlySet<string> = new Set(["ETCD_UNSUPPORTED_ARCH", "ETCD_VERSION", "ETCD_CONFIG_FILE"]);
 
 /** Adds the variables to `values`. Returns the first error, if any. */

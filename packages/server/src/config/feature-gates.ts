@@ -17,10 +17,10 @@ export type GateName = (typeof GATE_NAMES)[number];
 
 export type FeatureGates = Readonly<Record<GateName, boolean>>;
 
-/** On by default and controlled by AllBeta; AllAlpha controls the others. */
+/** The beta gates, which are on by default and controlled by AllBeta. AllAlpha controls all other gates. */
 const BETA: ReadonlySet<string> = new Set(["TxnModeWriteWithSharedBuffer", "FastLeaseKeepAlive"]);
 
-/** Divergence: etcd has these off by default. Corruption should be detected without any configuration. */
+/** Unlike in etcd, these gates are on by default, so that corruption is detected without any configuration. */
 const ON_HERE: ReadonlySet<string> = new Set(["InitialCorruptCheck", "CompactHashCheck"]);
 
 export function isOnByDefault(name: GateName): boolean {

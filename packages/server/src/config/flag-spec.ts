@@ -71,7 +71,7 @@ type RowOptions = Support & {
   readonly choices?: readonly string[];
   /** The value of the field in `Config` if the flag is 0. */
   readonly zero?: number | "default" | "unlimited";
-  /** Ends the name of the field of an integer that is a time. */
+  /** Marks an integer flag as a time, by adding this suffix to the name of its field in `Config`. */
   readonly unit?: "Ms";
 };
 

@@ -1,6 +1,7 @@
 /**
  * Applies the defaults that a container image sets in QUORATE_DEFAULT_* variables. An image cannot use flags or ETCD_*
- * variables for that: either kind conflicts with a user's setting of the other, and a configuration file ignores both.
+ * variables for its defaults. Its flag would conflict with a user's variable, its variable would conflict with a user's
+ * flag, and both are ignored with a configuration file.
  */
 import { type Environment, environmentName, type FlagValues, quote } from "@quorate/flags";
 import { flagNamed } from "./flags.ts";
@@ -22,7 +23,10 @@ export function applyImageDefaults(env: Environment, values: FlagValues, notices
   return undefined;
 }
 
-/** The image's URLs would advertise the wrong port for a user's listener, and open a port without the user's TLS. */
+/**
+ * Whether the user has configured the client port. The image's default URLs must not apply then, because they would
+ * advertise the wrong port, or listen without the user's TLS.
+ */
 function hasOwnClientPort(values: FlagValues): boolean {
   return values.isGiven("listen-client-urls") || values.text("cert-file") !== "" || values.isOn("auto-tls");
 }

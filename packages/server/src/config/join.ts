@@ -4,7 +4,7 @@ import type { Config } from "./config.ts";
 import { accessOf } from "./remote-cluster.ts";
 
 const TIMEOUTS = { dialTimeoutMs: 5_000, requestTimeoutMs: 10_000, keepaliveTimeMs: 10_000, keepaliveTimeoutMs: 6_000 };
-/** Several renewals of a learner's lease. */
+/** The timeout must be long enough for a joining learner to renew its lease several times. */
 const MIN_LEARNER_TIMEOUT_MS = 5_000;
 
 type Cluster = Pick<Config, "initialCluster" | "initialClusterState" | "discovery">;
@@ -15,7 +15,7 @@ export function joinOf(values: FlagValues, name: string, cluster: Cluster): Pars
   if (isReplica && values.texts("join").length === 0) return { problem: "--replica needs --join" };
   const rejoinToken = values.text("rejoin-token");
   if (rejoinToken !== "" && values.texts("join").length === 0) return { problem: "--rejoin-token needs --join" };
-  // Two directories cannot be moved aside in one step.
+  // A rejoin moves the old data aside with one atomic rename, which cannot cover a separate WAL directory.
   if (rejoinToken !== "" && values.text("wal-dir") !== "")
     return { problem: "--rejoin-token cannot be combined with --wal-dir" };
   if (values.texts("join").length === 0) return replaces ? { problem: "--replace needs --join" } : { value: {} };

@@ -4,7 +4,7 @@ import type { RemoteCluster } from "../discovery/discovery.ts";
 
 type Access = Omit<RemoteCluster, `${string}Ms` | "skipsVerification">;
 
-/** An endpoint's scheme decides whether TLS is used; without a scheme the TLS flags do, or `prefersTls`. */
+/** Reads the endpoints and credentials. An endpoint without a scheme uses TLS if a TLS flag or `prefersTls` is set. */
 export function accessOf(
   values: FlagValues,
   prefix: RemoteCluster["prefix"],

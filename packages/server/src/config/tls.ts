@@ -154,7 +154,7 @@ function suitesProblem({ values, notices }: BuildInput, client: readonly MemberU
   return undefined;
 }
 
-/** Warns about restrictions on certificates when none are required. */
+/** Warns about flags that restrict certificates but have no effect, because certificates are not required. */
 function warnIfNotRequired({ values, notices }: BuildInput, side: Side, tls: TlsConfig | undefined): void {
   if (tls === undefined || tls.own !== undefined || tls.clientCertAuth) return;
   for (const flag of side.restricting.filter((name) => !values.isDefault(name))) {

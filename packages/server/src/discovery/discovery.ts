@@ -4,7 +4,7 @@ import type { SrvDomain } from "@quorate/tls";
 
 /** A cluster that this member uses as a client. Strings that were not given are "". */
 export type RemoteCluster = {
-  /** Messages use this prefix when they name the flags of the discovery. */
+  /** The prefix of this cluster's flags, as in --discovery-cert or --join-cert. Error messages use it. */
   readonly prefix: "discovery" | "join";
   readonly endpoints: readonly MemberUrl[];
   readonly dialTimeoutMs: number;
@@ -21,7 +21,7 @@ export type RemoteCluster = {
   readonly password: string;
 };
 
-/** The cluster in which the members of a new one register. */
+/** An existing cluster in which the members of a new cluster register. */
 export type DiscoveryService = RemoteCluster & {
   /** Names the new cluster in the service. Member ids are derived from it too. */
   readonly token: string;

@@ -22,7 +22,10 @@ export type JoinHost = { readonly logger: StructuredLogger; readonly pause: (ms:
 const FIRST_PAUSE_MS = 1_000;
 const LONGEST_PAUSE_MS = 8_000;
 
-/** Returns the members in the format of --initial-cluster. @throws StartError. */
+/**
+ * Returns the members in the format of --initial-cluster.
+ * @throws StartError.
+ */
 export async function joinCluster(client: RegistryClient, own: Registration, host: JoinHost): Promise<string> {
   const { logger, pause } = host;
   let pauseMs = FIRST_PAUSE_MS;

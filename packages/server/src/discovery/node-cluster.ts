@@ -1,6 +1,7 @@
 /**
- * Discovers the members of a new cluster from DNS SRV records, instead of --initial-cluster. Records name hosts, not
- * members, so a member recognises itself by its addresses and numbers the others; nothing depends on their names.
+ * Discovers the members of a new cluster from DNS SRV records, instead of --initial-cluster. The records have hosts but
+ * no member names. So a member finds itself by its addresses, and names the others 0, 1, 2 and so on. Nothing depends
+ * on those names.
  */
 import { messageOf, StartError } from "@quorate/base";
 import { type MemberUrl, parseUrls } from "@quorate/flags";
@@ -11,7 +12,7 @@ import type { Config } from "../config/config.ts";
 
 export type DiscoveryHost = { readonly lookup: SrvLookup; readonly logger: StructuredLogger };
 
-/** @throws StartError `BadCluster` if DNS lists no members, or not this one. */
+/** @throws StartError `BadCluster` if DNS lists no members, or does not list this member. */
 export async function discoverCluster(
   { name, initialAdvertisePeerUrls: own }: Pick<Config, "name" | "initialAdvertisePeerUrls">,
   domain: SrvDomain,

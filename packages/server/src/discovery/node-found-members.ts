@@ -11,7 +11,10 @@ import { type DiscoveryHost, discoverCluster } from "./node-cluster.ts";
 import { openRegistry } from "./node-registry-client.ts";
 import { refusal, registrationOf } from "./registry.ts";
 
-/** Returns the configuration with the discovered members, if it uses discovery. @throws StartError. */
+/**
+ * Returns the configuration with the discovered members, if it uses discovery.
+ * @throws StartError.
+ */
 export async function withDiscoveredMembers(options: Config, host: DiscoveryHost): Promise<Config> {
   const { discovery } = options;
   switch (discovery?.kind) {

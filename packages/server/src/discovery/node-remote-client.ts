@@ -1,4 +1,4 @@
-/** Opens a client of another cluster. The client's code is loaded only now. */
+/** Opens a client of another cluster. The client library is loaded on demand. */
 import { readFileSync } from "node:fs";
 import type { ConnectionOptions } from "node:tls";
 import { messageOf, StartError } from "@quorate/base";
@@ -7,7 +7,7 @@ import { readKeyPair } from "@quorate/tls";
 import type { RemoteCluster } from "./discovery.ts";
 import type * as Connection from "./node-service-connection.ts";
 
-/** Not a literal in `import`, which the bundler would follow. */
+/** The path is not written directly in `import()`, because the bundler would then include the module. */
 const CONNECTION_MODULE = "./node-service-connection.js";
 
 /** @throws StartError `BadTls` if a file cannot be used. */

@@ -1,6 +1,6 @@
 /**
- * The client for a discovery service and for --join. The build makes this file a bundle of its own, so that other
- * members do not load the client. That bundle has its own copy of every class, so compare its errors by code.
+ * The client for a discovery service and for --join. This file is bundled separately, so that members that use neither
+ * do not load the client. The bundle has its own copy of every class, so check its errors by code, not by `instanceof`.
  */
 import type { ConnectionOptions } from "node:tls";
 import { ClientCore, grpcDial, realHost } from "@quorate/client";

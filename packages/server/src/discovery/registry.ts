@@ -81,7 +81,7 @@ function checkNames(accepted: readonly Registration[]): void {
   }
 }
 
-/** With etcd's message. */
+/** Builds the error for a failed discovery, with etcd's message. */
 export function refusal(cause: string): StartError {
   return new StartError("BadCluster", `failed to join discovery cluster (${cause})`);
 }

@@ -2,7 +2,7 @@
 import { warnOfUnknownOptions } from "@quorate/base";
 import { EmbedError } from "./embedded.ts";
 
-/** What an option must be, and the test for it. `undefined` always means the default. */
+/** A description of an option's valid values, and a test for them. An undefined option always means the default. */
 type Rule = readonly [expected: string, isValid: (value: unknown) => boolean];
 
 const TEXT: Rule = ["a string that is not empty", (value) => typeof value === "string" && value !== ""];
@@ -20,7 +20,7 @@ const RULES: Record<"startMember" | "startCluster" | "leader", Record<string, Ru
 };
 
 /**
- * Returns a copy, also of the flags, without what is null or undefined.
+ * Returns a copy of the options and their flags, without null or undefined values.
  * @throws EmbedError `BadOption`.
  */
 export function checkedOptions<T extends object>(call: keyof typeof RULES, options: T): T {
@@ -40,7 +40,7 @@ function definedFlags(flags: object): Record<string, string> {
   const texts = Object.entries(flags).flatMap(([name, value]: [string, unknown]) => {
     if (value === undefined || value === null) return [];
     const text = String(value);
-    // Other objects, such as a URL or an array, have a usable text.
+    // Reject functions and plain objects. Other objects, such as a URL or an array, convert to a usable string.
     if (typeof value === "function" || (typeof value === "object" && text.startsWith("[object ")))
       throw new EmbedError("BadOption", `the flag ${name} must be a string, a number or a boolean`);
     return [[name, text] as const];
@@ -48,7 +48,7 @@ function definedFlags(flags: object): Record<string, string> {
   return Object.fromEntries(texts);
 }
 
-/** Digits count too, because ports often come from the environment. */
+/** A string of digits is accepted too, because ports often come from environment variables. */
 function isWholeNumber(value: unknown, min: number, max: number): boolean {
   const number = typeof value === "string" && /^\d*$/.test(value) ? Number(value) : value;
   return typeof number === "number" && Number.isInteger(number) && number >= min && number <= max;

@@ -10,7 +10,9 @@ import { type InternalRaftRequestBody, newDeleteRangeRequest, newLeaseRevokeRequ
 const ALL = new Uint8Array(1);
 /** Far below a member's limit of pending proposals. */
 const LEASES_AT_ONCE = 1_000;
-/** An election, or a change of auth, has come in between. The request will not take effect later. */
+/**
+ * Errors caused by an election or an auth change. They are safe to retry, because the request cannot still take effect.
+ */
 const TRANSIENT: readonly FailureCode[] = ["NoLeader", "LeaderChanged", "ProposalDropped", "AuthOldRevision"];
 const RETRY_MS = 20;
 const RETRY_FOR_MS = 10_000;

@@ -30,7 +30,7 @@ export type EmbeddedCluster = {
   /** A new client of all members. `close` closes it. */
   client(options?: EmbeddedClientOptions): Client;
   /**
-   * Waits for a leader that a quorum confirms, so never one that is deposed or cut off.
+   * Waits for a leader that a quorum confirms. It never returns a leader that is deposed or cut off.
    * @throws EmbedError `NoLeader` after `timeoutMs` (default: 30 s).
    */
   leader(options?: { readonly timeoutMs?: number | undefined }): Promise<EmbeddedMember>;
@@ -46,7 +46,7 @@ export type EmbeddedCluster = {
   [Symbol.asyncDispose](): Promise<void>;
 };
 
-/** Only one member campaigns; others that campaigned at the same time would split the vote. */
+/** Keeps members from campaigning early by themselves, which would split the vote with the campaign of `elect`. */
 const FLAGS = { "initial-election-tick-advance": false };
 const LEADER_TIMEOUT_MS = 30_000;
 
@@ -98,7 +98,9 @@ function clusterOf(members: readonly HostedMember[], network: PeerNetwork): Embe
   };
 }
 
-/** The first member campaigns as soon as it reaches another: an election timeout would be most of the start. */
+/**
+ * Makes the first member campaign as soon as it reaches a peer. Waiting for a timeout would dominate the start time.
+ */
 async function elect([first, ...others]: readonly HostedMember[]): Promise<void> {
   assert(first !== undefined, "a cluster has members");
   // A single member campaigns by itself.

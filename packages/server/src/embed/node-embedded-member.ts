@@ -84,7 +84,7 @@ export class HostedMember implements EmbeddedMember {
   readonly #config: Config;
   readonly #logger: StructuredLogger;
   readonly #isTemporary: boolean;
-  /** No data outlives this process, and no member outside it relies on this one. */
+  /** Whether the data is temporary and no member outside this process depends on it, so that writes need no sync. */
   readonly #isDisposable: boolean;
   readonly #removeData: () => void;
   readonly #wrapDialer: ServerDeps["wrapDialer"];
@@ -197,7 +197,7 @@ export class HostedMember implements EmbeddedMember {
     const peerUrl = parseMemberUrl(this.peerUrl);
     if (listed === undefined || "problem" in peerUrl) return;
     const { text } = peerUrl.value;
-    // Peers that were told another address, such as a proxy's, keep it.
+    // Keep the listed URL if there are peers. They may have been given another address on purpose, such as a proxy's.
     if (listed.peerUrls.includes(text) || member.machine.parts.cluster.members.size > 1) return;
     const failure = await new Promise((done) => updateMember(member, { ...listed, peerUrls: [text] }, done));
     if (failure !== undefined) this.#logger.warn("failed to update the peer URL", { error: messageOf(failure) });
@@ -229,7 +229,7 @@ export class HostedMember implements EmbeddedMember {
     this.#removeData();
   }
 
-  /** Acts synchronously unless a start is in progress, whose failure `start` reports. */
+  /** Tells the server to exit, synchronously unless it is still starting. A failed start is reported by `start`. */
   async #end(how: "stop" | "abandon" | "kill"): Promise<void> {
     if (this.#opening !== undefined) await this.#opening.catch(() => {});
     if (this.#exit !== "killed") this.#exit = how === "kill" ? "killed" : "stopped";

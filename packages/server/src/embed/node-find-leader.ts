@@ -16,7 +16,7 @@ export async function findLeader(members: readonly HostedMember[], timeoutMs: nu
       if (!member.isRunning || !member.server.member.raft.isLeader) continue;
       const { member: served } = member.server;
       const { term } = served.raft;
-      // A read in the same term was confirmed by this leader's own quorum, not by a successor.
+      // The term has not changed since the read began, so the quorum confirmed this member and not a later leader.
       if (confirmed.get(member) === term) return member;
       if (confirmed.has(member) && confirmed.get(member) === undefined) continue;
       confirmed.set(member, undefined);

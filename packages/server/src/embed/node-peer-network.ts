@@ -9,7 +9,7 @@ import type { Dialer } from "@quorate/rafthttp";
 /** The connections that one member has opened to another. */
 type Link = { isCut: boolean; readonly sockets: Set<Socket> };
 
-/** A host whose lookup never ends. Like a dial into a partition, it is neither accepted nor refused. */
+/** Dial options whose DNS lookup never finishes. As in a real partition, the dial is neither accepted nor refused. */
 const UNREACHABLE = { hostname: "partitioned.invalid", lookup: (): void => {} };
 
 /** Members are identified by their peer URLs. */

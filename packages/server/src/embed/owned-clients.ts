@@ -1,6 +1,6 @@
 /**
- * The clients that an embedded member or cluster has handed out and must close. In the package, the client is imported
- * from the file of `quorate/client`, so both have the same classes. Use only what that library exports.
+ * The clients that an embedded member or cluster has created and must close. In the published package this code imports
+ * the client from `quorate/client`, so that users see the same classes. Use only what that entry point exports.
  */
 import { type Client, type ConnectOptions, createClient } from "@quorate/client";
 import { EmbedError } from "./embedded.ts";

@@ -5,16 +5,19 @@
 
 /** Up to this size a copy is cheap, and follows every commit. */
 export const SMALL_COPY_BYTES: number = 1024 * 1024;
-/** The pause after a small copy: this many times its duration, within these bounds. */
+/** After a small copy, the next copy waits this many times the copy's duration, within the two bounds below. */
 const SMALL_PAUSE_FACTOR = 30;
 const MIN_SMALL_PAUSE_MS = 500;
 const MAX_SMALL_PAUSE_MS = 2_000;
-/** The pause after a larger copy on a busy member: this many times its duration, and at least this long. */
+/** After a large copy, a busy member waits this many times the copy's duration, and at least `MIN_BUSY_PAUSE_MS`. */
 const BUSY_PAUSE_FACTOR = 100;
 const MIN_BUSY_PAUSE_MS = 60_000;
 /** A member that has committed nothing for this long is idle. */
 const IDLE_MS = 2_000;
-/** A token bucket for the copies of an idle member: one small write every few seconds must not wear out the disk. */
+/**
+ * A token bucket limits the bytes that an idle member copies. Otherwise one small write every few seconds would cause a
+ * full copy each time, and wear out the disk.
+ */
 const IDLE_BYTES_PER_MS = 1024;
 const IDLE_BURST_BYTES = 512 * 1024 * 1024;
 
@@ -47,8 +50,8 @@ export class CopySchedule {
   }
 
   /**
-   * Whether to replace an outdated copy now, by one of `bytes` at `index`. A small one with a new membership does not
-   * wait: with the old one, etcd would count another quorum than its peers.
+   * Whether to start a new copy now, given its size and applied index. A small copy starts immediately after a
+   * membership change, because etcd started on the old copy would disagree with its peers about the quorum.
    */
   begin(bytes: number, index: number, nowMs: number): boolean {
     const hasNewMembership = index >= this.#membershipIndex;
@@ -69,10 +72,10 @@ export class CopySchedule {
     this.#refilledMs = Math.min(Math.max(this.#refilledMs, endedMs) + bytes / IDLE_BYTES_PER_MS, emptyMs);
   }
 
-  /** When an outdated copy is to be replaced by one of `bytes`. */
+  /** Returns the time at which the next copy is due, given its size. */
   dueMs(bytes: number): number {
     if (bytes <= SMALL_COPY_BYTES) {
-      // One slow copy, such as the first of a process, does not mean a slow disk.
+      // Use the faster of the last two copies. One slow copy, such as a process's first, does not mean a slow disk.
       const tookMs = Math.min(this.#tookMs, this.#tookBeforeMs);
       const pauseMs = Math.max(MIN_SMALL_PAUSE_MS, tookMs * SMALL_PAUSE_FACTOR);
       return this.#endedMs + Math.min(pauseMs, MAX_SMALL_PAUSE_MS);

@@ -8,9 +8,7 @@
 import { bytesFromLatin1, crc32c, equalBytes } from "@quorate/base";
 import type { BboltImage, ImageSource } from "@quorate/storage";
 
-/**
- * A whole page: etcd's tools take a file of any other length for one that ends in a SHA-256, or for a truncated one.
- */
+/** The stamp fills a page. etcd's tools assume that a file with a partial page is truncated or ends in a SHA-256. */
 export const STAMP_BYTES = 4096;
 const MAGIC = bytesFromLatin1("quorate-copy");
 const FORMAT = 1;
@@ -32,7 +30,7 @@ export function encodeStamp(imageChecksum: number, writtenMs: number): Uint8Arra
 
 export type Stamp = { readonly writtenMs: number; readonly isIntact: boolean };
 
-/** Reads the whole file if it has a stamp. */
+/** Verifies the stamp's checksum by reading the whole file. Returns undefined if the file has no stamp. */
 export function checkStamp(source: ImageSource, { byteLength, isModified }: BboltImage): Stamp | undefined {
   if (isModified || source.size < byteLength + STAMP_BYTES) return undefined;
   const bytes = source.read(byteLength, STAMP_BYTES).slice();

@@ -1,7 +1,7 @@
 /**
- * Writes etcd's backend, `member/snap/db`, as a copy of ours when the member stops. So etcd can continue in the
- * directory, and its tools can read it. While the member runs there is no such file, because it would be mistaken for
- * the data, unless the mode is "continuous": then it is kept close to what the member has committed.
+ * Copies Quorate's backend to etcd's backend file, `member/snap/db`, when the member stops. etcd can then take over the
+ * directory, and etcd's tools can read it. While the member runs the file is removed, because a stale copy would be
+ * mistaken for the current data. In the mode "continuous" it is instead kept close to what the member has committed.
  */
 import { messageOf } from "@quorate/base";
 import type { ConfState } from "@quorate/proto";
@@ -10,7 +10,7 @@ import type { StructuredLogger } from "@quorate/telemetry";
 import { CopySchedule, SMALL_COPY_BYTES } from "./copy-schedule.ts";
 import { removeEtcdBackend, writeEtcdBackend } from "./node-etcd-data.ts";
 
-/** A larger copy would occupy the disk for seconds, and double the space needed. */
+/** No copy is made of a larger backend: it would occupy the disk for seconds, and double the space needed. */
 const MAX_BYTES = 256 * 1024 * 1024;
 
 type EtcdCopyMode = "stop" | "continuous";
@@ -19,7 +19,7 @@ export type EtcdCopyDeps = {
   readonly dir: DataDir;
   /** Returns the current backend. */
   readonly backend: () => LmdbBackend;
-  /** The configuration is a new object after each membership change. */
+  /** `confState` is a new object after each membership change, so changes can be detected by identity. */
   readonly raft: { readonly confState: ConfState; readonly appliedIndex: number };
   readonly hasSpace: () => boolean;
   /** A copy reads every row, so it is often the first to find damage. */
@@ -27,7 +27,7 @@ export type EtcdCopyDeps = {
   readonly logger: StructuredLogger;
 };
 
-/** The applied index of a copy, or that there is no copy. */
+/** The applied index of the copy, or "none" if there is no copy. */
 type CopyState = number | "none";
 
 export class EtcdCopy {
@@ -37,7 +37,7 @@ export class EtcdCopy {
   #written: CopyState = 0;
   #seenIndex = 0;
   #confState: ConfState | undefined;
-  #underWay: Promise<void> | undefined;
+  #copyInProgress: Promise<void> | undefined;
   #hasFailed = false;
   #phase: "opening" | "running" | "stopped" = "opening";
 
@@ -62,8 +62,8 @@ export class EtcdCopy {
     const { index } = this.#deps.backend().committed;
     if (index !== this.#seenIndex) this.#schedule.committed(nowMs);
     this.#seenIndex = index;
-    if (this.#underWay !== undefined || this.#wanted === this.#written) return;
-    if (this.#schedule.begin(this.#wantedBytes, index, nowMs)) this.#underWay = this.#renew();
+    if (this.#copyInProgress !== undefined || this.#wanted === this.#written) return;
+    if (this.#schedule.begin(this.#wantedBytes, index, nowMs)) this.#copyInProgress = this.#renew();
   }
 
   /** Call it after each step of the member, and after each commit. */
@@ -82,7 +82,7 @@ export class EtcdCopy {
   async stop(appliedIndex: number): Promise<void> {
     const hasRun = this.#phase === "running";
     await this.abandon();
-    // A member that has failed may not have committed all that it acknowledged.
+    // A failed member may have applied entries that its backend has not committed. A copy would lack those writes.
     const isOutdated = this.#mode === "stop" && this.#deps.backend().committed.index < appliedIndex;
     if (hasRun && !isOutdated && this.#wanted !== this.#written) await this.#renew();
   }
@@ -90,10 +90,12 @@ export class EtcdCopy {
   /** Finishes the copy in progress and starts no other. */
   async abandon(): Promise<void> {
     this.#phase = "stopped";
-    await this.#underWay;
+    await this.#copyInProgress;
   }
 
-  /** A copy that cannot be kept up to date is removed: it would be mistaken for the data. */
+  /**
+   * The state that the copy should have. A copy that cannot be kept current is removed, so that nobody relies on it.
+   */
   get #wanted(): CopyState {
     const { stats, committed } = this.#deps.backend();
     return stats.sizeInUseBytes > MAX_BYTES || !this.#deps.hasSpace() ? "none" : committed.index;
@@ -117,7 +119,7 @@ export class EtcdCopy {
       this.#deps.onFailure?.(error);
     }
     this.#schedule.copied(bytes, startedMs, performance.now());
-    this.#underWay = undefined;
+    this.#copyInProgress = undefined;
   }
 
   async #remove(): Promise<void> {
@@ -129,9 +131,10 @@ export class EtcdCopy {
 
   async #write(bytes: number): Promise<void> {
     const backend = this.#deps.backend();
-    // A member without writes may be busy with reads. One with writes must release the view soon, to reuse its pages.
+    // A member without writes may still be busy with reads, so it copies at low priority. A member with writes must
+    // finish quickly, because LMDB cannot reuse pages while the copy's read transaction is open.
     const isBackground = this.#phase === "running" && this.#schedule.isIdle(performance.now());
-    // Starting a thread takes longer than a small copy, which the event loop makes in slices.
+    // A small copy is made in slices on the event loop, because starting a thread would take longer.
     const image = await (bytes > SMALL_COPY_BYTES
       ? backend.exportImage({ isBackground })
       : exportImage(backend.snapshot()));

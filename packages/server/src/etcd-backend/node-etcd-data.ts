@@ -1,6 +1,6 @@
 /**
- * Reads, imports and writes etcd's backend, the bbolt file `member/snap/db`. Both programs share the WAL as it is. A
- * start imports the file if there is no backend of ours, or if etcd has run on the copy that a member left there.
+ * Reads, imports and writes etcd's backend, the bbolt file `member/snap/db`. The WAL needs no conversion. A start
+ * imports the file if Quorate has no backend yet, or if etcd has since run on the copy that Quorate left there.
  */
 
 import { existsSync, readFileSync, statSync } from "node:fs";
@@ -39,7 +39,7 @@ import { Progress, type StructuredLogger } from "@quorate/telemetry";
 import { checkStamp, encodeStamp } from "./copy-stamp.ts";
 
 const ETCD_BACKEND_NAME = "db";
-/** Beside a backend that was imported: the bbolt transaction id of its source, in decimal. */
+/** This file, next to an imported backend, holds the bbolt transaction ID of the import's source in decimal. */
 const IMPORTED_TXID_NAME = "imported-txid";
 const WHAT_TO_DO = `put back the file that belongs here, or ${REPLACE_MEMBER}`;
 /** The small buckets that describe the cluster and the applied position. */
@@ -52,15 +52,15 @@ export type EtcdBackend = {
   readonly members: readonly ClusterMember[];
   /** The cluster version. */
   readonly version: string | undefined;
-  /** The small buckets that the above come from. */
+  /** The rows of `METADATA_BUCKETS`. */
   readonly rows: MemoryBackend;
 };
 
 /**
- * Returns etcd's backend if the start must import it: there is none of ours, or it supersedes ours, which must not be
- * open.
- * @param onIgnored called with the reason when a damaged file next to our backend is ignored.
- * @throws StartError `BadData` if a damaged file is all there is.
+ * Returns etcd's backend if the start must import it, because Quorate has no backend or etcd's file supersedes it.
+ * Quorate's backend must not be open.
+ * @param onIgnored receives the error if etcd's file is damaged and Quorate's backend is used instead.
+ * @throws StartError `BadData` if etcd's file is damaged and there is no other backend.
  */
 export function findEtcdBackend(dir: DataDir, onIgnored: (error: unknown) => void = () => {}): EtcdBackend | undefined {
   const ours = findBackend(dir);
@@ -73,7 +73,7 @@ export function findEtcdBackend(dir: DataDir, onIgnored: (error: unknown) => voi
     if (!hasWal(createNodeDisk(), dir)) return etcd;
     const log = readStoredLog(dir);
     checkMatchesWal(etcd, log);
-    // It may be behind our backend, as after a crash, if the log has the rest.
+    // After a crash etcd's file may be behind Quorate's backend. It is usable as long as the WAL has all later entries.
     return etcd.applied.index >= (log.snapshot?.metadata.index ?? 0) ? etcd : undefined;
   } catch (error) {
     onIgnored(error);
@@ -82,9 +82,9 @@ export function findEtcdBackend(dir: DataDir, onIgnored: (error: unknown) => voi
 }
 
 /**
- * True if bbolt has committed to the file since we wrote or imported it. The transaction id is under bbolt's checksum,
- * so damage cannot fake that. A wrong "false" loses nothing: whatever an etcd applied is in the WAL, and a backend that
- * the WAL has left behind is replaced anyway.
+ * Whether bbolt has committed to the file since Quorate wrote or imported it. bbolt's checksum covers the transaction
+ * ID, so damage cannot cause a false positive. A false negative loses nothing: whatever etcd applied is in the WAL, and
+ * a backend that is older than the start of the WAL is replaced anyway.
  */
 function isModifiedByEtcd(path: string, ours: string): boolean {
   const { isModified, txid } = withImage(path, (image) => image);
@@ -103,7 +103,10 @@ function readChecked(dir: DataDir): EtcdBackend | undefined {
   return etcd;
 }
 
-/** Undefined if the file is missing or empty, which etcd treats as no rows. @throws StartError `BadData` */
+/**
+ * Undefined if the file is missing or empty, which etcd treats as no rows.
+ * @throws StartError `BadData`
+ */
 export function readEtcdBackend(dir: DataDir): EtcdBackend | undefined {
   const path = pathIn(dir);
   if (!existsSync(path) || statSync(path).size === 0) return undefined;
@@ -140,9 +143,9 @@ export type EtcdImport = {
 };
 
 /**
- * Imports etcd's backend and returns the path of ours. An interrupted import leaves etcd's file, and the next start
- * begins again.
- * @throws StartError `BadData` if it does not match the WAL, StorageError if it is damaged; no backend is left then.
+ * Imports etcd's backend, and returns the path of the new Quorate backend. An interrupted import leaves etcd's file in
+ * place, and the next start begins again. A failed import leaves no new backend.
+ * @throws StartError `BadData` if etcd's backend does not match the WAL, or StorageError if it is damaged.
  */
 export async function importEtcdBackend(
   etcd: EtcdBackend,
@@ -207,7 +210,7 @@ function confStateOf(members: readonly ClusterMember[], promoted: readonly Clust
   return newConfState({ voters: voters.map(({ id }) => id), learners: learners.map(({ id }) => id) });
 }
 
-/** Backends before etcd 3.5 do not store the term. */
+/** Looks up an entry's term in the WAL, or returns 0. Backends from before etcd 3.5 do not store the term. */
 function termAt({ snapshot, entries }: Log, index: number): number {
   if (snapshot?.metadata.index === index) return snapshot.metadata.term;
   return entries.find((entry) => entry.index === index)?.term ?? 0;

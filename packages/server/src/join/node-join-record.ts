@@ -1,19 +1,19 @@
 /**
- * The file that marks a join as unfinished, from before the WAL exists until the member is a voter or a ready
- * replica. It tells a learner of --join from one that an operator added, and lists the peers, which an empty backend
- * does not know.
+ * `member/joining.json` marks a join as unfinished. It exists from before the WAL is created until the member is a
+ * voter or a ready replica. It distinguishes a learner of --join from a learner that an operator added. It also lists
+ * the peers, which an empty backend does not know.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type ClusterMember, formatMember, parseMembers } from "@quorate/machine";
 import type { DataDir } from "@quorate/storage";
 
-/** The directory is synced when the WAL is created. */
+/** Writes the record. Its directory is synced later, when the WAL is created. */
 export function writeJoinRecord(dir: DataDir, members: readonly ClusterMember[]): void {
   mkdirSync(`${dir.root}/member`, { recursive: true, mode: 0o700 });
   writeFileSync(pathOf(dir), `[${members.map((member) => formatMember(member)).join(",")}]\n`, { flush: true });
 }
 
-/** The members at the time of the join, or undefined if none is unfinished. */
+/** Returns the members at the time of the join, or undefined if there is no unfinished join. */
 export function readJoinRecord(dir: DataDir): readonly ClusterMember[] | undefined {
   return existsSync(pathOf(dir)) ? (parseMembers(readFileSync(pathOf(dir), "utf8")) ?? []) : undefined;
 }

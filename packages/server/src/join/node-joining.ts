@@ -1,4 +1,4 @@
-/** Runs control's decisions for --join on a real client, the peer ports and real time. */
+/** Connects the `control` package's logic for --join to a real client, the peer ports and the clock. */
 import type { Server } from "node:http";
 import { messageOf } from "@quorate/base";
 import type { ClientCore } from "@quorate/client";
@@ -39,9 +39,8 @@ export type JoiningDeps = {
 };
 
 /**
- * Gets a member without data added as a learner. Returns undefined if it must bootstrap the cluster instead.
- *
- * @param founders The new cluster that it may bootstrap.
+ * Asks the cluster to add this empty member as a learner. Returns undefined if the member must bootstrap instead.
+ * @param founders the new cluster that the member may bootstrap.
  * @throws StartError
  */
 export function seekAdmission(
@@ -110,8 +109,8 @@ function decideFounding(
 }
 
 /**
- * Listens on the peer URLs while `decide` runs, for the other members that are deciding.
- * `serve` returns the body of a 200, or undefined for a 503.
+ * Listens on the peer URLs while `decide` runs, so that other starting members can query this member. `serve` returns
+ * the body of a 200 response, or undefined for a 503.
  */
 export async function servingPeers<T>(
   { listenPeerUrls, peerTls: tlsConfig }: Config,
@@ -158,7 +157,7 @@ export function finishOwnJoin(
   if (record === undefined) return;
   const promote = async (core: ClientCore): Promise<void> => {
     const isVoter = await new Promise<boolean>((resolve) => {
-      // The promise would catch an exception in the task's first step, which must stop the member like any other.
+      // Start outside the promise's executor, which would catch an exception that must stop the member.
       queueMicrotask(() => {
         const cancel = finishJoin(server.member, runtimeOf(core, logger), () => resolve(true));
         void server.ended.then(cancel).then(() => resolve(false));

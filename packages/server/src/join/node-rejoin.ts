@@ -26,7 +26,10 @@ export class Rejoin {
     this.#record = { path: `${root}/member/rejoin.json`, text };
   }
 
-  /** A leader contacts only its members, so from now on a removal is meant for the holder of the current token. */
+  /**
+   * Records the current token. A leader contacts only cluster members, so any later removal happened while this token
+   * was in use, and must not cause a rejoin.
+   */
   sawLeader(): void {
     if (this.#hasSeenLeader) return;
     this.#hasSeenLeader = true;
@@ -38,7 +41,10 @@ export class Rejoin {
     }
   }
 
-  /** Returns how the closed server of a removed member ends. A failure makes its supervisor start it again. */
+  /**
+   * Decides the exit of a removed member after its server has closed. To rejoin, it reports a failure, so that its
+   * supervisor restarts it.
+   */
   async afterRemoval(member: RemovedMember): Promise<ServerEnd> {
     const { path, text } = this.#record;
     if (this.#hasSeenLeader || (existsSync(path) && readFileSync(path, "utf8") === text)) return { kind: "removed" };

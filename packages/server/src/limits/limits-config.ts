@@ -30,13 +30,13 @@ const RULE_KEYS = ["name", "mode", "prefix", ...CONDITIONS, ...RATES, ...RATE_OP
 type Key = (typeof RULE_KEYS)[number];
 type Fields = Partial<Record<Key, FileNode>>;
 
-/** Every request is matched against all rules. */
+/** The number of rules is limited because every request is matched against all of them. */
 const MAX_RULES = 1_000;
 /** Timers are too coarse to reach a rate with a shorter burst. */
 const MIN_BURST_MS = 10;
-/** A name is a metric label, and part of error messages. */
+/** Rule names are restricted because they appear in metric labels and error messages. */
 const NAME = /^[\w.:/-]{1,63}$/;
-/** A lower rate counts as 0: a call would wait for weeks. */
+/** A lower rate is rejected like 0, because a call would wait for weeks. */
 const MIN_RATE = 1e-6;
 
 export const LIMITS_FORMAT: RuleFormat<LimitRule> = {
@@ -127,7 +127,10 @@ function forbid(fields: Fields, keys: readonly Key[], why: string): void {
   }
 }
 
-/** A template leaves a key blank if its variable is not set. That is an error only where it would widen the rule. */
+/**
+ * Drops blank amounts with a warning, since a template leaves a key blank if its variable is unset. A blank condition
+ * remains an error, because ignoring it would widen the rule.
+ */
 function withoutBlanks(written: Fields, notes: RuleNote[]): Fields {
   const fields = { ...written };
   for (const key of AMOUNTS) {
@@ -208,7 +211,7 @@ function amountOf(fields: Fields, key: Key, parse: typeof parseNumber, wanted: s
   return amount;
 }
 
-/** Whether the rule, or one of its limits, is not among these. */
+/** Whether `rules` lacks this rule or any of its limits. */
 function isLifted(rule: LimitRule, rules: readonly LimitRule[]): boolean {
   const next = maximaOf(rules.find(({ name }) => name === rule.name));
   return maximaOf(rule).some((max, i) => Number.isFinite(max) && !Number.isFinite(next[i]));

@@ -24,7 +24,7 @@ export function announceStart(
     "initial-advertise-peer-urls": textsOf(config.initialAdvertisePeerUrls),
     "advertise-client-urls": clientUrls,
   });
-  // A member that has served before may be ready without a quorum.
+  // Only a new member waits for its history ID. That takes a quorum, and a restarted member may be ready without one.
   const awaitsHistory = !member.raft.isPublished;
   const timer = setInterval(() => {
     if (member.serving.isCatchingUp || !member.raft.isPublished || (awaitsHistory && member.history.isPending)) return;

@@ -1,4 +1,4 @@
-/** The host's port to the backends: takes images to send, opens received ones, and discards replaced ones. */
+/** Implements the host's `Backends` on LMDB: takes images to send, opens received images, and discards old backends. */
 
 import type { ImageExport as ImageForServices } from "@quorate/api";
 import type { Backends, Image, Opened } from "@quorate/host";
@@ -41,7 +41,7 @@ export class NodeBackends implements Backends<LmdbBackend, PeerImage> {
   readonly sizeBytes = (): number => this.maintenance.backend.stats.sizeBytes;
   readonly sizeInUseBytes = (): number => this.maintenance.backend.stats.sizeInUseBytes;
 
-  /** Adds the file in use, and the remedy, to a report of damage that lacks them. */
+  /** Adds the backend's path and advice to a damage error that does not have them yet. */
   locate(error: unknown): unknown {
     return locateDamage(this.maintenance.backend.file, error);
   }
@@ -69,7 +69,7 @@ export class NodeBackends implements Backends<LmdbBackend, PeerImage> {
 
   async #takeImage(use: (image: Image<PeerImage>) => void): Promise<void> {
     const { backend } = this.maintenance;
-    // The checkpoint is opened first, so that a newer one than the image cannot replace it.
+    // Open the index checkpoint before taking the image, so that the checkpoint cannot be newer than the image.
     const checkpoint = await openCheckpoint(backend.file);
     const { snapshot: rows, image: pinned } = await backend.pinSnapshot().catch(async (error: unknown) => {
       await checkpoint?.close();

@@ -1,4 +1,6 @@
-/** Gives a member's policies their flags, and the real disks, peers and clocks. */
+/**
+ * Builds the options and I/O interfaces of the `control` package from the flags and the real disks, peers and clocks.
+ */
 import { randomInt } from "node:crypto";
 import { resolve } from "node:path";
 import { messageOf } from "@quorate/base";

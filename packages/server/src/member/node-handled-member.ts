@@ -29,7 +29,7 @@ import {
 import { descriptorBudget } from "@quorate/tls";
 import type { MemberServer } from "./node-member-server.ts";
 
-/** A follower passes a promotion on to the leader, and records its client. */
+/** The audit origin of a promotion that a follower forwarded. The follower's own audit log names the client. */
 const PEER = { front: "peer", address: "", port: 0 } as const;
 
 export type HandledOptions = {
@@ -123,7 +123,7 @@ function metricsSourcesOf(
   { quotaBytes, features, limits, audit, isPolicyValid, certificates }: HandledOptions,
 ): MetricsSources {
   const { raft: member } = server;
-  /** As in etcd, those whose queue is full count too. */
+  /** As in etcd, slow watchers include the victims, which are watchers whose queue is full. */
   const slowWatchers = (): number => server.watchable.counts.unsynced + server.watchable.counts.victims;
   return {
     memberId: server.memberId,

@@ -1,4 +1,4 @@
-/** The I/O of a member's history: its file, and the refusal of other histories on the peer port. */
+/** The I/O for a member's history ID: storing it in a file, and refusing peers that have a different history. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { messageOf } from "@quorate/base";
 import { type ControlPorts, HISTORY_HEADER, type HistoryKeeper, isOpenToOtherHistories } from "@quorate/control";
@@ -24,7 +24,7 @@ export class HistoryFile {
   }
 }
 
-/** Responds to the request of a member of another history. Returns false, and does nothing, for any other. */
+/** Rejects a request from a member of a different history, and returns true. Returns false for any other request. */
 export function refuseOtherHistory(keeper: HistoryKeeper, request: IncomingMessage, response: ServerResponse): boolean {
   const { url = "", headers } = request;
   if (isOpenToOtherHistories(url) || keeper.admits(headers[HISTORY_HEADER]?.toString())) return false;

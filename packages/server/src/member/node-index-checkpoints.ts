@@ -14,14 +14,16 @@ import type { LmdbBackend } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 
 const POLL_MS = 1_000;
-/** About 10,000 small rows, which a start reads in some tens of milliseconds. */
+/**
+ * No checkpoint is needed for less replay work than this: about 10,000 small rows, or tens of milliseconds at a start.
+ */
 const MIN_REPLAY_BYTES = 12 * 1024 * 1024;
-/** Background work rests this many times as long as it ran. */
+/** After each slice, background work pauses for this many times the slice's duration. */
 const REST_FACTOR = 9;
 const RETRY_MS = 60_000;
-/** Unsynced data delays the log's syncs on the same disk. */
+/** A checkpoint is synced after this many bytes, because unsynced data delays the WAL's syncs on the same disk. */
 const SYNC_BYTES = 16 * 1024 * 1024;
-/** A shutdown waits no longer for its checkpoint. */
+/** How long a shutdown waits for its last checkpoint. */
 const SHUTDOWN_MS = 10_000;
 const CHECK_ROWS = 64;
 const CHECK_SLICE_MS = 2;
@@ -36,7 +38,7 @@ export function checkpointPath(backendFile: string): string {
 }
 
 export type IndexCheckpointsDeps = {
-  /** Its state changes when a snapshot is installed. */
+  /** The host's backend and machine are replaced when a snapshot is installed. */
   readonly host: {
     readonly backend: LmdbBackend;
     readonly machine: Machine;
@@ -58,7 +60,7 @@ export class IndexCheckpoints {
   readonly #stopping = new AbortController();
   readonly #policies = new WeakMap<Machine, CheckpointPolicy>();
   #work: Promise<unknown> | undefined;
-  /** Checkpoints are written one at a time. The poll and each follower that needs a snapshot may wait for a turn. */
+  /** Serializes the writing of checkpoints, which both the poll and the sending of snapshots may request. */
   #saving: Promise<number> = Promise.resolve(0);
   #isAbandoned = false;
   #isVerified = false;
@@ -79,11 +81,11 @@ export class IndexCheckpoints {
   /** Writes a last checkpoint. Call it while the member still runs, because the checkpoint waits for a commit. */
   async stop(): Promise<void> {
     const { host } = this.#deps;
-    // Undetected damage may be why it failed. Without a checkpoint the next start reads every row and reports the
-    // damage.
+    // A member that failed before its backend was verified may have undetected damage. Its checkpoint is removed, so
+    // that the next start reads every row and reports the damage.
     const isSuspect = host.isStopped && !this.#isVerified;
     this.#stopping.abort();
-    // A member that has failed commits nothing more.
+    // Do not wait if the member has failed, because the commit that a checkpoint needs will never come.
     const deadline = sleep(host.isStopped ? 0 : SHUTDOWN_MS, undefined, { ref: false });
     await Promise.race([this.#work, deadline]);
     this.#isAbandoned = true;
@@ -118,7 +120,7 @@ export class IndexCheckpoints {
     return policy;
   }
 
-  /** Returns how long to rest before the next one. */
+  /** Writes a checkpoint, and returns how many milliseconds to pause before the next attempt. */
   async #save(): Promise<number> {
     const { host, hasSpace, logger } = this.#deps;
     const { backend, machine } = host;
@@ -143,7 +145,7 @@ export class IndexCheckpoints {
     }
   }
 
-  /** Returns its size. */
+  /** Writes and syncs a checkpoint file, and returns its size. */
   async #writeFile(path: string, machine: Machine): Promise<number> {
     const { store, lessor } = machine.parts;
     const file = await open(path, "w", 0o600);
@@ -165,11 +167,11 @@ export class IndexCheckpoints {
     }
   }
 
-  /** Verifies the backend, and then runs the scans of each store that the member has, until it stops. */
+  /** Verifies the backend, and then keeps scanning the rows of the current store until the member stops. */
   async #checkRows(): Promise<void> {
     const { host, logger } = this.#deps;
     const { backend } = host;
-    // First, because LMDB may crash on a damaged page.
+    // Verify the pages before scanning any rows, because LMDB may crash on a damaged page.
     const stopped = once(this.#stopping.signal, "abort").then(() => false);
     this.#isVerified = await Promise.race([backend.verify(), stopped]);
     if (this.#isVerified) logger.info("verified the backend", { path: backend.file });
@@ -197,7 +199,10 @@ export class IndexCheckpoints {
     return step;
   }
 
-  /** An unchecked checkpoint may be at fault. Without it, the next start either succeeds or names the damage. */
+  /**
+   * Handles a failed scan. If the index came from a checkpoint that no scan has confirmed, the checkpoint may be at
+   * fault. It is then removed, so that the next start either succeeds or reports the real damage.
+   */
   async #scanFailed(cause: unknown): Promise<void> {
     const { host, logger } = this.#deps;
     const { scan, openedWith } = host.machine.parts.store;
@@ -216,7 +221,7 @@ export class IndexCheckpoints {
     return machine === host.machine && !host.isStopped && !this.#isAbandoned;
   }
 
-  /** Resolves to false when the member stops. */
+  /** Sleeps for `ms` and resolves to true, or resolves to false as soon as the member stops. */
   #rest(ms: number): Promise<boolean> {
     const { signal } = this.#stopping;
     if (signal.aborted) return Promise.resolve(false);
@@ -232,7 +237,7 @@ export class IndexCheckpoints {
   }
 }
 
-/** If it cannot be removed, the next attempt to save one reports why. */
+/** Removes a checkpoint file and ignores errors. The next attempt to save a checkpoint reports a lasting problem. */
 export function removeQuietly(path: string): Promise<void> {
   return rm(path, { force: true }).catch(() => undefined);
 }

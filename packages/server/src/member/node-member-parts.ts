@@ -30,7 +30,7 @@ export type MemberServerDeps = Omit<PeerLinksDeps, "host" | "timers"> &
   Pick<ControlPorts, "services" | "onServingChanged" | "onRepair"> &
   Pick<ControlPorts["disk"], "suspendClients" | "resumeClients"> & {
     readonly slow: SlowLog;
-    /** The members according to the backend, or to the flags while that lists none. */
+    /** The members that the backend lists, or the members from the flags if the backend has none yet. */
     readonly knownMembers: readonly ClusterMember[];
     /** Called after each step of the member. */
     readonly afterStep: () => void;

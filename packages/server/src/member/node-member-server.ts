@@ -22,7 +22,7 @@ import { type MemberServerDeps, type MemberServerOptions, partsOf } from "./node
 import type { OpenedMember } from "./node-open-member.ts";
 import type { SharedTimers } from "./shared-timers.ts";
 
-/** A commit that finds the disk full waits until the backend is closed. */
+/** Bounds a shutdown's wait for the last commit. On a full disk, a commit would wait until the backend is closed. */
 const MAX_COMMIT_WAIT_MS = 5_000;
 
 /** A removed member keeps running this long, so that its peers learn that the removal is committed (as in etcd). */
@@ -32,7 +32,9 @@ const SLICE_MS = 2;
 
 export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
   declare readonly history: HistoryKeeper;
-  /** This start bootstraps the cluster, so the member is a voter before its log says so. */
+  /**
+   * Whether this start bootstraps the cluster. The member is then a voter even before it has applied its membership.
+   */
   readonly isFirstMember: boolean;
   readonly storage: DurableStorage;
   readonly observer: ServiceTimes;
@@ -79,7 +81,10 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
     deps.peerClient.historyHeader = () => this.history.header;
   }
 
-  /** Connects to the known peers and starts ticking. @param steps observes every step. */
+  /**
+   * Connects to the known peers and starts ticking.
+   * @param steps observes every step.
+   */
   start(steps: Pick<HostEvents, "isTiming" | "stepping" | "stepped"> = {}): void {
     const { knownMembers, onLeadChanged, onRemoved, onFatal, afterStep, metrics, logger } = this.#deps;
     for (const { id, peerUrls } of knownMembers) this.links.addPeer(id, peerUrls);
@@ -122,7 +127,7 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
     if (this.#isStopping) return;
     this.#isStopping = true;
     this.stopPolicies();
-    // Before a repair nothing is worth saving.
+    // A stop for a repair saves nothing, because the backend is about to be replaced.
     const isAbrupt = this.#killed !== undefined || this.repairMonitor.hasBegun;
     const abandoned = isAbrupt ? this.#checkpoints.abandon() : await this.#checkpoints.stop();
     clearInterval(this.#ticker);
@@ -139,7 +144,9 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
     }
   }
 
-  /** Tools read the backend of a stopped member, and its copy for etcd, without the WAL. */
+  /**
+   * Commits all applied entries, because tools read a stopped member's backend and its copy for etcd without the WAL.
+   */
   async #commitApplied(): Promise<void> {
     const { backend } = this.host;
     const timeout = delay(MAX_COMMIT_WAIT_MS, false, { ref: false });
@@ -166,7 +173,7 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
     return this.links.transport;
   }
 
-  /** The peer port before its other endpoints: refuses misdirected requests and other histories, and serves raft. */
+  /** The first handler of the peer port. It refuses requests for another member or history, and serves raft's paths. */
   get peerPort(): Pick<Transport, "handle"> {
     return {
       handle: (request, response) =>

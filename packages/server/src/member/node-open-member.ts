@@ -51,7 +51,10 @@ export type BackendOptions = MachineOptions & {
 /** The replicated state: the backend and the state machine on it. */
 export type OpenedState = { readonly backend: LmdbBackend; readonly machine: Machine };
 
-/** Opens the backend and loads or builds the key index, in slices. @throws StorageError */
+/**
+ * Opens the backend and loads or builds the key index, in slices.
+ * @throws StorageError
+ */
 export async function openState(
   file: string,
   options: BackendOptions,
@@ -81,7 +84,7 @@ export type OpenOptions = BackendOptions & {
   /** Required if there is no WAL yet. */
   readonly first: FirstStart | undefined;
   readonly forceNewCluster: boolean;
-  /** With `forceNewCluster` they replace the stored ones. */
+  /** With `forceNewCluster`, these replace the member's stored peer URLs. */
   readonly peerUrls?: readonly string[] | undefined;
   readonly keepSegments: number;
   readonly keepSnapshots: number;
@@ -106,7 +109,7 @@ export async function openMember(options: OpenOptions): Promise<OpenedMember> {
   const { first, dir, logger, keepSegments, keepSnapshots, logObserver: observer, isDisposable } = options;
   const { id, clusterId } = first ?? { id: 0n, clusterId: 0n };
   const metadata = encodeWalMetadata(newWalMetadata({ nodeId: id, clusterId }));
-  // Opened in parallel with the WAL, to shorten a restart. Nothing is written to it until the WAL has been read.
+  // Open the backend in parallel with the WAL, to shorten a restart. It is not written until the WAL has been read.
   const opening = openExisting(options);
   let storage: DurableStorage;
   try {
@@ -140,7 +143,7 @@ function openExisting(options: OpenOptions): Promise<ExistingBackend | undefined
   if (file === undefined) return Promise.resolve(undefined);
   const etcd = findEtcdBackend(options.dir, (error) => warnIgnored(options, error));
   const opening = openState(file, options).then((state) => ({ file, state, etcd }));
-  // An error from the WAL takes precedence.
+  // The caller awaits this promise only after opening the WAL, whose errors come first. Avoid an unhandled rejection.
   opening.catch(() => undefined);
   return opening;
 }
@@ -162,13 +165,14 @@ async function openWithLog(
   try {
     const logStart = snapshot?.index ?? 0;
     if (state.backend.committed.index < logStart) {
-      // An etcd has continued here, or the process exited between acknowledging a received snapshot and installing it.
+      // The backend is older than the start of the WAL. Either etcd has since run in this directory, or the process
+      // exited between acknowledging a received snapshot and installing it.
       await state.backend.close();
       file = await makeBackend(options, restored);
       state = await openState(file, options);
     } else if (found?.etcd !== undefined) {
       await state.backend.close();
-      // Our backend and the log have the same data, so a damaged file does not stop the start.
+      // If etcd's file is damaged, keep Quorate's backend. Together with the WAL it has the same data.
       file = await importEtcdBackend(found.etcd, restored, options).catch((error: unknown) => {
         warnIgnored(options, error);
         return found.file;
@@ -205,7 +209,7 @@ async function maybeDefragment(backend: LmdbBackend, { defragThresholdBytes, log
   logger.info("finished defragmenting the backend on boot", { ...sizes, "new-db-size-bytes": sizeBytesAfter });
 }
 
-/** If the WAL starts after a snapshot, the backend must reach that snapshot. For a complete WAL it may start empty. */
+/** Creates a backend that reaches the snapshot at which the WAL starts. If the WAL is complete, it may be empty. */
 async function makeBackend(options: OpenOptions, restored: Restored): Promise<string> {
   const { dir, quotaBytes } = options;
   const snapshot = restored.snapshot?.metadata;
@@ -251,7 +255,7 @@ async function startOf(
       snapshotIndex: log.snapshot?.index ?? 0,
       peerUrls: options.peerUrls,
     });
-    // First, so that a crash cannot leave the changed log with the old ID.
+    // Write the new history ID first, so that a crash cannot leave the changed log with the old ID.
     await writeHistoryRecord(options.dir, forcedHistory(newHistoryId(), new Date().toISOString()));
     await storage.save(lone.hardState, lone.added, true);
     log = { ...log, entries: lone.entries, hardState: lone.hardState };

@@ -1,4 +1,4 @@
-/** Connects the services to a member, and to what counts, traces and inspects their calls. */
+/** Connects the services to a member, and to the metrics, tracing and dashboard that observe their calls. */
 import { randomBytes } from "node:crypto";
 import { type AuditLog, LoadCounters, type Passwords } from "@quorate/api";
 import { Prng } from "@quorate/base";
@@ -65,7 +65,7 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
   const limiter = config.limits && new MemberLimits(config.limits, monitoring);
   const policy = audit && config.audit?.policy && followPolicy(config.audit.policy, audit, monitoring);
   const services: Services = new Services(deps.router, member, {
-    // The dashboards of its peers still see a member whose own is turned off.
+    // This disables only the member's own Dashboard service. The dashboards of its peers still show the member.
     inspector: config.dashboard === "off" ? undefined : inspector,
     observer: tracing ?? observer,
     tracing,

@@ -17,9 +17,9 @@ type Options = MachineOptions & { readonly logger?: StructuredLogger };
 type Source = { readonly backend: LmdbBackend; readonly pages: PinnedPages; readonly options: Options };
 
 /**
- * Nothing writes to the backend meanwhile, so rows are read directly from the pages of its file. That is faster, and
- * the pages do not stay mapped.
- * @param received the path of the checkpoint that may have come with the backend.
+ * Opens the state machine. Nothing writes to the backend meanwhile, so rows are read directly from the pages of its
+ * file. That is faster than reading through LMDB, and the pages do not stay mapped.
+ * @param received the path of an index checkpoint that may have arrived with a snapshot.
  */
 export async function restoreMachine(backend: LmdbBackend, options: Options, received?: string): Promise<Machine> {
   const source = { backend, options, pages: new PinnedPages(backend.file, undefined) };
@@ -40,7 +40,9 @@ async function fromOwnCheckpoint(source: Source): Promise<Machine | undefined> {
   return indexes && inSlices(replay(source, indexes));
 }
 
-/** The checkpoint becomes the backend's own only when it is verified, so no start finds an unverified one. */
+/**
+ * Uses a received checkpoint. It is moved next to the backend only after verification, because a start would trust it.
+ */
 function fromReceived(source: Source, path: string): Promise<Machine | undefined> {
   return useCheckpoint(source, path, async (indexes) => {
     const machine = await inSlices(replay(source, indexes));

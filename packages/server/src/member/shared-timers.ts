@@ -1,14 +1,14 @@
 /**
- * Runs the slow timers of a member's I/O with its tick, because waking the process costs more than their work. Unlike
- * the policies' `TickTimers`, these follow the clock: an overloaded member ticks less often, but its peers still expect
- * the heartbeats of its streams in time. A timer fires at the last tick before it is due, so it may be early by less
- * than a tick.
+ * Runs a member's slow I/O timers from its raft tick, because waking the process costs more than the timers' work.
+ * Unlike `TickTimers`, they measure time instead of counting ticks: an overloaded member ticks less often, but its
+ * peers still expect stream heartbeats on time. A timer fires at the last tick before it is due, so it may be up to one
+ * tick early.
  */
 import type { Cancel, Timers } from "@quorate/base";
 
 type Timer = { readonly wake: () => void; readonly ms: number; readonly repeats: boolean; dueMs: number };
 
-/** A shorter timer gets one of its own, since a tick would be too large a part of it. */
+/** A delay of fewer ticks uses a real timer, because firing up to a tick early would be too inexact. */
 const MIN_TICKS = 4;
 
 export class SharedTimers implements Pick<Timers, "after" | "every"> {

@@ -18,7 +18,7 @@ import {
   newTxnRequest,
 } from "@quorate/proto";
 
-/** Once to compile the code, and once more for the runtime to use its type feedback. */
+/** The first round compiles the code, and the second lets V8 use the type feedback from the first. */
 const ROUNDS = 2;
 const KEY = encodeUtf8("key");
 const OPTIONS = { isWanted: () => true, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };

@@ -14,8 +14,8 @@ export function cgroupLimitBytes(read: ReadText): number {
 }
 
 /**
- * A container may have its own cgroup mounted as the root, where the full path does not exist; the root is among the
- * ancestors.
+ * Returns the limit files of a cgroup and all its ancestors. That includes the root, which matters in a container whose
+ * own cgroup is mounted as the root, where the full path does not exist.
  */
 function limitFilesOf(line: string): string[] {
   const [, controllers, path] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];

@@ -11,7 +11,10 @@ const M_TRIM_THRESHOLD = -1;
 const M_MMAP_THRESHOLD = -3;
 const M_ARENA_MAX = -8;
 const KIB = 1024;
-/** At a peak they are the limits to which glibc raises them by itself: fresh pages cost more than the work on them. */
+/**
+ * The thresholds above which glibc returns memory to the system. Under peak load they are the highest values that glibc
+ * itself would choose, because getting fresh pages costs more than the work that is done on them.
+ */
 const THRESHOLDS: Readonly<Record<Pace, { readonly trim: number; readonly mmap: number }>> = {
   peak: { trim: 64 * KIB * KIB, mmap: 32 * KIB * KIB },
   ordinary: { trim: 512 * KIB, mmap: 512 * KIB },
@@ -22,7 +25,7 @@ type Koffi = { readonly load: (name: string) => { readonly func: (prototype: str
 
 export type Allocator = { readonly setPace: (pace: Pace) => void; readonly releaseFreePages: () => void };
 
-/** Call it before threads are started: they then share the arenas that exist, instead of filling one each. */
+/** Call this before starting threads, so that they share the existing malloc arenas instead of creating their own. */
 export function openAllocator(env: NodeJS.ProcessEnv = process.env): Allocator | undefined {
   const glibc = loadGlibc();
   if (glibc === undefined) return undefined;
@@ -34,7 +37,7 @@ export function openAllocator(env: NodeJS.ProcessEnv = process.env): Allocator |
       set(M_TRIM_THRESHOLD, THRESHOLDS[pace].trim);
       set(M_MMAP_THRESHOLD, THRESHOLDS[pace].mmap);
     },
-    // In the thread pool: after a burst it takes milliseconds.
+    // malloc_trim runs in the thread pool, because after a burst it takes milliseconds.
     releaseFreePages: () => glibc.trim.async(0, () => {}),
   };
 }

@@ -7,9 +7,9 @@ import { freeBytes } from "@quorate/base";
 import type { Pace } from "@quorate/control";
 import { knownV8 } from "../node-v8.ts";
 
-/** More external memory than V8 accepts without starting an incremental collection. Its pages are never touched. */
+/** Allocating this much external memory makes V8 start an incremental collection. The pages are never touched. */
 const PRESSURE_BYTES = 256 * 1024 * 1024;
-/** The collection has long begun by then, and keeps the mode that it began in. */
+/** How long --optimize-for-size stays set. The collection begins well within this time, and then keeps its mode. */
 const SHRINK_MS = 1_000;
 
 export type Heap = { readonly setPace: (pace: Pace) => void; readonly collect: (shrinks: boolean) => void };
@@ -19,7 +19,7 @@ export function openHeap(): Heap | undefined {
   let pace: Pace = "peak";
   return {
     setPace(next) {
-      // A changed flag invalidates Node's code cache, so none is set during the start.
+      // Set the flag only on a change, and so never during start-up: setting a flag invalidates Node's code cache.
       if (next !== pace) setFlagsFromString(`--semi-space-growth-factor=${next === "peak" ? 2 : 1}`);
       pace = next;
     },
@@ -27,7 +27,7 @@ export function openHeap(): Heap | undefined {
   };
 }
 
-/** `gc()` would hold the event loop for the whole collection, and leave the young generation as large as it is. */
+/** Triggers an incremental collection. `gc()` would block the event loop, and would not shrink the young generation. */
 function collect(shrinks: boolean): void {
   if (shrinks) {
     setFlagsFromString("--optimize-for-size");
@@ -36,7 +36,7 @@ function collect(shrinks: boolean): void {
   try {
     freeBytes(new Uint8Array(PRESSURE_BYTES));
   } catch (error) {
-    // The address space is limited.
+    // The allocation may fail if the address space is limited. The collection is then skipped.
     if (!(error instanceof RangeError)) throw error;
   }
 }

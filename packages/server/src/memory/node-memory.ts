@@ -12,15 +12,15 @@ import { cgroupLimitBytes, oldSpaceLimitBytes } from "./memory-limits.ts";
 
 /** Roughly what a lease takes on the heap. */
 const LEASE_BYTES = 200;
-/** Each page of the index has an object on the heap. */
+/** The heap bytes used per byte of the key index, because each page of the index has an object on the heap. */
 const HEAP_PER_INDEX_BYTE = 0.04;
 /** Until a deletion is committed, each tombstone is in the overlay, in the change log and in a dirty page of LMDB. */
 const TOMBSTONE_COPIES = 3;
 const TOMBSTONE_OVERHEAD_BYTES = 36;
-/** A watch event takes about 600 bytes, and those of one revision may take 40% of the memory. */
+/** A watch event takes about 600 bytes, and the events of one revision may take 40% of the memory: 600 / 0.4. */
 const LIMIT_BYTES_PER_EVENT = 1_500;
 const MIN_REVISION_EVENTS = 1_000;
-/** A container can be resized while it runs. */
+/** How often the memory limit is read again, because a container can be resized while it runs. */
 const LIMIT_REFRESH_MS = 10_000;
 const KIB = 1024;
 
@@ -59,7 +59,7 @@ export class NodeMemory implements MemoryPort {
         pinnedBytes: pinnedBytes * HEAP_PER_INDEX_BYTE,
       },
       process: {
-        // The index reuses its free pages before it allocates more.
+        // The index's free pages do not count as used, because the index reuses them before it allocates more.
         usedBytes: Math.max(0, residentBytes - freeBytes) + reservedBytes,
         limitBytes: this.#limitBytes(),
         dataBytes: heapDataBytes + indexBytes + reservedBytes,
@@ -100,7 +100,7 @@ function obtainGc(): () => void {
   return gc;
 }
 
-/** Only Linux reports it. */
+/** Returns the process's resident anonymous memory, or undefined on systems other than Linux. */
 export function anonymousBytes(): number | undefined {
   const kib = /^RssAnon:\s*(\d+)/m.exec(readText("/proc/self/status") ?? "")?.[1];
   return kib === undefined ? undefined : Number(kib) * KIB;

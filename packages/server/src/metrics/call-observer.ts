@@ -14,7 +14,7 @@ export type CallObserverDeps = {
 
 const MS = 1_000;
 
-/** A method and the index of its series. */
+/** A method, with the index of its series in the gRPC metrics. */
 type Counted = { readonly index: number; readonly path: string; readonly isUnary: boolean; readonly isRange: boolean };
 
 /** The statuses of a stream whose request is too large or cannot be decoded. */

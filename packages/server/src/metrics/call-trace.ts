@@ -3,7 +3,7 @@ import type { MethodName } from "@quorate/api";
 import type { CallObserver } from "@quorate/fronts";
 import { StatusCode } from "@quorate/grpc";
 
-/** Per list. */
+/** How many calls each of the three lists keeps. */
 const MAX_CALLS = 100;
 /** The lowest latency bucket that etcd's endpoint shows as slow. */
 const SLOW_MS = 50;
@@ -35,7 +35,7 @@ export class CallTrace {
     this.#deps = deps;
   }
 
-  /** Wraps `observer`. */
+  /** Returns an observer that records each call here and also forwards it to `observer`. */
   over(observer: CallObserver): CallObserver {
     return {
       ...observer,

@@ -19,20 +19,20 @@ const RENEWALS: Readonly<Record<CertificateSample["use"], string>> = {
 
 export class CertificateLog {
   readonly #logger: Pick<StructuredLogger, "warn">;
-  /** When each warning was last logged. It has only those that applied at the last check. */
+  /** When each warning was last logged. Warnings that no longer applied at the last check are removed. */
   #loggedMs = new Map<string, number>();
 
   constructor(logger: Pick<StructuredLogger, "warn">) {
     this.#logger = logger;
   }
 
-  /** @param nowMs since 1970. */
+  /** @param nowMs the wall-clock time, in milliseconds since 1970. */
   check(certificates: readonly CertificateSample[], nowMs: number): void {
     const before = this.#loggedMs;
     this.#loggedMs = new Map();
     for (const certificate of certificates) {
       const state = certificateState(certificate, nowMs);
-      // A renewed CA may be installed ahead of its time, beside the old one.
+      // A CA that is not valid yet needs no warning, because a renewed CA may be installed early next to the old CA.
       if (state === "valid" || (state === "early" && certificate.use.endsWith("ca"))) continue;
       const key = JSON.stringify([state, certificate]);
       const lastMs = before.get(key) ?? -Infinity;

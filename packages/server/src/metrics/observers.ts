@@ -144,7 +144,7 @@ const SERIES = 2 * Object.keys(Operation).length;
 /** Apply durations by operation. Only a whole run of entries is timed, and its entries share that time equally. */
 class ApplyTimes {
   readonly #times: OperationTimes;
-  /** Entries of this batch, at index 2 * operation, plus 1 for those that succeeded. */
+  /** The batch's entry counts. An operation's failures are at index `2 * operation`, and its successes follow them. */
   readonly #counts = new Uint32Array(SERIES);
   #total = 0;
   #seconds = 0;
@@ -158,7 +158,7 @@ class ApplyTimes {
     this.#total++;
   }
 
-  /** @param entries how many the run finished. 0 means a slice of a long entry, whose time accumulates. */
+  /** @param entries how many entries were finished. It is 0 after a slice of a long entry, whose time carries over. */
   endBatch(entries: number, seconds: number): void {
     this.#seconds += seconds;
     if (entries === 0) return;

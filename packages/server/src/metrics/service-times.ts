@@ -4,14 +4,14 @@ import { MEMBER_ERROR_TEXTS } from "@quorate/member";
 import { type Metrics, Operation, operationOf, type RequestKind, TurnClock } from "@quorate/telemetry";
 
 const MS = 1_000;
-/** The only operation of `rangeSeconds`. */
+/** The index of the only operation in the histogram `rangeSeconds`. */
 const RANGE = 0;
 
 export class ServiceTimes implements ServiceObserver {
   readonly #metrics: Metrics;
   readonly #now: () => number;
   readonly #turn: TurnClock;
-  /** Only the first read of a key in each callback is timed; the others reuse its duration. */
+  /** Only the first single-key read of each event-loop callback is timed. Later reads reuse its duration. */
   readonly #key = { turnMs: Number.NaN, isTimed: false, startedMs: 0, seconds: 0 };
   readonly #watch = { depth: 0, startedMs: 0, responses: 0, controls: 0, events: 0 };
 
@@ -22,7 +22,9 @@ export class ServiceTimes implements ServiceObserver {
     this.#turn = new TurnClock(now);
   }
 
-  /** Wraps the waiter of a proposal. As in etcd, one that was applied has succeeded, whatever its result. */
+  /**
+   * Wraps a proposal's callback to time it. As in etcd, an applied proposal counts as a success, whatever its result.
+   */
   proposing(kind: RequestKind, settle: (settled: Settled) => void): (settled: Settled) => void {
     const startedMs = this.#turn.now();
     return (settled) => {
@@ -66,7 +68,7 @@ export class ServiceTimes implements ServiceObserver {
     this.#watch.events += events;
   }
 
-  /** The responses share the time equally. */
+  /** Divides the elapsed time equally among the responses that were sent. */
   watchSendEnded(): void {
     const watch = this.#watch;
     const { responses, controls, events } = watch;

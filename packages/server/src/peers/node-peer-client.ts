@@ -22,15 +22,19 @@ import { RequestStream } from "./node-request-stream.ts";
 /** The largest response that is read, such as a member list or a lease with its keys. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 /**
- * Each running request takes a descriptor here and one at the peer, and clients decide how many lease renewals a
- * follower forwards. So requests for one path of one peer get an eighth of the peers' share, and the others wait.
+ * Each running request takes a file descriptor on both members, and clients control how many lease renewals a follower
+ * forwards. So the requests for one path of one peer may use only this fraction of the descriptors that are reserved
+ * for peers. Further requests wait.
  */
 const SHARE_OF_PEERS = 1 / 8;
 const MAX_RUNNING = 256;
 const MAX_WAITING = 16_384;
-/** Batches of renewals move to a stream after this many in one period, which pay for its TLS handshake. */
+/** After this many renewal batches in one period, a long-lived stream is worth its TLS handshake, and is opened. */
 const BATCHES_BEFORE_STREAM = 20;
-/** A stream ends with its period. So the peer checks its headers again, and one that fails is seldom tried. */
+/**
+ * A stream is closed at the end of each period. The peer thus checks its headers regularly, and a stream that fails is
+ * retried only once per period.
+ */
 const STREAM_PERIOD_MS = 30_000;
 
 /** The batches that one peer URL has accepted in the current period. */
@@ -43,7 +47,7 @@ export type PeerRequest = {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
-  /** For a nearby peer. It starts again with each part of the response's body. */
+  /** The timeout for a nearby peer. Distant peers get more. It restarts with each chunk of the response's body. */
   readonly timeoutMs: number;
   /** A shorter timeout for establishing a connection. */
   readonly connectMs?: number;
@@ -63,7 +67,7 @@ export class PeerClient {
   /** Shared by all outgoing peer connections, so that each cause of failure is logged once. */
   readonly dialer: Dialer;
   readonly distances: PeerDistances;
-  /** Returns the label for every request. There is none until the data directory has been read. */
+  /** Returns the history header that every request carries. It is unset until the data directory has been read. */
   historyHeader: (() => string) | undefined;
   readonly #limit = new ConcurrencyLimit(
     Math.min(Math.ceil(descriptorBudget().shares.peers * SHARE_OF_PEERS), MAX_RUNNING),
@@ -104,7 +108,7 @@ export class PeerClient {
     return request.path === LEASE_BATCH_PATH ? this.#askBatch(request) : this.#askSingly(request);
   }
 
-  /** `ask` with a callback, as the port of `control`. */
+  /** Like `ask`, but with a callback, as the `control` package requires. */
   readonly get: PeerGet = (request, done) => {
     this.ask({ method: "GET", ...request }).then(done, () => done(undefined));
   };
@@ -120,7 +124,7 @@ export class PeerClient {
     this.dialer.close();
   }
 
-  /** A batch never waits for a stream that is being opened or is busy. */
+  /** Sends a renewal batch over the stream if that is ready, and otherwise as a separate request, so it never waits. */
   async #askBatch(request: PeerRequest): Promise<PeerReply | undefined> {
     const { url, body = EMPTY_BYTES } = request;
     const stream = this.#periods.get(url)?.stream;

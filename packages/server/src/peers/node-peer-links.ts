@@ -1,4 +1,4 @@
-/** The host's port to its peers: sends through rafthttp's transport, and passes received messages to the member. */
+/** Implements the host's `Peers`: sends through rafthttp's transport, and passes received messages to the member. */
 import type { FileHandle } from "node:fs/promises";
 import { freeBytes, hasCode, idToHex, messageOf, type Timers } from "@quorate/base";
 import { type BlankLogGate, PeerAckTracker } from "@quorate/control";
@@ -47,7 +47,10 @@ export class PeerLinks implements Peers<PeerImage> {
   readonly transport: Transport;
   readonly peerAcks: PeerAckTracker;
   readonly #deps: PeerLinksDeps;
-  /** False once the pages of the backend were found damaged. A bbolt image needs only its rows to be intact. */
+  /**
+   * Whether snapshots are offered as raw LMDB pages. It becomes false once the pages are found damaged, because the
+   * alternative, a bbolt image, needs only the rows to be intact.
+   */
   #offersNative = true;
   #lastForwardedMs = Number.NEGATIVE_INFINITY;
 
@@ -92,7 +95,9 @@ export class PeerLinks implements Peers<PeerImage> {
   sendSnapshot(message: Message, image: PeerImage, guard?: TransferGuard): void {
     const abort = new AbortController();
     let sentChunks = 0;
-    // A member under repair has no streams, and sockets hide slow progress. But each probe has another round trip.
+    // This number changes as long as the receiver is alive. Sent chunks are not enough, because socket buffers hide
+    // slow progress, and a member under repair has no raft streams. But each answered probe changes the round-trip
+    // time.
     const progress = (): number => sentChunks + (this.transport.stats(message.to)?.roundTripMs ?? 0);
     const check = (): void => {
       if (!abort.signal.aborted) this.#abortIf(guard?.(progress()), message.to, abort);
@@ -106,7 +111,7 @@ export class PeerLinks implements Peers<PeerImage> {
       },
       format: this.#offersNative ? image.nativeFormat : undefined,
       open: (isAccepted) => this.#encode(image, isAccepted ? "native" : "bbolt"),
-      // Each chunk has a buffer of its own, although it may not fill it.
+      // Free the whole buffer. A chunk may not fill its buffer, but never shares it.
       release: ({ buffer }) => {
         sentChunks++;
         freeBytes(new Uint8Array(buffer));

@@ -1,8 +1,8 @@
-/** Names this member in the responses of its peer port, and refuses requests that are meant for another. */
+/** Adds this member's ID to the responses of its peer port, and refuses requests that are meant for another member. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { MISDIRECTED, receptionOf } from "@quorate/control";
 
-/** Returns true if it has responded. Otherwise it has only added headers. */
+/** Refuses a request that is meant for another member, and returns true. Otherwise only adds response headers. */
 export function refuseMisdirected(ownId: bigint, request: IncomingMessage, response: ServerResponse): boolean {
   const { headers, isServed } = receptionOf(ownId, request.url ?? "", request.headers);
   for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);

@@ -1,4 +1,6 @@
-/** The client's end of a lasting POST that carries one request at a time (`request-stream.ts` in the package http). */
+/**
+ * The client side of a long-lived POST that carries one request at a time (see `request-stream.ts` in package http).
+ */
 import type { ClientRequest } from "node:http";
 import { FrameReader, frameOf } from "@quorate/http";
 
@@ -7,9 +9,9 @@ type Done = (body: Uint8Array | undefined) => void;
 export class RequestStream {
   readonly #outgoing: ClientRequest;
   readonly #frames = new FrameReader();
-  /** It fires without effect if the last request has its response. */
+  /** The request timeout. It is restarted for each request, and does nothing if no request is pending when it fires. */
   readonly #timeout: NodeJS.Timeout;
-  /** Takes the next frame. The first frame is the server's greeting. */
+  /** The callback for the next frame. The initial callback discards the server's greeting. */
   #waiting: Done | undefined = () => {};
   #state: "open" | "draining" | "closed" = "open";
 

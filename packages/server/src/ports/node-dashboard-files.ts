@@ -1,4 +1,6 @@
-/** Reads the dashboard's files, which the build puts beside the server's bundle. No request ever names a path here. */
+/**
+ * Reads the dashboard's files, which the build puts next to the server's bundle. No path from a request is ever opened.
+ */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 

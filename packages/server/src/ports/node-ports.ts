@@ -76,7 +76,7 @@ export type OptionalEndpoints = {
   readonly methods?: HttpMethods | undefined;
   readonly hasProfiles?: boolean;
   readonly traces?: Traces | undefined;
-  /** For the dashboard, which is not served without it. */
+  /** The dashboard needs this function, and is not served without it. */
   readonly isAuthEnabled?: () => boolean;
 };
 
@@ -87,7 +87,10 @@ type HttpEndpoints = { readonly handler: Handler; readonly streams: StreamedPath
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 /** A member that lags still forwards renewals, so a client that renews leases keeps its connection. */
 const LEASE_PATHS = ["/etcdserverpb.Lease/LeaseGrant", "/etcdserverpb.Lease/LeaseKeepAlive"];
-/** etcd's client never retries these reads, so they wait on a connection that stays, and are moved off any other. */
+/**
+ * etcd's client never retries these reads, so a lagging member must not fail them. They wait if their connection is
+ * kept open for renewals, and are otherwise redirected to another member.
+ */
 const UNRETRIED_PATHS = ["/etcdserverpb.KV/RangeStream"];
 
 /** Stores the certificates of --auto-tls and --peer-auto-tls. Call it on a locked directory, before `new Ports`. */
@@ -142,7 +145,7 @@ export class Ports {
     for (const urls of byAddress(options.listenClientHttpUrls)) {
       this.#recordClientPort(urls, await this.#listenHandlers(urls, endpoints), "http");
     }
-    // As in etcd, a certificate for another host is refused here and on peer ports, but not on client ports.
+    // As in etcd, metrics and peer ports refuse a certificate that names another host. Client ports accept it.
     const metrics = { handler: metricsHandlers(health), streams: undefined };
     for (const url of uniqueUrls(options.listenMetricsUrls)) {
       const port = await this.#listenHandlers([url], metrics, checkPeerNames);
@@ -150,7 +153,10 @@ export class Ports {
     }
   }
 
-  /** Opens every port without gRPC, so that clients go to other members. @throws as `listen`. */
+  /**
+   * Opens every port without gRPC, so that clients go to other members.
+   * @throws as `listen`.
+   */
   async listenWhileRepairing(transport: Pick<Transport, "handle">, peers: Handler, handler: Handler): Promise<void> {
     const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls } = this.#options;
     const endpoints = { handler, streams: undefined };
@@ -253,8 +259,8 @@ export class Ports {
   }
 
   /**
-   * Returns a port's options with or without TLS.
-   * @param endpoints undefined if HTTP has separate ports, so that this one serves only gRPC.
+   * Returns a function that builds a gRPC port's options, with or without TLS.
+   * @param endpoints undefined if HTTP has separate ports, so that this port serves only gRPC.
    */
   #grpcOptions(endpoints: HttpEndpoints | undefined): (isSecure: boolean) => GrpcServerOptions {
     const options = this.#options;
@@ -265,7 +271,7 @@ export class Ports {
       limits: { maxConcurrentStreams: options.maxConcurrentStreams },
       keepalive: {
         minTimeMs: options.grpcKeepaliveMinTimeMs,
-        // etcd's flag says 0 for never.
+        // As in etcd, an interval of 0 disables pings.
         intervalMs: intervalMs === 0 ? Number.POSITIVE_INFINITY : intervalMs,
         timeoutMs: options.grpcKeepaliveTimeoutMs,
       },

@@ -1,6 +1,6 @@
 /**
- * Keeps the backend that a repair replaced, with its index checkpoint, as `member/damaged-TIME` for whoever looks for
- * the cause. There is one at most, and none if the member needs the space.
+ * Keeps the backend that a repair replaced, with its index checkpoint, as `member/damaged-TIME` for later diagnosis. At
+ * most one damaged backend is kept, and it is deleted if the member needs the space.
  */
 import { existsSync } from "node:fs";
 import { readdir, rename, rm } from "node:fs/promises";
@@ -24,18 +24,18 @@ export function damagedPath(dir: DataDir, sinceMs: number): string {
   return join(dirname(dir.snap), `${PREFIX}${new Date(sinceMs).toISOString().replace(/[-:.]/g, "")}`);
 }
 
-/** Leaves nothing from which a start could take the old state. */
+/** Moves the damaged backend to `path`, and removes every other backend from which a start could load the old state. */
 export async function setAside(dir: DataDir, path: string): Promise<void> {
   await removeEtcdBackend(dir);
   for (let file = findBackend(dir); file !== undefined; file = findBackend(dir)) {
-    // If an interrupted attempt has moved the damaged one, this is what it installed.
+    // If `path` exists, an interrupted repair has already moved the damaged backend, and `file` is its replacement.
     if (!existsSync(path)) await moveUnlessOnOtherDisk(dirname(file), path);
     await discardBackend(file);
     for (const parent of [dirname(path), dirname(dirname(file))]) createNodeDisk().syncDir(parent);
   }
 }
 
-/** Makes room for a snapshot: first at the cost of an earlier damaged backend, then of the present one. */
+/** Frees disk space for a snapshot. Deletes any earlier damaged backend, and if necessary the current backend too. */
 export async function makeRoom(dir: DataDir, path: string, sizeBytes: number): Promise<void> {
   await discardDamaged(dir, path);
   await removeImagesAtStart(dir, 0);

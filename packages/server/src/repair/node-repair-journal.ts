@@ -37,7 +37,7 @@ export class RepairJournal {
     return repairStatusOf(this.#record, Date.now());
   }
 
-  /** From now on a start repairs the backend instead of using it. Returns the repair that is pending. */
+  /** Records and returns a pending repair, so that later starts repair the backend instead of using it. */
   async begin(request: RepairRequest): Promise<PendingRepair> {
     const record = withPending(this.#record, request, Date.now());
     await this.#save(record);

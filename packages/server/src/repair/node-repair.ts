@@ -1,4 +1,4 @@
-/** Runs control's repair procedure on the data directory and the ports of a member whose server is closed. */
+/** Runs the `control` package's repair procedure on the data directory and ports of a member whose server is closed. */
 import { EMPTY_BYTES, idToHex, messageOf, StartError } from "@quorate/base";
 import {
   backoffMs,
@@ -42,8 +42,8 @@ import { SnapshotReceiver } from "./node-snapshot-receiver.ts";
 export type RepairRunDeps = ServerDeps & { readonly journal: RepairJournal; readonly signal: AbortSignal };
 
 /**
- * Resolves to false if the member is alone in its cluster, and otherwise when it is repaired or `signal` aborts.
- * @throws StartError `BadData` if no member can give it the data; StorageError.
+ * Resolves to true when the member is repaired or `signal` aborts, and to false if it is alone in its cluster.
+ * @throws StartError `BadData` if no member can provide the data; StorageError.
  */
 export async function runRepair(config: Config, request: RepairRequest, deps: RepairRunDeps): Promise<boolean> {
   const run = new RepairRun(config, deps);
@@ -58,7 +58,7 @@ class RepairRun {
   readonly #config: Config;
   readonly #deps: RepairRunDeps;
   readonly #dir: DataDir;
-  /** In the order of opening. */
+  /** The cleanup functions, in the order in which their resources were opened. `close` runs them in reverse. */
   readonly #closers: (() => unknown)[] = [];
   #isOver = false;
 
@@ -107,7 +107,10 @@ class RepairRun {
     return storage;
   }
 
-  /** The next start finds damage again, unless it was passing. It may not find a divergence, so that stays pending. */
+  /**
+   * Builds the error of a failed repair. A repair of damage is cancelled, because the next start detects lasting damage
+   * again. A repair of a divergence stays pending, because the next start might not detect it.
+   */
   async #giveUp({ cause, reason }: PendingRepair, why: string): Promise<StartError> {
     if (cause === "damage") await this.#deps.journal.cancel();
     const advice =
@@ -176,7 +179,7 @@ class RepairRun {
 
   #filesOf(receiver: SnapshotReceiver, aside: string, fail: (error: unknown) => void): RepairDeps["files"] {
     const dir = this.#dir;
-    // The directory stays locked until the work has ended.
+    // `close` waits for each file operation, so the directory stays locked until the operation has ended.
     const run = (start: () => Promise<unknown>, done: () => void): void => {
       if (this.#isOver) return;
       const work = start()

@@ -31,7 +31,7 @@ export class SnapshotReceiver {
     this.#logger = logger;
   }
 
-  /** The damaged backend cannot tell this machine's native format, so an empty one is asked. */
+  /** Opens a temporary empty backend to learn this machine's native format, because the damaged backend is unusable. */
   static async open(identity: Identity, dir: DataDir, logger: Logger): Promise<SnapshotReceiver> {
     const file = join(dirname(dir.snap), "backend", "probe", "db.lmdb");
     await discardBackend(file);
@@ -50,13 +50,13 @@ export class SnapshotReceiver {
     if (url === REPAIR_PATH) return false;
     const transfer = this.#transfer;
     const isSnapshot = SNAPSHOT_PATH.test(url) && headers[Header.ServerFrom.toLowerCase()] === transfer?.from;
-    // The probes tell the source that a slow transfer has not been abandoned.
+    // Answer probes too, because they tell the sender that a slow transfer has not been abandoned.
     if (transfer && (isSnapshot || url === "/raft/probing")) return transfer.transport.handle(request, response);
     response.destroy();
     return true;
   }
 
-  /** As `RepairFiles.receive`. */
+  /** Accepts one snapshot from the member `from`. Returns a function that cancels the transfer. */
   receive(from: bigint, done: (snapshot: Snapshot | undefined) => void): () => void {
     const end = (snapshot?: Snapshot): void => {
       if (this.#transfer !== transfer) return;

@@ -1,10 +1,10 @@
-/** Tells the errors after which a member is repaired from those after which it exits. */
+/** Decides whether an error leads to a repair of the member or to its exit. */
 import { messageOf, StartError } from "@quorate/base";
 import type { RepairRequest } from "@quorate/control";
 import { isDamage } from "@quorate/member";
 import { type DataDir, StorageError } from "@quorate/storage";
 
-/** Ends a server, or its start. */
+/** The error that stops a running or starting server so that its backend can be repaired. */
 export class RepairNeeded extends StartError {
   readonly request: RepairRequest;
 
@@ -16,7 +16,7 @@ export class RepairNeeded extends StartError {
 
 export function repairRequestOf(error: unknown, dir: DataDir): RepairRequest | undefined {
   if (error instanceof RepairNeeded) return error.request;
-  // No peer can give a member its votes back.
+  // A damaged WAL cannot be repaired, because it holds the member's votes, which no peer can restore.
   if (error instanceof StorageError && error.detail.path.startsWith(dir.wal)) return undefined;
   return isDamage(error) ? { cause: "damage", reason: messageOf(error) } : undefined;
 }

@@ -9,19 +9,21 @@ export type BackupAccess = RestoreConfig & {
   readonly tempDir: string;
 };
 
-/** `signal` ends the work. Its promise settles only when nothing is written any more. */
+/** `signal` aborts the call. The call's promise settles only after it has stopped writing files. */
 export type BackupCall = { readonly signal: AbortSignal; readonly logger: StructuredLogger };
 
 export type MemberRestore = BackupAccess & {
   readonly plan: RestorePlan;
   readonly cluster: ClusterFlags;
-  /** Does not exist yet. */
+  /** The data directory to create. It does not exist yet. */
   readonly dataDir: string;
 };
 
 export type BackupPort = {
   /** Resolves to undefined only if the location can be read and has no backup. */
   readonly findLatest: (access: BackupAccess, call: BackupCall) => Promise<BackupPoint | undefined>;
-  /** Durably creates a member's data directory. Equal plans give equal data, however the backup has grown. */
+  /**
+   * Durably creates a member's data directory. The same plan gives the same data, even if the backup has grown since.
+   */
   readonly restore: (request: MemberRestore, call: BackupCall) => Promise<Pick<ClusterPlan, "id" | "clusterId">>;
 };

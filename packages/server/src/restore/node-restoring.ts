@@ -1,4 +1,4 @@
-/** Runs control's agreement for --restore-from on the peer ports, the data directory and the backup port. */
+/** Runs the protocol by which members agree on --restore-from (`RestoreAgreement`) on real ports, files and backups. */
 import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import { idToHex, messageOf } from "@quorate/base";
@@ -25,7 +25,7 @@ export type RestoringDeps = JoiningDeps & { readonly backups: BackupPort };
 type Options = Config & { readonly restore: RestoreConfig };
 
 /**
- * For an initial member without data. After `restored`, the directory has a log.
+ * Decides whether an initial member without data restores, bootstraps or joins. After `restored`, it has a WAL.
  * @throws StartError
  */
 export async function restoreOrJoin(

@@ -17,7 +17,7 @@ import { removeJoinRecord } from "../join/node-join-record.ts";
 
 const FOLDER = "restore-from.tmp";
 const STAGED = /^staged-([\da-f]+)-([\da-f]+)-([\da-f]+)$/;
-/** The child of a killed process may still be writing. */
+/** Removal is retried, because the child of a killed process may still be writing to the folder. */
 const REMOVAL = { recursive: true, force: true, maxRetries: 10 } as const;
 
 export class Staging {
@@ -48,7 +48,7 @@ export class Staging {
     }
   }
 
-  /** Takes the member of a restored data directory that is in a work folder. */
+  /** Stages the `member` directory of `root`, a restored data directory in a work folder. */
   async stage(root: string, { planId, memberId, clusterId }: Staged): Promise<void> {
     const name = `staged-${planId}-${idToHex(memberId)}-${idToHex(clusterId)}`;
     assert(STAGED.test(name), "a plan's id is hexadecimal");
@@ -64,7 +64,7 @@ export class Staging {
     await rm(discarded, REMOVAL);
   }
 
-  /** Only for a directory without a log, a backend or snapshots. */
+  /** Makes the staged directory the member's data. The data directory must have no WAL, backend or snapshots. */
   async install(): Promise<void> {
     const name = this.#stagedName;
     assert(name !== undefined, "a directory is staged");
@@ -88,7 +88,7 @@ export class Staging {
     await rm(this.#folder, REMOVAL);
   }
 
-  /** A separate WAL directory may be another volume. A restored log is one file. */
+  /** Moves the restored WAL, which is a single file, to --wal-dir. It is copied, because that may be another volume. */
   async #moveWal(from: string): Promise<void> {
     const { wal } = this.#dir;
     await mkdir(wal, { recursive: true, mode: 0o700 });
@@ -102,7 +102,10 @@ export class Staging {
     createNodeDisk().syncDir(join(this.#dir.root, "member"));
   }
 
-  /** An interrupted first start leaves records and folders. Other files, such as a damaged backend, are kept aside. */
+  /**
+   * Removes the records and empty folders that an interrupted first start left in `member`. If other files remain, such
+   * as a damaged backend, the directory is renamed instead.
+   */
   async #clear(member: string): Promise<void> {
     removeHistoryRecord(this.#dir);
     removeJoinRecord(this.#dir);

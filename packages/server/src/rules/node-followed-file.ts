@@ -11,9 +11,9 @@ import type { StructuredLogger } from "@quorate/telemetry";
 import { parseRuleFile } from "../config/file/node-rule-file.ts";
 import type { RuleFormat, RuleSet, RuleSource } from "./rule-set.ts";
 
-/** Polls that must find the same content before it counts. */
+/** How many polls in a row must find the same content before it is applied. */
 const STABLE_POLLS = 2;
-/** Content that weakens the rules must be stable for this many polls, because a half-written file does that too. */
+/** A change that weakens the rules must be stable for longer, because a half-written file looks like such a change. */
 const STABLE_POLLS_TO_WEAKEN = 6;
 
 export type FollowOptions<Rule> = {
@@ -24,13 +24,13 @@ export type FollowOptions<Rule> = {
 };
 
 export class FollowedFile<Rule> {
-  /** Why the rules in force are not those of the file; undefined if they are. */
+  /** Why the file's current content could not be loaded, or undefined if its rules are in force. */
   problem: string | undefined = undefined;
   readonly #options: FollowOptions<Rule>;
   /** The file's bytes, or why it cannot be read. */
   #content: Buffer | string | undefined = undefined;
   #pollsLeft = 0;
-  /** The result of `#content`, until it is applied or reported. */
+  /** The result of parsing `#content`, until it is applied or reported. */
   #pending: Parsed<RuleSet<Rule>> | undefined = undefined;
   #isReading = false;
 

@@ -1,7 +1,9 @@
 /** What the limits and the audit policy have in common: a file of rules, with notes from which warnings are made. */
 import type { FileNode } from "../config/file/tree.ts";
 
-/** A `warning` follows from the file alone. A `user` or a `prefix` is compared with the cluster's users or keys. */
+/**
+ * A `warning` note is always reported. A `user` or `prefix` note is first checked against the cluster's users or keys.
+ */
 export type RuleNote = { readonly kind: "warning" | "user" | "prefix"; readonly line: number; readonly text: string };
 
 export type RuleSet<Rule> = { readonly rules: readonly Rule[]; readonly notes: readonly RuleNote[] };
@@ -19,7 +21,7 @@ export type RuleFormat<Rule> = {
   /** Names the file in the log, such as "the limits". */
   readonly title: string;
   readonly read: RuleReader<Rule>;
-  /** Whether a change would do harm if the file is only half written. */
+  /** Whether a change weakens the rules, so that applying it from a half-written file would do harm. */
   readonly mayWeaken: (before: readonly Rule[], after: readonly Rule[]) => boolean;
   /** Returns the fields of the log line for a load. */
   readonly describe: (rules: readonly Rule[]) => Readonly<Record<string, number>>;

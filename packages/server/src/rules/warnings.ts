@@ -4,7 +4,7 @@ import { quote } from "@quorate/flags";
 import type { Machine } from "@quorate/machine";
 import type { RuleNote, RuleSource } from "./rule-set.ts";
 
-/** A generated file may have the same mistake in every rule. */
+/** Warnings are limited, because a generated file may have the same mistake in every rule. */
 const MAX_WARNINGS = 20;
 
 export type ClusterFacts = Pick<Machine["parts"], "auth" | "store"> & {

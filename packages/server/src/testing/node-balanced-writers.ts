@@ -14,7 +14,7 @@ const REST_MS = 2;
 
 export const BALANCED_PREFIX = "balanced/";
 
-/** Each writes to its own key, one value at a time. They stop after the test at the latest. */
+/** Starts writers that each put to their own key, one value at a time. They stop at the latest when the test ends. */
 export function startBalancedWriters(t: TestContext, cluster: LabCluster): LabLoad {
   const addresses = cluster.members.map(({ place }) => `127.0.0.1:${place.clientPort}`).join(",");
   const balancing = JSON.stringify({ loadBalancingConfig: [{ round_robin: {} }] });

@@ -23,8 +23,9 @@ export async function statusAt(endpoints: readonly string[], ...flags: string[])
 }
 
 /**
- * Waits until `status` has exactly these codes, and until the dashboard of `viewer` has the same problems.
- * @param cause is awaited too. A test request shows a stall before the leader has counted enough ticks to explain it.
+ * Waits until `quorate status` reports exactly these codes, and the dashboard of `viewer` shows the same problems.
+ * @param cause a pattern that the problems' text must also match. `status` may detect a stall before the leader has
+ * counted enough ticks to name its cause.
  */
 export async function untilStatus(
   cluster: LabCluster,

@@ -4,14 +4,14 @@ import { parseMemberUrl } from "@quorate/base";
 export type GrpcTarget = {
   readonly host: string;
   readonly port: number;
-  /** If this Unix socket is set, the host and the port only name the server. */
+  /** The path of a Unix socket. If it is set, `host` and `port` are not dialed, and serve only as the server's name. */
   readonly path?: string;
 };
 
 const DEFAULT_PORT = 443;
 const LOCAL = { host: "localhost", port: DEFAULT_PORT };
 const SOCKET = /^unix(-abstract)?:(?:\/\/(?=\/))?(?!\/\/)(.+)$/i;
-/** With only a port after it, the name of a resolver is the name of a host. */
+/** Matches a resolver prefix such as `dns:///`. In `dns:4317`, however, `dns` is a host name. */
 const RESOLVER = /^(?:dns|passthrough):(?!\d+$)(?:\/\/[^/]*)?\/?/i;
 
 /** Returns undefined for an address that cannot be dialed. The DNS server in `dns://SERVER/host` is ignored. */

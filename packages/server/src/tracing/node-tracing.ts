@@ -1,4 +1,4 @@
-/** Distributed tracing for a member: its tracer, the span exporter, and the spans of its waits. */
+/** Distributed tracing for a member: its tracer, the span exporter, and spans for proposals and read indexes. */
 import { randomBytes } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import type { Confirmed, Settled } from "@quorate/api";

@@ -41,7 +41,9 @@ export class TracedCalls implements CallObserver, CallTracing {
     return this.#last;
   }
 
-  /** Applies to the call that started last: nothing runs between `started` and its handler. */
+  /**
+   * Runs a handler in a span. The span belongs to the call that started last, since `started` directly precedes this.
+   */
   handle(path: string, call: ServerCall, work: () => void): void {
     const span = this.#tracer.call(path.slice(1), parseTraceparent(call.metadata.get("traceparent")));
     const open = this.#open.get(this.#last);

@@ -71,7 +71,7 @@ function headersOf(input: BuildInput): Metadata {
   return new Metadata(fields.flat());
 }
 
-/** The flags override the variable's attributes. */
+/** Returns the resource attributes. The flags override the attributes in OTEL_RESOURCE_ATTRIBUTES. */
 function resourceOf(input: BuildInput): ExporterOptions["resource"] {
   const attributes = new Map(pairsOf(input, "OTEL_RESOURCE_ATTRIBUTES", (key, value) => [key, value] as const));
   attributes.set("service.name", input.values.text("distributed-tracing-service-name"));
@@ -102,7 +102,7 @@ function numberOf(input: BuildInput, variable: string, fallback: number): number
   return fallback;
 }
 
-/** The exporter's variable for traces takes precedence over its general one. */
+/** Returns the name of the OTEL_EXPORTER_OTLP_TRACES_* variable if it is set, and otherwise of the general variable. */
 function exporterVariable(input: BuildInput, suffix: string): string {
   const forTraces = `OTEL_EXPORTER_OTLP_TRACES_${suffix}`;
   return textOf(input, forTraces) === "" ? `OTEL_EXPORTER_OTLP_${suffix}` : forTraces;

@@ -47,7 +47,7 @@ export function parseConfigFile(text: string, file: string, parseYaml: ParseYaml
   return { value: { values, remarks } };
 }
 
-/** In table order. A flag's etcd 3.5 name comes last, so it takes precedence. */
+/** The file's keys in the order of the flag table. A flag's etcd 3.5 name is applied last, so it takes precedence. */
 const KEYS: readonly { readonly spec: FlagSpec; readonly path: string }[] = FLAGS.flatMap((spec) => {
   const paths = spec.fileKey === undefined ? [] : [spec.fileKey];
   if (spec.oldName !== undefined) paths.push(spec.oldName);
@@ -97,7 +97,7 @@ function setValue(values: FlagValues, spec: FlagSpec, node: FileNode): FileError
   const parsed = spec.parse(text.value);
   if ("problem" in parsed) {
     const { place } = node;
-    // The only choice that etcd validates in a file has its own message.
+    // An invalid initial-cluster-state gets etcd's own message. It is the only choice that etcd validates in a file.
     if (spec.name !== "initial-cluster-state") return { place, problem: `is invalid: ${parsed.problem}` };
     return { place, problem: `is invalid: unexpected clusterState ${quote(text.value)}` };
   }

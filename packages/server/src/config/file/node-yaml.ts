@@ -12,7 +12,10 @@ const MERGE_KEY = "<<";
 const TEXT_TAG = "tag:yaml.org,2002:str";
 const BYTE_ESCAPE = /(?<!\\)(?:\\\\)*\\x[89a-f]/i;
 
-/** etcd reads no rule files, so in those empty documents are skipped, and a map's own keys override merged ones. */
+/**
+ * Rule files need not follow etcd's parser. Their dialect skips empty documents, and lets a map's own keys override
+ * merged keys.
+ */
 type Dialect = "etcd" | "rules";
 
 type Source = { readonly text: string; readonly dialect: Dialect; readonly placeOf: (offset: number) => FilePlace };
@@ -37,7 +40,7 @@ export function parseYaml(text: string, dialect: Dialect = "etcd"): FileTree | F
   if (first === undefined) return { root: undefined, remarks: [] };
   const [error] = first.errors;
   if (error !== undefined) {
-    // After a key, a no-break space makes the parser fail only on a later line.
+    // The parser reports a no-break space after a key only on a later line, so point at the space itself.
     const noBreak = source.search(/(?<=^[ -]*[\w-]+:)\u00a0/m);
     const place = placeOf(noBreak < 0 ? error.pos[0] : Math.min(noBreak, error.pos[0]));
     return { problem: describeError(error, source.split("\n")[place.line - 1] ?? ""), place };
@@ -57,7 +60,7 @@ function hasContent({ contents, errors }: Yaml.Document.Parsed): boolean {
   return errors.length > 0 || (contents !== null && contents.range[0] < contents.range[1]);
 }
 
-/** The parser's message, except for the mistakes that it does not explain. */
+/** Returns the parser's message, or a clearer message for common mistakes that the parser explains badly. */
 function describeError({ code, message }: Yaml.YAMLParseError, line: string): string {
   if (code === "BAD_ALIAS") return '* starts an alias; write "*" in quotes for the string';
   if (/\{[{%]/.test(line)) return "the line has a template expression that was not filled in";
@@ -130,7 +133,7 @@ class TreeReader {
   }
 }
 
-/** One section, or a list of sections in which earlier ones take precedence. */
+/** Returns the entries of a merge key's value: one section, or a list of sections in which earlier sections win. */
 function mergedEntries(node: FileNode): [string, FileNode][] {
   if (node.kind === "section") return [...node.entries];
   if (node.kind === "value" || node.items.some(({ kind }) => kind !== "section")) {

@@ -14,7 +14,10 @@ export class RuleError extends Error {
   }
 }
 
-/** The keys of a whole file, which may also be just the list of rules. Keys that begin with `x-` only hold anchors. */
+/**
+ * Returns the top-level keys of a rule file. A file that is just a list is read as its `rules`. Keys that begin with
+ * `x-` are skipped, since they exist only to hold YAML anchors.
+ */
 export function rootFieldsOf<Key extends string>(
   root: FileNode | undefined,
   what: string,
@@ -28,7 +31,10 @@ export function rootFieldsOf<Key extends string>(
   return fieldsOf({ kind: "section", place: root.place, entries }, what, keys);
 }
 
-/** The entries of a map that may have only these keys. @param what names the node in errors, such as "a rule". */
+/**
+ * The entries of a map that may have only these keys.
+ * @param what names the node in errors, such as "a rule".
+ */
 export function fieldsOf<Key extends string>(
   node: FileNode,
   what: string,
@@ -45,7 +51,7 @@ export function fieldsOf<Key extends string>(
   return fields;
 }
 
-/** The items of a list. It has none if it is absent or `{}`, and an item that is commented out is skipped. */
+/** Returns the items of a list. An absent list or `{}` is empty, and an item that is commented out is skipped. */
 export function itemsOf(node: FileNode | undefined, what: string): readonly FileNode[] {
   if (node === undefined || isNull(node) || (node.kind === "section" && node.entries.size === 0)) return [];
   if (node.kind !== "list") throw new RuleError(node, `${what} must be a list: begin each item with "- "`);
@@ -59,7 +65,7 @@ export function valuesOf(node: FileNode | undefined, what: string): readonly Fil
   return node.items;
 }
 
-/** As `valuesOf`, for values that cannot contain commas or spaces, so that those separate them too. */
+/** Like `valuesOf`, but also splits each value at commas and spaces. Use it for values that cannot contain either. */
 export function wordsOf(node: FileNode | undefined, what: string): readonly FileNode[] {
   return valuesOf(node, what).flatMap((item) => {
     const words = textOf(item, what).match(/[^\s,]+/g);
@@ -68,7 +74,7 @@ export function wordsOf(node: FileNode | undefined, what: string): readonly File
   });
 }
 
-/** A value as it is written, so `007` and `no` are names. */
+/** Returns a value exactly as it is written, so that `007` and `no` stay strings. */
 export function textOf(node: FileNode, what: string): string {
   if (node.kind !== "value") throw new RuleError(node, `${what} must be a single value`);
   if (isNull(node)) throw new RuleError(node, `${what} has no value`);

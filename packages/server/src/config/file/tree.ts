@@ -1,7 +1,7 @@
 /** A configuration file as a tree of sections, lists and values, each with its position. */
 import type { YamlValue } from "./yaml-scalars.ts";
 
-/** Both count from 1. */
+/** A position in a file. Lines and columns count from 1. */
 export type FilePlace = { readonly line: number; readonly column: number };
 
 export type FileNode = { readonly place: FilePlace } & (
